@@ -10,9 +10,9 @@ import java.nio.file.Path;
 import java.util.SplittableRandom;
 
 /**
- * A store with many keys and a history of 20,000 revisions behind them: eight of ten overwrite a
- * key, one makes a new one, one removes one. It stays where it is between runs, since filling takes
- * minutes: {@code -Dstore.home}, by default the directory for temporary files.
+ * A benchmark store with many keys and a history of 20,000 revisions: 80% overwrites, 10% creations
+ * and 10% deletions. Filling it takes minutes, so it is kept between runs in {@code -Dstore.home},
+ * by default the temporary directory.
  */
 final class BenchmarkStore implements AutoCloseable {
   static final int COMMANDS_PER_ENTRY = 64;
@@ -56,7 +56,7 @@ final class BenchmarkStore implements AutoCloseable {
     return opened;
   }
 
-  /** A store of its own with that many keys, gone with {@code directory}. */
+  /** Creates and loads a store in {@code directory} that is not reused between runs. */
   static BenchmarkStore create(Path directory, int keys, int valueBytes) {
     BenchmarkStore opened =
         new BenchmarkStore(MvccStore.open(directory.resolve("db"), limits()), keys, valueBytes);
@@ -71,7 +71,7 @@ final class BenchmarkStore implements AutoCloseable {
 
   private void fill() throws Exception {
     load();
-    // A store that was loaded long ago: only what comes now can be looked back to.
+    // Compact the initial load, so that only the following history is readable.
     commit(txn -> txn.compact(txn.revision()));
     store.physicalCompaction(store.compactRevision()).get();
     for (int i = 0; i < HISTORY_ENTRIES; i++) {
@@ -81,7 +81,7 @@ final class BenchmarkStore implements AutoCloseable {
     store.flush();
   }
 
-  /** The keys, in the order of their names, many to an entry. */
+  /** Loads the keys in ascending order, 1,000 per entry. */
   private void load() {
     int at = 0;
     while (at < keys) {
@@ -127,7 +127,7 @@ final class BenchmarkStore implements AutoCloseable {
     }
   }
 
-  /** An entry of overwrites, its keys read with one call. */
+  /** Commits one entry of overwrites, with its keys prefetched. */
   void overwriteKeys() {
     ByteString[] chosen = new ByteString[COMMANDS_PER_ENTRY];
     for (int i = 0; i < chosen.length; i++) {
@@ -143,7 +143,7 @@ final class BenchmarkStore implements AutoCloseable {
         });
   }
 
-  /** An entry of new keys, at random places. */
+  /** Commits one entry that creates keys at random positions. */
   void createKeys() {
     ByteString[] chosen = new ByteString[COMMANDS_PER_ENTRY];
     for (int i = 0; i < chosen.length; i++) {
@@ -170,7 +170,8 @@ final class BenchmarkStore implements AutoCloseable {
   }
 
   /**
-   * A thousand namespaces. Made by hand: a formatter would take a good part of what is measured.
+   * Returns a key in one of 1,000 namespaces. It is built by hand, because a formatter would
+   * distort the measurement.
    */
   ByteString key(int number) {
     byte[] key = FIRST_KEY.clone();
@@ -180,12 +181,12 @@ final class BenchmarkStore implements AutoCloseable {
   }
 
   private static void writeDigits(byte[] key, int end, int number) {
-    for (int rest = number, at = end - 1; rest > 0; rest /= 10, at--) {
-      key[at] = (byte) ('0' + rest % 10);
+    for (int remaining = number, at = end - 1; remaining > 0; remaining /= 10, at--) {
+      key[at] = (byte) ('0' + remaining % 10);
     }
   }
 
-  /** Half of it can be compressed. */
+  /** Returns a value that is 50% compressible. */
   ByteString value() {
     byte[] value = new byte[valueBytes];
     int half = valueBytes / 2;

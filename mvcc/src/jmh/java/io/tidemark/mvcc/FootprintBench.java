@@ -16,11 +16,12 @@ import java.nio.file.Path;
 import java.util.Arrays;
 
 /**
- * What isn't a time per call: processor time of the writing thread and of the whole process, bytes
- * written, disk size, history scans, slices of compaction, opening. Prints one line a figure.
- * Linux: what was written is read from {@code /proc/self/io}.
+ * Measures the costs that JMH does not: CPU time of the writing thread and of the process, bytes
+ * written, disk usage, history scans, compaction batches and the time to open the store. Prints one
+ * line per measurement. Bytes written come from {@code /proc/self/io} and need Linux.
  *
- * <p>Arguments: keys, bytes of a value, entries of 64 overwrites.
+ * <p>Arguments: the number of keys, the value size in bytes, and the number of entries of 64
+ * overwrites.
  */
 public final class FootprintBench {
   private final BenchmarkStore filled;
@@ -79,7 +80,7 @@ public final class FootprintBench {
     }
   }
 
-  /** Twice: the first time compiles it. */
+  /** Scans the history twice; the first pass warms up the JIT. */
   private void measureHistoryScan(int matchOneIn) {
     EventFilter filter = samplingFilter(matchOneIn);
     for (int round = 0; round < 2; round++) {
@@ -92,7 +93,7 @@ public final class FootprintBench {
         }
         double seconds = (System.nanoTime() - start) / 1e9;
         System.out.printf(
-            "history, one in %d wanted: %.0f revisions/s over %d%n",
+            "history scan, 1 in %d matching: %.0f revisions/s over %d%n",
             matchOneIn, revisions / seconds, revisions);
       }
     }
@@ -112,7 +113,7 @@ public final class FootprintBench {
     };
   }
 
-  /** Compacts slice by slice on this thread, beside the store, whose sweeper has no work. */
+  /** Runs the compaction batches on this thread while the store's own compactor is idle. */
   private void measureCompaction() {
     RocksDbBackend backend = filled.store.backend();
     CompactionBatchRunner batchRunner =
@@ -130,7 +131,7 @@ public final class FootprintBench {
     long[] sorted = Arrays.copyOf(times, count);
     Arrays.sort(sorted);
     System.out.printf(
-        "compaction slice of %d rows: median %.2f ms, p99 %.2f ms, longest %.2f ms, %d slices%n",
+        "compaction batch of %d rows: median %.2f ms, p99 %.2f ms, max %.2f ms, %d batches%n",
         MvccLimits.defaults().compactionBatchRows(),
         sorted[count / 2] / 1e6,
         sorted[count * 99 / 100] / 1e6,
@@ -144,17 +145,17 @@ public final class FootprintBench {
         backend.compactRange(family, options);
       }
     }
-    files.print("rewriting the files", 1);
+    files.print("manual RocksDB compaction", 1);
   }
 
-  /** Files may go while this looks at them; then they count for nothing. */
+  /** Returns the total file size. Files deleted during the listing count as 0. */
   private long diskUsage() throws IOException {
     try (var files = Files.list(directory.resolve("db"))) {
       return files.mapToLong(file -> file.toFile().length()).sum();
     }
   }
 
-  /** Time and bytes at one moment. */
+  /** A sample of the elapsed time, CPU time and bytes written. */
   private record ResourceUsage(long nanos, long threadNanos, long processNanos, long written) {
     static ResourceUsage now() {
       var system =
@@ -169,7 +170,8 @@ public final class FootprintBench {
     void print(String label, int operations) {
       ResourceUsage end = now();
       System.out.printf(
-          "%s: %.2f us, thread %.2f us, process %.2f us, %d bytes written; each of %d%n",
+          "%s: %.2f us, thread %.2f us, process %.2f us, %d bytes written; mean of %d"
+              + " operations%n",
           label,
           (end.nanos - nanos) / 1e3 / operations,
           (end.threadNanos - threadNanos) / 1e3 / operations,

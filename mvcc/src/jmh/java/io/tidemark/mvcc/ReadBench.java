@@ -23,7 +23,10 @@ import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.annotations.Warmup;
 
-/** Gets, pages and counts, at the newest revision and 10,000 revisions back. */
+/**
+ * Benchmarks gets, paginated ranges and counts, at the current revision and 10,000 revisions
+ * earlier.
+ */
 @State(Scope.Benchmark)
 @BenchmarkMode(Mode.SampleTime)
 @OutputTimeUnit(TimeUnit.MICROSECONDS)
@@ -90,14 +93,14 @@ public class ReadBench {
     return view().count(KeyRange.from(filled().randomKey()), filled().pastRevision());
   }
 
-  /** As a client pages through everything: from some key to the end of the prefix. */
+  /** Reads one page of a paginated list, from a random key to the end of the prefix. */
   private RangeResult page(long revision) {
     ByteString from = filled().randomKey();
     KeyRange range = new KeyRange(from, ByteString.copyFromUtf8("/registry/pods0"));
     return view().range(query(range, revision, PAGE_SIZE));
   }
 
-  /** A namespace holds a thousandth of the keys; its first page. */
+  /** Reads the first page of a namespace, which holds 1/1,000 of the keys. */
   private RangeResult namespace(long revision) {
     ByteString key = filled().randomKey();
     ByteString prefix = key.substring(0, "/registry/pods/namespace-000/".length());

@@ -29,20 +29,22 @@ import org.jspecify.annotations.Nullable;
 import org.rocksdb.ReadOptions;
 
 /**
- * Fills a new store with the records of another one.
+ * Builds a new store from the records of a backup.
  *
- * <p>The records come as {@link BackupCursor} gives them, ascending; more of them than it gives is
- * fine: what the compact revision makes unreadable is left out. One thread. Blocks on the disk. The
- * store is complete and durable after {@link #finish}; without it the directory is of no use.
+ * <p>Records must be added in ascending revision order, as {@link BackupCursor} returns them.
+ * Records that the compact revision makes unreadable are accepted and dropped. The store is
+ * complete and durable only after {@link #finish}; without that call the directory is unusable.
+ *
+ * <p>Not thread-safe. Blocks on disk I/O.
  */
 public final class BulkLoader implements AutoCloseable {
   private static final int CHUNK_ROWS = 1_000;
   private static final long CHUNK_BYTES = 4L * 1024 * 1024;
 
-  /** Hears which lease a key has, so that who keeps an index of that can write its rows. */
+  /** Receives changes of a key's lease, so that the caller can maintain its lease index. */
   @FunctionalInterface
   public interface LeaseListener {
-    /** The key goes from one lease to another; 0 stands for none. */
+    /** Called when a key moves from one lease to another; 0 means no lease. */
     void onLeaseChanged(BulkLoader loader, ByteString key, long from, long to);
   }
 
@@ -69,17 +71,18 @@ public final class BulkLoader implements AutoCloseable {
   }
 
   /**
-   * A load into {@code directory}, which must be empty or absent.
+   * Creates a loader for {@code directory}, which must be empty or absent.
    *
-   * @param compactRevision oldest revision that will be readable; -1 for all
-   * @param leaseListener told on the loading thread while a record is added or the load is finished
+   * @param compactRevision the oldest readable revision of the new store, or -1 if it is not
+   *     compacted
+   * @param leaseListener called on the loading thread, from {@link #add} and {@link #finish}
    */
   public static BulkLoader create(
       Path directory, MvccLimits limits, long compactRevision, LeaseListener leaseListener) {
     return create(directory, limits, compactRevision, leaseListener, CountIndexConfig.DEFAULT);
   }
 
-  /** For tests. */
+  /** Visible for testing. */
   static BulkLoader create(
       Path directory,
       MvccLimits limits,
@@ -99,16 +102,18 @@ public final class BulkLoader implements AutoCloseable {
   /**
    * Adds a record.
    *
-   * @throws IllegalArgumentException if it doesn't come after the one before
+   * @throws IllegalArgumentException if its revision is not greater than that of the previous
+   *     record
    */
   public void add(StoredRecord record) {
     long newest = chunk.isEmpty() ? state.revision() : chunk.get(chunk.size() - 1).main();
     boolean next = record.main() > newest || (record.main() == newest && record.sub() > lastSub);
     if (!next || record.main() <= 0 || record.sub() < 0) {
       throw new IllegalArgumentException(
-          "record %d/%d comes after %d/%d".formatted(record.main(), record.sub(), newest, lastSub));
+          "record %d/%d is out of order: the previous record is %d/%d"
+              .formatted(record.main(), record.sub(), newest, lastSub));
     }
-    // Whole revisions only: a key may change twice in one.
+    // A chunk must end at a revision boundary, because a key can change twice in one revision.
     if (record.main() > newest && (chunk.size() >= CHUNK_ROWS || chunkBytes >= CHUNK_BYTES)) {
       writeChunk();
     }
@@ -117,12 +122,10 @@ public final class BulkLoader implements AutoCloseable {
     lastSub = record.sub();
   }
 
-  /** Writes a row of a system table. */
   public void tablePut(SystemTable table, ByteString key, ByteString value) {
     addTableRow(new SystemTableRow(KeyCodec.tableKey(table, key), value));
   }
 
-  /** Removes a row of a system table. */
   public void tableDelete(SystemTable table, ByteString key) {
     addTableRow(new SystemTableRow(KeyCodec.tableKey(table, key), null));
   }
@@ -148,15 +151,16 @@ public final class BulkLoader implements AutoCloseable {
   }
 
   /**
-   * Completes the store and brings it to disk.
+   * Writes the remaining records and the store's state, and flushes them to disk.
    *
-   * @param revision the store's revision, at least that of every record
-   * @param applied the position of the log that the store stands for
+   * @param revision the store's current revision, at least that of every record
+   * @param applied the Raft term and index to record as applied
    */
   public void finish(long revision, AppliedPosition applied) {
     writeChunk();
     if (revision < state.revision() || revision < state.compactRevision()) {
-      throw new IllegalArgumentException("revision " + revision + " is older than what is there");
+      throw new IllegalArgumentException(
+          "revision " + revision + " is below the last record or the compact revision");
     }
     state =
         new StoreState(
@@ -218,7 +222,10 @@ public final class BulkLoader implements AutoCloseable {
     }
   }
 
-  /** Of a version that has no row in {@code rev}; else 0. */
+  /**
+   * Returns the mod revision if the version is below the compact revision, and so has no row in
+   * {@code rev}; otherwise 0.
+   */
   private long retainedRevision(@Nullable VersionedValue version) {
     return version == null || version.modRevision() >= state.compactRevision()
         ? 0
@@ -243,7 +250,7 @@ public final class BulkLoader implements AutoCloseable {
     VersionedValue version = toVersion(record);
     long compacted = state.compactRevision();
     if (version.modRevision() >= compacted) {
-      // What the compact revision itself replaced, nobody can read.
+      // A version that was superseded at the compact revision is no longer readable.
       VersionedValue old =
           version.modRevision() > compacted ? chain.visibleAt(version.modRevision() - 1) : null;
       boolean supersedes = old != null && !chain.isChangedAt(version.modRevision());

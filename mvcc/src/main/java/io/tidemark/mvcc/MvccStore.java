@@ -31,19 +31,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Revisions over RocksDB.
+ * A multi-version key-value store on RocksDB; the counterpart of etcd's {@code mvcc.store}.
  *
- * <p>One thread writes, the apply thread: {@link #begin}, {@link #advance} and everything on {@link
- * WriteTxn}. Everything else may be called from any thread. There is no log of its own: what was
- * not flushed is lost with the process, always as whole entries, and the caller replays its log
- * from {@link #applied()} on.
+ * <p>Only the apply thread writes: it calls {@link #begin}, {@link #advance} and the methods of
+ * {@link WriteTxn}. All other methods are thread-safe. RocksDB's WAL is disabled, so a crash loses
+ * the unflushed entries, always as whole entries. The caller then replays the Raft log after {@link
+ * #applied()}.
  *
- * <p>Throws {@link StorageException} when the storage engine fails; the store must not be used
- * further then.
+ * <p>Methods throw {@link StorageException} if RocksDB fails; the store must not be used
+ * afterwards.
  */
 public final class MvccStore implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(MvccStore.class);
-  // An empty store isn't of size zero: clients divide by it.
+  // The reported size is never zero, because clients divide by it.
   private static final long EMPTY_STORE_BYTES = 16 * 1024;
 
   private static final long DELETION_BATCH_BYTES = 1 << 20;
@@ -70,7 +70,7 @@ public final class MvccStore implements AutoCloseable {
   private volatile StoreState state;
   private volatile @Nullable Throwable failure;
 
-  // Apply thread.
+  // The fields below are confined to the apply thread.
   private final CountBucketWriter bucketWriter;
   private final RecentWriteCache recentWrites = new RecentWriteCache();
   private final SerializedWriteBatch writeBatch = new SerializedWriteBatch(4096);
@@ -93,7 +93,7 @@ public final class MvccStore implements AutoCloseable {
     this.bucketWriter = new CountBucketWriter(backend);
     this.flushScheduler =
         new FlushScheduler(backend, limits, memberName, this::onBackgroundFailure);
-    // Last what has native objects: a row that can't be read leaves none behind.
+    // Native objects are created last, so that none leaks if a metadata row cannot be read.
     this.compactor =
         new HistoryCompactor(
             backend,
@@ -106,17 +106,17 @@ public final class MvccStore implements AutoCloseable {
     this.applyReadOptions = new ReadOptions();
   }
 
-  /** As {@link #open(Path, MvccLimits, String)}, for a store that belongs to no member. */
+  /** Opens a standalone store; see {@link #open(Path, MvccLimits, String)}. */
   public static MvccStore open(Path directory, MvccLimits limits) {
     return open(directory, limits, "store");
   }
 
   /**
-   * Opens the store in {@code directory}, which is made if it isn't there, and starts its threads.
-   * Blocks on the disk for a time that doesn't depend on the number of keys, unless it has to
-   * finish a large deletion.
+   * Opens or creates the store in {@code directory} and starts its background threads. Blocks on
+   * disk I/O; the time does not depend on the number of keys, unless a deferred deletion or a
+   * format upgrade has to run.
    *
-   * @param memberName names the threads: {@code tidemark-<member>-<role>}
+   * @param memberName used in thread names
    */
   public static MvccStore open(Path directory, MvccLimits limits, String memberName) {
     return open(directory, limits, memberName, CompactionListener.NONE);
@@ -134,9 +134,8 @@ public final class MvccStore implements AutoCloseable {
   }
 
   /**
-   * As above, but its files stay as they are until {@link #enableAutoCompaction}: merging some
-   * hundred MB can wait, who starts the store for others can't. Reads take longer the longer that
-   * is.
+   * Opens the store with RocksDB auto-compaction disabled, for a faster start. Call {@link
+   * #enableAutoCompaction} once the member serves requests; reads get slower until then.
    */
   public static MvccStore openWithoutAutoCompaction(
       Path directory, MvccLimits limits, String memberName, CompactionListener listener) {
@@ -148,7 +147,7 @@ public final class MvccStore implements AutoCloseable {
         listener);
   }
 
-  /** For tests, which want small shapes. */
+  /** Visible for testing: opens the store with a custom count index configuration. */
   static MvccStore open(
       Path directory, MvccLimits limits, String memberName, CountIndexConfig indexConfig) {
     return create(
@@ -179,22 +178,25 @@ public final class MvccStore implements AutoCloseable {
     }
   }
 
-  /** Position of the last entry this store contains. */
+  /** Returns the term and index of the last applied entry. */
   public AppliedPosition applied() {
     return state.applied();
   }
 
-  /** Newest readable revision; 1 for an empty store. */
+  /** Returns the current revision, which is 1 for an empty store. */
   public long revision() {
     return state.revision();
   }
 
-  /** Oldest readable revision; -1 when never compacted. */
+  /** Returns the oldest readable revision, or -1 if the store was never compacted. */
   public long compactRevision() {
     return state.compactRevision();
   }
 
-  /** A view of what is committed; the caller closes it. Views of one state share one snapshot. */
+  /**
+   * Opens a view of the committed state; the caller must close it. Views of the same state share
+   * one RocksDB snapshot.
+   */
   public ReadView view() {
     synchronized (lifecycleLock) {
       ensureOpen();
@@ -207,17 +209,23 @@ public final class MvccStore implements AutoCloseable {
     }
   }
 
-  /** The number of views that are open now. */
+  /** Returns the number of open views. */
   public long openViews() {
     return openViews.get();
   }
 
-  /** The number of key versions that physical compaction has removed since the last call. */
+  /**
+   * Returns the number of key versions that physical compaction has removed since the last call.
+   */
   public long getAndResetCompactedVersions() {
     return compactor.getAndResetRemovedVersions();
   }
 
-  /** Begins the entry at {@code index}, which must be newer than what is applied. Thread: apply. */
+  /**
+   * Starts the write transaction for a Raft entry. Must be called on the apply thread.
+   *
+   * @param index must be greater than the applied index
+   */
   public WriteTxn begin(long term, long index) {
     checkNextIndex(index);
     WriteTxn txn =
@@ -231,7 +239,10 @@ public final class MvccStore implements AutoCloseable {
     return txn;
   }
 
-  /** Moves the position over an entry without commands. Thread: apply. */
+  /**
+   * Advances the applied index over an entry that has no commands. Must be called on the apply
+   * thread.
+   */
   public void advance(long term, long index) {
     checkNextIndex(index);
     StoreState now = state;
@@ -240,16 +251,16 @@ public final class MvccStore implements AutoCloseable {
     write(next, newBatchWriter(), 0, false);
   }
 
-  /** Brings everything committed so far to disk. Blocks. */
+  /** Flushes all committed writes to disk and blocks until they are durable. */
   public void flush() {
     withBackend(flushScheduler::flush);
   }
 
   /**
-   * Flushes, then makes a copy of the store in {@code target}, which must not exist, mostly of hard
-   * links. Blocks; reads and writes go on.
+   * Flushes the store and creates a RocksDB checkpoint, mostly of hard links, in {@code target},
+   * which must not exist. Blocks the caller, but not concurrent reads and writes.
    *
-   * @return the position inside the finished copy
+   * @return the applied position stored in the checkpoint
    */
   public AppliedPosition checkpoint(Path target) {
     withBackend(
@@ -258,27 +269,28 @@ public final class MvccStore implements AutoCloseable {
           backend.checkpoint(target);
         });
     synchronized (deletionLock) {
-      // A copy made during a deferred deletion is complete, but its position is not applied yet.
+      // A checkpoint taken during a deferred deletion is complete, but its position must not be
+      // reported before that entry is applied.
       return positionOf(target);
     }
   }
 
-  /** The position inside a copy that {@link #checkpoint} made; leaves the copy as it is. */
+  /** Reads the applied position of a {@linkplain #checkpoint checkpoint} without modifying it. */
   public static AppliedPosition positionOf(Path checkpointDirectory) {
     return CheckpointReader.readPosition(checkpointDirectory);
   }
 
   /**
-   * Size of all keys and values the store holds, superseded ones that aren't removed yet included,
-   * and the small rows that go with each change.
+   * Returns the logical database size: all keys and values, including superseded versions that
+   * physical compaction has not removed yet, plus the metadata rows of each change.
    */
   public long logicalBytes() {
     return EMPTY_STORE_BYTES + Math.max(0, state.writtenBytes() - compactor.state().removedBytes());
   }
 
   /**
-   * Memory that the store takes outside the heap, within what {@link MvccLimits} give it; 0 once
-   * closed. Any thread.
+   * Returns the off-heap memory in use, which {@link MvccLimits} bounds, or 0 if the store is
+   * closed.
    */
   public long memoryBytes() {
     if (!backend.retain()) {
@@ -291,56 +303,60 @@ public final class MvccStore implements AutoCloseable {
     }
   }
 
-  /** As {@link #logicalBytes()}, less what the running compaction has already given up. */
+  /**
+   * Returns {@link #logicalBytes()} minus the bytes that the running compaction is about to delete.
+   */
   public long logicalBytesInUse() {
     return Math.max(EMPTY_STORE_BYTES, logicalBytes() - compactor.state().pendingDeleteBytes());
   }
 
   /**
-   * Completes when everything that compaction up to {@code revision} made superfluous is removed.
-   * Completes on a thread of the store, so continue elsewhere; fails when the work fails or the
-   * store is closed first.
+   * Returns a future that completes when physical compaction has reached {@code revision}. It
+   * completes on the compaction thread, so dependent actions should run on another executor. It
+   * fails if the compaction fails or the store is closed first.
    */
   public CompletableFuture<Void> physicalCompaction(long revision) {
     return compactor.whenCompacted(revision);
   }
 
-  /** Whether a physical compaction was unfinished when the store was opened. */
+  /** Returns whether a physical compaction was unfinished when the store was opened. */
   public boolean resumedCompaction() {
     return resumedCompaction;
   }
 
   /**
-   * Completes when the files are released: with close, or with the last view that is still open.
+   * Returns a future that completes when RocksDB has released its files, which happens once the
+   * store and all its views are closed.
    */
   public CompletableFuture<Void> released() {
     return backend.released().copy();
   }
 
   /**
-   * Stops the threads, flushes and closes. Blocks for that. Views that are still open stay usable
-   * and keep the files open.
+   * Stops the background threads, flushes and closes the store, blocking until that is done. Open
+   * views remain usable and keep the files open.
    */
   @Override
   public void close() {
     close(true);
   }
 
-  /** As if the process had been killed: what isn't flushed is lost. */
+  /** Closes the store and discards unflushed writes, as a crash would. */
   public void closeWithoutFlush() {
     close(false);
   }
 
   /**
-   * Merges files in the background from now on, if that isn't so already. Nothing to do once
-   * closed. Blocks on the disk.
+   * Enables RocksDB auto-compaction. Does nothing if it is already enabled or the store is closed.
+   * Blocks on disk I/O.
    */
   public void enableAutoCompaction() {
     if (backend.retain()) {
       try {
         backend.enableAutoCompaction();
       } catch (StorageException e) {
-        // They are merged all the same; if the store is broken, the next write will say so.
+        // Auto-compaction is enabled despite the error. If the store is broken, the next write
+        // fails.
         LOG.atWarn()
             .addKeyValue("path", directory)
             .setCause(e)
@@ -352,8 +368,8 @@ public final class MvccStore implements AutoCloseable {
   }
 
   /**
-   * For a process that ends before this is closed: its exit would wait for what the engine does in
-   * the background, a compaction of gigabytes perhaps. Writes may fail from now on. Any thread.
+   * Cancels RocksDB's background work, for a process that exits without closing the store. The exit
+   * would otherwise wait for running compactions, which can be large. Writes may fail afterwards.
    */
   public void cancelBackgroundWork() {
     backend.cancelBackgroundWork();
@@ -389,7 +405,7 @@ public final class MvccStore implements AutoCloseable {
       int commands,
       boolean hasDeferredDeletions) {
     if (activeTxn != txn) {
-      throw new IllegalStateException("another entry is under way");
+      throw new IllegalStateException("another write transaction is in progress");
     }
     activeTxn = null;
     boolean compacted = next.compactRevision() != state.compactRevision();
@@ -409,7 +425,7 @@ public final class MvccStore implements AutoCloseable {
       StoreState next, TxnBatchWriter writer, int commands, boolean hasDeferredDeletions) {
     Throwable previousFailure = failure;
     if (previousFailure != null) {
-      throw new StorageException("the store has failed before", previousFailure);
+      throw new StorageException("the store is unusable after an earlier failure", previousFailure);
     }
     if (hasDeferredDeletions) {
       // New views share this snapshot until the state changes, so none sees a partial deletion.
@@ -443,11 +459,11 @@ public final class MvccStore implements AutoCloseable {
 
   private void checkNextIndex(long index) {
     if (activeTxn != null) {
-      throw new IllegalStateException("another entry is under way");
+      throw new IllegalStateException("another write transaction is in progress");
     }
     if (index <= state.index()) {
       throw new IllegalArgumentException(
-          "entry " + index + " comes after entry " + state.index() + " was applied");
+          "entry " + index + " is not after the applied index " + state.index());
     }
   }
 
@@ -485,39 +501,42 @@ public final class MvccStore implements AutoCloseable {
     return row == null ? CompactionState.INITIAL : CompactionState.decode(row);
   }
 
-  /** Thread: apply. */
+  /** Must be called on the apply thread. */
   CountBucketWriter bucketWriter() {
     return bucketWriter;
   }
 
-  /** For what one entry writes, empty. Thread: apply. */
+  /** Returns an empty batch writer for one entry. Must be called on the apply thread. */
   TxnBatchWriter newBatchWriter() {
     return new TxnBatchWriter(backend, writeBatch);
   }
 
-  /** Thread: apply. */
+  /** Must be called on the apply thread. */
   RecentWriteCache recentWrites() {
     return recentWrites;
   }
 
-  /** For tests: defers deletions early, runs them in small batches, and reports each batch. */
+  /**
+   * Visible for testing: lowers the deferral threshold and the deletion batch size, and sets a
+   * callback that runs after each batch.
+   */
   void setDeletionLimits(long supersededBytes, long batchBytes, Runnable onBatch) {
     maxSupersededBytes = supersededBytes;
     deletionBatchBytes = batchBytes;
     onDeletionBatch = onBatch;
   }
 
-  /** For tests. */
+  /** Visible for testing. */
   CountRollupBuilder rollupBuilder() {
     return rollupBuilder;
   }
 
-  /** For tests. */
+  /** Visible for testing. */
   RocksDbBackend backend() {
     return backend;
   }
 
-  /** For tests. */
+  /** Visible for testing. */
   FlushScheduler flushScheduler() {
     return flushScheduler;
   }

@@ -31,15 +31,17 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An immutable view of the store: its revision, compact revision and applied position belong
- * together with everything that is read through it, whatever is written meanwhile.
+ * An immutable snapshot of the store; the counterpart of etcd's read transaction. Its revision,
+ * compact revision and applied position are consistent with everything read through it, regardless
+ * of concurrent writes.
  *
- * <p>Any one thread at a time. Reads may block on the disk. Revision arguments that are not
- * positive mean this view's own revision. A view pins what it shows, so it must be closed soon; it
- * may outlive the store, whose files stay open until then.
+ * <p>Not thread-safe, but may be passed between threads. Reads may block on disk I/O. A revision
+ * argument of 0 or less means the view's own revision. A view pins a RocksDB snapshot, so it must
+ * be closed promptly. It may outlive the store, whose files then stay open until the view is
+ * closed.
  *
  * <p>Reads throw {@link RevisionException} for a revision outside {@code [compactRevision,
- * revision]} and {@link StorageException} when the storage engine fails.
+ * revision]} and {@link StorageException} if RocksDB fails.
  */
 public final class ReadView implements AutoCloseable {
   private final SharedSnapshot snapshot;
@@ -48,7 +50,7 @@ public final class ReadView implements AutoCloseable {
   private long remainingResponseBytes = Long.MAX_VALUE;
   private boolean closed;
 
-  /** Takes over one use of {@code snapshot}. */
+  /** Takes ownership of one reference to {@code snapshot}. */
   ReadView(SharedSnapshot snapshot, AtomicLong openViews) {
     this.openViews = openViews;
     openViews.incrementAndGet();
@@ -56,12 +58,12 @@ public final class ReadView implements AutoCloseable {
     this.reader = snapshot.reader();
   }
 
-  /** Newest revision in this view; 1 for an empty store. */
+  /** Returns the view's revision, which is 1 for an empty store. */
   public long revision() {
     return reader.state().revision();
   }
 
-  /** Oldest readable revision; -1 when the store was never compacted. */
+  /** Returns the oldest readable revision, or -1 if the store was never compacted. */
   public long compactRevision() {
     return reader.state().compactRevision();
   }
@@ -70,7 +72,7 @@ public final class ReadView implements AutoCloseable {
     return reader.state().applied();
   }
 
-  /** From now on all answers to range queries may take so many bytes together. */
+  /** Limits the total size of all subsequent range results of this view. */
   public void limitResponseBytes(long bytes) {
     remainingResponseBytes = bytes;
   }
@@ -88,9 +90,10 @@ public final class ReadView implements AutoCloseable {
   }
 
   /**
-   * Answers a range query.
+   * Executes a range query.
    *
-   * @throws ResponseTooLargeException above the limit; a smaller query may still be answered
+   * @throws ResponseTooLargeException if the result exceeds {@link #limitResponseBytes}; a smaller
+   *     query may still succeed
    */
   public RangeResult range(RangeQuery query) {
     RangeResult result = RangeExecutor.execute(checkedReader(), query, remainingResponseBytes);
@@ -98,39 +101,44 @@ public final class ReadView implements AutoCloseable {
     return result;
   }
 
-  /** The pair at {@code revision}; null if the key didn't exist then. */
+  /** Returns the key-value at {@code revision}, or null if the key did not exist then. */
   public @Nullable KeyValue get(ByteString key, long revision) {
     StoreReader storeReader = checkedReader();
     VersionedValue found = storeReader.find(key, storeReader.resolve(revision));
     return found == null ? null : found.toKeyValue(key);
   }
 
-  /** Visits the pairs at {@code revision} in ascending key order until the visitor says false. */
+  /**
+   * Visits the key-values at {@code revision} in ascending key order until the visitor returns
+   * false.
+   */
   public void forEach(KeyRange range, long revision, Predicate<KeyValue> visitor) {
     checkedReader().forEach(range, revision, visitor);
   }
 
   /**
-   * Visits the versions of a key that were made below {@code before} and can still be read, and the
-   * deletions between them, newest first, until the visitor says false. A {@code before} that is
-   * not positive means all.
+   * Visits the readable versions and tombstones of a key, newest first, until the visitor returns
+   * false.
+   *
+   * @param before the exclusive upper bound of the revisions; 0 or less for no bound
    */
   public void forEachVersion(ByteString key, long before, Predicate<KeyVersion> visitor) {
     long bound = before <= 0 ? revision() + 1 : Math.min(before, revision() + 1);
     KeyVersionScanner.visit(checkedReader(), key, bound, visitor);
   }
 
-  /** Number of keys that existed at {@code revision}. */
+  /** Returns the number of keys in {@code range} at {@code revision}. */
   public long count(KeyRange range, long revision) {
     StoreReader storeReader = checkedReader();
     return storeReader.count(range, storeReader.resolve(revision));
   }
 
   /**
-   * What happened from {@code fromRevision} on up to this view's revision. The cursor keeps what it
-   * needs: this view may be closed before it.
+   * Opens a cursor over all changes from {@code fromRevision} through this view's revision. The
+   * cursor remains valid after this view is closed.
    *
-   * @param withPrevKv whether changes carry the previous pairs, which costs a read each
+   * @param withPrevKv whether to load the previous key-value of each change, which costs one read
+   *     each
    * @throws CompactedException if {@code fromRevision} is below the compact revision
    */
   public HistoryCursor history(long fromRevision, boolean withPrevKv) {
@@ -150,12 +158,12 @@ public final class ReadView implements AutoCloseable {
   }
 
   /**
-   * As above, with the wanted changes only; a revision without any comes empty, so that a reader
-   * may stop there, or is left out if it is outside the interest's span. Cheaper than sorting them
-   * out afterwards: nothing is built for the others.
+   * Opens a cursor like {@link #history(long, boolean)} that returns only the changes that match
+   * {@code filter}, without decoding the others. A revision with no match is returned empty, so
+   * that the caller can stop there, or may be skipped if it is outside the filter's span.
    *
-   * @param maxBytes heap for one revision, copies that are made to send it included; one that takes
-   *     more comes without its changes, as {@link RevisionBatch#NOT_LOADED}
+   * @param maxBytes the heap limit for one revision, including the copies made to send it; a larger
+   *     revision is returned without its changes, as {@link RevisionBatch#NOT_LOADED}
    */
   public HistoryCursor history(long fromRevision, EventFilter filter, long maxBytes) {
     StoreReader storeReader = checkedReader();
@@ -167,11 +175,11 @@ public final class ReadView implements AutoCloseable {
   }
 
   /**
-   * All that a compacted store has to keep, ascending by revision: what a backup is made of. The
-   * cursor keeps what it needs: this view may be closed before it.
+   * Opens a cursor over the records of a backup, in ascending revision order. The cursor remains
+   * valid after this view is closed.
    *
-   * @param throttle called every few dozen rows while the cursor looks for what is older than the
-   *     compact revision; may block, and throw to give up
+   * @param throttle called every few dozen rows while the cursor reads versions below the compact
+   *     revision; may block, or throw to abort the backup
    */
   public BackupCursor backupCursor(Runnable throttle) {
     return BackupCursor.open(snapshot, checkedReader(), throttle);
@@ -181,7 +189,7 @@ public final class ReadView implements AutoCloseable {
     return checkedReader().tableGet(table, key);
   }
 
-  /** Visits a table's rows in ascending key order. */
+  /** Visits the rows of a system table in ascending key order. */
   public void tableScan(SystemTable table, BiConsumer<ByteString, ByteString> visitor) {
     tableScanWhile(
         table,
@@ -203,7 +211,10 @@ public final class ReadView implements AutoCloseable {
     return checkedReader().tableScan(table, prefix, visitor);
   }
 
-  /** Hashes what is logically there at {@code revision}. Reads the whole store: for tests. */
+  /**
+   * Computes the KV hash at {@code revision}. Reads the whole store in one call, so it is meant for
+   * tests.
+   */
   public KvHash hash(long revision) {
     StoreReader storeReader = checkedReader();
     long resolved = storeReader.resolve(revision);
@@ -212,10 +223,10 @@ public final class ReadView implements AutoCloseable {
   }
 
   /**
-   * As {@link #hash}, piece by piece. The cursor keeps what it needs: this view may be closed
-   * before it.
+   * Opens a cursor that computes the same result as {@link #hash} incrementally. The cursor remains
+   * valid after this view is closed.
    *
-   * @throws RevisionException for a revision outside the bounds
+   * @throws RevisionException if the revision is compacted or in the future
    */
   public KvHashCursor hashCursor(long revision) {
     StoreReader storeReader = checkedReader();
@@ -223,10 +234,10 @@ public final class ReadView implements AutoCloseable {
   }
 
   /**
-   * As {@link #hashCursor}, but hashes only the versions visible at {@code revision}, so the result
-   * is the same for every compact revision.
+   * Opens a cursor like {@link #hashCursor} that hashes only the versions visible at {@code
+   * revision}, so the result does not depend on the compact revision.
    *
-   * @throws RevisionException for a revision outside the bounds
+   * @throws RevisionException if the revision is compacted or in the future
    */
   public KvHashCursor visibleKeysHashCursor(long revision) {
     StoreReader storeReader = checkedReader();
@@ -242,7 +253,7 @@ public final class ReadView implements AutoCloseable {
     }
   }
 
-  /** For tests. */
+  /** Visible for testing. */
   SharedSnapshot snapshot() {
     return snapshot;
   }

@@ -32,19 +32,21 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One log entry in the making. It carries any number of commands; what a command changed shares one
- * new revision. Reads see everything done in the entry so far.
+ * The write transaction for one Raft entry; the counterpart of etcd's {@code TxnWrite}. An entry
+ * holds any number of commands, and all changes of one command share one new revision. Reads see
+ * the transaction's own writes.
  *
- * <p>The memory of an entry does not grow with the number of keys that it deletes. Once the entry
- * {@linkplain #isFull() is full}, further deletions are recorded as {@link DeferredDeletion}s, and
- * the running command must be its last.
+ * <p>Memory use does not grow with the number of deleted keys. Once the transaction {@linkplain
+ * #isFull() is full}, further deletions are recorded as {@link DeferredDeletion}s, and the current
+ * command must be its last.
  *
- * <p>Nothing is visible outside, or kept, before {@link #commit()}. Closing without a commit
- * discards the entry. Thread: apply.
+ * <p>No change is visible or stored before {@link #commit()}; closing without a commit discards
+ * them all. Confined to the apply thread.
  */
 public final class WriteTxn implements AutoCloseable {
   /**
-   * See {@link #isFull()}. It decides which commands an entry applies, so it is not configurable.
+   * The threshold of {@link #isFull()}. It determines which commands an entry applies, so it must
+   * be the same on all members and is not configurable.
    */
   static final long MAX_SUPERSEDED_BYTES = 16L << 20;
 
@@ -60,7 +62,10 @@ public final class WriteTxn implements AutoCloseable {
   private final List<RevisionBatch> batches = new ArrayList<>();
   private final List<DeferredDeletion> deferred = new ArrayList<>();
 
-  /** Encloses the keys of {@link #deferred}; null if the running command has deferred nothing. */
+  /**
+   * A range that encloses the keys of {@link #deferred}, or null if the current command has
+   * deferred nothing.
+   */
   private @Nullable KeyRange deferredSpan;
 
   private long supersededBytes;
@@ -78,58 +83,77 @@ public final class WriteTxn implements AutoCloseable {
     this.tables = new SystemTableOverlay(base);
   }
 
-  /** Reads the newest versions of {@code keysToLoad} with one call, for what comes next. */
+  /**
+   * Loads the latest versions of {@code keysToLoad} in one MultiGet, to speed up later reads and
+   * writes.
+   */
   public void prefetch(Collection<ByteString> keysToLoad) {
     keys.prefetch(keysToLoad);
   }
 
-  /** The newest revision, the finished commands of this entry included. */
+  /** Returns the current revision, including the finished commands of this transaction. */
   public long revision() {
     return keys.revision();
   }
 
-  /** The oldest readable revision, this entry's compactions included; -1 if never compacted. */
+  /**
+   * Returns the oldest readable revision, including this transaction's compactions, or -1 if the
+   * store was never compacted.
+   */
   public long compactRevision() {
     return keys.compactRevision();
   }
 
-  /** The pair as it is now, the running command's own writes included; null if there is none. */
+  /**
+   * Returns the latest key-value, including the current command's writes, or null if the key does
+   * not exist.
+   */
   public @Nullable KeyValue get(ByteString key) {
     VersionedValue newest = keys.find(key, KeyOverlay.LATEST);
     return newest == null ? null : newest.toKeyValue(key);
   }
 
   /**
-   * Answers a range query. A revision that is not positive sees the running command's own writes; a
-   * positive one must be finished and not compacted.
+   * Executes a range query. A revision of 0 or less also sees the current command's writes.
    *
-   * @throws RevisionException if it is neither
-   * @throws ResponseTooLargeException if the answer takes more than {@code maxBytes}
+   * @throws RevisionException if a positive revision is compacted or greater than {@link
+   *     #revision()}
+   * @throws ResponseTooLargeException if the result exceeds {@code maxBytes}
    */
   public RangeResult range(RangeQuery query, long maxBytes) {
     return RangeExecutor.execute(keys, query, maxBytes);
   }
 
-  /** Visits pairs in ascending key order until the visitor says false; revisions as above. */
+  /**
+   * Visits key-values in ascending key order until the visitor returns false. The revision is
+   * interpreted as in {@link #range}.
+   */
   public void forEach(KeyRange range, long revision, Predicate<KeyValue> visitor) {
     keys.forEach(range, revision, visitor);
   }
 
   /**
-   * Whether the versions that the entry has replaced or deleted take 16 MiB or more. No further
-   * command may be started then. The result depends only on the store's content and the commands.
+   * Returns whether the versions that this transaction has replaced or deleted total 16 MiB or
+   * more, in which case no further command may be started. The result depends only on the store's
+   * content and the commands.
    */
   public boolean isFull() {
     return supersededBytes >= maxSupersededBytes;
   }
 
-  /** Writes a pair for the running command and returns the one it replaced, null if none. */
+  /**
+   * Puts a key as part of the current command.
+   *
+   * @return the replaced key-value, or null if the key did not exist
+   */
   public @Nullable KeyValue put(ByteString key, ByteString value, long lease) {
     ensureKeysWritable();
     VersionChain chain = keys.chain(key);
     VersionedValue old = chain.newest();
     if (old != null && keys.isDeferred(key)) {
-      throw new IllegalStateException("the put was not announced to the preceding deleteRange");
+      throw new IllegalStateException(
+          "put of a key whose deletion was deferred; putLater must match it in the preceding"
+              + " deleteRange");
     }
     long main = keys.revision() + 1;
     long createRevision = old == null ? main : old.createRevision();
@@ -141,17 +165,20 @@ public final class WriteTxn implements AutoCloseable {
     return old == null ? null : keys.withValue(key, old).toKeyValue(key);
   }
 
-  /** Deletes a range from which the running command puts no key afterwards. */
+  /**
+   * Deletes a range and returns the number of deleted keys. The current command must not put a key
+   * in that range afterwards.
+   */
   public int deleteRange(KeyRange range, Consumer<KeyValue> deleted) {
     return deleteRange(range, key -> false, deleted);
   }
 
   /**
-   * Deletes the keys of {@code range} for the running command and returns their number.
+   * Deletes a range as part of the current command and returns the number of deleted keys.
    *
-   * @param putLater true for the keys that the running command may put afterwards, whose deletion
+   * @param putLater matches the keys that the current command may put afterwards; their deletion
    *     cannot be deferred
-   * @param deleted receives each deleted pair in ascending order
+   * @param deleted receives each deleted key-value in ascending key order
    */
   public int deleteRange(
       KeyRange range, Predicate<ByteString> putLater, Consumer<KeyValue> deleted) {
@@ -180,7 +207,7 @@ public final class WriteTxn implements AutoCloseable {
   }
 
   /**
-   * Deletes the keys that are attached to {@code lease} and returns their number. The running
+   * Deletes the keys that are attached to {@code lease} and returns their number. The current
    * command must not read or write keys afterwards.
    */
   public int deleteAttachedKeys(long lease) {
@@ -199,7 +226,10 @@ public final class WriteTxn implements AutoCloseable {
     return deleter.finish();
   }
 
-  /** Tests the keys that are attached to {@code lease} in ascending order, until one fails. */
+  /**
+   * Returns whether all keys attached to {@code lease} match. Tests them in ascending order and
+   * stops at the first mismatch.
+   */
   public boolean allAttachedKeysMatch(long lease, Predicate<ByteString> predicate) {
     return tables.scan(
         SystemTable.LEASE_KEY,
@@ -207,7 +237,7 @@ public final class WriteTxn implements AutoCloseable {
         (rowKey, empty) -> predicate.test(LeaseAttachments.attachedKey(rowKey)));
   }
 
-  /** Deletes a pair for the running command, if it is there. */
+  /** Deletes a key as part of the current command, if the key exists. */
   public void delete(ByteString key) {
     ensureKeysWritable();
     if (!keys.isDeferred(key)) {
@@ -215,12 +245,15 @@ public final class WriteTxn implements AutoCloseable {
     }
   }
 
-  /** Whether the running command has changed something. */
+  /** Returns whether the current command has changed any key. */
   public boolean hasChanges() {
     return nextSub > 0;
   }
 
-  /** Ends the running command, which takes a revision if it changed something. */
+  /**
+   * Ends the current command and returns the current revision, which is incremented if the command
+   * changed any key.
+   */
   public long finishCommand() {
     ensureOpen();
     commands++;
@@ -236,18 +269,18 @@ public final class WriteTxn implements AutoCloseable {
   }
 
   /**
-   * Makes {@code revision} the oldest readable one, at once. What nobody can read any more is
-   * removed in the background after the commit.
+   * Sets the compact revision, with immediate effect on reads. Physical compaction removes the
+   * unreadable versions in the background after the commit.
    */
   public void compact(long revision) {
     ensureOpen();
     if (revision <= keys.compactRevision() || revision > keys.revision()) {
       throw new IllegalArgumentException(
-          "can't compact at "
+          "cannot compact at revision "
               + revision
-              + " between "
+              + ": must be greater than "
               + keys.compactRevision()
-              + " and "
+              + " and at most "
               + keys.revision());
     }
     keys.compact(revision);
@@ -267,7 +300,7 @@ public final class WriteTxn implements AutoCloseable {
     tables.delete(table, key);
   }
 
-  /** Visits a table's rows in ascending key order. */
+  /** Visits the rows of a system table in ascending key order. */
   public void tableScan(SystemTable table, BiConsumer<ByteString, ByteString> visitor) {
     tables.scan(
         table,
@@ -279,13 +312,15 @@ public final class WriteTxn implements AutoCloseable {
   }
 
   /**
-   * Writes the entry with its position in one batch, makes it readable and returns what happened,
-   * ascending. The entry is over then.
+   * Writes all changes and the applied index in one write batch, makes them visible and ends the
+   * transaction.
+   *
+   * @return the changes of each new revision, in ascending order
    */
   public List<RevisionBatch> commit() {
     ensureOpen();
     if (hasChanges()) {
-      throw new IllegalStateException("the running command isn't finished");
+      throw new IllegalStateException("the current command is not finished");
     }
     TxnBatchWriter writer = store.newBatchWriter();
     writer.writeEvents(finishedEvents);
@@ -343,7 +378,10 @@ public final class WriteTxn implements AutoCloseable {
     private final long lease;
     private final int firstSub = nextSub;
 
-    /** The last key that was not deferred, which the entry holds anyway. */
+    /**
+     * The last key that was not deferred. Using it as the start key costs no memory, because the
+     * transaction already holds it.
+     */
     private ByteString from;
 
     private int deferredKeys;
@@ -395,7 +433,7 @@ public final class WriteTxn implements AutoCloseable {
 
   private void ensureOpen() {
     if (done) {
-      throw new IllegalStateException("the entry is over");
+      throw new IllegalStateException("the write transaction is closed");
     }
   }
 }

@@ -21,7 +21,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Looking for the records of a compacted store may take long: who waits can rest or give up. */
+/**
+ * Tests that the backup scan of a compacted store, which can be slow, can be throttled and
+ * cancelled.
+ */
 final class BackupCursorTest {
   private static final int KEYS = 640;
 

@@ -18,7 +18,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A checkpoint waits for one flush, and is whole whatever the engine does meanwhile. */
+/**
+ * Tests that a checkpoint holds the flushed writes and is consistent despite concurrent flushes and
+ * compactions.
+ */
 class CheckpointFilesTest {
   private static final int KEYS = 50;
 
@@ -77,7 +80,7 @@ class CheckpointFilesTest {
     }
   }
 
-  /** All families are at that entry: newest records, superseded ones, counts and revisions. */
+  /** Asserts that all column families reflect the entry at {@code index}. */
   private static void assertStoreIsAtIndex(Path copy, long index) {
     try (MvccStore store = MvccStore.open(copy, MvccLimits.defaults());
         ReadView view = store.view()) {

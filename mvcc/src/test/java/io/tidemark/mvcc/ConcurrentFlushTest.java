@@ -9,13 +9,16 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A flush has all that was written before it, also while an earlier one is under way. */
+/** Tests that a flush covers all earlier writes, even while another flush is in progress. */
 class ConcurrentFlushTest {
   private static final int ROUNDS = 40;
 
   @TempDir Path directory;
 
-  /** A put's flush has families that the next one hasn't, and that were flushed less often. */
+  /**
+   * The flush after a put includes column families that the next flush does not, and their memtable
+   * IDs are lower.
+   */
   @Test
   void aCheckpointHasTheNewestEntry() {
     try (MvccStore store = MvccStore.open(directory.resolve("db"), MvccLimits.defaults())) {

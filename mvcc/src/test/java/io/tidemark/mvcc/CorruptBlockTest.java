@@ -17,7 +17,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What can't be read isn't taken for absent: members would differ from then on. */
+/** Tests that an unreadable key is not treated as absent, which would make members diverge. */
 final class CorruptBlockTest {
   private static final String VALUE = "0kF9sLq3ZxT7";
 
@@ -40,7 +40,10 @@ final class CorruptBlockTest {
     }
   }
 
-  /** Changes each file that holds values, those of the newest records and of what happened. */
+  /**
+   * Corrupts every SST file that contains the value, in {@code cur} and {@code rev}, and returns
+   * their number.
+   */
   private int corruptSstFiles() throws IOException {
     int files = 0;
     try (Stream<Path> all = Files.list(directory)) {

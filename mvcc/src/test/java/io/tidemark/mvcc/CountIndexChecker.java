@@ -13,7 +13,7 @@ import java.util.NavigableSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** Holds the stored buckets and groups against the keys themselves. */
+/** Verifies the stored bucket and group counts against the actual keys. */
 final class CountIndexChecker {
   private final NavigableSet<ByteString> keys = sortedSet();
   private final NavigableMap<ByteString, byte[]> buckets = sortedMap();
@@ -34,7 +34,7 @@ final class CountIndexChecker {
         });
   }
 
-  /** Returns the number of buckets. */
+  /** Verifies the count index and returns the number of buckets. */
   static int check(MvccStore store) {
     CountIndexChecker checker = new CountIndexChecker(store);
     checker.checkSpans(checker.buckets);

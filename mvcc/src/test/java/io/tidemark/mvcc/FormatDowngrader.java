@@ -13,7 +13,7 @@ import io.tidemark.mvcc.schema.StoreState;
 import java.nio.file.Path;
 import java.util.Arrays;
 
-/** Makes a closed store what it would be, had a version with format 2 written it. */
+/** Rewrites a closed store in storage format 2, for upgrade tests. */
 final class FormatDowngrader {
   private static final byte[] FORMAT = ByteString.copyFromUtf8("format").toByteArray();
 

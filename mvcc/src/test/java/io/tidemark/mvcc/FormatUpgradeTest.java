@@ -26,7 +26,7 @@ import org.rocksdb.DBOptions;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 
-/** A store as format 1 had it, byte for byte, is read as if it had been written today. */
+/** Tests that the golden bytes of a format 1 store are upgraded to the current format. */
 class FormatUpgradeTest {
   private static final List<String> FORMAT_1_FAMILIES =
       List.of("default", "cur", "hist", "rev", "live", "sys");
@@ -137,7 +137,7 @@ class FormatUpgradeTest {
     writeFormat1(directory, format);
   }
 
-  /** What StorageFormatTest wrote when there was format 1: two keys, one replaced, one deleted. */
+  /** Writes the golden rows of format 1: two keys, one overwritten and one deleted. */
   private static void writeFormat1(Path at, String format) throws RocksDBException {
     RocksDB.loadLibrary();
     List<ColumnFamilyHandle> handles = new ArrayList<>();

@@ -25,7 +25,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Counts over thousands of keys, in the sizes that every store has. The model test has the rest.
+ * Tests counts over thousands of keys with the production index configuration. The model test
+ * covers the other cases.
  */
 class KeyCountTest {
   private static final long SEED = Long.getLong("counts.seed", 1);
@@ -35,7 +36,7 @@ class KeyCountTest {
   private final NavigableSet<ByteString> keys = sortedSet();
   private final NavigableMap<Long, NavigableSet<ByteString>> keysByRevision = new TreeMap<>();
 
-  @SuppressWarnings("NullAway.Init") // opened, and opened again, by the test itself
+  @SuppressWarnings("NullAway.Init") // Each test opens and reopens the store.
   private MvccStore store;
 
   private long index;
@@ -72,7 +73,9 @@ class KeyCountTest {
     store.close();
   }
 
-  /** More keys in one revision than the builder keeps in memory, made and removed again. */
+  /**
+   * One revision creates, and another deletes, more keys than the rollup builder holds in memory.
+   */
   @Test
   void aRevisionMayHoldVeryManyKeys() throws Exception {
     open();
@@ -103,7 +106,7 @@ class KeyCountTest {
     store.close();
   }
 
-  /** Closing doesn't wait for the run that is being built, and no half of it may be seen. */
+  /** Closing interrupts the rollup being built, and a partial rollup must never be used. */
   @Test
   void closesSafelyWhileRollupsAreBuilt() throws Exception {
     open();
@@ -119,7 +122,7 @@ class KeyCountTest {
     store.close();
   }
 
-  /** Such as an earlier version left when it closed. */
+  /** An earlier release could leave such rows behind when it closed. */
   @Test
   void deletesRowsOfIncompleteRollup() throws Exception {
     open();
@@ -152,7 +155,10 @@ class KeyCountTest {
     open();
   }
 
-  /** Random places, then ascending ones; some are removed again, one by one and by range. */
+  /**
+   * Puts random keys in even rounds and ascending keys in odd rounds, mixed with single and range
+   * deletions.
+   */
   private void applyRandomEntry(int round) {
     try (WriteTxn batch = store.begin(1, ++index)) {
       for (int i = 0; i < 64; i++) {
@@ -165,9 +171,9 @@ class KeyCountTest {
           batch.deleteRange(range, kv -> {});
           keys.subSet(range.key(), range.rangeEnd()).clear();
         } else if (roll < 3 && !keys.isEmpty()) {
-          ByteString victim = keys.ceiling(key) == null ? keys.first() : keys.ceiling(key);
-          batch.deleteRange(KeyRange.single(victim), kv -> {});
-          keys.remove(victim);
+          ByteString existingKey = keys.ceiling(key) == null ? keys.first() : keys.ceiling(key);
+          batch.deleteRange(KeyRange.single(existingKey), kv -> {});
+          keys.remove(existingKey);
         } else {
           batch.put(key, ByteString.EMPTY, 0);
           keys.add(key);

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** An entry that replaces more than it keeps at hand reads the same as any other. */
+/** Tests reads in a transaction that replaces more values than it can cache. */
 class LargeWriteTxnTest {
   private static final int KEYS = 40;
   private static final int VALUE_BYTES = 1 << 20;
@@ -100,7 +100,7 @@ class LargeWriteTxnTest {
     assertEquals(StoreInspector.accountedBytes(store), store.logicalBytes() - 16 * 1024);
   }
 
-  /** Whoever overwrites gets what was there, whether it's still at hand or not. */
+  /** A put returns the previous key-value whether or not its value is still cached. */
   @Test
   void overwritesReturnPrevKvBeyondTheCacheLimit() {
     long last = store.revision();

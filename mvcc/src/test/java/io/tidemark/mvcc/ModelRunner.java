@@ -32,11 +32,11 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 
-/** Does steps to a store and to the reference, and compares them. */
+/** Applies each step to both a store and the reference model, and compares the results. */
 public final class ModelRunner implements ModelStep.Visitor<Void>, AutoCloseable {
   private static final ModelStep.Entry NO_COMMANDS = new ModelStep.Entry(List.of());
 
-  // So small that splits, joins and every level of the runs come up within a few revisions.
+  // Small enough that splits, merges and every rollup level occur within a few revisions.
   static final CountIndexConfig INDEX_CONFIG = new CountIndexConfig(3, 3, 2, 2, 4);
 
   private final Path directory;
@@ -140,7 +140,10 @@ public final class ModelRunner implements ModelStep.Visitor<Void>, AutoCloseable
     }
   }
 
-  /** Where nothing is left to compact, each old version that is kept has its row, and no other. */
+  /**
+   * Asserts that, after compaction has finished, {@code settled} lists exactly the retained
+   * versions.
+   */
   private static void checkRetainedVersions(MvccStore store) {
     Set<String> expected = new TreeSet<>();
     HexFormat hex = HexFormat.of();
@@ -194,7 +197,7 @@ public final class ModelRunner implements ModelStep.Visitor<Void>, AutoCloseable
     checkCounts(store, reference, ranges);
   }
 
-  /** A store loaded with the records of this one shows the same. */
+  /** Asserts that a store bulk-loaded from this store's backup records is equal to it. */
   void checkBulkLoad() {
     Path copy = directory.resolve("loaded" + loads++);
     AppliedPosition position = new AppliedPosition(7, 9);
@@ -264,7 +267,7 @@ public final class ModelRunner implements ModelStep.Visitor<Void>, AutoCloseable
     }
   }
 
-  /** Every count that can be asked for, of some ranges. */
+  /** Checks the counts of the given ranges at every readable revision. */
   static void checkCounts(MvccStore store, ReferenceMvccStore reference, List<KeyRange> ranges) {
     CountIndexChecker.check(store);
     try (ReadView view = store.view()) {
@@ -347,7 +350,7 @@ public final class ModelRunner implements ModelStep.Visitor<Void>, AutoCloseable
 
   private static void compare(
       ReferenceMvccStore.Result expected, RangeResult result, RangeQuery query) {
-    assertEquals(expected.kvs(), ReferenceMvccStore.decodeKvs(result), () -> "pairs of " + query);
+    assertEquals(expected.kvs(), ReferenceMvccStore.decodeKvs(result), () -> "kvs of " + query);
     assertEquals(expected.count(), result.count(), () -> "count of " + query);
     assertEquals(expected.more(), result.more(), () -> "more of " + query);
   }

@@ -5,7 +5,7 @@ import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.mvcc.model.RangeQuery;
 import java.util.List;
 
-/** What the model test does to a store. */
+/** One step of the model test. */
 sealed interface ModelStep {
   <R> R accept(Visitor<R> visitor);
 
@@ -63,12 +63,15 @@ sealed interface ModelStep {
     }
   }
 
-  /** Ops of one command, then a compaction that many revisions back from the newest, or none. */
+  /**
+   * The operations of one command, followed by a compaction {@code compactBack} revisions below the
+   * current one, unless that is {@code NONE}.
+   */
   record Command(List<Op> ops, int compactBack) {
     static final int NONE = -1;
   }
 
-  /** One thing a command does. */
+  /** One operation of a command. */
   sealed interface Op {
     <R> R accept(OpVisitor<R> visitor);
   }

@@ -17,15 +17,16 @@ import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * One slice of physical compaction: walks a bounded number of rows of {@code rev} and removes the
- * versions they superseded; the last slice of a round then removes the walked rows below the target
- * with one range deletion. All rows of the target itself stay, since a watch may start there.
+ * Runs one batch of physical compaction: scans a bounded number of {@code rev} rows and deletes the
+ * versions that they superseded. The last batch of a compaction also deletes the {@code rev} rows
+ * below the target revision with one range deletion. The rows of the target revision are kept,
+ * because a watch may start there.
  */
 public final class CompactionBatchRunner {
-  // Stepping over many single deletions of one key is slow, stepping over one range deletion isn't.
+  // Iterators skip one range tombstone much faster than many point tombstones of the same key.
   private static final int RANGE_DELETE_THRESHOLD = 64;
 
-  /** Keys are held until the end of a slice, and may be as large as a request. */
+  /** Bounds the keys that a batch holds in memory; one key can be as large as a request. */
   private static final long MAX_KEY_BYTES = 4L * 1024 * 1024;
 
   private final RocksDbBackend backend;
@@ -40,7 +41,7 @@ public final class CompactionBatchRunner {
     this.listener = listener;
   }
 
-  /** Does the next slice of the round that is under way and returns the state after it. */
+  /** Runs the next batch of the compaction in progress and returns the new state. */
   public CompactionState run(CompactionState state) {
     SerializedWriteBatch batch = new SerializedWriteBatch(maxRows * 32);
     RetainedVersionsWriter retained = new RetainedVersionsWriter(backend, batch, state.nextMain());
@@ -67,7 +68,7 @@ public final class CompactionBatchRunner {
           superseded.computeIfAbsent(key, first -> new ArrayList<>(1)).add(row.prevRevision());
           removed += row.prevRowBytes();
         }
-        // A tombstone counts when it is passed, not when a later put supersedes it.
+        // A tombstone is counted when it is scanned, not when a later put supersedes it.
         versions += (row.hasPrevKv() ? 1 : 0) + (row.version().tombstone() ? 1 : 0);
         freedBytes += row.prevRowBytes() + row.bytes() + row.version().value().size();
         if (row.version().modRevision() < state.targetRevision()) {
@@ -96,14 +97,14 @@ public final class CompactionBatchRunner {
     return next;
   }
 
-  /** What was removed from the files since this was last asked, values of {@code rev} included. */
+  /** Returns the bytes deleted since the last call, including the values in {@code rev}. */
   long getAndResetFreedBytes() {
     long freed = freedBytes;
     freedBytes = 0;
     return freed;
   }
 
-  /** Key versions and tombstones removed since the last call. Any thread. */
+  /** Returns the number of key versions and tombstones removed since the last call. Thread-safe. */
   long getAndResetRemovedVersions() {
     return removedVersions.getAndSet(0);
   }
@@ -124,7 +125,10 @@ public final class CompactionBatchRunner {
     return more ? updated : updated.finish();
   }
 
-  /** Looking back to the target takes the changes behind it and no others. */
+  /**
+   * Deletes the rollups that start at or below the target. A count at the target revision needs
+   * only later ones.
+   */
   private void deleteRollups(SerializedWriteBatch batch, long target) {
     for (int level = 0; level <= backend.countIndexConfig().levels(); level++) {
       byte[] end = CountKeyCodec.rollupKey(level, target + 1);
@@ -139,7 +143,7 @@ public final class CompactionBatchRunner {
       revisions.forEach(main -> batch.singleDelete(hist, KeyCodec.histKey(key, main)));
       return;
     }
-    // Newest first on disk: the range runs from the newest to just behind the oldest.
+    // Versions sort newest first, so the range starts at the newest and ends just after the oldest.
     long oldest = revisions.get(0);
     long newest = revisions.get(revisions.size() - 1);
     batch.deleteRange(hist, KeyCodec.histKey(key, newest), KeyCodec.histKey(key, oldest - 1));

@@ -1,24 +1,24 @@
 package io.tidemark.mvcc.compaction;
 
 /**
- * Observes the write batches of physical compaction. Called on the compaction thread without a
- * lock; an exception is a fault of the store.
+ * Observes the write batches of physical compaction. Called on the compaction thread with no lock
+ * held. An exception thrown by the listener fails the store.
  */
 public interface CompactionListener {
-  /** Observes nothing. */
+  /** A listener that does nothing. */
   CompactionListener NONE = new CompactionListener() {};
 
   /**
-   * A batch is about to be written.
+   * Called before a batch is written.
    *
-   * @param last whether it records the compaction as finished
+   * @param last whether the batch records the compaction as finished
    */
   default void beforeBatch(boolean last) {}
 
   /**
-   * The batch was written; requests that wait for the compaction have not been notified yet.
+   * Called after a batch is written, before requests that wait for the compaction are notified.
    *
-   * @param last whether it recorded the compaction as finished
+   * @param last whether the batch recorded the compaction as finished
    */
   default void afterBatch(boolean last) {}
 }

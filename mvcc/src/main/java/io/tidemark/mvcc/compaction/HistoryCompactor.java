@@ -17,12 +17,12 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Removes in the background what compaction made unreadable, in slices, each one written with the
- * place where the next one goes on.
+ * Runs physical compaction in the background; the counterpart of etcd's {@code scheduleCompaction}.
+ * It deletes compacted versions in batches, and each batch stores its resume position atomically.
  *
- * <p>Owner of the sweep state and of thread {@code tidemark-<member>-sweep}. It only removes rows
- * that no revision at or above the compact revision can see, so it needs no coordination with the
- * apply thread, which never touches those.
+ * <p>Thread-safe. Owns the {@link CompactionState} and the thread {@code tidemark-<member>-sweep}.
+ * It deletes only rows that are invisible at and above the compact revision. The apply thread never
+ * touches those rows, so the two need no coordination.
  */
 public final class HistoryCompactor implements AutoCloseable {
   private final ManualCompactionScheduler manualCompactions;
@@ -38,7 +38,7 @@ public final class HistoryCompactor implements AutoCloseable {
   @GuardedBy("lock")
   private long requestedRevision;
 
-  /** Why no more work is done: a failure, or the store was closed. Null while it runs. */
+  /** The failure or close that stopped the compactor, or null while it runs. */
   @GuardedBy("lock")
   private @Nullable Throwable stopCause;
 
@@ -75,7 +75,7 @@ public final class HistoryCompactor implements AutoCloseable {
     return state;
   }
 
-  /** The compact revision is now {@code revision}. Thread: apply. */
+  /** Schedules physical compaction up to {@code revision}. Called on the apply thread. */
   public void schedule(long revision) {
     synchronized (lock) {
       requestedRevision = Math.max(requestedRevision, revision);
@@ -84,8 +84,8 @@ public final class HistoryCompactor implements AutoCloseable {
   }
 
   /**
-   * Completes on the sweep thread when everything up to {@code revision} is removed; fails if the
-   * work fails or the store is closed first.
+   * Returns a future that completes on the compaction thread when physical compaction has reached
+   * {@code revision}. It fails if the compaction fails or the store is closed first.
    */
   public CompletableFuture<Void> whenCompacted(long revision) {
     synchronized (lock) {
@@ -156,7 +156,7 @@ public final class HistoryCompactor implements AutoCloseable {
     }
   }
 
-  /** Stops after the slice that is running. Blocks for that. */
+  /** Stops the compactor and waits for the running batch to finish. */
   @Override
   public void close() {
     stop(new CancellationException("the store was closed or replaced by a snapshot"));

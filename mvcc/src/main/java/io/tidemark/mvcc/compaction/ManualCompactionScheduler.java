@@ -11,10 +11,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Hands the space of removed rows back to the file system, which may take long and which nothing
- * waits for. Owner of thread {@code tidemark-<member>-reclaim}.
+ * Reclaims the disk space of deleted rows with a manual RocksDB compaction ({@code compactRange}).
+ * This can take long, and no request waits for it.
  *
- * <p>Only the newest wish counts: one that comes while a run is under way replaces an earlier one.
+ * <p>Thread-safe. Owns the thread {@code tidemark-<member>-reclaim}. Requests that arrive during a
+ * compaction are coalesced into one.
  */
 final class ManualCompactionScheduler implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ManualCompactionScheduler.class);
@@ -45,7 +46,8 @@ final class ManualCompactionScheduler implements AutoCloseable {
   }
 
   /**
-   * Asks for the space of everything that the compaction up to {@code compactedRevision} removed.
+   * Requests a compaction that reclaims the space of the history deleted up to {@code
+   * compactedRevision}.
    */
   void schedule(long compactedRevision) {
     synchronized (lock) {
@@ -66,7 +68,10 @@ final class ManualCompactionScheduler implements AutoCloseable {
     }
   }
 
-  /** The next wish, or {@code done} when it is time to stop. */
+  /**
+   * Waits for the next request and returns its revision, or {@code done} if the scheduler is
+   * stopped.
+   */
   private long awaitRequest(long done) {
     synchronized (lock) {
       while (!stopped && requestedRevision <= done) {
@@ -82,8 +87,8 @@ final class ManualCompactionScheduler implements AutoCloseable {
   }
 
   /**
-   * Rewrites the files without what was removed. Dropping the files of the range at once would be
-   * quicker, but takes no notice of snapshots: an older view would show history with holes.
+   * Rewrites the SST files without the deleted rows. Deleting the files of the range would be
+   * faster, but it ignores snapshots, so an older view would see gaps in the history.
    */
   private void compactColumnFamilies() {
     backend.flush();
@@ -92,14 +97,14 @@ final class ManualCompactionScheduler implements AutoCloseable {
       backend.compactRange(ColumnFamily.HIST, options);
       backend.compactRange(ColumnFamily.COUNT, options);
     } catch (StorageException e) {
-      // As a rule the disk is too full to rewrite a file. That harms nobody, and after any graver
-      // fault the next write fails by itself.
+      // The usual cause is a disk too full to rewrite a file, which is harmless. After a more
+      // serious error the next write fails anyway.
       LOG.warn(
           "RocksDB compactRange failed; disk space will be reclaimed at the next compaction", e);
     }
   }
 
-  /** Cancels the run that is under way and waits for its end. */
+  /** Cancels the running compaction and waits for the thread to exit. */
   @Override
   public void close() {
     synchronized (lock) {

@@ -11,15 +11,17 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 
 /**
- * What one slice of compaction adds to {@code settled} and takes from it: the versions whose rows
- * of {@code rev} it has passed, less those that a later row has replaced. A version that came and
- * went within the slice isn't written at all.
+ * Updates the {@code settled} column family, the index of versions that survive compaction, for one
+ * compaction batch. It adds each put that the batch scans and removes the versions that those rows
+ * superseded. A version that is added and superseded within the batch is never written.
  */
 final class RetainedVersionsWriter {
   private final SerializedWriteBatch batch;
   private final int columnFamilyId;
 
-  /** The slice before may have ended inside of this revision, and have written rows of it. */
+  /**
+   * The previous batch may have ended within this revision and already written some of its rows.
+   */
   private final long firstRevision;
 
   private final NavigableMap<ByteString, Long> added = new TreeMap<>(KeyComparator::compare);
@@ -31,9 +33,9 @@ final class RetainedVersionsWriter {
   }
 
   /**
-   * The rows of {@code rev} in ascending order.
+   * Processes a {@code rev} row. Rows must be added in ascending order.
    *
-   * @param key the row's, kept until the slice ends
+   * @param key the row's user key, retained until the batch ends
    */
   void add(ByteString key, RevisionRow row) {
     long main = row.version().modRevision();
@@ -43,7 +45,7 @@ final class RetainedVersionsWriter {
     if (!row.version().tombstone()) {
       added.put(key, main);
     } else if (!row.supersedes()) {
-      remove(key, main); // put and deleted by the same revision
+      remove(key, main); // The key was put and deleted in the same revision.
     }
   }
 
@@ -53,7 +55,7 @@ final class RetainedVersionsWriter {
     }
   }
 
-  /** Writes what is left to the batch. */
+  /** Adds the surviving versions to the write batch. */
   void finish() {
     added.forEach((key, main) -> batch.beginPut(columnFamilyId, KeyCodec.settledKey(main, key), 0));
   }

@@ -13,13 +13,13 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the number of keys of each bucket and of each group of buckets. A group begins where one of
- * its buckets begins.
+ * Maintains the key count of each bucket and of each group of buckets in the count index. A group
+ * starts at the start key of its first bucket.
  *
- * <p>What has grown too large is split when an entry comes to it the next time, so that the keys to
- * split at are in the store; what has shrunk is joined with its neighbour. What is known here is
- * ahead of the store by the entry that is being written: if that fails, the store has failed.
- * Thread: apply.
+ * <p>An oversized bucket or group is split by the next entry that touches it, so that the split
+ * keys are already in the store. An undersized one is merged with its predecessor. The cached
+ * counts include the entry being written; if that write fails, the whole store has failed. Confined
+ * to the apply thread.
  */
 public final class CountBucketWriter {
   private final RocksDbBackend backend;
@@ -34,7 +34,11 @@ public final class CountBucketWriter {
     this.groups = new CountSpanCache(backend, CountKeyCodec.GROUP);
   }
 
-  /** Adds the rows that go with the keys an entry made or removed, given in ascending order. */
+  /**
+   * Adds to {@code batch} the count updates for the keys that an entry created or deleted.
+   *
+   * @param changed must be in ascending key order
+   */
   public void update(
       Iterable<Map.Entry<ByteString, VersionChain>> changed, SerializedWriteBatch batch) {
     buckets.clearIfFull();
@@ -50,7 +54,7 @@ public final class CountBucketWriter {
     updater.finish();
   }
 
-  /** One pass over the keys of an entry, ascending. */
+  /** Makes one ascending pass over the changed keys of an entry. */
   private final class Updater {
     private final SerializedWriteBatch batch;
     private @Nullable CountSpan bucket;
@@ -95,7 +99,7 @@ public final class CountBucketWriter {
     private CountSpan currentGroup(ByteString key) {
       CountSpan parentGroup = group;
       if (parentGroup == null || !parentGroup.contains(key)) {
-        throw new StorageException("a bucket lies outside its group");
+        throw new StorageException("corrupt count index: bucket is outside its group");
       }
       return parentGroup;
     }
@@ -196,7 +200,7 @@ public final class CountBucketWriter {
 
     private ByteString keyAt(RowIterator iterator, int offset) {
       if (!iterator.isValid()) {
-        throw new StorageException("the counts don't agree with the keys");
+        throw new StorageException("corrupt count index: counts do not match the stored keys");
       }
       byte[] key = iterator.key();
       return UnsafeByteOperations.unsafeWrap(key, offset, key.length - offset);

@@ -5,10 +5,11 @@ import io.tidemark.mvcc.schema.BigEndian;
 import java.util.Arrays;
 
 /**
- * How rows of the family {@code count} look.
+ * Encodes the row keys of the {@code count} column family.
  *
- * <p>Bucket and group: code, first key of the span. Run: code and level in one byte, first revision
- * of the run, first key in the row.
+ * <p>The key of a bucket or group is its type code followed by its start key. The key of a rollup
+ * row is one byte for type and level, the rollup's first revision, and the first user key in the
+ * row.
  */
 public final class CountKeyCodec {
   public static final byte BUCKET = 1;
@@ -36,12 +37,12 @@ public final class CountKeyCodec {
     return Arrays.copyOfRange(spanKey, 1, spanKey.length);
   }
 
-  /** Lower bound of what comes after all spans of a kind. */
+  /** Returns the exclusive upper bound of all span keys with the given type code. */
   public static byte[] spansUpperBound(byte code) {
     return new byte[] {(byte) (code + 1)};
   }
 
-  /** Lower bound of a run's rows. */
+  /** Returns the inclusive lower bound of a rollup's rows. */
   public static byte[] rollupKey(int level, long startRevision) {
     byte[] out = new byte[ROLLUP_PREFIX_BYTES];
     out[0] = (byte) (ROLLUP + level);

@@ -12,15 +12,19 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * Builds the runs of finished revisions in the background, each level out of the one below. A run
- * is used only when its mark is written, with it or after it, so that an interrupted one is simply
- * built again. Counts are right whatever is built; without runs they read more rows.
+ * Builds count rollups in the background, each level from the level below. A rollup lists the keys
+ * that were created or deleted in an interval of revisions.
  *
- * <p>Owner of the marks and of thread {@code tidemark-count-<member>}. It only writes rows that
- * nobody else writes, so it needs no coordination with the apply thread.
+ * <p>Readers use a rollup only once {@link CountRollupProgress} covers it. The progress is written
+ * with or after the rollup's rows, so an interrupted rollup is simply rebuilt. Counts are correct
+ * without rollups, but read more rows.
+ *
+ * <p>Owns the progress row and the thread {@code tidemark-count-<member>}. No other thread writes
+ * these rows, so it needs no coordination with the apply thread.
  */
 public final class CountRollupBuilder implements AutoCloseable {
-  // A look-back reads up to so many single revisions; waking up for each run would cost more.
+  // Waking up for every rollup would cost more than letting a historical count read this many
+  // rollups' worth of single revisions.
   private static final int ROLLUPS_PER_WAKEUP = 4;
   private static final int MAX_BATCH_BYTES = 256 * 1024;
 
@@ -65,8 +69,8 @@ public final class CountRollupBuilder implements AutoCloseable {
   }
 
   /**
-   * Keys came or went by revision {@code newest}; overwrites leave nothing to add up. Thread:
-   * apply; never blocks.
+   * Signals that revisions up to {@code newest} created or deleted keys; overwrites need no call.
+   * Called on the apply thread; never blocks.
    */
   public void onRevisionAdvanced(long newest) {
     synchronized (lock) {
@@ -77,7 +81,7 @@ public final class CountRollupBuilder implements AutoCloseable {
     }
   }
 
-  /** For tests: blocks until everything up to {@code newest} that makes a run is built. */
+  /** Visible for testing: blocks until all complete rollups up to {@code newest} are built. */
   public void awaitBuilt(long newest) throws InterruptedException {
     synchronized (lock) {
       wakeAtRevision = 0;
@@ -104,7 +108,7 @@ public final class CountRollupBuilder implements AutoCloseable {
     }
   }
 
-  /** What a run that was never finished has left would be in the way of the finished one. */
+  /** Deletes the rows of interrupted rollups, which would otherwise mix with the rebuilt rows. */
   private void deleteIncompleteRollups() {
     for (int level = 1; level <= indexConfig.levels(); level++) {
       byte[] from = CountKeyCodec.rollupKey(level, progress.builtUpTo(level));
@@ -137,7 +141,7 @@ public final class CountRollupBuilder implements AutoCloseable {
     long complete = now.revision() + 1;
     for (int level = 1; level <= indexConfig.levels() && !stopped; level++) {
       long stop = indexConfig.floorRollupStart(level, complete);
-      // A run with the compact revision inside can't be asked for: only later changes matter.
+      // Skip rollups that contain the compact revision: counts only need later changes.
       long oldest = indexConfig.ceilingRollupStart(level, Math.max(0, now.compactRevision() + 1));
       long at = Math.max(progress.builtUpTo(level), oldest);
       while (at < stop && !stopped) {
@@ -146,7 +150,7 @@ public final class CountRollupBuilder implements AutoCloseable {
         if (empty) {
           at =
               nextNonEmptyRollup(
-                  level, at, stop); // to look for it after each run would cost a fifth of all
+                  level, at, stop); // Seeking after every rollup would add about 20%.
         }
         recordProgress(level, at);
         writeIfFull();
@@ -157,7 +161,10 @@ public final class CountRollupBuilder implements AutoCloseable {
     }
   }
 
-  /** First run from {@code at} on that isn't empty; {@code stop} if there is none below. */
+  /**
+   * Returns the start revision of the first non-empty rollup at or after {@code at}, or {@code
+   * stop} if there is none before it.
+   */
   private long nextNonEmptyRollup(int level, long at, long stop) {
     if (at >= stop) {
       return at;
@@ -171,7 +178,7 @@ public final class CountRollupBuilder implements AutoCloseable {
     }
   }
 
-  /** Builds one run; false if nothing is in it. */
+  /** Builds one rollup and returns false if the level below has no rows for it. */
   private boolean buildRollup(int level, long first) {
     CountRollupRowWriter writer =
         new CountRollupRowWriter(
@@ -186,7 +193,7 @@ public final class CountRollupBuilder implements AutoCloseable {
     return found;
   }
 
-  // Rows that are written without their mark don't exist yet.
+  // A partial rollup is safe to write: readers ignore its rows until the progress covers them.
   private void writeIfFull() {
     if (batch.size() > MAX_BATCH_BYTES) {
       write();
@@ -202,7 +209,10 @@ public final class CountRollupBuilder implements AutoCloseable {
         backend.columnFamilyId(ColumnFamily.META), CountRollupProgress.key(), progress.encode());
   }
 
-  /** Nothing once stopped: the run that is under way then may lack keys. */
+  /**
+   * Writes the pending batch, unless the builder is stopped: the current rollup may then be missing
+   * keys.
+   */
   private void write() {
     if (stopped || batch.isEmpty()) {
       return;
@@ -211,7 +221,7 @@ public final class CountRollupBuilder implements AutoCloseable {
     batch = new SerializedWriteBatch(1024);
   }
 
-  /** Stops at the next key. Blocks for that. */
+  /** Stops the builder at the next key and waits for its thread to exit. */
   @Override
   public void close() {
     synchronized (lock) {

@@ -14,11 +14,11 @@ import java.util.function.ObjIntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Adds up the nets of the runs of one level that make up one of the next, key by key. Thread:
- * count.
+ * Computes one rollup by summing, per key, the deltas of the rollups one level below. Confined to
+ * the count thread.
  *
- * <p>Single revisions are many and small, so they are collected in memory, as many keys at a time
- * as fit; runs are few and may be large, so they are merged.
+ * <p>Level 0 rollups (single revisions) are many and small, so they are summed in memory, in passes
+ * of at most 8 MiB of keys. Higher levels are few and may be large, so they use a k-way merge.
  */
 final class CountRollupMerger {
   private static final int MAX_COLLECTED_BYTES = 8 << 20;
@@ -38,8 +38,9 @@ final class CountRollupMerger {
   }
 
   /**
-   * Gives the keys whose nets don't add up to zero, ascending; tells whether there was a row to
-   * read at all.
+   * Passes each key with a non-zero delta to {@code sink}, in ascending order.
+   *
+   * @return whether the level below had any rows
    */
   boolean mergeInto(ObjIntConsumer<byte[]> sink) {
     if (level > 1) {
@@ -53,7 +54,10 @@ final class CountRollupMerger {
     return foundRows;
   }
 
-  /** Returns the key to go on with, null if that was all. */
+  /**
+   * Runs one in-memory pass and returns the start key of the next pass, or null if this was the
+   * last.
+   */
   private byte @Nullable [] collect(byte[] from, ObjIntConsumer<byte[]> sink) {
     NavigableMap<byte[], Integer> deltas = new TreeMap<>(Arrays::compareUnsigned);
     byte[] bound = null;
@@ -123,7 +127,7 @@ final class CountRollupMerger {
     }
   }
 
-  /** Puts the source back with its next key; closes it when there is none, or the scan fails. */
+  /** Advances the source and requeues it, or closes it if it is exhausted or fails. */
   private boolean advance(RollupIterator source, PriorityQueue<RollupIterator> sources) {
     boolean more = false;
     try {
@@ -138,7 +142,10 @@ final class CountRollupMerger {
     return more;
   }
 
-  /** Through the cache: each scan begins with the same block of every new file. */
+  /**
+   * Opens an iterator that fills the block cache, because every scan starts with the same block of
+   * each new SST file.
+   */
   private RowIterator openIterator(int sourceLevel, long from, long end) {
     return backend.newIterator(
         ColumnFamily.COUNT,
@@ -148,7 +155,7 @@ final class CountRollupMerger {
         true);
   }
 
-  /** The keys of one run. */
+  /** Iterates over the keys of one rollup. */
   private static final class RollupIterator implements AutoCloseable {
     private final RowIterator iterator;
     private @Nullable CountRollupRowReader row;

@@ -8,8 +8,8 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How far the runs of each level are built: for level 1 and up the revision at which the next run
- * begins. Runs that a compaction made useless are passed over.
+ * The start revision of the next rollup to build, for each level from 1 up. It also advances over
+ * rollups that compaction made unnecessary. Immutable.
  */
 public final class CountRollupProgress {
   private static final byte[] KEY = "runs".getBytes(StandardCharsets.US_ASCII);
@@ -33,7 +33,7 @@ public final class CountRollupProgress {
       return empty(indexConfig);
     }
     if (row.length != indexConfig.levels() * Long.BYTES) {
-      throw new StorageException("the row of the runs has " + row.length + " bytes");
+      throw new StorageException("invalid rollup progress row: " + row.length + " bytes");
     }
     long[] builtUpTo = new long[indexConfig.levels()];
     for (int i = 0; i < builtUpTo.length; i++) {
@@ -60,7 +60,10 @@ public final class CountRollupProgress {
     return new CountRollupProgress(next);
   }
 
-  /** The highest level that has a run which begins at {@code revision}; 0 if none has. */
+  /**
+   * Returns the highest level with a built rollup that starts at {@code revision}, or 0 if there is
+   * none.
+   */
   public int levelAt(CountIndexConfig indexConfig, long revision) {
     for (int level = builtUpTo.length; level > 0; level--) {
       long revisions = indexConfig.revisionsPerRollup(level);

@@ -5,11 +5,12 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Walks the keys of one row of a run, ascending: keys that came to be (net 1) or ceased to be (net
- * -1) in the revisions of the run.
+ * Iterates in ascending order over the keys of one rollup row: those created (delta 1) or deleted
+ * (delta -1) in the rollup's revisions. Not thread-safe.
  *
- * <p>The first key stands in the row's own key. Value: sum of the nets in the run's earlier rows 8,
- * net of the first key 1, then for each further one: length 4, key, net 1. One thread.
+ * <p>The first key is part of the row key. The value holds the sum of the deltas in the rollup's
+ * earlier rows (8 bytes) and the first key's delta (1), then for each further key its length (4),
+ * the key and its delta (1).
  */
 public final class CountRollupRowReader {
   static final int VALUE_HEADER_BYTES = 8;
@@ -28,7 +29,10 @@ public final class CountRollupRowReader {
     this.position = VALUE_HEADER_BYTES;
   }
 
-  /** Moves on; false behind the last key. A new row stands on its first key. */
+  /**
+   * Advances to the next key, or returns false if there is none. A new reader is positioned on the
+   * first key.
+   */
   boolean next() {
     position++;
     if (position >= value.length) {
@@ -53,7 +57,12 @@ public final class CountRollupRowReader {
     return Arrays.compareUnsigned(keyBuffer, keyStart, keyEnd, bound, 0, bound.length) < 0;
   }
 
-  /** Sum of the nets of the run's keys up to this row's below {@code bound}; null: of all. */
+  /**
+   * Returns the sum of the deltas in the rollup's earlier rows and of this row's keys below {@code
+   * bound}.
+   *
+   * @param bound exclusive; null for no bound
+   */
   public static long sumBelow(byte[] rowKey, byte[] value, byte @Nullable [] bound) {
     long sum = BigEndian.getLong(value, 0);
     CountRollupRowReader row = new CountRollupRowReader(rowKey, value);

@@ -5,8 +5,8 @@ import java.util.Arrays;
 import java.util.function.BiConsumer;
 
 /**
- * Packs the keys of a run, which come ascending, into rows. A new one goes on with the next run
- * after {@link #finish()}. One thread.
+ * Packs the keys of a rollup, added in ascending order, into rows. The writer can be reused for the
+ * next rollup after {@link #finish()}. Not thread-safe.
  */
 public final class CountRollupRowWriter {
   private static final int MAX_KEYS_PER_ROW = 64;
@@ -20,9 +20,7 @@ public final class CountRollupRowWriter {
   private int keys;
   private long sum;
 
-  /**
-   * @param sink takes each finished row
-   */
+  /** Creates a writer that passes the key and value of each completed row to {@code sink}. */
   public CountRollupRowWriter(int level, BiConsumer<byte[], byte[]> sink) {
     this.level = level;
     this.sink = sink;
@@ -47,7 +45,7 @@ public final class CountRollupRowWriter {
     sum += delta;
   }
 
-  /** Ends the run. */
+  /** Emits the last row of the current rollup. */
   public void finish() {
     if (keys > 0) {
       finishRow();

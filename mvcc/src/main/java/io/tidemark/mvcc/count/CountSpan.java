@@ -5,19 +5,19 @@ import io.tidemark.mvcc.model.KeyComparator;
 import io.tidemark.mvcc.schema.BigEndian;
 import org.jspecify.annotations.Nullable;
 
-/** A bucket, or a group of buckets: the keys from {@code start} on below {@code end}. */
+/** A bucket or a group of buckets in the count index, covering the keys in {@code [start, end)}. */
 public final class CountSpan {
   private static final int BUCKET_ROW_BYTES = 8;
   private static final int GROUP_ROW_BYTES = 12;
 
   public final ByteString start;
 
-  /** Null for no end. */
+  /** Null if unbounded. */
   @Nullable ByteString end;
 
   long keyCount;
 
-  /** Of a group. */
+  /** Used only for groups. */
   int bucketCount;
 
   public CountSpan(ByteString start, @Nullable ByteString end, long keyCount, int bucketCount) {
@@ -32,7 +32,9 @@ public final class CountSpan {
         && (end == null || KeyComparator.compare(key, end) < 0);
   }
 
-  /** Value of the row: number of keys 8, and for a group number of buckets 4. */
+  /**
+   * Encodes the row value: the key count (8 bytes) and, for a group, the bucket count (4 bytes).
+   */
   public byte[] encode(byte code) {
     byte[] row = new byte[code == CountKeyCodec.BUCKET ? BUCKET_ROW_BYTES : GROUP_ROW_BYTES];
     BigEndian.putLong(row, 0, keyCount);

@@ -15,12 +15,12 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The buckets, or the groups, that the apply thread has met lately, as they are with all that was
- * written and with the entry in the making; the others are read when they are met. Bounded in
- * number: when it is full, it is emptied between two entries. Thread: apply.
+ * Caches recently used buckets or groups, including the changes of the entry being applied. A miss
+ * reads from RocksDB. When the cache exceeds 16,384 spans, it is cleared before the next entry.
+ * Confined to the apply thread.
  */
 final class CountSpanCache {
-  // About 300 bytes each: 5 MB.
+  // About 5 MB, at 300 bytes per span.
   private static final int MAX_CACHED_SPANS = 16_384;
 
   private final RocksDbBackend backend;
@@ -32,14 +32,17 @@ final class CountSpanCache {
     this.code = code;
   }
 
-  /** Between two entries: what is known here is in the store too. */
+  /**
+   * Clears the cache if it is full. Call only between entries, when every cached change is also in
+   * the store.
+   */
   void clearIfFull() {
     if (cache.size() > MAX_CACHED_SPANS) {
       cache.clear();
     }
   }
 
-  /** The span that {@code key} belongs to; the first one if there is none yet. */
+  /** Returns the span that contains {@code key}, or a new initial span if the index is empty. */
   CountSpan spanContaining(ByteString key) {
     Map.Entry<ByteString, CountSpan> cached = cache.floorEntry(key);
     if (cached != null && cached.getValue().contains(key)) {
@@ -50,7 +53,7 @@ final class CountSpanCache {
     return loaded;
   }
 
-  /** The span that ends where this one begins, which isn't the first one. */
+  /** Returns the predecessor of {@code span}, which must not be the first span. */
   CountSpan previousSpan(CountSpan span) {
     Map.Entry<ByteString, CountSpan> cached = cache.lowerEntry(span.start);
     if (cached != null && span.start.equals(cached.getValue().end)) {
@@ -61,7 +64,10 @@ final class CountSpanCache {
     return loaded;
   }
 
-  /** Cuts {@code span} at {@code at}; the caller says how many keys and buckets go over. */
+  /**
+   * Splits {@code span} at {@code at} and returns the upper part, which receives the given numbers
+   * of keys and buckets.
+   */
   CountSpan split(CountSpan span, ByteString at, long keys, int buckets) {
     CountSpan upper = new CountSpan(at, span.end, keys, buckets);
     span.end = at;
@@ -71,7 +77,7 @@ final class CountSpanCache {
     return upper;
   }
 
-  /** Makes {@code upper} part of {@code lower}, which ends where it begins. */
+  /** Merges {@code upper} into its predecessor {@code lower}. */
   void merge(CountSpan lower, CountSpan upper) {
     lower.end = upper.end;
     lower.keyCount += upper.keyCount;
@@ -107,7 +113,7 @@ final class CountSpanCache {
         iterator.prev();
       }
       if (!iterator.isValid() || iterator.key()[0] != code) {
-        throw new StorageException("the first span of the counts is missing");
+        throw new StorageException("corrupt count index: the first span is missing");
       }
       return decodeCurrent(iterator);
     }

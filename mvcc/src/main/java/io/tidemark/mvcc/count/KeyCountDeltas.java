@@ -7,8 +7,8 @@ import java.util.TreeMap;
 import java.util.function.BiConsumer;
 
 /**
- * Finds out which keys came to be or ceased to be in each revision and makes the rows of level 0.
- * Changes come in their order. One thread.
+ * Determines which keys each revision created or deleted, and writes them as level 0 rollup rows.
+ * Changes must be recorded in revision order. Not thread-safe.
  */
 public final class KeyCountDeltas {
   private final CountRollupRowWriter rows;
@@ -20,10 +20,10 @@ public final class KeyCountDeltas {
   }
 
   /**
-   * One change.
+   * Records one change.
    *
-   * @param existedBefore whether the key was there one revision earlier
-   * @param existsAfter whether it is there after the change
+   * @param existedBefore whether the key existed at the previous revision
+   * @param existsAfter whether the key exists after the change
    */
   public void record(long main, ByteString key, boolean existedBefore, boolean existsAfter) {
     if (main != revision) {
@@ -37,7 +37,7 @@ public final class KeyCountDeltas {
     }
   }
 
-  /** Ends the last revision. */
+  /** Emits the rows of the last revision. */
   public void finish() {
     if (!deltas.isEmpty()) {
       deltas.forEach((key, delta) -> rows.add(revision, key.toByteArray(), delta));

@@ -4,10 +4,10 @@ import io.tidemark.mvcc.read.SharedSnapshot;
 import io.tidemark.mvcc.read.StoreReader;
 
 /**
- * Makes a {@link KvHash} piece by piece, from a snapshot, so that hashing a large store needs not
- * hold a thread or the disk for long.
+ * Computes a {@link KvHash} incrementally from a snapshot, so that hashing a large store does not
+ * occupy a thread or the disk for long.
  *
- * <p>One thread at a time. Blocks on the disk. Pins what it shows until it is closed.
+ * <p>Not thread-safe. Blocks on disk I/O. Pins the snapshot until it is closed.
  */
 public final class KvHashCursor implements AutoCloseable {
   private final SharedSnapshot snapshot;
@@ -24,7 +24,7 @@ public final class KvHashCursor implements AutoCloseable {
     this.hasher = new KvHasher(reader, revision, withHistory);
   }
 
-  /** The caller must be a user of {@code snapshot}. */
+  /** Opens a cursor. The caller must hold a reference to {@code snapshot}. */
   public static KvHashCursor open(
       SharedSnapshot snapshot, StoreReader reader, long revision, boolean withHistory) {
     if (!snapshot.retain()) {
@@ -33,7 +33,7 @@ public final class KvHashCursor implements AutoCloseable {
     return new KvHashCursor(snapshot, reader, revision, withHistory);
   }
 
-  /** Looks at so many rows at most; true when all have been looked at. */
+  /** Hashes at most {@code rows} more rows and returns whether the hash is complete. */
   public boolean advance(int rows) {
     if (closed) {
       throw new IllegalStateException("the cursor is closed");
@@ -41,7 +41,7 @@ public final class KvHashCursor implements AutoCloseable {
     return hasher.advance(rows);
   }
 
-  /** The digest, once {@link #advance} has said true. */
+  /** Returns the hash. Valid only after {@link #advance} has returned true. */
   public KvHash result() {
     return new KvHash(
         revision,

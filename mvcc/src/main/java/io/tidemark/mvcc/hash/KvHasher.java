@@ -10,21 +10,20 @@ import io.tidemark.mvcc.schema.VersionedValue;
 import java.util.zip.CRC32C;
 
 /**
- * Hashes what is logically there at a revision. With history, that is every version that the
- * compact revision or a later one can see, and everything that happened from the compact revision
- * on. Without history, it is the versions visible at the revision, which no compaction changes.
+ * Hashes the store's logical content at a revision. With history, the hash covers every version
+ * visible at or after the compact revision and every change from the compact revision on. Without
+ * history, it covers only the versions visible at the revision, which compaction does not affect.
  *
- * <p>Each row contributes a hash of its own and the contributions are added up, so the result
- * doesn't depend on where a row lies: a version counts the same as the newest one and as a
- * superseded one.
+ * <p>Rows are hashed individually and the hashes are summed, so the result does not depend on
+ * whether a version is stored in {@code cur} or in {@code hist}.
  *
- * <p>One thread at a time.
+ * <p>Not thread-safe.
  */
 public final class KvHasher implements AutoCloseable {
   private static final byte VERSION_ROW = 1;
   private static final byte REV_ROW = 2;
 
-  /** The hash of no rows, the same as etcd's. Tools take 0 for a missing hash. */
+  /** The hash of an empty store, the same as etcd's. Tools treat 0 as a missing hash. */
   private static final int EMPTY_HASH = 1_084_519_789;
 
   private enum Phase {
@@ -50,17 +49,17 @@ public final class KvHasher implements AutoCloseable {
     this.iterator = openIterator(ColumnFamily.CUR, new byte[0]);
   }
 
-  /** The whole hash at once. */
+  /** Computes the hash, with history, in one call. */
   public static int compute(StoreReader reader, long revision) {
     try (KvHasher hasher = new KvHasher(reader, revision, true)) {
       while (!hasher.advance(Integer.MAX_VALUE)) {
-        // goes on
+        // Continue until all rows are hashed.
       }
       return hasher.value();
     }
   }
 
-  /** Looks at so many rows at most; true when all have been looked at. */
+  /** Hashes at most {@code rows} more rows and returns whether the hash is complete. */
   boolean advance(int rows) {
     for (int remaining = rows; remaining > 0 && phase != Phase.DONE; remaining--) {
       if (iterator.isValid() && hashCurrentRow()) {
@@ -72,16 +71,19 @@ public final class KvHasher implements AutoCloseable {
     return phase == Phase.DONE;
   }
 
-  /** The hash, once {@link #advance} has come to the end. */
+  /** Returns the hash. Valid only after {@link #advance} has returned true. */
   int value() {
     if (phase != Phase.DONE) {
-      throw new IllegalStateException("rows are left");
+      throw new IllegalStateException("the hash is not complete");
     }
     long folded = mix(sum);
     return sum == 0 ? EMPTY_HASH : (int) (folded ^ (folded >>> 32));
   }
 
-  /** Adds the row that the scan stands on; false if no later one of this part counts. */
+  /**
+   * Hashes the iterator's current row, or returns false if the rest of this phase is above the
+   * revision.
+   */
   private boolean hashCurrentRow() {
     return switch (phase) {
       case NEWEST -> addNewest();
@@ -168,7 +170,7 @@ public final class KvHasher implements AutoCloseable {
     sum += mix(crc.getValue() | (long) version.value().size() << 32);
   }
 
-  /** Spreads every input bit over the whole result, so that sums of rows don't cancel out. */
+  /** Applies the SplitMix64 finalizer, so that row hashes do not cancel out in the sum. */
   private static long mix(long value) {
     long mixed = (value ^ (value >>> 30)) * 0xbf58476d1ce4e5b9L;
     mixed = (mixed ^ (mixed >>> 27)) * 0x94d049bb133111ebL;

@@ -13,15 +13,15 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Everything a compacted store has to keep, ascending by revision: of each key the version that is
- * visible at the compact revision, then all changes from the compact revision on, deletions
- * included. Loading these records with {@link BulkLoader} gives an equal store.
+ * Iterates over the records of a backup in ascending revision order: first the older versions that
+ * are visible at the compact revision, then all changes from the compact revision on, including
+ * tombstones. Loading these records with {@link BulkLoader} yields an equal store.
  *
- * <p>One thread at a time. Blocks on the disk. Holds a few MB of rows, or those of a single
- * revision.
+ * <p>Not thread-safe. Blocks on disk I/O. Buffers a few MB of rows, or the rows of one revision.
  */
 public final class BackupCursor implements AutoCloseable {
-  // An open iterator pins memtables and files that are gone otherwise; a snapshot alone doesn't.
+  // The iterator is reopened periodically because, unlike a snapshot, it pins obsolete memtables
+  // and SST files.
   private static final int MAX_ROWS_PER_ITERATOR = 8_192;
   private static final long MAX_BYTES_PER_ITERATOR = 16L * 1024 * 1024;
 
@@ -41,7 +41,7 @@ public final class BackupCursor implements AutoCloseable {
     this.from = KeyCodec.revKey(Math.max(0, reader.state().compactRevision()), 0);
   }
 
-  /** The caller must be a user of {@code snapshot}. */
+  /** Opens a cursor. The caller must hold a reference to {@code snapshot}. */
   public static BackupCursor open(SharedSnapshot snapshot, StoreReader reader, Runnable throttle) {
     if (!snapshot.retain()) {
       throw new IllegalStateException("the view is closed");
@@ -54,7 +54,7 @@ public final class BackupCursor implements AutoCloseable {
     }
   }
 
-  /** The next record; null when there are no more. */
+  /** Returns the next record, or null at the end. */
   public @Nullable StoredRecord next() {
     if (closed) {
       throw new IllegalStateException("the cursor is closed");
@@ -89,7 +89,7 @@ public final class BackupCursor implements AutoCloseable {
     current.next();
     bytes += value.length;
     if (++rows >= MAX_ROWS_PER_ITERATOR || bytes >= MAX_BYTES_PER_ITERATOR) {
-      from = Arrays.copyOf(key, key.length + 1); // the smallest key behind this one
+      from = Arrays.copyOf(key, key.length + 1); // The smallest key after this one.
       current.close();
       iterator = null;
     }

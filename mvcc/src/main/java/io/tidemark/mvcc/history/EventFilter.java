@@ -4,17 +4,20 @@ import com.google.protobuf.ByteString;
 import io.tidemark.mvcc.model.KeyRange;
 
 /**
- * What somebody who reads the past wants of it. Asked about each change, on the reader's thread,
- * with a key that is good for the call only.
+ * Selects the changes that a {@link HistoryCursor} returns. Called for each change on the cursor's
+ * thread. The key argument is valid only during the call.
  */
 public interface EventFilter {
-  /** No wanted key lies outside it. Asked once; the narrower, the less is asked afterwards. */
+  /**
+   * Returns a range that encloses all matching keys. Called once; a narrower range lets the cursor
+   * skip more rows without calling {@link #matches}.
+   */
   default KeyRange span() {
     return KeyRange.ALL;
   }
 
   boolean matches(ByteString key, boolean deletion);
 
-  /** Asked about wanted changes only. Each previous pair costs a read. */
+  /** Returns whether to load the previous key-value of a matching change, which costs one read. */
   boolean needsPrevKv(ByteString key, boolean deletion);
 }

@@ -19,39 +19,44 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Replays what happened, one whole revision after the other, ascending, from a snapshot.
+ * Replays the changes in a snapshot, one whole revision at a time, in ascending order.
  *
- * <p>One thread at a time. Blocks on the disk. The deletions at the compact revision are kept, so a
- * replay from there shows them; previous pairs at that revision are compacted and absent.
+ * <p>Not thread-safe. Blocks on disk I/O. A replay from the compact revision includes that
+ * revision's tombstones, but not its previous key-values, which are compacted.
  */
 public final class HistoryCursor implements AutoCloseable {
-  /** Heap cost of a change beside its bytes: rows, pairs and events, and places in lists. */
+  /**
+   * Estimated heap overhead per change: the row, key-value and event objects and their list slots.
+   */
   private static final int CHANGE_OVERHEAD_BYTES = 256;
 
-  /** Each byte is in the heap as read and as sent. */
+  /** Each byte is on the heap twice: as read and as encoded for sending. */
   private static final int HEAP_COPIES = 2;
 
-  /** From here on an array takes up to twice its size. */
+  /** An array of this size or more can occupy up to twice its size on the heap. */
   private static final int LARGE_ARRAY_BYTES = 256 * 1024;
 
-  /** Enough of most rows to see whose they are. */
+  /** Long enough to contain the user key of most rows. */
   private static final int ROW_PREFIX_BYTES = 256;
 
-  /** After passing over so much, a revision comes even if it is empty: a reader may stop there. */
+  /**
+   * After skipping this many bytes, the cursor returns a revision even if it is empty, so that the
+   * caller can stop.
+   */
   static final int MAX_SKIPPED_BYTES = 32 * 1024;
 
   /**
-   * What a replay shows.
+   * The filter and memory limit of a replay.
    *
-   * @param maxBytes heap for one revision and what is sent of it; one that takes more comes without
-   *     changes and as {@link RevisionBatch#NOT_LOADED}
+   * @param maxBytes the heap limit for one revision, including the copy that is sent; a larger
+   *     revision is returned without its changes, as {@link RevisionBatch#NOT_LOADED}
    */
   public record ScanOptions(EventFilter filter, long maxBytes) {}
 
   /**
-   * A wanted row.
+   * A row that matches the filter.
    *
-   * @param withPrevKv whether the pair before it is wanted, too
+   * @param withPrevKv whether to load its previous key-value
    */
   private record MatchedRow(RevisionRow row, boolean withPrevKv) {}
 
@@ -60,19 +65,21 @@ public final class HistoryCursor implements AutoCloseable {
   private final RowIterator iterator;
   private final ScanOptions options;
 
-  /** The first key of the interest's span. */
+  /** The inclusive start of the filter's span. */
   private final byte[] spanStart;
 
-  /** The first key behind it; null if there is none. */
+  /** The exclusive end of the filter's span, or null if it is unbounded. */
   private final byte @Nullable [] spanEnd;
 
-  /** The key of the row on which the scan stands. */
+  /** The key of the iterator's current row. */
   private final byte[] rowKey = new byte[KeyCodec.REV_KEY_BYTES];
 
-  /** How that row begins. Most rows are nobody's and are never read whole. */
+  /**
+   * The first bytes of the current row's value. Most rows do not match and are never read in full.
+   */
   private final byte[] rowPrefix = new byte[ROW_PREFIX_BYTES];
 
-  /** The wanted rows of the revision. */
+  /** The matching rows of the current revision. */
   private final List<MatchedRow> matched = new ArrayList<>();
 
   private boolean valid;
@@ -98,22 +105,24 @@ public final class HistoryCursor implements AutoCloseable {
     this.spanEnd = span.isUnbounded() ? null : span.exclusiveEnd().toByteArray();
   }
 
-  /** The caller must be a user of {@code snapshot}. */
+  /** Opens a cursor. The caller must hold a reference to {@code snapshot}. */
   public static HistoryCursor open(
       SharedSnapshot snapshot, StoreReader reader, long from, ScanOptions options) {
     if (!snapshot.retain()) {
       throw new IllegalStateException("the view is closed");
     }
     byte[] start = KeyCodec.revKey(from, 0);
-    // Read once, so it should not push out of the cache what is read again and again.
+    // These rows are read once, so they must not evict hot blocks from the block cache.
     RowIterator iterator =
         reader.backend().newIterator(ColumnFamily.REV, reader.snapshot(), start, null, false);
     return new HistoryCursor(snapshot, reader, iterator, from, options);
   }
 
   /**
-   * Moves to the next revision, wanted or not; false at the view's newest one. Most of those that
-   * changed nothing in the interest's span are left out.
+   * Advances to the next revision, which may have no matching changes. Most revisions with no
+   * change in the filter's span are skipped.
+   *
+   * @return false if the snapshot has no more revisions
    */
   public boolean next() {
     if (closed) {
@@ -154,10 +163,10 @@ public final class HistoryCursor implements AutoCloseable {
   }
 
   /**
-   * Allocates nothing: a million rows would fill the heap's space for new objects several times,
-   * and each collection stops the member's writes. May end inside a revision.
+   * Skips rows outside the filter's span, and may stop within a revision. Does not allocate: a long
+   * scan would otherwise cause young GCs, which pause the member's writes.
    *
-   * @return their bytes
+   * @return the number of bytes skipped
    */
   private long skipRowsOutsideSpan() {
     long skipped = 0;
@@ -215,18 +224,18 @@ public final class HistoryCursor implements AutoCloseable {
   }
 
   /**
-   * What {@link #next()} moved to. Changes that aren't wanted are left out, but their bytes count,
-   * and so do those of the revisions that were left out before it.
+   * Returns the revision that {@link #next()} moved to, with only its matching changes. Its byte
+   * count also includes the filtered changes and the revisions skipped before it.
    */
   public RevisionBatch batch() {
     RevisionBatch current = batch;
     if (current == null) {
-      throw new IllegalStateException("the cursor stands on no revision");
+      throw new IllegalStateException("the cursor is not positioned on a revision");
     }
     return current;
   }
 
-  /** The revision that comes next: where another cursor would have to start to go on. */
+  /** Returns the next revision to read, from which a new cursor can resume. */
   public long position() {
     return position;
   }
@@ -257,7 +266,8 @@ public final class HistoryCursor implements AutoCloseable {
     return reader.backend().multiGet(ColumnFamily.HIST, keys, reader.options());
   }
 
-  // A previous pair of the compact revision is below it, so it is gone, physically yet or not.
+  // The previous key-value of a change at the compact revision is compacted, even if it is still on
+  // disk.
   private boolean needsPrevKv(RevisionRow row) {
     return row.hasPrevKv()
         && row.version().modRevision() > reader.state().compactRevision()
@@ -267,8 +277,7 @@ public final class HistoryCursor implements AutoCloseable {
   private static KeyValue decodePrevious(RevisionRow row, byte @Nullable [] hist) {
     ByteString key = row.key();
     if (hist == null) {
-      throw new StorageException(
-          "no superseded version at revision " + row.prevRevision() + " of a key");
+      throw new StorageException("missing superseded version at revision " + row.prevRevision());
     }
     return VersionedValue.decodeHistRow(row.prevRevision(), hist).toKeyValue(key);
   }

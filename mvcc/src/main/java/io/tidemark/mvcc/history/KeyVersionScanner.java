@@ -11,17 +11,20 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Walks one key's kept versions, newest first.
+ * Scans the retained versions of one key, newest first.
  *
- * <p>Rows of {@code hist} say when they were superseded; where no newer version begins there, the
- * key was deleted there.
+ * <p>Each {@code hist} row records the revision that superseded it. If no newer version starts at
+ * that revision, the key was deleted there.
  */
 public final class KeyVersionScanner {
   private final StoreReader reader;
   private final ByteString key;
   private final Predicate<KeyVersion> visitor;
 
-  /** Where what was shown last begins: versions shown from now on end there, or are deleted. */
+  /**
+   * The revision of the last visited version. An older version that was superseded below this
+   * revision was deleted.
+   */
   private long lastVisitedRevision;
 
   private KeyVersionScanner(
@@ -33,8 +36,8 @@ public final class KeyVersionScanner {
   }
 
   /**
-   * Visits those that were made below {@code before}, deletions included, until the visitor says
-   * false. What nobody can read at the compact revision or later is left out.
+   * Visits the versions and tombstones below {@code before} until the visitor returns false.
+   * Compacted versions are skipped.
    */
   public static void visit(
       StoreReader reader, ByteString key, long before, Predicate<KeyVersion> visitor) {
@@ -68,7 +71,7 @@ public final class KeyVersionScanner {
     if (superseded < lastVisitedRevision && !emit(superseded, null)) {
       return false;
     }
-    // One that was deleted in the revision that made it was never there.
+    // A version that was deleted in the revision that created it was never visible.
     return main == superseded || emit(main, VersionedValue.decodeHistRow(main, row));
   }
 

@@ -22,17 +22,18 @@ import org.jspecify.annotations.Nullable;
 import org.rocksdb.ReadOptions;
 
 /**
- * The versions that are older than the compact revision and visible at it, ascending by revision.
- * One thread.
+ * Iterates in ascending revision order over the versions that are older than the compact revision
+ * but still visible at it. Not thread-safe.
  *
- * <p>{@code settled} tells which there are, up to where physical compaction has come; {@code rev}
- * does from there on. Both name some that can't be seen any more: their rows say so, which are
- * fetched for a few at a time, so that nobody waits long for a pause.
+ * <p>Candidates come from {@code settled} for the revisions that physical compaction has processed,
+ * and from {@code rev} for the rest. Some candidates are no longer visible, which only their {@code
+ * cur} or {@code hist} rows show. Those rows are fetched in small batches, so that the throttle
+ * runs often.
  */
 final class RetainedVersionsCursor implements AutoCloseable {
   private static final int SCAN_BATCH_ROWS = 64;
 
-  /** So few that they may all be as large as a value can be. */
+  /** Small enough that every row can have a value of the maximum size. */
   private static final int FETCH_BATCH_ROWS = 8;
 
   private static final Comparator<StoredRecord> BY_REVISION =
@@ -48,17 +49,17 @@ final class RetainedVersionsCursor implements AutoCloseable {
   private final ReadOptions options;
   private final long end;
 
-  /** First revision with rows of {@code rev} that physical compaction hasn't passed. */
+  /** The first revision that physical compaction has not fully processed. */
   private final long firstUncompactedRevision;
 
   private final Runnable throttle;
 
-  /** Found, not fetched yet. */
+  /** Candidates that are scanned but not yet fetched. */
   private final ArrayDeque<VersionRef> pendingRefs = new ArrayDeque<>();
 
   private final ArrayDeque<StoredRecord> ready = new ArrayDeque<>();
 
-  /** All that is older was found. */
+  /** The next revision to scan. */
   private long from;
 
   RetainedVersionsCursor(StoreReader reader, Runnable throttle) {
@@ -93,7 +94,7 @@ final class RetainedVersionsCursor implements AutoCloseable {
     return ready.poll();
   }
 
-  /** The places of the next revisions, as whole revisions. */
+  /** Scans the next candidates, stopping at a revision boundary. */
   private Set<VersionRef> scanRefs() {
     boolean compacted = from < firstUncompactedRevision;
     long stop = compacted ? firstUncompactedRevision : end;
@@ -124,7 +125,10 @@ final class RetainedVersionsCursor implements AutoCloseable {
     return found;
   }
 
-  /** Whole revisions, since only the records know their place inside one. */
+  /**
+   * Takes the next candidates to fetch. Takes whole revisions, because only the fetched records
+   * have the sub-revision to sort by.
+   */
   private List<VersionRef> takeBatch() {
     List<VersionRef> taken = new ArrayList<>(FETCH_BATCH_ROWS);
     long last = 0;

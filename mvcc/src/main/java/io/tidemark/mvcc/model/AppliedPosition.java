@@ -1,7 +1,7 @@
 package io.tidemark.mvcc.model;
 
-/** Term and index of the last log entry that a store contains. */
+/** The term and index of the last Raft entry applied to a store. */
 public record AppliedPosition(long term, long index) {
-  /** A store that has seen no entry. */
+  /** The position of a store that has applied no entry. */
   public static final AppliedPosition INITIAL = new AppliedPosition(0, -1);
 }

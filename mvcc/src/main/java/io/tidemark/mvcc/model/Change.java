@@ -4,12 +4,11 @@ import io.tidemark.api.mvccpb.KeyValue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One put or deletion inside a revision.
+ * One put or delete within a revision; the counterpart of {@code mvccpb.Event}.
  *
- * @param deletion whether the key was deleted
- * @param current the new pair; for a deletion only the key and the deletion's revision
- * @param previous the pair as it was one revision before; null for a put that created the key, for
- *     a deletion of a key that was not there then, when compaction took it, or when it was not
- *     asked for
+ * @param current the new key-value; for a delete, only the key and the revision of the delete are
+ *     set
+ * @param previous the key-value at the previous revision, or null if the key did not exist then,
+ *     that version is compacted, or it was not requested
  */
 public record Change(boolean deletion, KeyValue current, @Nullable KeyValue previous) {}

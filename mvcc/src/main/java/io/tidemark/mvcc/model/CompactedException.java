@@ -1,12 +1,15 @@
 package io.tidemark.mvcc.model;
 
-/** The revision is below the compact revision, which is {@link #nearestRevision()}. */
+/**
+ * Thrown if the requested revision is below the compact revision, which {@link #nearestRevision()}
+ * returns. The counterpart of etcd's {@code ErrCompacted}.
+ */
 public final class CompactedException extends RevisionException {
   private static final long serialVersionUID = 1L;
 
   public CompactedException(long requested, long compactRevision) {
     super(
-        "revision " + requested + " is compacted, the oldest one kept is " + compactRevision,
+        "revision " + requested + " has been compacted; the compact revision is " + compactRevision,
         requested,
         compactRevision);
   }

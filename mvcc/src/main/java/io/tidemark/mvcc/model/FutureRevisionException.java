@@ -1,12 +1,15 @@
 package io.tidemark.mvcc.model;
 
-/** The revision is above the current one, which is {@link #nearestRevision()}. */
+/**
+ * Thrown if the requested revision is above the current revision, which {@link #nearestRevision()}
+ * returns. The counterpart of etcd's {@code ErrFutureRev}.
+ */
 public final class FutureRevisionException extends RevisionException {
   private static final long serialVersionUID = 1L;
 
   public FutureRevisionException(long requested, long revision) {
     super(
-        "revision " + requested + " is in the future, the newest one is " + revision,
+        "revision " + requested + " is a future revision; the current revision is " + revision,
         requested,
         revision);
   }

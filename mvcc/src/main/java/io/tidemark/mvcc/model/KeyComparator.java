@@ -4,22 +4,22 @@ import com.google.protobuf.ByteString;
 import java.nio.ByteBuffer;
 
 /**
- * The order of keys, by unsigned bytes. Compares many bytes at a time where keys have long prefixes
- * in common; protobuf's own comparator takes one byte after the other.
+ * Compares keys in unsigned lexicographic order. It compares long common prefixes many bytes at a
+ * time, whereas protobuf's comparator goes byte by byte.
  *
- * <p>Tables of client keys are sorted by this order rather than hashed: {@link ByteString#hashCode}
+ * <p>Maps of client keys are sorted by this order rather than hashed: {@link ByteString#hashCode}
  * is a fixed polynomial, so a client could make all of its keys collide.
  */
 public final class KeyComparator {
-  /** So many bytes one by one cost less than allocating the four buffers. */
+  /** Up to this length, a bytewise comparison is cheaper than allocating the four buffers. */
   private static final int BYTEWISE_THRESHOLD = 32;
 
-  /** Long keys that agree in so many bytes probably share a long prefix. */
+  /** Long keys that match in this many leading bytes probably share a long prefix. */
   private static final int PROBE_BYTES = 2;
 
   private KeyComparator() {}
 
-  /** As a {@link java.util.Comparator} does. */
+  /** Compares two keys, following the contract of {@link java.util.Comparator#compare}. */
   public static int compare(ByteString left, ByteString right) {
     int common = Math.min(left.size(), right.size());
     int bytewiseLength = common > BYTEWISE_THRESHOLD ? PROBE_BYTES : common;

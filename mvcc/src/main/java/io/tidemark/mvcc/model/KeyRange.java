@@ -5,14 +5,14 @@ import java.util.Objects;
 import java.util.function.Function;
 
 /**
- * A set of keys as the wire spells it: an empty {@code rangeEnd} means the single {@code key}, a
- * {@code rangeEnd} of one zero byte means every key from {@code key} on, anything else the
- * half-open interval {@code [key, rangeEnd)} in unsigned byte order.
+ * A key range in the convention of etcd's API. An empty {@code rangeEnd} means the single {@code
+ * key}, and a {@code rangeEnd} of one zero byte means all keys from {@code key} on. Any other value
+ * means the half-open interval {@code [key, rangeEnd)} in unsigned byte order.
  */
 public record KeyRange(ByteString key, ByteString rangeEnd) {
   private static final ByteString OPEN_END = ByteString.copyFrom(new byte[] {0});
 
-  /** Every key there can be. */
+  /** The whole keyspace. */
   public static final KeyRange ALL = new KeyRange(ByteString.EMPTY, OPEN_END);
 
   public KeyRange {
@@ -20,17 +20,17 @@ public record KeyRange(ByteString key, ByteString rangeEnd) {
     Objects.requireNonNull(rangeEnd, "rangeEnd");
   }
 
-  /** The range that holds {@code key} only. */
+  /** Returns the range that contains only {@code key}. */
   public static KeyRange single(ByteString key) {
     return new KeyRange(key, ByteString.EMPTY);
   }
 
-  /** Every key from {@code key} on. */
+  /** Returns the range of all keys greater than or equal to {@code key}. */
   public static KeyRange from(ByteString key) {
     return new KeyRange(key, OPEN_END);
   }
 
-  /** Every key that begins with {@code prefix}; all keys for an empty prefix. */
+  /** Returns the range of all keys that start with {@code prefix}, which may be empty. */
   public static KeyRange prefix(ByteString prefix) {
     for (int i = prefix.size() - 1; i >= 0; i--) {
       int unsigned = prefix.byteAt(i) & 0xff;
@@ -43,7 +43,10 @@ public record KeyRange(ByteString key, ByteString rangeEnd) {
     return from(prefix);
   }
 
-  /** The narrowest range that has the keys of all these in it; every key when there are none. */
+  /**
+   * Returns the smallest range that contains the keys of all items, or {@link #ALL} if there are no
+   * items.
+   */
   public static <T> KeyRange enclosing(Iterable<T> items, Function<T, ByteString> keyOf) {
     ByteString lowest = null;
     ByteString highest = ByteString.EMPTY;
@@ -52,7 +55,7 @@ public record KeyRange(ByteString key, ByteString rangeEnd) {
       lowest = lowest == null || KeyComparator.compare(key, lowest) < 0 ? key : lowest;
       highest = KeyComparator.compare(key, highest) > 0 ? key : highest;
     }
-    // Copies: keys may hold on to the rows or requests that they came in.
+    // Copy the bounds, so that they do not pin the rows or requests that back the keys.
     return lowest == null
         ? ALL
         : new KeyRange(
@@ -60,7 +63,7 @@ public record KeyRange(ByteString key, ByteString rangeEnd) {
             ByteString.copyFrom(highest.concat(OPEN_END).toByteArray()));
   }
 
-  /** An interval that has this range and the other in it, and nothing beyond both. */
+  /** Returns the smallest interval that contains both this range and {@code other}. */
   public KeyRange span(KeyRange other) {
     ByteString lowest = KeyComparator.compare(key, other.key) <= 0 ? key : other.key;
     if (isUnbounded() || other.isUnbounded()) {
@@ -71,7 +74,7 @@ public record KeyRange(ByteString key, ByteString rangeEnd) {
     return new KeyRange(lowest, KeyComparator.compare(end, otherEnd) >= 0 ? end : otherEnd);
   }
 
-  /** The first key behind a range that has an end. */
+  /** Returns the first key after this range, which must be bounded. */
   public ByteString exclusiveEnd() {
     return isSingle() ? key.concat(OPEN_END) : rangeEnd;
   }
@@ -84,12 +87,12 @@ public record KeyRange(ByteString key, ByteString rangeEnd) {
     return rangeEnd.size() == 1 && rangeEnd.byteAt(0) == 0;
   }
 
-  /** True when no key can be inside. */
+  /** Returns whether the range cannot contain any key. */
   public boolean isEmpty() {
     return !isSingle() && !isUnbounded() && KeyComparator.compare(key, rangeEnd) >= 0;
   }
 
-  /** Whether a key can be in both, neither of which is empty. */
+  /** Returns whether the ranges overlap. Neither may be empty. */
   public boolean intersects(KeyRange other) {
     return endsAfter(other.key) && other.endsAfter(key);
   }

@@ -4,8 +4,8 @@ import io.tidemark.api.mvccpb.KeyValue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a key became at a revision.
+ * The state of a key as of a revision that changed it.
  *
- * @param kv the key as it is from there on; null if it was deleted
+ * @param kv the new key-value, or null if the revision deleted the key
  */
 public record KeyVersion(long revision, @Nullable KeyValue kv) {}

@@ -3,19 +3,22 @@ package io.tidemark.mvcc.model;
 import java.time.Duration;
 
 /**
- * Memory and pacing of one store.
+ * The memory limits, thresholds and rate limits of a store.
  *
- * @param blockCacheBytes cache for blocks, indexes and filters, shared by all families
- * @param memtableBytes size at which a family's memtable is written out
- * @param memtablesTotalBytes size of all memtables together at which they are written out
- * @param flushBytes written bytes after which the background flush runs
- * @param flushCommands commands after which the background flush runs
- * @param compactionBatchRows rows that one slice of physical compaction looks at
- * @param compactionSleepInterval pause between two slices of one compaction; none unless positive
- * @param reclaimThresholdBytes removed bytes after which freed space is handed back to the file
- *     system
- * @param backgroundBytesPerSecond ceiling for flushes and compactions together; the engine goes as
- *     far below it as it can, to a twentieth, so that the log's writes find the disk free
+ * @param blockCacheBytes size of the block cache for data, index and filter blocks, shared by all
+ *     column families
+ * @param memtableBytes size at which the memtable of one column family is flushed
+ * @param memtablesTotalBytes total size of all memtables at which they are flushed
+ * @param flushBytes bytes written that trigger a background flush
+ * @param flushCommands commands applied that trigger a background flush
+ * @param compactionBatchRows rows scanned per batch of physical compaction
+ * @param compactionSleepInterval pause between batches of physical compaction; no pause unless
+ *     positive
+ * @param reclaimThresholdBytes bytes deleted that trigger a manual RocksDB compaction to reclaim
+ *     disk space
+ * @param backgroundBytesPerSecond maximum combined write rate of RocksDB flushes and compactions;
+ *     the rate limit is kept as low as possible, down to 1/20 of this, to leave disk bandwidth for
+ *     the Raft log
  * @param openFiles SST files that RocksDB keeps open ({@code max_open_files})
  */
 public record MvccLimits(
@@ -31,7 +34,7 @@ public record MvccLimits(
     int openFiles) {
   private static final long MIB = 1024 * 1024;
 
-  // No limit would mean that opening a store opens every file, thousands for some 10 GB.
+  // Without a limit, RocksDB opens every SST file at startup, which is thousands for a large store.
   private static final int MAX_OPEN_FILES = 100_000;
 
   public MvccLimits {
@@ -48,7 +51,7 @@ public record MvccLimits(
     }
   }
 
-  /** Bounds under which an idle member stays small. */
+  /** Returns the default limits, which keep the memory of an idle member low. */
   public static MvccLimits defaults() {
     return new MvccLimits(
         64 * MIB,
@@ -64,8 +67,9 @@ public record MvccLimits(
   }
 
   /**
-   * Divides {@code bytes} between the memtables, which gain nothing from more than 64 MiB, and the
-   * block cache. Scans, files being written and the allocator come on top.
+   * Returns a copy that divides {@code bytes} between the block cache and the memtables, which gain
+   * nothing from more than 64 MiB. Iterators, files being written and allocator overhead need
+   * additional memory.
    */
   public MvccLimits withMemoryBytes(long bytes) {
     long memtables = Math.min(bytes / 2, 64 * MIB);
@@ -82,7 +86,7 @@ public record MvccLimits(
         openFiles);
   }
 
-  /** The same with at most {@code files} SST files open at a time. */
+  /** Returns a copy that keeps at most {@code files} SST files open. */
   public MvccLimits withOpenFiles(int files) {
     return new MvccLimits(
         blockCacheBytes,
@@ -111,7 +115,7 @@ public record MvccLimits(
         openFiles);
   }
 
-  /** The same with physical compaction in batches of {@code rows}, {@code pause} apart. */
+  /** Returns a copy with the given batch size and pause for physical compaction. */
   public MvccLimits withCompactionBatches(int rows, Duration pause) {
     return new MvccLimits(
         blockCacheBytes,

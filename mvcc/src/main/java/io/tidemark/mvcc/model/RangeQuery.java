@@ -3,8 +3,12 @@ package io.tidemark.mvcc.model;
 import java.util.Objects;
 
 /**
- * A range read. {@code revision <= 0} means the newest one of what is read; {@code limit <= 0}
- * means no limit. {@code keysOnly} leaves the values out; {@code countOnly} leaves the entries out.
+ * A range query; the counterpart of etcd's {@code RangeRequest}.
+ *
+ * @param revision the revision to read at; 0 or less for the latest
+ * @param limit the maximum number of key-values; 0 or less for no limit
+ * @param keysOnly whether to omit the values
+ * @param countOnly whether to return only the count
  */
 public record RangeQuery(
     KeyRange range,
@@ -23,23 +27,23 @@ public record RangeQuery(
     Objects.requireNonNull(bounds, "bounds");
   }
 
-  /** Whether every pair of the range has to be read, whatever the limit. */
+  /** Returns whether the query may have to read the whole range, regardless of the limit. */
   public boolean requiresFullScan() {
     return !countOnly && !(isInKeyOrder() && bounds.isUnset());
   }
 
-  /** Whether pairs are wanted as they come. */
+  /** Returns whether the result is in ascending key order and so needs no sorting. */
   public boolean isInKeyOrder() {
     return target == SortTarget.KEY && order != SortOrder.DESCEND;
   }
 
-  /** How many keys {@code range} holds now. */
+  /** Returns a query for the current number of keys in {@code range}. */
   public static RangeQuery count(KeyRange range) {
     return new RangeQuery(
         range, 0, 0, SortOrder.NONE, SortTarget.KEY, true, true, RevisionBounds.NONE);
   }
 
-  /** Everything in {@code range} at {@code revision}, in key order. */
+  /** Returns a query for all key-values in {@code range} at {@code revision}, in key order. */
   public static RangeQuery of(KeyRange range, long revision) {
     return new RangeQuery(
         range, revision, 0, SortOrder.NONE, SortTarget.KEY, false, false, RevisionBounds.NONE);

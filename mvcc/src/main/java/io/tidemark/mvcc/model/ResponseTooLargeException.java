@@ -1,10 +1,10 @@
 package io.tidemark.mvcc.model;
 
-/** An answer would take more memory than one may. Nothing was changed. */
+/** Thrown if a response would exceed its size limit. The store is unchanged. */
 public final class ResponseTooLargeException extends RuntimeException {
   private static final long serialVersionUID = 1;
 
   public ResponseTooLargeException(long maxBytes) {
-    super("an answer may have " + maxBytes + " bytes");
+    super("response exceeds the limit of " + maxBytes + " bytes");
   }
 }

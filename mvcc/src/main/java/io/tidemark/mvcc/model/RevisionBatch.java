@@ -3,27 +3,31 @@ package io.tidemark.mvcc.model;
 import java.util.List;
 
 /**
- * Everything that happened in one revision.
+ * The changes of one revision.
  *
- * @param changes in the order in which they were made
- * @param bytes memory accounted for this batch, previous pairs included; {@link #NOT_LOADED} if it
- *     would be too much: then there are no changes here, and the store has them
- * @param span has the keys of changes that aren't here in it
+ * @param changes the changes in sub-revision order
+ * @param bytes the memory charged for this batch, including previous key-values, or {@link
+ *     #NOT_LOADED} if the revision is too large; {@code changes} is then empty and must be read
+ *     from the store
+ * @param span a range that encloses the changed keys of a batch that is not loaded
  */
 public record RevisionBatch(long revision, List<Change> changes, long bytes, KeyRange span) {
-  /** More than anybody keeps, and not so much that sums overflow. */
+  /**
+   * The size of a batch that is not loaded. It exceeds every memory limit, but leaves headroom
+   * against overflow in sums.
+   */
   public static final long NOT_LOADED = Long.MAX_VALUE / 2;
 
   public RevisionBatch {
     changes = List.copyOf(changes);
   }
 
-  /** With all changes. */
+  /** Creates a loaded batch. */
   public RevisionBatch(long revision, List<Change> changes, long bytes) {
     this(revision, changes, bytes, KeyRange.ALL);
   }
 
-  /** Without its changes. */
+  /** Returns a batch whose changes must be read from the store. */
   public static RevisionBatch notLoaded(long revision, KeyRange span) {
     return new RevisionBatch(revision, List.of(), NOT_LOADED, span);
   }
@@ -32,7 +36,7 @@ public record RevisionBatch(long revision, List<Change> changes, long bytes, Key
     return bytes != NOT_LOADED;
   }
 
-  /** The same changes without the versions that they replaced. */
+  /** Returns a copy without the previous key-values. */
   public RevisionBatch withoutPrevKv() {
     List<Change> stripped =
         changes.stream()
@@ -41,7 +45,7 @@ public record RevisionBatch(long revision, List<Change> changes, long bytes, Key
     return new RevisionBatch(revision, stripped, bytes, span);
   }
 
-  /** The same without its changes, if they are here. */
+  /** Returns an equivalent batch that is not loaded. */
   public RevisionBatch withoutChanges() {
     return isLoaded()
         ? notLoaded(revision, KeyRange.enclosing(changes, change -> change.current().getKey()))

@@ -1,6 +1,6 @@
 package io.tidemark.mvcc.model;
 
-/** Inclusive filters on a key's revisions; a bound of 0 is unset. */
+/** Inclusive bounds on a key's mod and create revisions; 0 means no bound. */
 public record RevisionBounds(
     long minModRevision, long maxModRevision, long minCreateRevision, long maxCreateRevision) {
   public static final RevisionBounds NONE = new RevisionBounds(0, 0, 0, 0);

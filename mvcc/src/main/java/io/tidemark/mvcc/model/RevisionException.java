@@ -1,6 +1,9 @@
 package io.tidemark.mvcc.model;
 
-/** A read asked for a revision that can't be read. Carries no stack trace: it is an answer. */
+/**
+ * Thrown if a requested revision is not readable. It is an expected result, so it has no stack
+ * trace.
+ */
 public abstract sealed class RevisionException extends RuntimeException
     permits CompactedException, FutureRevisionException {
   private static final long serialVersionUID = 1L;
@@ -14,12 +17,11 @@ public abstract sealed class RevisionException extends RuntimeException
     this.nearestRevision = nearestRevision;
   }
 
-  /** The revision that was asked for. */
   public long requestedRevision() {
     return requestedRevision;
   }
 
-  /** The nearest revision that could have been read. */
+  /** Returns the readable revision closest to the requested one. */
   public long nearestRevision() {
     return nearestRevision;
   }

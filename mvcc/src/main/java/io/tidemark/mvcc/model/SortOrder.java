@@ -1,8 +1,8 @@
 package io.tidemark.mvcc.model;
 
-/** Direction of a range answer. */
+/** The sort direction of a range result. */
 public enum SortOrder {
-  /** By key, ascending; with a target other than the key, ascending by that target. */
+  /** No explicit order; results are ascending by the sort target. */
   NONE,
   ASCEND,
   DESCEND

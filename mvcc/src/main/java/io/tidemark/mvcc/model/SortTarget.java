@@ -1,6 +1,6 @@
 package io.tidemark.mvcc.model;
 
-/** What a range answer is sorted by. Equal entries come in ascending key order. */
+/** The field by which a range result is sorted. Ties are in ascending key order. */
 public enum SortTarget {
   KEY,
   VERSION,

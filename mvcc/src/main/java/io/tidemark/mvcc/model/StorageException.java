@@ -4,8 +4,8 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.Status;
 
 /**
- * The storage engine failed or its content makes no sense. Nothing that was read since can be
- * trusted: the member must stop.
+ * Thrown if RocksDB fails or the stored data is corrupt. Further reads cannot be trusted, so the
+ * member must stop.
  */
 public final class StorageException extends RuntimeException {
   private static final long serialVersionUID = 1L;
@@ -18,7 +18,9 @@ public final class StorageException extends RuntimeException {
     super(message, cause);
   }
 
-  /** Whether one of RocksDB's checksums or format checks failed, or an SST file is missing. */
+  /**
+   * Returns whether one of RocksDB's checksums or format checks failed, or an SST file is missing.
+   */
   public boolean isCorruption() {
     if (!(getCause() instanceof RocksDBException e)
         || e.getStatus() == null

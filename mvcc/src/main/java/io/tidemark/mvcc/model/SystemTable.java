@@ -1,17 +1,17 @@
 package io.tidemark.mvcc.model;
 
-/** Small system tables kept in the same store and written in the same batch as the keys. */
+/** The system tables, which are stored with the user keys and written in the same write batch. */
 public enum SystemTable {
   MEMBER(1),
   LEASE(2),
   AUTH(3),
   ALARM(4),
   META(5),
-  /** One row for each key that a lease holds. */
+  /** One row per key attached to a lease. */
   LEASE_KEY(6),
-  /** What became of the batches that were applied lately. */
+  /** The outcomes of recently applied proposal batches, for deduplication. */
   BATCH(7),
-  /** Ids of members that were removed, for ever. */
+  /** The IDs of removed members, kept permanently. */
   REMOVED_MEMBER(8);
 
   private final byte code;
@@ -20,7 +20,7 @@ public enum SystemTable {
     this.code = (byte) code;
   }
 
-  /** First byte of the table's keys on disk; never changes. */
+  /** Returns the first byte of the table's keys on disk. It must never change. */
   public byte code() {
     return code;
   }

@@ -8,8 +8,8 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts the keys of a range that are there now: whole groups by their rows, whole buckets at both
- * edges by theirs, what is left of two buckets key by key.
+ * Counts the keys in a range at the current revision. It sums the stored counts of the groups and
+ * buckets that the range covers fully, and scans keys only in the partial bucket at each end.
  */
 final class CurrentKeyCounter {
   private enum Level {
@@ -24,13 +24,15 @@ final class CurrentKeyCounter {
     this.reader = reader;
   }
 
-  /** Keys in {@code [from, end)}; null for no end. */
+  /** Returns the number of keys in {@code [from, end)}; a null {@code end} means unbounded. */
   static long count(StoreReader reader, byte[] from, byte @Nullable [] end) {
     return new CurrentKeyCounter(reader).count(Level.GROUPS, from, end, end == null);
   }
 
   /**
-   * @param aligned whether no span of this level goes on behind {@code end}
+   * Counts a range using the given level of the index.
+   *
+   * @param aligned whether {@code end} is a span boundary at this level
    */
   private long count(Level level, byte[] from, byte @Nullable [] end, boolean aligned) {
     return switch (level) {

@@ -6,8 +6,9 @@ import io.tidemark.mvcc.schema.KeyCodec;
 import java.util.Arrays;
 
 /**
- * What was visible at a past revision: the keys of {@code cur} not written since, merged with the
- * versions in {@code hist} that were replaced since. No key can be in both.
+ * Iterates over the keys visible at a past revision. It merges the {@code cur} rows that are
+ * unchanged since then with the {@code hist} rows that were superseded since then. No key is in
+ * both sets.
  */
 final class HistoricalCursor extends KeyValueCursor {
   private final RowIterator current;

@@ -10,8 +10,8 @@ import io.tidemark.mvcc.schema.CountIndexConfig;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts by how many keys a range grew since a revision, out of the runs: the fewest that cover the
- * revisions since, two look-ups each. One thread.
+ * Computes how the number of keys in a range has changed since a revision. It reads the fewest
+ * rollups that cover the later revisions, with two seeks each. Not thread-safe.
  */
 final class HistoricalKeyCounter implements AutoCloseable {
   private final CountIndexConfig indexConfig;
@@ -34,14 +34,15 @@ final class HistoricalKeyCounter implements AutoCloseable {
   }
 
   /**
-   * Keys in {@code [from, end)} now, less those that were there at {@code revision}.
+   * Returns the current number of keys in {@code [from, end)} minus the number at {@code revision}.
    *
-   * @param end null for no end
+   * @param end null if unbounded
    * @param revision at least the compact revision
    */
   static long deltaSince(StoreReader reader, byte[] from, byte @Nullable [] end, long revision) {
     RocksDbBackend backend = reader.backend();
-    // Before the scan: what the marks promise is there in any later state.
+    // Read the progress before opening the iterator, so that the iterator sees every rollup that
+    // the progress covers.
     CountRollupProgress progress =
         CountRollupProgress.decode(
             backend.countIndexConfig(),
@@ -76,7 +77,8 @@ final class HistoricalKeyCounter implements AutoCloseable {
   }
 
   private long sumRollup(int level, long first) {
-    // Behind the run, but no row of the next one: those may begin with the empty key.
+    // The bound must be after this rollup's rows but before the next rollup's, which may start with
+    // the empty key.
     byte[] upperBound =
         end == null
             ? CountKeyCodec.rollupKey(level, first + indexConfig.revisionsPerRollup(level) - 1)
@@ -91,7 +93,10 @@ final class HistoricalKeyCounter implements AutoCloseable {
         : belowEnd;
   }
 
-  /** Moves to the last row at or before {@code key}; false if it isn't one of this run. */
+  /**
+   * Seeks to the last row at or before {@code key} and returns whether it belongs to the given
+   * rollup.
+   */
   private boolean seekForPrev(int level, long first, byte[] key) {
     iterator.seekForPrev(key);
     if (!iterator.isValid()) {

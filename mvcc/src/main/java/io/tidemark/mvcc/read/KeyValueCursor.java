@@ -7,9 +7,9 @@ import io.tidemark.mvcc.schema.BigEndian;
 import io.tidemark.mvcc.schema.VersionedValue;
 
 /**
- * Walks the keys that are visible at one revision, ascending, and shows each through its fields, so
- * that a range answer needs no object per key. The arrays stay valid after {@link #next()}. One
- * thread.
+ * Iterates in ascending order over the keys visible at one revision. The current key-value is
+ * exposed through fields, so that a range query allocates no message per key. The arrays remain
+ * valid after {@link #next()}. Not thread-safe.
  */
 public abstract class KeyValueCursor implements AutoCloseable {
   public byte[] key = {};
@@ -22,7 +22,7 @@ public abstract class KeyValueCursor implements AutoCloseable {
   int valueOffset;
   int valueLength;
 
-  /** Moves to the next visible key; false at the end. */
+  /** Advances to the next visible key, or returns false at the end. */
   public abstract boolean next();
 
   @Override

@@ -2,7 +2,7 @@ package io.tidemark.mvcc.read;
 
 import io.tidemark.mvcc.rocksdb.RowIterator;
 
-/** The newest version of every key: a plain scan of {@code cur}. */
+/** Iterates over the latest version of each key by scanning {@code cur}. */
 final class LatestCursor extends KeyValueCursor {
   private final RowIterator iterator;
   private boolean started;

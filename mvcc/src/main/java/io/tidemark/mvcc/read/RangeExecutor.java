@@ -8,13 +8,17 @@ import io.tidemark.mvcc.model.RangeResult;
 import io.tidemark.mvcc.model.ResponseTooLargeException;
 import io.tidemark.mvcc.model.SortOrder;
 
-/** Answers range queries: order, filters, limit, "more" and count. */
+/**
+ * Executes range queries: applies the sort order, filters and limit, and computes {@code more} and
+ * {@code count}.
+ */
 public final class RangeExecutor {
   private RangeExecutor() {}
 
   /**
-   * @param maxBytes of the entries
-   * @throws ResponseTooLargeException above that
+   * Executes a query.
+   *
+   * @throws ResponseTooLargeException if the encoded key-values exceed {@code maxBytes}
    */
   public static RangeResult execute(RevisionReader source, RangeQuery query, long maxBytes) {
     long revision = source.resolve(query.revision());
@@ -32,7 +36,7 @@ public final class RangeExecutor {
         : readFiltered(source, query, revision, new RangeKvsEncoder(maxBytes));
   }
 
-  /** Reads no further than the limit; what is left is only counted. */
+  /** Reads up to the limit and counts the rest of the range without reading it. */
   private static RangeResult readInKeyOrder(
       RevisionReader source, RangeQuery query, long revision, RangeKvsEncoder out) {
     int size = 0;
@@ -55,7 +59,9 @@ public final class RangeExecutor {
     return new RangeResult(out.finish(), size, size + remaining, true);
   }
 
-  /** Reads on until one more row than the limit passes the filters, which the count ignores. */
+  /**
+   * Reads until one row more than the limit has passed the filters. The count ignores the filters.
+   */
   private static RangeResult readFiltered(
       RevisionReader source, RangeQuery query, long revision, RangeKvsEncoder out) {
     int size = 0;
@@ -77,9 +83,8 @@ public final class RangeExecutor {
   }
 
   /**
-   * Reads everything, then sorts. One combination differs: with no order, a target other than the
-   * key, a limit and no filters, the first {@code limit + 1} keys are taken and only they are
-   * sorted.
+   * Reads the whole range and sorts it. As an exception, a query with no sort order, a target other
+   * than the key, a limit and no filters sorts only the first {@code limit + 1} keys.
    */
   private static RangeResult readSorted(
       RevisionReader source, RangeQuery query, long revision, RangeKvsEncoder out) {

@@ -8,9 +8,9 @@ import io.tidemark.mvcc.model.ResponseTooLargeException;
 import java.util.Arrays;
 
 /**
- * Builds field 2 of a {@code RangeResponse} from stored bytes: each entry is written once, with its
- * tags, straight into the answer. A large answer is made of pieces, so that it's never copied as a
- * whole. One thread.
+ * Encodes the {@code kvs} field of a {@code RangeResponse} directly from stored bytes, without
+ * intermediate messages. A large result is built in chunks, so that it is never copied as a whole.
+ * Not thread-safe.
  */
 final class RangeKvsEncoder {
   private static final int KVS_TAG = 0x12;
@@ -31,16 +31,17 @@ final class RangeKvsEncoder {
   private int size;
 
   /**
-   * @param maxBytes of the answer; {@link #append} throws above that
+   * Creates an encoder whose {@link #append} throws if the result would exceed {@code maxBytes}.
    */
   RangeKvsEncoder(long maxBytes) {
     this.maxBytes = Math.min(maxBytes, MAX_PROTOBUF_BYTES);
   }
 
   /**
-   * For who collects entries before they come here.
+   * Checks that {@code bytes} more would fit, for callers that buffer key-values before appending
+   * them.
    *
-   * @throws ResponseTooLargeException if they are too many
+   * @throws ResponseTooLargeException if they would exceed the limit
    */
   void checkSizeLimit(long bytes) {
     if (chunks.size() + (long) size + bytes > maxBytes) {
@@ -68,7 +69,7 @@ final class RangeKvsEncoder {
     writeVarintField(LEASE_TAG, entry.lease);
   }
 
-  /** Hands the bytes over; nothing may be appended afterwards. */
+  /** Returns the encoded bytes. Nothing may be appended afterwards. */
   ByteString finish() {
     return size == 0
         ? chunks
@@ -76,7 +77,7 @@ final class RangeKvsEncoder {
             ChunkedBytes.splitIfHumongous(UnsafeByteOperations.unsafeWrap(buffer, 0, size)));
   }
 
-  // Absent means zero or empty on the wire: such fields are left out.
+  // Zero and empty fields are omitted, as in proto3.
   private static int varintFieldSize(long value) {
     return value == 0 ? 0 : 1 + CodedOutputStream.computeUInt64SizeNoTag(value);
   }
@@ -102,12 +103,12 @@ final class RangeKvsEncoder {
   }
 
   private void writeVarint(long value) {
-    long rest = value;
-    while ((rest & ~0x7fL) != 0) {
-      buffer[size++] = (byte) (rest | 0x80);
-      rest >>>= 7;
+    long remaining = value;
+    while ((remaining & ~0x7fL) != 0) {
+      buffer[size++] = (byte) (remaining | 0x80);
+      remaining >>>= 7;
     }
-    buffer[size++] = (byte) rest;
+    buffer[size++] = (byte) remaining;
   }
 
   private void ensureCapacity(int bytes) {

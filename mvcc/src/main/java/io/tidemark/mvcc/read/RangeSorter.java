@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.PriorityQueue;
 
 /**
- * Sorts the rows of a range answer and keeps only as many as the limit allows. Rows that are equal
- * in the target come in ascending key order, so that every member gives the same answer.
+ * Sorts the rows of a range result, buffering no more than the query's limit. Ties are in ascending
+ * key order, so that all members return the same result.
  */
 final class RangeSorter {
   private final Comparator<KeyValueCursor> order;
@@ -22,9 +22,7 @@ final class RangeSorter {
   private final boolean buffersValues;
   private long bufferedBytes;
 
-  /**
-   * @param out takes the rows when all are here
-   */
+  /** Creates a sorter that appends its rows to {@code out} in {@link #drain}. */
   RangeSorter(RangeQuery query, RangeKvsEncoder out) {
     Comparator<KeyValueCursor> byTarget = comparatorFor(query.target());
     Comparator<KeyValueCursor> directed =
@@ -86,7 +84,7 @@ final class RangeSorter {
         b.valueOffset + b.valueLength);
   }
 
-  /** A row that stays while the cursor moves on. */
+  /** A copy of a cursor's current row. */
   private static final class BufferedRow extends KeyValueCursor {
     private static final int OBJECT_OVERHEAD_BYTES = 128;
 

@@ -8,25 +8,28 @@ import io.tidemark.mvcc.schema.VersionedValue;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** Something that can be read at a revision: a view of the store, or an entry in the making. */
+/** Reads keys at a revision, from either a view of the store or an open write transaction. */
 public interface RevisionReader {
   /**
-   * The revision to read at for one that was asked for; not positive asks for the newest.
+   * Validates a requested revision and returns the revision to read at; 0 or less requests the
+   * latest.
    *
-   * @throws RevisionException if it can't be read
+   * @throws RevisionException if the revision is compacted or in the future
    */
   long resolve(long requested);
 
-  /** The version of {@code key} at a resolved revision; null if there was none. */
+  /**
+   * Returns the version of {@code key} at a resolved revision, or null if the key did not exist.
+   */
   @Nullable VersionedValue find(ByteString key, long resolved);
 
-  /** The keys of {@code range}, which is not empty, at a resolved revision. */
+  /** Opens a cursor over {@code range}, which must not be empty, at a resolved revision. */
   KeyValueCursor cursor(KeyRange range, long resolved);
 
-  /** Their number. */
+  /** Returns the number of keys in {@code range} at a resolved revision. */
   long count(KeyRange range, long resolved);
 
-  /** Visits what is in {@code range}, ascending, until the visitor says false. */
+  /** Visits the key-values in {@code range} in ascending order until the visitor returns false. */
   default void forEach(KeyRange range, long requested, Predicate<KeyValue> visitor) {
     long resolved = resolve(requested);
     if (range.isEmpty()) {

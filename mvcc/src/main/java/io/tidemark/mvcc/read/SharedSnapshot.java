@@ -8,8 +8,8 @@ import org.rocksdb.ReadOptions;
 import org.rocksdb.Snapshot;
 
 /**
- * A RocksDB snapshot with the state that was written with it, shared by all views and cursors of
- * that state and released with the last of them. Any thread.
+ * A reference-counted RocksDB snapshot and the {@link StoreState} stored in it. All views and
+ * cursors of that state share it, and the last one releases it. Thread-safe.
  */
 public final class SharedSnapshot {
   private final RocksDbBackend backend;
@@ -26,7 +26,7 @@ public final class SharedSnapshot {
     this.reader = new StoreReader(backend, snapshot, options, state);
   }
 
-  /** Takes a snapshot; the caller is its first user and the engine must be open. */
+  /** Takes a snapshot with one reference, which the caller owns. The backend must be open. */
   public static SharedSnapshot create(RocksDbBackend backend) {
     if (!backend.retain()) {
       throw new IllegalStateException("the store is closed");
@@ -54,7 +54,7 @@ public final class SharedSnapshot {
     return reader;
   }
 
-  /** Joins the users; false when the last one has left. */
+  /** Acquires a reference, or returns false if the snapshot is already released. */
   public boolean retain() {
     int current = refCount.get();
     while (current > 0) {

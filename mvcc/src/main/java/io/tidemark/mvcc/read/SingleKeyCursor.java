@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import io.tidemark.mvcc.schema.VersionedValue;
 import org.jspecify.annotations.Nullable;
 
-/** The range of a single key: one version or none. */
+/** A cursor over a single key, which yields at most one version. */
 public final class SingleKeyCursor extends KeyValueCursor {
   private final ByteString singleKey;
   private @Nullable VersionedValue pending;

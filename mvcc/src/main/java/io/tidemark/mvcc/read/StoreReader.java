@@ -18,10 +18,11 @@ import org.rocksdb.ReadOptions;
 import org.rocksdb.Snapshot;
 
 /**
- * Reads the families at a revision, through a snapshot or, for the apply thread, as they are now.
+ * Reads the column families at a revision, either through a RocksDB snapshot or, on the apply
+ * thread, directly.
  *
- * @param snapshot null for the present
- * @param options belongs to the owner of the snapshot
+ * @param snapshot null to read the latest data
+ * @param options owned and closed by the owner of the snapshot
  */
 public record StoreReader(
     RocksDbBackend backend, @Nullable Snapshot snapshot, ReadOptions options, StoreState state)

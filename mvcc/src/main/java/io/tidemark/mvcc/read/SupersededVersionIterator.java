@@ -5,10 +5,11 @@ import io.tidemark.mvcc.schema.KeyCodec;
 import io.tidemark.mvcc.schema.VersionedValue;
 
 /**
- * Finds in {@code hist}, key by key, the superseded version that was visible at a revision.
+ * Iterates over the superseded versions in {@code hist} that were visible at a revision, at most
+ * one per key.
  *
- * <p>A key's rows stand newest first. A hot key may have very many, so after a few steps over rows
- * that don't matter this seeks.
+ * <p>The rows of a key sort newest first. A hot key can have very many, so the iterator seeks after
+ * stepping over a few irrelevant rows.
  */
 final class SupersededVersionIterator implements AutoCloseable {
   private static final int STEPS_BEFORE_SEEK = 4;
@@ -23,7 +24,9 @@ final class SupersededVersionIterator implements AutoCloseable {
     this.revision = revision;
   }
 
-  /** Moves to the next key that has such a version. */
+  /**
+   * Advances to the next key with a version visible at the revision, or returns false at the end.
+   */
   boolean next() {
     if (key.length > 0) {
       skipToNextKey(key);
@@ -52,7 +55,9 @@ final class SupersededVersionIterator implements AutoCloseable {
     return row;
   }
 
-  /** Moves on to the first row of this key at or below the revision, or off the key. */
+  /**
+   * Advances to this key's first row at or below the revision, or past the key if there is none.
+   */
   private void skipToRevision(byte[] from) {
     for (int i = 0; i < STEPS_BEFORE_SEEK; i++) {
       iterator.next();
@@ -67,7 +72,7 @@ final class SupersededVersionIterator implements AutoCloseable {
     iterator.seek(KeyCodec.histKeyWithRevision(from, revision));
   }
 
-  /** Moves to the next key's first row. */
+  /** Advances to the first row of the next key. */
   private void skipToNextKey(byte[] from) {
     for (int i = 0; i < STEPS_BEFORE_SEEK; i++) {
       iterator.next();

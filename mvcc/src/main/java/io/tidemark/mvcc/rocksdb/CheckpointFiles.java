@@ -14,9 +14,11 @@ import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 
 /**
- * Copies what an engine has flushed. The engine's own checkpoint always flushes once more, and only
- * when that would hold no write up: under heavy writes it takes as long as two full sets of
- * memtables, while the log that it should replace grows. Any thread; blocks on the disk.
+ * Creates a checkpoint from the files that RocksDB has already flushed. RocksDB's own checkpoint
+ * always flushes again, and waits until that flush would not stall writes. Under heavy writes this
+ * takes as long as flushing two full sets of memtables, while the Raft log keeps growing.
+ *
+ * <p>Thread-safe. Blocks on disk I/O.
  */
 final class CheckpointFiles {
   private static final String CURRENT = "CURRENT";
@@ -24,7 +26,9 @@ final class CheckpointFiles {
 
   private CheckpointFiles() {}
 
-  /** Makes {@code target}, which is durable afterwards, and of no use after a failure. */
+  /**
+   * Creates and fsyncs the checkpoint in {@code target}. After a failure the directory is unusable.
+   */
   static void copy(RocksDB db, Path target) throws RocksDBException, IOException {
     Files.createDirectory(target);
     db.disableFileDeletions();
@@ -36,7 +40,8 @@ final class CheckpointFiles {
         if (name.endsWith(".sst")) {
           linkOrCopy(file, target.resolve(name));
         } else if (name.startsWith("MANIFEST-")) {
-          // It grows, and the engine may have gone on to another one by now.
+          // The MANIFEST keeps growing, and RocksDB may have switched to a new one by now, so copy
+          // only the listed size and write CURRENT to match.
           copyPrefix(file, live.manifestFileSize, target.resolve(name));
           Files.writeString(target.resolve(CURRENT), name + "\n");
         } else if (!name.equals(CURRENT)) {
@@ -64,7 +69,7 @@ final class CheckpointFiles {
       for (long remaining = bytes; remaining > 0; ) {
         byte[] chunk = from.readNBytes((int) Math.min(remaining, COPY_BUFFER_BYTES));
         if (chunk.length == 0) {
-          throw new EOFException(file + " has less than " + bytes + " bytes");
+          throw new EOFException(file + " is shorter than " + bytes + " bytes");
         }
         to.write(chunk);
         remaining -= chunk.length;

@@ -10,13 +10,13 @@ import org.rocksdb.Options;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 
-/** Reads the position out of a checkpoint without leaving a trace in its directory. */
+/** Reads the applied position from a checkpoint without modifying its directory. */
 public final class CheckpointReader {
   private CheckpointReader() {}
 
   public static AppliedPosition readPosition(Path directory) {
     RocksDB.loadLibrary();
-    // With a logger of ours, the engine doesn't create a log file in the directory.
+    // A custom logger keeps RocksDB from creating a LOG file in the directory.
     try (Logger logger = new NoOpLogger();
         Options options = new Options()) {
       options.setLogger(logger);
@@ -26,7 +26,7 @@ public final class CheckpointReader {
       }
     } catch (RocksDBException e) {
       throw new StorageException(
-          "can't read the checkpoint in " + directory + ": " + e.getMessage(), e);
+          "failed to read the checkpoint in " + directory + ": " + e.getMessage(), e);
     }
   }
 

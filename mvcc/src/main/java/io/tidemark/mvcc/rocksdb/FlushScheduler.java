@@ -5,17 +5,25 @@ import io.tidemark.mvcc.model.MvccLimits;
 import java.util.function.Consumer;
 
 /**
- * Flushes the engine in the background after so many bytes or commands, so that a restart never has
- * much to replay, and keeps it at its {@link RateLimitController}. Owner of thread {@code
- * tidemark-<member>-flush}.
+ * Flushes the memtables in the background after a configured number of bytes or commands, which
+ * bounds the Raft log replay after a restart. It also applies the rate limit that {@link
+ * RateLimitController} computes.
+ *
+ * <p>Thread-safe. Owns the thread {@code tidemark-<member>-flush}.
  */
 public final class FlushScheduler implements AutoCloseable {
   private static final long RATE_UPDATE_INTERVAL_MILLIS = 1000;
 
-  /** Not without end: what the engine was allowed once, it spends at any later pace. */
+  /**
+   * The rate limit while flushes are behind. It is finite, because RocksDB still spends the tokens
+   * granted at this rate after the rate is lowered.
+   */
   private static final long BURST_BYTES_PER_SECOND = 2L << 30;
 
-  /** Of what makes a flush due: one that is being flushed, and the next one whole. */
+  /**
+   * Flushes are behind at this multiple of the flush threshold: one flush is running and the next
+   * is already due.
+   */
   private static final int BURST_THRESHOLD_FLUSHES = 2;
 
   private final RocksDbBackend backend;
@@ -28,7 +36,7 @@ public final class FlushScheduler implements AutoCloseable {
   @GuardedBy("lock")
   private long unflushedBytes;
 
-  /** What the flushes that are running have taken on. */
+  /** The bytes covered by the running flushes. */
   @GuardedBy("lock")
   private long flushingBytes;
 
@@ -44,7 +52,7 @@ public final class FlushScheduler implements AutoCloseable {
   @GuardedBy("lock")
   private long bytesSinceRateUpdate;
 
-  /** Own thread. */
+  /** Confined to the flush thread. */
   private long lastRateUpdateNanos = System.nanoTime();
 
   public FlushScheduler(
@@ -65,7 +73,7 @@ public final class FlushScheduler implements AutoCloseable {
     thread.start();
   }
 
-  /** Accounts for a written entry. Thread: apply; never blocks. */
+  /** Records a written entry. Called on the apply thread; never blocks. */
   public void recordWrite(long entryBytes, int entryCommands) {
     synchronized (lock) {
       boolean wasBehind = isBehind();
@@ -81,12 +89,15 @@ public final class FlushScheduler implements AutoCloseable {
     }
   }
 
-  /** Flushes now, for somebody who waits, and counting starts anew. Any thread; blocks. */
+  /**
+   * Flushes immediately, even if writes stall, and resets the byte and command counts. Blocks until
+   * the flush is done.
+   */
   public void flush() {
     flush(backend::flushAllowingStall);
   }
 
-  /** Backpressure for a bulk writer: blocks while the flushes are behind. */
+  /** Applies backpressure to a bulk writer by blocking while the flushes are behind. */
   public void flushIfBehind() {
     synchronized (lock) {
       try {
@@ -122,8 +133,9 @@ public final class FlushScheduler implements AutoCloseable {
   }
 
   /**
-   * Whether no pace holds, since the engine stops writes when it has too much unflushed. A stopped
-   * writer can't ask again, so this stays true until a flush has ended.
+   * Returns whether flushes are behind. The rate limit is then raised, because RocksDB stalls
+   * writes when too much is unflushed. A stalled writer cannot raise it again, so this stays true
+   * until a flush completes.
    */
   @GuardedBy("lock")
   private boolean isBehind() {
@@ -135,7 +147,9 @@ public final class FlushScheduler implements AutoCloseable {
     return unflushedBytes >= limits.flushBytes() || unflushedCommands >= limits.flushCommands();
   }
 
-  /** For tests: blocks until this loop has finished so many flushes. */
+  /**
+   * Visible for testing: blocks until the background thread has completed {@code count} flushes.
+   */
   public void awaitFlushes(long count) throws InterruptedException {
     synchronized (lock) {
       while (completedFlushes < count) {
@@ -195,7 +209,7 @@ public final class FlushScheduler implements AutoCloseable {
     lastRateUpdateNanos = now;
   }
 
-  /** Stops after the flush that is running. Blocks for that. */
+  /** Stops the thread and waits for the running flush to finish. */
   @Override
   public void close() {
     synchronized (lock) {

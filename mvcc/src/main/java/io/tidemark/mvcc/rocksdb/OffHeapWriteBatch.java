@@ -9,21 +9,23 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.WriteBatch;
 
 /**
- * The rows of an entry that are too many for the heap, collected in native memory and written at
- * once. One thread.
+ * A write batch in native memory, for an entry whose rows are too large for the heap. Not
+ * thread-safe.
  */
 public final class OffHeapWriteBatch implements AutoCloseable {
   private final IntFunction<ColumnFamilyHandle> families;
   private final WriteBatch batch = new WriteBatch();
 
   /**
-   * @param families by their ids
+   * Creates an empty batch.
+   *
+   * @param families looks up a column family by its ID
    */
   OffHeapWriteBatch(IntFunction<ColumnFamilyHandle> families) {
     this.families = families;
   }
 
-  /** Adds records behind those that are there. */
+  /** Appends records in the format of {@link SerializedWriteBatch}. */
   void add(CodedInputStream records) throws RocksDBException {
     try {
       while (!records.isAtEnd()) {
@@ -36,7 +38,7 @@ public final class OffHeapWriteBatch implements AutoCloseable {
           case SerializedWriteBatch.SINGLE_DELETE -> batch.singleDelete(family, key);
           case SerializedWriteBatch.DELETE_RANGE ->
               batch.deleteRange(family, key, readLengthPrefixed(records));
-          default -> throw new IllegalArgumentException("no such record: " + tag);
+          default -> throw new IllegalArgumentException("unknown write batch record type: " + tag);
         }
       }
     } catch (IOException e) {

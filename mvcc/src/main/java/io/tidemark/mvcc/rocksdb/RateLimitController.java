@@ -1,36 +1,36 @@
 package io.tidemark.mvcc.rocksdb;
 
 /**
- * How fast flushes and merges may write: as fast as keeping up takes, since the log's syncs wait
- * behind them. The engine's own tuning takes any long merge for a lack of speed, and goes up to the
- * ceiling with nothing to hurry for. Thread: flush.
+ * Computes the rate limit for RocksDB flushes and compactions. It allows only the rate needed to
+ * keep up, because Raft log fsyncs queue behind these writes. RocksDB's auto-tuned rate limiter is
+ * unsuitable: any long compaction drives it to the maximum rate, even without a backlog. Confined
+ * to the flush thread.
  */
 final class RateLimitController {
-  /** The least pace, as a part of the ceiling. */
+  /** The minimum rate is the maximum rate divided by this. */
   private static final int MIN_RATE_DIVISOR = 20;
 
-  /** Bytes that the engine writes for one that it is given, as a rule. */
+  /** The typical number of bytes that RocksDB writes per byte ingested. */
   private static final int WRITE_AMPLIFICATION = 2;
 
-  /** What is owed would be done in this time. */
+  /** The time in which the pending compaction bytes should be drained. */
   private static final int BACKLOG_DRAIN_SECONDS = 120;
 
-  /** Reads look into each unmerged file: beyond these, every four double the pace. */
+  /** Reads check every L0 file, so the rate doubles for every four files above this number. */
   private static final int LEVEL0_FILE_THRESHOLD = 12;
 
   private final long maxBytesPerSecond;
   private double ingestRate;
 
-  /** With a ceiling in bytes a second. */
   RateLimitController(long maxBytesPerSecond) {
     this.maxBytesPerSecond = maxBytesPerSecond;
   }
 
   /**
-   * Bytes a second from now on; to be asked about once a second.
+   * Returns the new rate limit in bytes per second. Should be called about once per second.
    *
-   * @param writtenBytesPerSecond bytes a second that the engine was given since the last time
-   * @param pendingCompactionBytes what merges have yet to rewrite
+   * @param writtenBytesPerSecond the ingest rate since the previous call
+   * @param pendingCompactionBytes the bytes that compactions still have to rewrite
    */
   long nextRate(double writtenBytesPerSecond, long pendingCompactionBytes, long level0FileCount) {
     ingestRate = Math.max(writtenBytesPerSecond, ingestRate / 2);

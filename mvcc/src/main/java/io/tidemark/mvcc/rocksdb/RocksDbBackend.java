@@ -32,10 +32,11 @@ import org.rocksdb.WriteBatch;
 import org.rocksdb.WriteOptions;
 
 /**
- * One open RocksDB with its families: the only class that opens, writes, flushes and closes it.
+ * An open RocksDB instance and its column families; the counterpart of etcd's {@code backend}. All
+ * writes and flushes go through this class.
  *
- * <p>It counts its users and closes the native side when the last one lets go, so that a view which
- * outlives the store never touches freed memory. Any thread.
+ * <p>It is reference-counted and closes the native objects with the last reference, so that a view
+ * that outlives the store never touches freed memory. Thread-safe.
  */
 public final class RocksDbBackend {
   private final RocksDbOptions options;
@@ -50,7 +51,7 @@ public final class RocksDbBackend {
   private final AtomicInteger refCount = new AtomicInteger(1);
   private final CompletableFuture<Void> released = new CompletableFuture<>();
 
-  /** Size of the family that {@link #compactRange} works on. */
+  /** The size of the column family that {@link #compactRange} is compacting, or 0. */
   private volatile long manualCompactionBytes;
 
   private RocksDbBackend(
@@ -75,10 +76,9 @@ public final class RocksDbBackend {
   }
 
   /**
-   * Opens it.
+   * Opens or creates the database with one reference, which the caller owns.
    *
-   * @param autoCompaction whether files are merged at once, or only after {@link
-   *     #enableAutoCompaction}
+   * @param autoCompaction if false, auto-compaction is disabled until {@link #enableAutoCompaction}
    */
   public static RocksDbBackend open(
       Path directory, MvccLimits limits, CountIndexConfig indexConfig, boolean autoCompaction) {
@@ -99,11 +99,12 @@ public final class RocksDbBackend {
       return new RocksDbBackend(options, indexConfig, db, handles);
     } catch (RocksDBException | IOException e) {
       options.close();
-      throw new StorageException("can't open the store in " + directory + ": " + e.getMessage(), e);
+      throw new StorageException(
+          "failed to open the store in " + directory + ": " + e.getMessage(), e);
     }
   }
 
-  /** Takes part in keeping this open; false when it is closed already. */
+  /** Acquires a reference, or returns false if the database is already closed. */
   public boolean retain() {
     int current = refCount.get();
     while (current > 0) {
@@ -115,7 +116,7 @@ public final class RocksDbBackend {
     return false;
   }
 
-  /** Lets go; the last one closes the native side. */
+  /** Releases a reference. The last release closes the database. */
   public void release() {
     if (refCount.decrementAndGet() != 0) {
       return;
@@ -130,36 +131,39 @@ public final class RocksDbBackend {
     released.complete(null);
   }
 
-  /** Background work may write so many bytes a second. Any thread; doesn't block. */
+  /** Sets the rate limit for flushes and compactions. Does not block. */
   void setRateLimit(long bytesPerSecond) {
     options.setRateLimit(bytesPerSecond);
   }
 
-  /** Nobody is served any more who would feel what the background does to the disk. */
+  /**
+   * Disables the rate limit permanently. Used at shutdown, when background I/O can no longer delay
+   * a request.
+   */
   public void disableRateLimit() {
     options.disableRateLimit();
   }
 
-  /** About what merges have yet to rewrite, {@link #compactRange} included. */
+  /** Returns the estimated pending compaction bytes, including a running {@link #compactRange}. */
   long pendingCompactionBytes() {
     try {
       return manualCompactionBytes
           + db.getAggregatedLongProperty("rocksdb.estimate-pending-compaction-bytes");
     } catch (RocksDBException e) {
-      throw storageException("estimate merges", e);
+      throw storageException("reading pending compaction bytes", e);
     }
   }
 
-  /** From now on files are merged in the background. Blocks on the disk. */
+  /** Enables auto-compaction for all column families. Blocks on disk I/O. */
   public void enableAutoCompaction() {
     try {
       db.enableAutoCompaction(handleList);
     } catch (RocksDBException e) {
-      throw storageException("merge files", e);
+      throw storageException("enabling auto-compaction", e);
     }
   }
 
-  /** Files that were flushed and not merged since, of the family with most of them. */
+  /** Returns the highest number of L0 files in any column family. */
   public long level0FileCount() {
     try {
       long max = 0;
@@ -168,21 +172,27 @@ public final class RocksDbBackend {
       }
       return max;
     } catch (RocksDBException e) {
-      throw storageException("count files", e);
+      throw storageException("reading the L0 file count", e);
     }
   }
 
-  /** Batches written since it was opened, as the engine counts them. */
+  /**
+   * Returns the number of write batches since the database was opened, according to RocksDB's
+   * statistics.
+   */
   public long writeCount() {
     try {
       return Long.parseLong(
           db.getMapProperty("rocksdb.dbstats").getOrDefault("db.user_writes_by_self", "0"));
     } catch (RocksDBException e) {
-      throw storageException("count writes", e);
+      throw storageException("reading the write count", e);
     }
   }
 
-  /** Ends what the background does. Writes may fail from now on. Nothing to do once closed. */
+  /**
+   * Cancels background flushes and compactions; writes may fail afterwards. Does nothing if the
+   * database is closed.
+   */
   public void cancelBackgroundWork() {
     if (retain()) {
       options.disableRateLimit();
@@ -195,7 +205,6 @@ public final class RocksDbBackend {
     return released;
   }
 
-  /** Sizes in the family of the counts. */
   public CountIndexConfig countIndexConfig() {
     return indexConfig;
   }
@@ -216,7 +225,7 @@ public final class RocksDbBackend {
     }
   }
 
-  /** One answer per key in order, null for an absent one. */
+  /** Returns one value per key, in the same order, with null for an absent key. */
   public List<byte @Nullable []> multiGet(ColumnFamily family, List<byte[]> keys) {
     return multiGet(family, keys, readOptions);
   }
@@ -225,13 +234,15 @@ public final class RocksDbBackend {
       ColumnFamily family, List<byte[]> keys, ReadOptions readOpts) {
     try {
       if (keys.size() == 1) {
-        return Collections.singletonList(db.get(handle(family), readOpts, keys.get(0))); // cheaper
+        // A single get is cheaper.
+        return Collections.singletonList(db.get(handle(family), readOpts, keys.get(0)));
       }
       List<byte @Nullable []> found =
           db.multiGetAsList(readOpts, Collections.nCopies(keys.size(), handle(family)), keys);
       for (int i = 0; i < keys.size(); i++) {
         if (found.get(i) == null) {
-          // It says the same of keys that are absent and of those that can't be read.
+          // MultiGet returns null for both absent and unreadable keys, whereas get throws on an
+          // error.
           found.set(i, db.get(handle(family), readOpts, keys.get(i)));
         }
       }
@@ -241,7 +252,12 @@ public final class RocksDbBackend {
     }
   }
 
-  /** A scan of {@code [from, end)}; {@code snapshot} null reads what is there now. */
+  /**
+   * Opens an iterator over {@code [from, end)}, positioned on the first row.
+   *
+   * @param snapshot null to read the latest data
+   * @param end null if unbounded
+   */
   public RowIterator newIterator(
       ColumnFamily family,
       @Nullable Snapshot snapshot,
@@ -263,7 +279,9 @@ public final class RocksDbBackend {
     return iterator;
   }
 
-  /** A scan of what is there now that stands on the last row at or before {@code key}. */
+  /**
+   * Opens an iterator over the latest data, positioned on the last row at or before {@code key}.
+   */
   public RowIterator newIteratorForPrev(ColumnFamily family, byte[] key) {
     ReadOptions readOpts = new ReadOptions();
     RowIterator iterator =
@@ -293,16 +311,16 @@ public final class RocksDbBackend {
         id -> handleList.stream().filter(each -> each.getID() == id).findFirst().orElseThrow());
   }
 
-  /** Adds the records of {@code batch} to those that {@code offHeapBatch} has. */
+  /** Appends the records of {@code batch} to {@code offHeapBatch}. */
   public void add(OffHeapWriteBatch offHeapBatch, SerializedWriteBatch batch) {
     try {
       offHeapBatch.add(batch.records());
     } catch (RocksDBException e) {
-      throw storageException("collect", e);
+      throw storageException("building a write batch", e);
     }
   }
 
-  /** Writes it and returns how many bytes that were. */
+  /** Writes the batch and returns its size in bytes. */
   public long write(OffHeapWriteBatch offHeapBatch) {
     try {
       db.write(writeOptions, offHeapBatch.batch());
@@ -312,22 +330,24 @@ public final class RocksDbBackend {
     }
   }
 
-  /** Brings everything written so far to the files, all families at one point. Blocks. */
+  /** Flushes all column families atomically and blocks until all earlier writes are durable. */
   public void flush() {
     flush(flushOptions);
   }
 
   /**
-   * The same, but takes its place among the waiting memtables at once, even if that is the last one
-   * and writes stall. Under heavy writes there is room only when all of them have been flushed.
+   * Flushes like {@link #flush()}, but switches the memtables immediately, even if that stalls
+   * writes. Under heavy writes, a non-stalling flush can start only after all memtables have been
+   * flushed.
    */
   void flushAllowingStall() {
     flush(stallingFlushOptions);
   }
 
   /**
-   * RocksDB may return when only an earlier flush has ended: it waits for each family with the
-   * number of another one's memtable. So the files are asked.
+   * Flushes until the SST files contain the current applied index. RocksDB may return when only an
+   * earlier flush has completed, because it waits for each column family with the memtable ID of
+   * another.
    */
   private void flush(FlushOptions opts) {
     long written = readAppliedIndex(readOptions);
@@ -345,17 +365,17 @@ public final class RocksDbBackend {
     return row == null ? Long.MIN_VALUE : StoreState.decode(row).index();
   }
 
-  /** Bytes that blocks in the cache and memtables take. */
+  /** Returns the bytes used by the block cache and the memtables. */
   public long memoryBytes() {
     try {
       return options.blockCacheUsage()
           + db.getAggregatedLongProperty("rocksdb.size-all-mem-tables");
     } catch (RocksDBException e) {
-      throw storageException("measure memory", e);
+      throw storageException("reading memory usage", e);
     }
   }
 
-  /** Copies what is flushed into a new directory. Blocks. */
+  /** Creates a checkpoint of the flushed data in a new directory. Blocks on disk I/O. */
   public void checkpoint(Path target) {
     try {
       CheckpointFiles.copy(db, target);
@@ -364,7 +384,10 @@ public final class RocksDbBackend {
     }
   }
 
-  /** Rewrites a family's files without the removed rows. Blocks, and reads and writes go on. */
+  /**
+   * Runs a manual compaction of a whole column family, which drops deleted rows. Blocks the caller,
+   * but not concurrent reads and writes.
+   */
   public void compactRange(ColumnFamily family, CompactRangeOptions opts) {
     try {
       manualCompactionBytes = db.getLongProperty(handle(family), "rocksdb.live-sst-files-size");
@@ -373,18 +396,18 @@ public final class RocksDbBackend {
       if (opts.canceled()) {
         return;
       }
-      throw storageException("compact files", e);
+      throw storageException("manual compaction", e);
     } finally {
       manualCompactionBytes = 0;
     }
   }
 
-  /** From now on closing leaves unflushed rows behind, as a killed process would. */
+  /** Makes RocksDB discard unflushed writes when it closes, as a crash would. */
   public void avoidFlushDuringShutdown() {
     try {
       db.setDBOptions(MutableDBOptions.builder().setAvoidFlushDuringShutdown(true).build());
     } catch (RocksDBException e) {
-      throw storageException("set options", e);
+      throw storageException("setting options", e);
     }
   }
 

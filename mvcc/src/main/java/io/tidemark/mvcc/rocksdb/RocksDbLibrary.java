@@ -7,8 +7,8 @@ import org.rocksdb.NativeLibraryLoader;
 import org.rocksdb.util.Environment;
 
 /**
- * Loads RocksDB's native library. Left to itself, RocksDB extracts it into the temporary directory
- * and deletes it only when the JVM exits normally. Thread-safe; blocks on the disk.
+ * Loads RocksDB's native library. By default, RocksDB extracts it into the temporary directory and
+ * deletes it only when the JVM exits normally. Thread-safe. Blocks on disk I/O.
  */
 public final class RocksDbLibrary {
   private static final String NAME = "rocksdb";
@@ -16,12 +16,13 @@ public final class RocksDbLibrary {
   private RocksDbLibrary() {}
 
   /**
-   * Loads the library from {@code java.library.path}, or else through a file that is deleted as
-   * soon as it is mapped. The file has a fixed name, so the next call removes one that a kill left.
+   * Loads the library from {@code java.library.path}, or else from an extracted file that is
+   * deleted as soon as it is mapped. The file has a fixed name, so the next call removes a file
+   * left by a killed process.
    *
-   * @param directory exists, and no other user can write to it
-   * @throws IOException if the directory is read-only, full or mounted {@code noexec}; another one
-   *     may be tried
+   * @param directory where to extract the file; must exist and must not be writable by other users
+   * @throws IOException if the directory is read-only, full or mounted {@code noexec}; the caller
+   *     may try another directory
    */
   public static synchronized void load(Path directory) throws IOException {
     try {

@@ -22,20 +22,20 @@ import org.rocksdb.RateLimiter;
 import org.rocksdb.RateLimiterMode;
 import org.rocksdb.RocksDB;
 
-/** The native option objects of one engine, closed with it. */
+/** Owns the native option objects of one RocksDB instance, and is closed with that instance. */
 final class RocksDbOptions implements AutoCloseable {
   private static final int BLOCK_BYTES = 16 * 1024;
   private static final int LIVE_BLOCK_BYTES = 32 * 1024;
-  // Who finds a key by hash walks through this many records at most.
+  // A lookup through the data block hash index scans at most this many records.
   private static final int CUR_BLOCK_RESTART_INTERVAL = 4;
   private static final int BLOOM_BITS_PER_KEY = 10;
-  // Of a memtable: 40 bits or more for each key that it holds when it is flushed.
+  // A fraction of the memtable size, which gives at least 40 bits per key at flush time.
   private static final double MEMTABLE_BLOOM_RATIO = 0.01;
   private static final int MAX_WRITE_BUFFERS = 6;
-  // The apply thread must never be slowed down by the engine; the proposer throttles instead.
+  // RocksDB must never stall the apply thread; the proposer applies backpressure instead.
   private static final int L0_FILES_UNLIMITED = 1_000;
   private static final int L0_COMPACTION_TRIGGER = 4;
-  // Its rows come at random places: each merge of new files rewrites the whole level below them.
+  // Keys in hist arrive in random order, so each L0 compaction rewrites the whole level below.
   private static final int L0_COMPACTION_TRIGGER_HIST = 8;
 
   private static final long UNLIMITED_RATE = 1L << 40;
@@ -53,7 +53,7 @@ final class RocksDbOptions implements AutoCloseable {
   private boolean rateLimitDisabled;
 
   private RocksDbOptions(MvccLimits limits, boolean autoCompaction) {
-    // It finds out by itself how large blocks are, and into how many parts it is best divided.
+    // The arguments 0 and -1 let RocksDB choose the entry charge and the number of shards.
     cache = register(new HyperClockCache(limits.blockCacheBytes(), 0, -1, false));
     BloomFilter bloom = register(new BloomFilter(BLOOM_BITS_PER_KEY));
     rateLimiter =
@@ -80,8 +80,8 @@ final class RocksDbOptions implements AutoCloseable {
                 .setSkipStatsUpdateOnDbOpen(true)
                 .setRateLimiter(rateLimiter)
                 .setBytesPerSync(1024 * 1024)
-                // Else a disk that is slower than the pace gets whole files to queue up, and the
-                // log's syncs wait behind them for seconds.
+                // Otherwise a disk that is slower than the rate limit queues up whole files, and
+                // Raft log fsyncs wait behind them for seconds.
                 .setStrictBytesPerSync(true)
                 .setInfoLogLevel(InfoLogLevel.WARN_LEVEL)
                 .setKeepLogFileNum(3)
@@ -91,12 +91,12 @@ final class RocksDbOptions implements AutoCloseable {
   }
 
   /**
-   * The options.
+   * Creates the options.
    *
-   * @param autoCompaction whether the engine merges files from the beginning
+   * @param autoCompaction whether auto-compaction is enabled from the start
    */
   static RocksDbOptions create(MvccLimits limits, boolean autoCompaction) {
-    // Before any option object: they call into the library when they are made.
+    // The constructors of the option objects call into the native library.
     RocksDB.loadLibrary();
     return new RocksDbOptions(limits, autoCompaction);
   }
@@ -113,14 +113,14 @@ final class RocksDbOptions implements AutoCloseable {
     return cache.getUsage();
   }
 
-  /** Background work may write so many bytes a second, unless it was unpaced. */
+  /** Sets the rate limit for flushes and compactions, unless it was disabled. */
   synchronized void setRateLimit(long bytesPerSecond) {
     if (!rateLimitDisabled) {
       rateLimiter.setBytesPerSecond(bytesPerSecond);
     }
   }
 
-  /** Background work gets all of the disk, for good. */
+  /** Disables the rate limit permanently. */
   synchronized void disableRateLimit() {
     setRateLimit(UNLIMITED_RATE);
     rateLimitDisabled = true;
@@ -172,7 +172,7 @@ final class RocksDbOptions implements AutoCloseable {
     }
     ColumnFamilyOptions options = new ColumnFamilyOptions();
     if (family == ColumnFamily.CUR) {
-      // Each overwrite asks for its key, which most often is in none of the memtables.
+      // Every overwrite looks up its key, which is usually in none of the memtables.
       options
           .setMemtablePrefixBloomSizeRatio(MEMTABLE_BLOOM_RATIO)
           .setMemtableWholeKeyFiltering(true);

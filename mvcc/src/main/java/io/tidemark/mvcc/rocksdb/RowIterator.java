@@ -7,7 +7,10 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
 import org.rocksdb.Slice;
 
-/** A scan of one family, with the native objects that belong to it. One thread. */
+/**
+ * A RocksDB iterator over one column family that also owns its read options and upper bound. Not
+ * thread-safe.
+ */
 public final class RowIterator implements AutoCloseable {
   private final RocksIterator iterator;
   private final ReadOptions options;
@@ -19,7 +22,11 @@ public final class RowIterator implements AutoCloseable {
     this.upperBound = upperBound;
   }
 
-  /** Whether the scan stands on a row; an engine error is never taken for the end. */
+  /**
+   * Returns whether the iterator is positioned on a row.
+   *
+   * @throws StorageException on a RocksDB error, so that an error is never mistaken for the end
+   */
   public boolean isValid() {
     if (iterator.isValid()) {
       return true;
@@ -36,7 +43,7 @@ public final class RowIterator implements AutoCloseable {
     return iterator.key();
   }
 
-  /** Reads the key into an array of its length. */
+  /** Copies the key into {@code into}, which must have the key's length. */
   public void key(byte[] into) {
     iterator.key(into);
   }
@@ -45,7 +52,7 @@ public final class RowIterator implements AutoCloseable {
     return iterator.value();
   }
 
-  /** Reads as much of the value as fits into {@code start}; says how long it is in all. */
+  /** Copies as much of the value as fits into {@code start} and returns the value's full length. */
   public int value(byte[] start) {
     return iterator.value(start);
   }

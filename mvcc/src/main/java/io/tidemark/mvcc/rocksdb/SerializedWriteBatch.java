@@ -7,11 +7,12 @@ import io.tidemark.mvcc.schema.VersionedValue;
 import java.util.Arrays;
 
 /**
- * A write batch in RocksDB's own serialized form (the form of its log records), so that an entry
- * crosses into native code once and not once per row.
+ * A write batch built in RocksDB's serialized format (that of its WAL records), so that an entry
+ * needs one JNI call instead of one per row.
  *
- * <p>Header: sequence 8 (zero), record count 4, both little-endian. Record: tag, family id as a
- * varint, then length-prefixed key and, for a put, length-prefixed value.
+ * <p>The header is a sequence number (8 bytes, zero) and a record count (4 bytes), both
+ * little-endian. Each record is a tag, the column family ID as a varint, the length-prefixed key
+ * and, for a put, the length-prefixed value.
  */
 public final class SerializedWriteBatch {
   private static final int HEADER_BYTES = 12;
@@ -29,7 +30,7 @@ public final class SerializedWriteBatch {
     buffer = new byte[HEADER_BYTES + capacity];
   }
 
-  /** Makes it empty, for what comes next. Its memory is kept, unless that is very much. */
+  /** Empties the batch for reuse. The buffer is kept unless it exceeds 1 MiB. */
   public void clear() {
     if (buffer.length > MAX_RETAINED_BYTES) {
       buffer = new byte[HEADER_BYTES];
@@ -43,7 +44,7 @@ public final class SerializedWriteBatch {
     append(value);
   }
 
-  /** Begins a put whose value the caller appends, exactly {@code valueBytes} of it. */
+  /** Starts a put. The caller must then append exactly {@code valueBytes} bytes of value. */
   public void beginPut(int columnFamilyId, byte[] key, int valueBytes) {
     beginRecord(PUT, columnFamilyId);
     appendLengthPrefixed(key);
@@ -66,13 +67,16 @@ public final class SerializedWriteBatch {
     appendLengthPrefixed(key);
   }
 
-  /** For rows that are written once and removed once, and never removed in another way. */
+  /**
+   * Adds a RocksDB SingleDelete. Valid only for a row that is written once and deleted once, and
+   * never with a plain delete.
+   */
   public void singleDelete(int columnFamilyId, byte[] key) {
     beginRecord(SINGLE_DELETE, columnFamilyId);
     appendLengthPrefixed(key);
   }
 
-  /** Removes {@code [from, end)}. */
+  /** Adds a range deletion of {@code [from, end)}. */
   public void deleteRange(int columnFamilyId, byte[] from, byte[] end) {
     beginRecord(DELETE_RANGE, columnFamilyId);
     appendLengthPrefixed(from);
@@ -122,7 +126,7 @@ public final class SerializedWriteBatch {
     return size;
   }
 
-  /** Its records, to be read before anything else is done with it. */
+  /** Returns a stream over the records, which is valid until the batch is next modified. */
   CodedInputStream records() {
     return CodedInputStream.newInstance(buffer, HEADER_BYTES, size - HEADER_BYTES);
   }
@@ -150,12 +154,12 @@ public final class SerializedWriteBatch {
 
   private void appendVarint(int value) {
     ensureCapacity(5);
-    int rest = value;
-    while ((rest & ~0x7f) != 0) {
-      buffer[size++] = (byte) (rest | 0x80);
-      rest >>>= 7;
+    int remaining = value;
+    while ((remaining & ~0x7f) != 0) {
+      buffer[size++] = (byte) (remaining | 0x80);
+      remaining >>>= 7;
     }
-    buffer[size++] = (byte) rest;
+    buffer[size++] = (byte) remaining;
   }
 
   private void ensureCapacity(int bytes) {

@@ -1,6 +1,6 @@
 package io.tidemark.mvcc.rocksdb;
 
-/** Waiting for a thread to end without losing an interrupt. */
+/** Joins threads uninterruptibly while preserving the caller's interrupt status. */
 public final class Threads {
   private Threads() {}
 

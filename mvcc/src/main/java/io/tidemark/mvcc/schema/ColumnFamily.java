@@ -4,21 +4,27 @@ import java.nio.charset.StandardCharsets;
 
 /** The column families. Their content is described in docs/format.md. */
 public enum ColumnFamily {
-  /** RocksDB's own default family, so that a checkpoint's position is readable on its own. */
+  /**
+   * Store metadata. It is RocksDB's default column family, so that a checkpoint's applied position
+   * can be read without opening the others.
+   */
   META("default"),
-  /** Key to its newest record. */
+  /** Maps each key to its latest version. */
   CUR("cur"),
-  /** Escaped key and inverted revision to a superseded record. */
+  /** Maps an escaped key and inverted revision to a superseded version. */
   HIST("hist"),
-  /** Revision and sub-revision to what happened. */
+  /** Maps a revision and sub-revision to a put or tombstone. */
   REV("rev"),
-  /** The keys that exist: small rows for counting. */
+  /** The existing keys without their values, for fast counting. */
   LIVE("live"),
-  /** Revision and key of what is kept although {@code rev} has forgotten it, or is about to. */
+  /**
+   * The revision and key of each version that survives compaction, whose {@code rev} row is or will
+   * be deleted.
+   */
   SETTLED("settled"),
   /** The system tables. */
   SYS("sys"),
-  /** Numbers of keys, by ranges of keys and by ranges of revisions. */
+  /** The count index: key counts by key range, and their changes by revision interval. */
   COUNT("count");
 
   private final String familyName;

@@ -4,17 +4,18 @@ import io.tidemark.mvcc.model.StorageException;
 import java.nio.charset.StandardCharsets;
 
 /**
- * How far physical compaction has come, written with every slice of it.
+ * The progress of physical compaction, written with each of its batches.
  *
- * @param finishedRevision compact revision up to which everything superfluous is removed
- * @param targetRevision compact revision of the round that is under way; equal to {@code
- *     finishedRevision} if none is
- * @param nextMain main revision of the first row of {@code rev} that the round hasn't looked at
- * @param nextSub its sub-revision
- * @param removedBytes size of all rows ever removed
- * @param pendingDeleteBytes size of the rows of {@code rev} that the end of the round will remove
- * @param targetRevisionBytes size of the rows of {@code rev} at the target, which the next round
- *     removes
+ * @param finishedRevision the compact revision of the last finished compaction
+ * @param targetRevision the compact revision of the compaction in progress, or {@code
+ *     finishedRevision} if there is none
+ * @param nextMain the main revision of the next {@code rev} row to scan
+ * @param nextSub the sub-revision of that row
+ * @param removedBytes the total size of all rows deleted so far
+ * @param pendingDeleteBytes the size of the {@code rev} rows that the last batch of this compaction
+ *     will delete
+ * @param targetRevisionBytes the size of the {@code rev} rows at the target revision, which the
+ *     next compaction deletes
  */
 public record CompactionState(
     long finishedRevision,
@@ -35,7 +36,8 @@ public record CompactionState(
 
   public static CompactionState decode(byte[] row) {
     if (row.length != BYTES) {
-      throw new StorageException("the sweep row has " + row.length + " bytes, not " + BYTES);
+      throw new StorageException(
+          "invalid compaction state row: " + row.length + " bytes, expected " + BYTES);
     }
     return new CompactionState(
         BigEndian.getLong(row, 0),
@@ -59,7 +61,10 @@ public record CompactionState(
     return row;
   }
 
-  /** Of a store that never had rows of {@code rev} below its compact revision. */
+  /**
+   * Returns the state of a bulk-loaded store, which has no {@code rev} rows below its compact
+   * revision.
+   */
   public static CompactionState forBulkLoad(long compactRevision) {
     long finishedRevision = compactRevision - 1;
     return new CompactionState(finishedRevision, finishedRevision, compactRevision, 0, 0, 0, 0);
@@ -69,7 +74,10 @@ public record CompactionState(
     return targetRevision > finishedRevision;
   }
 
-  /** Begins a round; the rows that the last one kept at its target are doomed now. */
+  /**
+   * Returns the state at the start of a compaction. The rows kept at the previous target revision
+   * become pending deletes.
+   */
   public CompactionState begin(long newTarget) {
     return new CompactionState(
         finishedRevision, newTarget, finishedRevision + 1, 0, removedBytes, targetRevisionBytes, 0);

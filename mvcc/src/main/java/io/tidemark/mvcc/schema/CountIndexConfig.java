@@ -1,26 +1,26 @@
 package io.tidemark.mvcc.schema;
 
 /**
- * Sizes in the family {@code count}. All but the limits of buckets are part of the format: what a
- * row stands for follows from them.
+ * The parameters of the count index. All except the bucket and group limits are part of the storage
+ * format, because they determine the revisions that a rollup row covers.
  *
- * @param maxKeysPerBucket keys in a bucket above which it is split
- * @param maxBucketsPerGroup buckets in a group above which it is split
- * @param level1Revisions revisions in a run of level 1
- * @param fanOut runs of one level in a run of the next
- * @param levels levels of runs above the single revisions
+ * @param maxKeysPerBucket a bucket with more keys is split
+ * @param maxBucketsPerGroup a group with more buckets is split
+ * @param level1Revisions the number of revisions in a level 1 rollup
+ * @param fanOut the number of rollups that form one rollup of the next level
+ * @param levels the number of rollup levels above level 0, which holds single revisions
  */
 public record CountIndexConfig(
     int maxKeysPerBucket, int maxBucketsPerGroup, int level1Revisions, int fanOut, int levels) {
-  /** What every store has; tests walk the same paths with smaller numbers. */
+  /** The production configuration. Tests use smaller values to reach the same code paths. */
   public static final CountIndexConfig DEFAULT = new CountIndexConfig(512, 256, 64, 16, 4);
 
-  /** Keys or buckets in each part of one that is split. */
+  /** Returns the number of keys or buckets in each part after a split. */
   public static int half(int max) {
     return Math.max(1, max / 2);
   }
 
-  /** Revisions in a run; those of level 0 are the revisions themselves. */
+  /** Returns the number of revisions in a rollup of the given level, which is 1 for level 0. */
   public long revisionsPerRollup(int level) {
     long revisions = level == 0 ? 1 : level1Revisions;
     for (int i = 1; i < level; i++) {
@@ -29,13 +29,13 @@ public record CountIndexConfig(
     return revisions;
   }
 
-  /** First revision of the run that holds {@code revision}. */
+  /** Returns the start revision of the rollup that contains {@code revision}. */
   public long floorRollupStart(int level, long revision) {
     long revisions = revisionsPerRollup(level);
     return revision / revisions * revisions;
   }
 
-  /** First revision of the first run that begins at {@code revision} or later. */
+  /** Returns the start revision of the first rollup that starts at or after {@code revision}. */
   public long ceilingRollupStart(int level, long revision) {
     return floorRollupStart(level, revision + revisionsPerRollup(level) - 1);
   }

@@ -6,12 +6,12 @@ import io.tidemark.mvcc.model.SystemTable;
 import java.util.Arrays;
 
 /**
- * How keys look in the families whose keys are composed.
+ * Encodes and decodes the composite row keys.
  *
- * <p>{@code hist}: the user key with every 00 written as 00 FF, then 00 01, then the complement of
- * the main revision, so that keys sort as themselves and one key's versions newest first. {@code
- * rev}: main revision, sub-revision. {@code settled}: main revision, key. {@code sys}: table code,
- * key.
+ * <p>A {@code hist} key is the user key with each 00 byte escaped as 00 FF, the terminator 00 01,
+ * and the complement of the main revision, so that rows sort by user key and then newest first. A
+ * {@code rev} key is the main revision and the sub-revision. A {@code settled} key is the main
+ * revision and the user key. A {@code sys} key is the table code and the key.
  */
 public final class KeyCodec {
   public static final int REV_KEY_BYTES = 12;
@@ -19,14 +19,17 @@ public final class KeyCodec {
 
   private KeyCodec() {}
 
-  /** Where the versions of {@code key} begin, and of no smaller key. */
+  /**
+   * Returns a {@code hist} key that sorts before all versions of {@code key} and after those of
+   * every smaller key.
+   */
   public static byte[] histPrefix(ByteString key) {
     byte[] out = new byte[escapedSize(key)];
     escape(key, out);
     return out;
   }
 
-  /** Lower bound of every key greater than the one {@code histKey} belongs to. */
+  /** Returns the exclusive upper bound of the versions of the user key in {@code histKey}. */
   public static byte[] histUpperBound(byte[] histKey) {
     byte[] out = Arrays.copyOf(histKey, histKey.length - Long.BYTES);
     out[out.length - 1] = 2;
@@ -43,7 +46,7 @@ public final class KeyCodec {
     return out;
   }
 
-  /** The row of the same user key as {@code histKey} at {@code main}. */
+  /** Returns a copy of {@code histKey} with its revision replaced by {@code main}. */
   public static byte[] histKeyWithRevision(byte[] histKey, long main) {
     byte[] out = histKey.clone();
     BigEndian.putLong(out, out.length - Long.BYTES, ~main);
@@ -95,12 +98,15 @@ public final class KeyCodec {
     return out;
   }
 
-  /** Where the rows from {@code main} on begin, in {@code settled} as in {@code rev}. */
+  /**
+   * Returns the inclusive lower bound of the rows of revision {@code main}, in both {@code settled}
+   * and {@code rev}.
+   */
   public static byte[] revisionLowerBound(long main) {
     return settledKey(main, ByteString.EMPTY);
   }
 
-  /** The main revision of a row of {@code settled} or {@code rev}. */
+  /** Returns the main revision of a {@code settled} or {@code rev} key. */
   public static long mainRevision(byte[] key) {
     return BigEndian.getLong(key, 0);
   }
@@ -116,12 +122,15 @@ public final class KeyCodec {
     return out;
   }
 
-  /** The inverse of {@link #tableKey}. */
+  /** Strips the table code that {@link #tableKey} prepends. */
   public static ByteString tableRowKey(ByteString tableKey) {
     return tableKey.substring(1);
   }
 
-  /** Lower bound of the keys that come after all those with a prefix; it holds a byte below ff. */
+  /**
+   * Returns the exclusive upper bound of the keys that start with {@code prefix}, which must
+   * contain a byte other than 0xff.
+   */
   public static byte[] prefixEnd(byte[] prefix) {
     int last = prefix.length - 1;
     while (prefix[last] == (byte) 0xff) {

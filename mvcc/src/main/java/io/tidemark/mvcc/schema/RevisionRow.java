@@ -5,14 +5,15 @@ import com.google.protobuf.UnsafeByteOperations;
 import java.util.Arrays;
 
 /**
- * A row of {@code rev}: one thing that happened.
+ * A decoded {@code rev} row: one put or tombstone.
  *
- * @param prevRevision revision of the version that was visible one revision earlier; 0 for none
- * @param prevRowBytes size of that version's row in {@code hist}, so that compaction can account
- *     for it without reading it
- * @param supersedes whether this is the change that moved that version into {@code hist}: the first
- *     one of its key in its revision
- * @param bytes what the row counts for in the size of the store
+ * @param prevRevision the mod revision of the version visible at the previous revision, or 0 if
+ *     there is none
+ * @param prevRowBytes the size of that version's {@code hist} row, so that compaction can account
+ *     for the row without reading it
+ * @param supersedes whether this change moved that version to {@code hist}, which the first change
+ *     of a key in a revision does
+ * @param bytes the row's contribution to the logical database size
  */
 public record RevisionRow(
     VersionedValue version,
@@ -21,33 +22,39 @@ public record RevisionRow(
     int prevRowBytes,
     boolean supersedes,
     int bytes) {
-  /** Flags 1, create 8, version 8, lease 8, before 8, before bytes 4, key length 4. */
+  /**
+   * The header holds flags (1 byte), create revision (8), version (8), lease (8), previous revision
+   * (8), previous row size (4) and key length (4).
+   */
   public static final int HEADER_BYTES = 41;
 
   public static final int TOMBSTONE = 1;
   public static final int SUPERSEDES = 2;
 
-  /** The key that a row is about, without decoding the rest. */
+  /** Returns the user key of an encoded row, backed by {@code row}. */
   public static ByteString key(byte[] row) {
     return UnsafeByteOperations.unsafeWrap(row, HEADER_BYTES, BigEndian.getInt(row, 37));
   }
 
-  /** How the key that a row is about compares with another one. Allocates nothing. */
+  /** Compares the user key of an encoded row with {@code other}, without allocating. */
   public static int compareKey(byte[] row, byte[] other) {
     return Arrays.compareUnsigned(row, HEADER_BYTES, valueOffset(row), other, 0, other.length);
   }
 
-  /** Where the value of a row begins: up to there it tells whose it is. */
+  /** Returns the offset of the value, which follows the header and the user key. */
   public static int valueOffset(byte[] row) {
     return HEADER_BYTES + BigEndian.getInt(row, 37);
   }
 
-  /** As {@link #key(byte[])}, for who keeps it: that one holds on to the value behind it. */
+  /**
+   * Returns a copy of the user key. Unlike {@link #key(byte[])}, it does not pin the row's value in
+   * memory.
+   */
   public static ByteString copyOfKey(byte[] row) {
     return ByteString.copyFrom(row, HEADER_BYTES, BigEndian.getInt(row, 37));
   }
 
-  /** Whether a row is about a deletion, without decoding the rest. */
+  /** Returns whether an encoded row is a tombstone. */
   public static boolean isTombstone(byte[] row) {
     return (row[0] & TOMBSTONE) != 0;
   }
@@ -73,12 +80,12 @@ public record RevisionRow(
         accountedBytes(valueOffset - HEADER_BYTES));
   }
 
-  /** What a row counts for in the size of the store: all but its value. */
+  /** Returns a row's contribution to the logical database size, which excludes its value. */
   public static int accountedBytes(int keyBytes) {
     return KeyCodec.REV_KEY_BYTES + HEADER_BYTES + keyBytes;
   }
 
-  /** A put that began the key's life has nothing before it that a watcher may see. */
+  /** Returns whether the event has a {@code prev_kv}. A put that creates the key has none. */
   public boolean hasPrevKv() {
     return prevRevision != 0
         && (version.tombstone() || version.createRevision() != version.modRevision());

@@ -5,11 +5,12 @@ import io.tidemark.mvcc.model.StorageException;
 import java.nio.charset.StandardCharsets;
 
 /**
- * What a store knows about itself, written with every entry.
+ * The store's metadata row, written atomically with every entry.
  *
- * @param revision newest main revision, 1 for an empty store
- * @param compactRevision oldest readable revision, -1 before the first compaction
- * @param writtenBytes size of all rows ever written, less what the writes themselves removed
+ * @param revision the current revision; 1 for an empty store
+ * @param compactRevision the oldest readable revision; -1 before the first compaction
+ * @param writtenBytes the total size of all rows written, minus the rows that those writes replaced
+ *     or deleted
  */
 public record StoreState(
     long term, long index, long revision, long compactRevision, long writtenBytes) {
@@ -24,7 +25,8 @@ public record StoreState(
 
   public static StoreState decode(byte[] row) {
     if (row.length != BYTES) {
-      throw new StorageException("the state row has " + row.length + " bytes, not " + BYTES);
+      throw new StorageException(
+          "invalid store state row: " + row.length + " bytes, expected " + BYTES);
     }
     return new StoreState(
         BigEndian.getLong(row, 0),

@@ -4,7 +4,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A key inside an entry: its version before the entry and those the entry has made, ascending. */
+/**
+ * The versions of one key within a write transaction: the committed base version, followed by the
+ * transaction's own versions in ascending order.
+ */
 public final class VersionChain {
   private final @Nullable VersionedValue base;
 
@@ -22,7 +25,7 @@ public final class VersionChain {
     versions.add(version);
   }
 
-  /** The newest version, null if there is none or the key is deleted. */
+  /** Returns the latest version, or null if the key does not exist or is deleted. */
   public @Nullable VersionedValue newest() {
     return visibleAt(Long.MAX_VALUE);
   }
@@ -37,17 +40,17 @@ public final class VersionChain {
     return base;
   }
 
-  /** Whether the key did not exist before the entry and does not exist now. */
+  /** Returns whether the key exists neither before the transaction nor now. */
   public boolean isAbsentBeforeAndAfter() {
     return base == null && newest() == null;
   }
 
-  /** Whether the entry has made a version at or below {@code revision}. */
+  /** Returns whether the transaction has written a version at or below {@code revision}. */
   boolean isChangedAtOrBefore(long revision) {
     return !versions.isEmpty() && versions.get(0).modRevision() <= revision;
   }
 
-  /** Whether the entry has made a version exactly at {@code revision}, its newest one so far. */
+  /** Returns whether the transaction's latest version is at {@code revision}. */
   public boolean isChangedAt(long revision) {
     return !versions.isEmpty() && versions.get(versions.size() - 1).modRevision() == revision;
   }

@@ -5,11 +5,11 @@ import com.google.protobuf.UnsafeByteOperations;
 import io.tidemark.api.mvccpb.KeyValue;
 
 /**
- * One version of a key, or the mark that it was deleted.
+ * One version of a key, or a tombstone.
  *
- * @param version puts since the key was created, 0 for a deletion
- * @param value empty when it was {@linkplain #withoutValue() left} in the store
- * @param valueBytes its size, there or here
+ * @param version the number of puts since the key was created; 0 for a tombstone
+ * @param value empty if the value is {@linkplain #withoutValue() not loaded}
+ * @param valueBytes the size of the value, whether or not it is loaded
  */
 public record VersionedValue(
     long modRevision,
@@ -20,10 +20,16 @@ public record VersionedValue(
     ByteString value,
     int valueBytes,
     boolean tombstone) {
-  /** Bytes before the value in {@code cur}: mod 8, sub 4, create 8, version 8, lease 8. */
+  /**
+   * The header of a {@code cur} row: mod revision (8 bytes), sub-revision (4), create revision (8),
+   * version (8) and lease (8).
+   */
   public static final int CUR_HEADER_BYTES = 36;
 
-  /** Bytes before the value in {@code hist}: sub 4, create 8, version 8, lease 8, superseded 8. */
+  /**
+   * The header of a {@code hist} row: sub-revision (4 bytes), create revision (8), version (8),
+   * lease (8) and superseding revision (8).
+   */
   public static final int HIST_HEADER_BYTES = 36;
 
   static final int HIST_SUPERSEDED_OFFSET = 28;
@@ -39,7 +45,7 @@ public record VersionedValue(
     this(modRevision, sub, createRevision, version, lease, value, value.size(), tombstone);
   }
 
-  /** The same without its value, which has to be read again if it's needed. */
+  /** Returns a copy without the value, which must then be read from the store when needed. */
   public VersionedValue withoutValue() {
     return new VersionedValue(
         modRevision, sub, createRevision, version, lease, ByteString.EMPTY, valueBytes, tombstone);
@@ -64,7 +70,7 @@ public record VersionedValue(
         false);
   }
 
-  /** Writes the {@link #curRowBytes} of its row in {@code cur}. */
+  /** Encodes this version as a {@code cur} row of {@link #curRowBytes} bytes. */
   public void encodeCurRow(byte[] into, int offset) {
     BigEndian.putLong(into, offset, modRevision);
     BigEndian.putInt(into, offset + 8, sub);
@@ -97,15 +103,21 @@ public record VersionedValue(
     return KeyCodec.histKeyBytes(key) + HIST_HEADER_BYTES + valueBytes;
   }
 
-  /** As a client sees it: a deletion shows only the key and its revision. */
+  /**
+   * Converts this version to its API form; for a tombstone only the key and mod revision are set.
+   *
+   * @throws IllegalStateException if the value is not loaded
+   */
   public KeyValue toKeyValue(ByteString key) {
     if (!isValueLoaded()) {
-      throw new IllegalStateException("the value was left in the store");
+      throw new IllegalStateException("the value is not loaded");
     }
     return toKeyValueUnchecked(key);
   }
 
-  /** As above, but a value that was left in the store is missing. */
+  /**
+   * Converts this version like {@link #toKeyValue}, but leaves the value empty if it is not loaded.
+   */
   public KeyValue toKeyValueUnchecked(ByteString key) {
     return KeyValue.newBuilder()
         .setKey(key)

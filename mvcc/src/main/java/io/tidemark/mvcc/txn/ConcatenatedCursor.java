@@ -7,7 +7,10 @@ import java.util.Iterator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The store's newest versions in several disjoint, ascending ranges. Thread: apply. */
+/**
+ * Iterates over the latest committed versions in several disjoint, ascending ranges. Confined to
+ * the apply thread.
+ */
 final class ConcatenatedCursor extends KeyValueCursor {
   private final StoreReader reader;
   private final Iterator<KeyRange> ranges;

@@ -6,13 +6,13 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Consecutive keys that the store's newest revision deletes, and whose rows have not been rewritten
- * yet. An entry writes this one row instead of five for each key; {@link DeferredDeletionRunner}
- * expands it.
+ * Consecutive keys that the store's current revision deletes, but whose rows have not been
+ * rewritten yet. An entry writes this one row instead of five per key, and {@link
+ * DeferredDeletionRunner} expands it.
  *
- * @param from the keys are the first {@code count} at or after this one that are older than the
- *     newest revision
- * @param lease if not 0, only keys that are attached to this lease count
+ * @param from the start key; the deleted keys are the first {@code count} at or after it that are
+ *     older than the current revision
+ * @param lease if not 0, only keys attached to this lease are deleted
  * @param sub the sub-revision of the first deletion
  * @param count the number of keys
  */
@@ -29,7 +29,10 @@ public record DeferredDeletion(ByteString from, long lease, int sub, int count) 
         count);
   }
 
-  /** Holds the sub-revision after the last deletion, which stays the same as the work proceeds. */
+  /**
+   * Returns the row key. It contains the sub-revision after the last deletion, which stays constant
+   * as the deletion proceeds.
+   */
   byte[] rowKey() {
     ByteBuffer key = ByteBuffer.allocate(ROW_PREFIX.size() + Integer.BYTES);
     ROW_PREFIX.copyTo(key);

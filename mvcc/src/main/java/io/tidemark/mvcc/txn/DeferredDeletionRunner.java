@@ -21,11 +21,11 @@ import java.util.function.LongConsumer;
 
 /**
  * Expands the {@link DeferredDeletion}s of a store into ordinary rows, in write batches of bounded
- * size. Like physical compaction, it carries out what an entry has already committed, and each
+ * size. Like physical compaction, it carries out work that an entry has already committed, and each
  * batch records the progress, so the work resumes after a crash or in a checkpoint. Unlike physical
  * compaction, it must finish before the revision is read or the next entry is applied.
  *
- * <p>Thread: apply, or the thread that opens the store.
+ * <p>Runs on the apply thread, or on the thread that opens the store.
  */
 public final class DeferredDeletionRunner {
   private final RocksDbBackend backend;
@@ -35,7 +35,9 @@ public final class DeferredDeletionRunner {
   private final SerializedWriteBatch batch = new SerializedWriteBatch(0);
 
   /**
-   * @param maxBatchBytes the heap that one batch may take; it holds at least one key
+   * Creates a runner.
+   *
+   * @param maxBatchBytes the heap limit for one batch; a batch always holds at least one key
    */
   public DeferredDeletionRunner(
       RocksDbBackend backend,
@@ -51,9 +53,9 @@ public final class DeferredDeletionRunner {
   /**
    * Finishes all deferred deletions.
    *
-   * @param committed the state that the store holds
+   * @param committed the store's current state
    * @param onBatchWritten receives the size in bytes of each batch; may block to apply backpressure
-   * @return the new state, which differs only in its size
+   * @return the new state, which differs only in {@code writtenBytes}
    */
   public StoreState run(StoreState committed, LongConsumer onBatchWritten) {
     StoreState state = committed;

@@ -22,19 +22,26 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The keys of an entry over the store as it was before it. Thread: apply.
+ * Overlays the uncommitted writes of a transaction on the committed store. Confined to the apply
+ * thread.
  *
- * <p>At a revision the store already had, the store answers. Above that the entry's own versions
- * win over the store's newest ones.
+ * <p>Reads at a committed revision go to the store. At later revisions, the transaction's versions
+ * take precedence over the store's.
  */
 public final class KeyOverlay implements RevisionReader {
-  /** Resolved revision that sees the running command's own writes. */
+  /** The resolved revision that also sees the current command's writes. */
   public static final long LATEST = Long.MAX_VALUE;
 
-  /** The values of a batch are all in the heap at once, and each may be 1/128 of it. */
+  /**
+   * Small, because all values of a MultiGet are on the heap together and each may take 1/128 of the
+   * heap.
+   */
   private static final int PREFETCH_BATCH_SIZE = 16;
 
-  /** Stored values that an entry keeps at hand; it reads others again when it needs them. */
+  /**
+   * Bounds the committed values that a transaction caches; further values are read again when
+   * needed.
+   */
   private static final long MAX_CACHED_VALUE_BYTES = 8L * 1024 * 1024;
 
   private final StoreReader base;
@@ -45,8 +52,8 @@ public final class KeyOverlay implements RevisionReader {
       new TreeMap<>(KeyComparator::compare);
 
   /**
-   * {@link #changed} without the keys that the entry created and deleted again, which each further
-   * range would have to skip. Built for the first range: most entries have none.
+   * {@link #changed} without the keys that the transaction created and then deleted, which every
+   * later range read would have to skip. Built lazily, because most transactions read no range.
    */
   private @Nullable NavigableMap<ByteString, VersionChain> effective;
 
@@ -95,13 +102,16 @@ public final class KeyOverlay implements RevisionReader {
     }
   }
 
-  /** Like {@link #chain(ByteString)}, without a read, for the key that {@code cursor} is at. */
+  /**
+   * Returns the chain of the cursor's current key, like {@link #chain(ByteString)} but without
+   * reading the store.
+   */
   public VersionChain chain(ByteString key, KeyValueCursor cursor) {
     return cache.computeIfAbsent(
         key, absent -> new VersionChain(applyCacheLimit(cursor.toVersion())));
   }
 
-  /** Whether the entry has written {@code key}. */
+  /** Returns whether the transaction has written {@code key}. */
   public boolean isChanged(ByteString key) {
     return changed.containsKey(key);
   }
@@ -114,7 +124,7 @@ public final class KeyOverlay implements RevisionReader {
     deferredRanges.add(range);
   }
 
-  /** Whether a deferred deletion removes {@code key}, if the store has it. */
+  /** Returns whether a deferred deletion removes {@code key}, assuming that the store has it. */
   public boolean isDeferred(ByteString key) {
     return deferredRanges != null && deferredRanges.contains(key) && !isChanged(key);
   }
@@ -127,7 +137,7 @@ public final class KeyOverlay implements RevisionReader {
     return cachedValueBytes > MAX_CACHED_VALUE_BYTES ? stored.withoutValue() : stored;
   }
 
-  /** The version with its value; {@code version} is one of {@code key}'s in this entry. */
+  /** Returns {@code version}, which must be in the chain of {@code key}, with its value loaded. */
   public VersionedValue withValue(ByteString key, VersionedValue version) {
     return version.isValueLoaded() ? version : Objects.requireNonNull(base.find(key, LATEST));
   }

@@ -13,7 +13,7 @@ import java.util.TreeMap;
 
 /** The union of non-empty key ranges. Not thread-safe. */
 final class KeyRangeSet {
-  /** Disjoint intervals by their first key. */
+  /** Disjoint intervals, indexed by start key. */
   private final NavigableMap<ByteString, KeyRange> intervals =
       new TreeMap<>(KeyComparator::compare);
 
@@ -44,7 +44,8 @@ final class KeyRangeSet {
         break;
       }
       KeyRange gap = new KeyRange(start, interval.key());
-      // As a range end, the two lowest keys mean "single" and "unbounded". No key is below them.
+      // As a range end, the two lowest keys mean "single key" and "unbounded". No valid key is
+      // below them, so such a gap is empty.
       if (!gap.isSingle() && !gap.isUnbounded() && !gap.isEmpty()) {
         gaps.add(gap);
       }
@@ -53,14 +54,14 @@ final class KeyRangeSet {
       }
       start = interval.rangeEnd();
     }
-    KeyRange rest = new KeyRange(start, range.rangeEnd());
-    if (!rest.isEmpty()) {
-      gaps.add(rest);
+    KeyRange tail = new KeyRange(start, range.rangeEnd());
+    if (!tail.isEmpty()) {
+      gaps.add(tail);
     }
     return gaps;
   }
 
-  /** The intervals that end after {@code key}. */
+  /** Returns the intervals that end after {@code key}. */
   private Collection<KeyRange> from(ByteString key) {
     return intervals.tailMap(contains(key) ? intervals.floorKey(key) : key, true).values();
   }

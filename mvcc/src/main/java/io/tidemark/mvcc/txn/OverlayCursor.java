@@ -9,7 +9,10 @@ import java.util.Map;
 import java.util.NavigableMap;
 import org.jspecify.annotations.Nullable;
 
-/** Merges an entry's own versions, which win, with the store's newest ones. Thread: apply. */
+/**
+ * Merges a transaction's uncommitted versions with the latest committed ones; the uncommitted
+ * versions take precedence. Confined to the apply thread.
+ */
 final class OverlayCursor extends KeyValueCursor {
   private final KeyValueCursor stored;
   private final NavigableMap<ByteString, VersionChain> writes;
@@ -19,7 +22,7 @@ final class OverlayCursor extends KeyValueCursor {
   private boolean hasStored;
   private boolean started;
 
-  /** The caller may write the current key while it iterates. */
+  /** Creates a cursor. The caller may write the current key while iterating. */
   OverlayCursor(
       KeyValueCursor stored, NavigableMap<ByteString, VersionChain> writes, long revision) {
     this.stored = stored;
@@ -43,7 +46,7 @@ final class OverlayCursor extends KeyValueCursor {
       VersionedValue visible = write.getValue().visibleAt(revision);
       nextWrite();
       if (isStored && visible == write.getValue().base()) {
-        return emitStored(); // the entry may not have its value at hand
+        return emitStored(); // The chain's base version may not have its value loaded.
       }
       if (isStored) {
         hasStored = stored.next();

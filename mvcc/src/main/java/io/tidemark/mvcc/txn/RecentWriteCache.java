@@ -10,23 +10,25 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What {@code cur} holds for keys that were written lately: who overwrites one again needs no read,
- * which costs as much as writing. Thread: apply, the only one that writes {@code cur}.
+ * Caches the {@code cur} rows of recently written keys, so that overwriting one needs no read,
+ * which would cost as much as the write. Confined to the apply thread, the only writer of {@code
+ * cur}.
  *
- * <p>Rows stand in a ring of large arrays, found by a table of numbers: as objects, each collection
- * of the heap would copy all that were written since the last. A row is overwritten where it stands
- * if the new one fits. Bound: bytes; policy: the oldest array is used again, and so is the oldest
- * of the slots that a key may have. Keys with equal hashes therefore only push each other out.
+ * <p>Rows are stored in a ring of large byte arrays and indexed by a set-associative table of
+ * primitives, because each young GC would have to copy per-row objects. A row is updated in place
+ * if the new version fits. The ring holds at most 16 MiB. When it is full, the oldest array is
+ * reused, and when a set is full, its oldest slot is evicted, so keys with colliding hashes only
+ * evict each other.
  */
 public final class RecentWriteCache {
   private static final int CHUNKS = 64;
   private static final int CHUNK_BYTES = 256 * 1024;
   private static final int BYTES_PER_SLOT = 128;
 
-  /** Slots, side by side, of which a key has one. */
+  /** The number of adjacent slots in which a key can be stored. */
   private static final int ASSOCIATIVITY = 8;
 
-  // A record: room for the row, the row's length, the key's length, the key, the row.
+  // Record layout: row capacity, row length, key length, key, row.
   private static final int ROW_LENGTH_OFFSET = 4;
   private static final int KEY_LENGTH_OFFSET = 8;
   private static final int KEY_OFFSET = 12;
@@ -35,14 +37,14 @@ public final class RecentWriteCache {
 
   private final int chunkBytes;
 
-  /** Empty until they are needed. */
+  /** Allocated lazily. */
   private final byte[][] chunks = new byte[CHUNKS][0];
 
   private final int[] hashes;
 
   /**
-   * Of each slot's record, in bytes since the ring's beginning; free if below {@link
-   * #oldestPosition}.
+   * The ring position of each slot's record, in bytes. A slot is free if its position is below
+   * {@link #oldestPosition}.
    */
   private final long[] positions;
 
@@ -53,7 +55,11 @@ public final class RecentWriteCache {
     this(CHUNK_BYTES);
   }
 
-  /** For tests; a power of two. */
+  /**
+   * Visible for testing.
+   *
+   * @param chunkBytes must be a power of two
+   */
   RecentWriteCache(int chunkBytes) {
     this.chunkBytes = chunkBytes;
     this.hashes = new int[CHUNKS * chunkBytes / BYTES_PER_SLOT];
@@ -61,7 +67,7 @@ public final class RecentWriteCache {
     Arrays.fill(positions, NONE);
   }
 
-  /** The newest version; null if it isn't known, or if there is none. */
+  /** Returns the latest version, or null if the key is not cached or does not exist. */
   @Nullable VersionedValue get(ByteString key) {
     int slot = slotOf(key);
     if (slot == NONE) {
@@ -74,7 +80,7 @@ public final class RecentWriteCache {
         Arrays.copyOfRange(chunk, row, row + BigEndian.getInt(chunk, offset + ROW_LENGTH_OFFSET)));
   }
 
-  /** Takes over what an entry has changed, once that is written. */
+  /** Caches the changes of an entry. Call only after they are written. */
   public void update(Map<ByteString, VersionChain> changed) {
     changed.forEach((key, chain) -> update(key, chain.newest()));
   }
@@ -96,7 +102,7 @@ public final class RecentWriteCache {
     overwrite(positions[slot], key, newest);
   }
 
-  /** False if the record has no room for it. */
+  /** Updates a record in place, or returns false if the version exceeds its capacity. */
   private boolean overwrite(long position, ByteString key, VersionedValue version) {
     byte[] chunk = chunks[chunkOf(position)];
     int offset = offsetOf(position);
@@ -108,7 +114,7 @@ public final class RecentWriteCache {
     return true;
   }
 
-  /** Makes a record without its row, and returns its position. */
+  /** Appends a record with the key but no row yet, and returns its position. */
   private long append(ByteString key, int capacity) {
     int bytes = KEY_OFFSET + key.size() + capacity;
     if (offsetOf(writePosition) + bytes > chunkBytes) {
@@ -157,7 +163,10 @@ public final class RecentWriteCache {
     return found;
   }
 
-  /** By Fibonacci hashing: keys that count up have hashes that do. */
+  /**
+   * Returns the first slot of a set. Uses Fibonacci hashing, because sequential keys have
+   * sequential hashes.
+   */
   private int firstSlot(int hash) {
     return (int) ((hash * 0x9E3779B97F4A7C15L) >>> 40) & (hashes.length - ASSOCIATIVITY);
   }

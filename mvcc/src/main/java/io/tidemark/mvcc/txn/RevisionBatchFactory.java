@@ -8,18 +8,20 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Puts changes together to a batch and accounts for their memory. */
+/** Builds {@link RevisionBatch}es and estimates their memory use. */
 public final class RevisionBatchFactory {
   private static final int BATCH_OVERHEAD_BYTES = 64;
   private static final int CHANGE_OVERHEAD_BYTES = 96;
   private static final int KEY_VALUE_OVERHEAD_BYTES = 64;
 
-  /** More than these are read from the store by who wants them. */
+  /** A larger revision is not loaded; its consumers read the changes from the store. */
   private static final int MAX_CHANGES = 16_384;
 
   private RevisionBatchFactory() {}
 
   /**
+   * Builds the batch of a newly written revision.
+   *
    * @param deferredSpan encloses the keys of the revision's deferred deletions; null if it has none
    */
   public static RevisionBatch create(
@@ -42,7 +44,10 @@ public final class RevisionBatchFactory {
   }
 
   /**
-   * @param readBytes what had to be read for the changes; counts when it is more than they hold
+   * Builds a loaded batch.
+   *
+   * @param readBytes the bytes read to find the changes; used as the batch's size if it exceeds the
+   *     estimate
    */
   public static RevisionBatch create(long revision, List<Change> changes, long readBytes) {
     long bytes = BATCH_OVERHEAD_BYTES;

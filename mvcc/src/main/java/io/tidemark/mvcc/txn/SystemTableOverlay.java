@@ -13,7 +13,10 @@ import java.util.TreeMap;
 import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
-/** The system tables as an entry sees them: its own rows over the store's. Thread: apply. */
+/**
+ * Overlays a transaction's uncommitted system table rows on the committed ones. Confined to the
+ * apply thread.
+ */
 public final class SystemTableOverlay {
   private final StoreReader base;
   private final Map<SystemTable, NavigableMap<ByteString, Optional<ByteString>>> changed =
@@ -37,8 +40,8 @@ public final class SystemTableOverlay {
   }
 
   /**
-   * Like {@link StoreReader#tableScan}, with the entry's own rows. The visitor may change the
-   * table; the scan does not see those changes.
+   * Scans like {@link StoreReader#tableScan}, including the uncommitted rows. The visitor may
+   * change the table; the scan does not see those changes.
    */
   public boolean scan(
       SystemTable table, ByteString prefix, BiPredicate<ByteString, ByteString> visitor) {

@@ -20,9 +20,9 @@ import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** Turns what an entry did into rows of one write batch, and accounts for their size. */
+/** Encodes the changes of a transaction as the rows of one write batch, and tracks their size. */
 public final class TxnBatchWriter {
-  /** Rows beyond these wait in native memory. */
+  /** A larger batch spills to native memory. */
   private static final int MAX_HEAP_BYTES = 8 * 1024 * 1024;
 
   private final RocksDbBackend backend;
@@ -38,7 +38,9 @@ public final class TxnBatchWriter {
   private boolean keySetChanged;
 
   /**
-   * @param batch emptied, and used until these rows are finished
+   * Creates a writer.
+   *
+   * @param batch a reusable buffer, which is cleared here and used until {@link #write} returns
    */
   public TxnBatchWriter(RocksDbBackend backend, SerializedWriteBatch batch) {
     this.backend = backend;
@@ -53,14 +55,14 @@ public final class TxnBatchWriter {
   }
 
   /**
-   * Rows added less rows removed so far, in bytes of keys and values. The value of a row of {@code
-   * rev} doesn't count: it stands in {@code cur} or {@code hist} too, and a quota is about data.
+   * Returns the net change in logical database size so far. Values in {@code rev} are excluded,
+   * because they are also in {@code cur} or {@code hist} and must count toward the quota only once.
    */
   public long addedBytes() {
     return addedBytes;
   }
 
-  /** Whether a key came to be or ceased to be. */
+  /** Returns whether any key was created or deleted. */
   public boolean hasKeySetChanged() {
     return keySetChanged;
   }
@@ -87,7 +89,10 @@ public final class TxnBatchWriter {
     deltas.finish();
   }
 
-  /** Like {@link #writeEvents} for deletions of distinct stored keys, which are already sorted. */
+  /**
+   * Writes events like {@link #writeEvents}, for deletions of distinct stored keys in ascending
+   * order.
+   */
   void writeSortedDeletions(List<WriteEvent> deletions) {
     CountRollupRowWriter counts =
         new CountRollupRowWriter(0, (key, row) -> batch.put(countId, key, row));
@@ -122,13 +127,20 @@ public final class TxnBatchWriter {
     }
   }
 
-  /** The numbers of keys after the entry; {@code changed} is in ascending key order. */
+  /**
+   * Updates the count index.
+   *
+   * @param changed must be in ascending key order
+   */
   public void writeCounts(
       CountBucketWriter buckets, Iterable<Map.Entry<ByteString, VersionChain>> changed) {
     buckets.update(changed, batch);
   }
 
-  /** The version at {@code main} is kept, and {@code rev} never had it. */
+  /**
+   * Records in {@code settled} that the version at {@code main} is retained although it has no
+   * {@code rev} row.
+   */
   public void putRetained(ByteString key, long main) {
     batch.beginPut(settledId, KeyCodec.settledKey(main, key), 0);
   }
@@ -160,7 +172,7 @@ public final class TxnBatchWriter {
     batch.delete(backend.columnFamilyId(ColumnFamily.SYS), tableKey);
   }
 
-  /** Writes all rows at once, with the state that belongs to them; returns how many bytes. */
+  /** Writes all rows and the new state atomically, and returns the batch size in bytes. */
   public long write(StoreState state) {
     batch.put(backend.columnFamilyId(ColumnFamily.META), StoreState.key(), state.encode());
     OffHeapWriteBatch spilled = offHeapBatch;
@@ -210,11 +222,11 @@ public final class TxnBatchWriter {
     addedBytes += previous.histRowBytes(key);
   }
 
-  /** Of the version before the entry. */
+  /** Reads the value of the key's committed version. */
   private ByteString readStoredValue(ByteString key) {
     byte[] row = backend.get(ColumnFamily.CUR, key.toByteArray());
     if (row == null) {
-      throw new StorageException("a version that an entry replaces is gone");
+      throw new StorageException("the version that the transaction supersedes is missing");
     }
     return VersionedValue.decodeCurRow(row).value();
   }

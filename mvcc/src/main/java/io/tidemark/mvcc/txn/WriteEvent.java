@@ -7,16 +7,16 @@ import io.tidemark.mvcc.schema.VersionedValue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One thing a command did.
+ * One put or delete made by a command.
  *
- * @param previous the version one revision earlier
- * @param supersedes whether this is the first change of the key in its revision, with a version
- *     before it
+ * @param previous the version visible at the previous revision, or null
+ * @param supersedes whether this is the key's first change in its revision and {@code previous}
+ *     exists
  */
 public record WriteEvent(
     ByteString key, VersionedValue version, @Nullable VersionedValue previous, boolean supersedes) {
 
-  /** Heap that the deletion of a key takes until its batch is written, besides key and value. */
+  /** The heap overhead of a deletion until its batch is written, excluding key and value. */
   private static final int DELETION_OVERHEAD_BYTES = 768;
 
   /**
@@ -34,7 +34,7 @@ public record WriteEvent(
     return new Change(version.tombstone(), version.toKeyValue(key), prevKv);
   }
 
-  /** Whether everything that a change shows is at hand. */
+  /** Returns whether the previous value is loaded, if the change has one. */
   boolean isLoaded() {
     VersionedValue visible = visiblePrevious();
     return visible == null || visible.isValueLoaded();

@@ -13,8 +13,8 @@ import io.tidemark.mvcc.schema.RevisionRow;
 import io.tidemark.mvcc.schema.VersionedValue;
 
 /**
- * Gives a store of format 1 its counts. Reads all keys and the history once. The mark of the new
- * format is written last, so that an interrupted upgrade begins anew.
+ * Builds the count index for a store of format 1, reading all keys and the history once. The new
+ * format version is written last, so an interrupted upgrade restarts from the beginning.
  */
 final class CountIndexUpgrade {
   private static final int MAX_BATCH_BYTES = 1024 * 1024;
@@ -33,7 +33,7 @@ final class CountIndexUpgrade {
     this.indexConfig = backend.countIndexConfig();
   }
 
-  /** The caller then writes the mark. */
+  /** Runs the upgrade. The caller must then write the new format version. */
   static void run(RocksDbBackend backend) {
     CountIndexUpgrade upgrade = new CountIndexUpgrade(backend);
     upgrade.batch.deleteRange(

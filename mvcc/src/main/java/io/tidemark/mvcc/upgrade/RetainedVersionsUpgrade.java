@@ -12,9 +12,9 @@ import io.tidemark.mvcc.schema.KeyCodec;
 import io.tidemark.mvcc.schema.StoreState;
 
 /**
- * Gives a store of format 1 or 2 its rows of {@code settled}. Those formats had the revision of
- * each key in {@code live} instead, which is emptied on the way. Reads all keys and the superseded
- * versions once; interrupted, it can begin anew.
+ * Builds the {@code settled} column family for a store of format 1 or 2. Those formats stored each
+ * key's mod revision as its value in {@code live}; the upgrade clears those values. It reads all
+ * keys and superseded versions once, and can be rerun after an interruption.
  */
 final class RetainedVersionsUpgrade {
   private static final int MAX_BATCH_BYTES = 1024 * 1024;
@@ -24,7 +24,7 @@ final class RetainedVersionsUpgrade {
   private final int settledId;
   private final int liveId;
 
-  /** First revision of which compaction has passed no row of {@code rev}. */
+  /** The first revision of which physical compaction has scanned no row. */
   private final long firstUncompactedRevision;
 
   private final SerializedWriteBatch batch = new SerializedWriteBatch(MAX_BATCH_BYTES);
@@ -41,8 +41,8 @@ final class RetainedVersionsUpgrade {
   }
 
   /**
-   * Writes the rows and returns the state that the store has then. The caller writes it, together
-   * with the mark of the new format.
+   * Writes the rows and returns the new store state, which the caller must write atomically with
+   * the new format version.
    */
   static StoreState run(RocksDbBackend backend, StoreState before) {
     RetainedVersionsUpgrade upgrade = new RetainedVersionsUpgrade(backend);
@@ -64,7 +64,7 @@ final class RetainedVersionsUpgrade {
       for (; iterator.isValid(); iterator.next(), keys++) {
         byte[] row = iterator.value();
         if (row.length == 0) {
-          continue; // an earlier attempt came this far
+          continue; // Already converted by an interrupted attempt.
         }
         ByteString key = UnsafeByteOperations.unsafeWrap(iterator.key());
         add(key, BigEndian.getLong(row, 0));

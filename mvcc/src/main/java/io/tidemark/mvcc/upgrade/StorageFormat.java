@@ -11,7 +11,10 @@ import java.util.HexFormat;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Which format a store has: marks new ones, upgrades older ones, refuses all others. */
+/**
+ * Manages the storage format version: writes it to a new store, upgrades older formats and rejects
+ * unknown ones.
+ */
 public final class StorageFormat {
   private static final Logger LOG = LoggerFactory.getLogger(StorageFormat.class);
   private static final byte[] KEY = "format".getBytes(StandardCharsets.US_ASCII);
@@ -21,7 +24,12 @@ public final class StorageFormat {
 
   private StorageFormat() {}
 
-  /** Blocks for as long as an upgrade takes, which depends on the number of keys. */
+  /**
+   * Checks the format version and upgrades the store if needed. An upgrade blocks for a time that
+   * depends on the number of keys.
+   *
+   * @throws StorageException if the format is not supported
+   */
   public static void checkOrUpgrade(RocksDbBackend backend, Path directory) {
     byte[] found = backend.get(ColumnFamily.META, KEY);
     boolean isNew = found == null && backend.get(ColumnFamily.META, StoreState.key()) == null;
