@@ -1,5 +1,5 @@
 // Runs everyday operations of the npm client etcd3 against one member: node check.js HOST:PORT
-// Prints one line for each finished step; exits with 1 at the first that goes wrong.
+// Prints one line for each finished step; exits with 1 at the first failure.
 'use strict';
 const assert = require('node:assert');
 const { Etcd3 } = require('etcd3');

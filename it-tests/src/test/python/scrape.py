@@ -1,7 +1,7 @@
-"""Reads a metrics page as Prometheus's own client library for Python does, and tells what it found.
+"""Parses a /metrics response with Prometheus's Python client, and prints the metric families.
 
-Arguments: the address of a page. Output, one line a family: its name without the _total of counters,
-its type, and the names of the labels of its samples, but for those of buckets and quantiles.
+The argument is the URL. Each output line holds a family's name (without the _total of counters),
+its type, and the label names of its samples other than those of buckets and quantiles.
 """
 
 import sys

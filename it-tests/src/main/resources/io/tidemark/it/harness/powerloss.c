@@ -1,14 +1,14 @@
 /*
- * Loaded before all other libraries of a member, this writes down what of its files a power failure
- * could take away: before each write to a file below $POWERLOSS_DIR what stood there, after each sync
- * that what was written before is safe. Whatever it doesn't see (a mapping, a copy inside the kernel)
- * counts as safe, so what is taken away by this journal was never synced.
+ * An LD_PRELOAD library that journals the writes that a power failure could lose. Before each write to a
+ * file below $POWERLOSS_DIR it records the old contents, and after each fsync it marks the earlier
+ * writes as durable. Writes that it cannot intercept (mmap, in-kernel copies) count as durable, so
+ * undoing the journal never removes data that was fsynced.
  *
  * The journal is $POWERLOSS_JOURNAL.PID, records of 64-bit words in the machine's order:
  *   1 INODE OFFSET LENGTH SIZE KEPT, then KEPT bytes: LENGTH bytes are about to be written at OFFSET of a
- *     file of SIZE bytes, and KEPT bytes stood there
- *   2 INODE POSITION 0 0 0: what the journal tells before its byte POSITION is safe
- * While $POWERLOSS_STALL exists, syncs wait.
+ *     file of SIZE bytes, and the KEPT bytes are the old contents
+ *   2 INODE POSITION 0 0 0: the writes journaled before byte POSITION are durable
+ * While $POWERLOSS_STALL exists, fsync blocks.
  */
 #define _GNU_SOURCE
 #include <errno.h>
@@ -36,7 +36,7 @@ __attribute__((constructor)) static void begin(void) {
   stall = getenv("POWERLOSS_STALL");
 }
 
-/* The journal of this process; under the lock. A launcher that becomes the member begins one too. */
+/* Returns this process's journal; the caller holds the lock. The launcher script also creates one. */
 static int opened(void) {
   const char *name = getenv("POWERLOSS_JOURNAL");
   char path[4096];
@@ -54,7 +54,7 @@ static void put(const void *bytes, size_t length) {
   while (length > 0) {
     ssize_t done = syscall(SYS_write, journal, at, length);
     if (done <= 0) {
-      abort(); /* a journal with a gap would take away what was synced */
+      abort(); /* undoing a journal with a gap would remove durable data */
     }
     at += done;
     length -= (size_t)done;
@@ -62,7 +62,7 @@ static void put(const void *bytes, size_t length) {
   }
 }
 
-/* Whether it is a file below the directory. */
+/* Whether the descriptor refers to a file below $POWERLOSS_DIR. */
 static int watched(int fd, struct stat *file) {
   char link[64];
   char path[4096];
@@ -99,7 +99,7 @@ static void writing(int fd, off_t offset, size_t length) {
     int in = (int)syscall(SYS_openat, AT_FDCWD, link, O_RDONLY | O_CLOEXEC, 0);
     ssize_t got = kept == NULL || in < 0 ? -1 : pread(in, kept, bytes, offset);
     if (got < 0) {
-      abort(); /* else what was synced there would go unseen */
+      abort(); /* the overwritten durable bytes would be missing from the journal */
     }
     bytes = (uint64_t)got;
     close(in);

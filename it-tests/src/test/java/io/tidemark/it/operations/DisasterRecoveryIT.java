@@ -208,7 +208,7 @@ class DisasterRecoveryIT {
     Result result = script.withArgs(member.allFlags().toArray(String[]::new)).run(TIMEOUT);
     assertEquals(1, result.exitCode(), result::describe);
     assertEquals(
-        "recover: " + member.dataDir() + " holds no member; is --data-dir right?\n", result.err());
+        "recover: " + member.dataDir() + " contains no member data; check --data-dir\n", result.err());
     assertFalse(Files.exists(member.dataDir()));
   }
 
