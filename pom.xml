@@ -38,8 +38,8 @@
     <maven.compiler.release>17</maven.compiler.release>
     <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
     <failsafe.failIfNoSpecifiedTests>false</failsafe.failIfNoSpecifiedTests>
-    <!-- Flags for test JVMs, which end before the optimizing compiler would pay: without it a module takes two
-         thirds of the CPU time. Huge pages: ADR 6. -D on the command line replaces them. -->
+    <!-- Flags for test JVMs. They are too short-lived to benefit from C2, so disabling it saves CPU time.
+         For huge pages, see ADR 6. Override the property with -D. -->
     <test.jvm.args>-Xmx${test.heap} -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:+UseTransparentHugePages -Djava.awt.headless=true</test.jvm.args>
     <test.heap>768m</test.heap>
     <tests.directory>${project.basedir}/src/test/java</tests.directory>
@@ -335,7 +335,7 @@
   <build>
     <testSourceDirectory>${tests.directory}</testSourceDirectory>
     <extensions>
-      <!-- Tells which protoc binary fits this machine. -->
+      <!-- Detects the platform, to select the protoc binary. -->
       <extension>
         <groupId>kr.motd.maven</groupId>
         <artifactId>os-maven-plugin</artifactId>
@@ -373,7 +373,7 @@
           <version>3.21.0</version>
         </plugin>
         <plugin>
-          <!-- This one also works offline; it regenerates only when a .proto file is newer. -->
+          <!-- This plugin works offline, and it regenerates only when a .proto file is newer. -->
           <groupId>org.xolstice.maven.plugins</groupId>
           <artifactId>protobuf-maven-plugin</artifactId>
           <version>0.6.1</version>
@@ -450,6 +450,7 @@
               <compilerArgs combine.self="override">
                 <arg>-XDcompilePolicy=simple</arg>
                 <arg>--should-stop=ifError=FLOW</arg>
+                <arg>-Xdoclint:all,-missing</arg>
                 <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
                 <arg>-Xplugin:ErrorProne -XepDisableAllWarnings -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -Xep:GuardedBy:ERROR -Xep:MissingOverride:ERROR -Xep:FallThrough:ERROR -Xep:DoubleCheckedLocking:ERROR -Xep:NonAtomicVolatileUpdate:ERROR -Xep:SynchronizeOnNonFinalField:ERROR -Xep:StaticGuardedByInstance:ERROR -Xep:LockNotBeforeTry:ERROR -Xep:EqualsUnsafeCast:ERROR -Xep:NarrowingCompoundAssignment:ERROR -Xep:UnusedMethod:ERROR -Xep:UnusedNestedClass:ERROR -Xep:CatchAndPrintStackTrace:ERROR -Xep:Finally:ERROR -Xep:ThreadJoinLoop:ERROR -Xep:StreamResourceLeak:ERROR -Xep:UnsynchronizedOverridesSynchronized:ERROR -Xep:InputStreamSlowMultibyteRead:ERROR</arg>
               </compilerArgs>
@@ -606,7 +607,7 @@
       </build>
     </profile>
     <profile>
-      <!-- What is given to others: archives, and sources and javadoc beside the jars; see scripts/dist. -->
+      <!-- Builds the archives, and the source and Javadoc jars; see scripts/dist. -->
       <id>dist</id>
       <build>
         <plugins>
@@ -632,7 +633,7 @@
                   <goal>jar</goal>
                 </goals>
                 <configuration>
-                  <doclint>none</doclint>
+                  <doclint>all,-missing</doclint>
                   <quiet>true</quiet>
                   <notimestamp>true</notimestamp>
                   <detectJavaApiLink>false</detectJavaApiLink>

@@ -10,7 +10,7 @@
   </parent>
   <artifactId>tidemark-api</artifactId>
   <name>Tidemark API</name>
-  <description>The wire: .proto files, generated classes and the error catalogue.</description>
+  <description>etcd's v3 API: the .proto files, the generated classes and the errors.</description>
 
   <dependencies>
     <dependency>

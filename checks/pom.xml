@@ -12,7 +12,7 @@
   <packaging>pom</packaging>
   <name>Tidemark static checks</name>
   <description>
-    Error Prone and NullAway over the sources of all modules. The modules form a chain, so checks inside each
+    Doclint, Error Prone and NullAway over the sources of all modules. The modules form a chain, so checks inside each
     would delay every later module and load Error Prone twice per module. Here they run beside the tests.
   </description>
 

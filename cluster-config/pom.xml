@@ -10,7 +10,7 @@
   </parent>
   <artifactId>tidemark-cluster-config</artifactId>
   <name>Tidemark cluster configuration</name>
-  <description>Flags, environment and YAML to one validated member configuration.</description>
+  <description>Parses flags, environment variables and YAML into a validated member configuration.</description>
 
   <dependencies>
     <dependency>

@@ -13,7 +13,7 @@
   <description>The installation in target/tidemark; with -Pdist also its archive and one runnable jar.</description>
 
   <properties>
-    <!-- In the same place whatever the build directory. -->
+    <!-- The scripts expect this location even if the build directory is changed. -->
     <installation>${project.basedir}/target/tidemark</installation>
     <maven.install.skip>true</maven.install.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
@@ -23,7 +23,7 @@
 
   <dependencies>
     <dependency>
-      <!-- The client and, with it, the server. -->
+      <!-- The client module also brings in the server. -->
       <groupId>io.tidemark</groupId>
       <artifactId>tidemark-ctl</artifactId>
     </dependency>
@@ -131,7 +131,7 @@
       <build>
         <plugins>
           <plugin>
-            <!-- Whose work is in it, under which licence; a dependency that doesn't say stops the build. -->
+            <!-- Lists the licenses of the dependencies. A dependency without a license fails the build. -->
             <groupId>org.codehaus.mojo</groupId>
             <artifactId>license-maven-plugin</artifactId>
             <version>2.7.0</version>

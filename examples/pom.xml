@@ -1,7 +1,7 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <!--
-  A project of its own, as anybody's would be: it knows Tidemark by its artifacts in the local repository
-  (scripts/try-testkit puts them there), and nothing else of this tree.
+  A standalone project. It depends only on Tidemark's artifacts in the local repository,
+     which scripts/try-testkit installs.
 -->
 <project xmlns="http://maven.apache.org/POM/4.0.0"
          xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"

@@ -10,10 +10,10 @@
   </parent>
   <artifactId>tidemark-it-tests</artifactId>
   <name>Tidemark integration tests</name>
-  <description>Real processes, conformance, chaos, architecture rules.</description>
+  <description>Conformance, chaos and operations tests with member processes, and the architecture rules.</description>
 
   <properties>
-    <!-- Three mirrors of a JDK's sources with all that happened to them, and the original. -->
+    <!-- The mirror tests hold the JDK's sources and three copies of them, with their events, in the heap. -->
     <test.heap>2g</test.heap>
   </properties>
 
@@ -49,7 +49,7 @@
       <scope>test</scope>
     </dependency>
     <dependency>
-      <!-- The test kit leaves it out. -->
+      <!-- The test kit excludes this dependency. -->
       <groupId>ch.qos.logback</groupId>
       <artifactId>logback-classic</artifactId>
       <scope>test</scope>

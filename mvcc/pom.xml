@@ -10,7 +10,7 @@
   </parent>
   <artifactId>tidemark-mvcc</artifactId>
   <name>Tidemark MVCC store</name>
-  <description>Revisions over RocksDB.</description>
+  <description>The multi-version key-value store on RocksDB.</description>
 
   <properties>
     <test.forks>2</test.forks>

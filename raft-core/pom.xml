@@ -10,7 +10,7 @@
   </parent>
   <artifactId>tidemark-raft-core</artifactId>
   <name>Tidemark Raft core</name>
-  <description>The only module that knows Apache Ratis.</description>
+  <description>Raft replication on Apache Ratis: proposals, ReadIndex, leases, snapshots and membership.</description>
 
   <properties>
     <test.forks>4</test.forks>

@@ -10,7 +10,7 @@
   </parent>
   <artifactId>tidemark-server</artifactId>
   <name>Tidemark server</name>
-  <description>The edge and the object graph of one member.</description>
+  <description>The gRPC services, the HTTP endpoints and the assembly of a member.</description>
 
   <properties>
     <test.forks>3</test.forks>

@@ -10,7 +10,7 @@
   </parent>
   <artifactId>tidemark-statemachine</artifactId>
   <name>Tidemark state machine</name>
-  <description>Commands to outcomes, deterministically.</description>
+  <description>The deterministic state machine for keys, leases, auth, members and alarms.</description>
 
   <dependencies>
     <dependency>

@@ -21,7 +21,7 @@
       <groupId>io.tidemark</groupId>
       <artifactId>tidemark-server</artifactId>
       <exclusions>
-        <!-- Only a process sets up a log of its own; here it is the tests' affair. -->
+        <!-- The host project chooses the logging backend. -->
         <exclusion>
           <groupId>ch.qos.logback</groupId>
           <artifactId>logback-classic</artifactId>
@@ -45,7 +45,7 @@
       <artifactId>slf4j-api</artifactId>
     </dependency>
     <dependency>
-      <!-- Whoever uses the extension has it. -->
+      <!-- A project that uses the JUnit extension already depends on JUnit. -->
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter-api</artifactId>
       <scope>compile</scope>
@@ -66,7 +66,7 @@
   <build>
     <plugins>
       <plugin>
-        <!-- The examples are a project of their own; here their tests run in the gate as well. -->
+        <!-- The examples are a standalone project. Adding their sources here makes mvn verify run their tests. -->
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>build-helper-maven-plugin</artifactId>
         <version>3.6.1</version>
@@ -87,7 +87,7 @@
         </executions>
       </plugin>
       <plugin>
-        <!-- The tests look at the JVM's shutdown hooks. -->
+        <!-- The tests inspect the JVM's shutdown hooks. -->
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
           <argLine>${test.jvm.args} @{coverage.agent} --add-opens java.base/java.lang=ALL-UNNAMED</argLine>

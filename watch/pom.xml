@@ -10,7 +10,7 @@
   </parent>
   <artifactId>tidemark-watch</artifactId>
   <name>Tidemark watch</name>
-  <description>Watchers, the ring of recent revisions, cursors and progress.</description>
+  <description>The watchable store: watchers, event delivery and progress notifications.</description>
 
   <dependencies>
     <dependency>

@@ -5,7 +5,7 @@
       <pattern>%d{HH:mm:ss.SSS} %level %logger{0} %msg%n%ex</pattern>
     </encoder>
   </appender>
-  <!-- What members are done to here is news to it. -->
+  <!-- The tests kill and partition members, so warnings from Ratis are expected. -->
   <logger name="org.apache.ratis" level="ERROR" />
   <root level="WARN">
     <appender-ref ref="err" />
