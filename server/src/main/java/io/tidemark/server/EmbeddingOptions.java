@@ -10,12 +10,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What a member is lent by the JVM that it runs in, beside its configuration. Immutable.
+ * Hooks that an embedding application supplies to a member, in addition to its configuration.
+ * Immutable.
  *
- * @param fatalErrorHandler told once when the member can't go on, or was removed; it must then be
- *     closed
- * @param leaseClock the pace of the lease clock, as {@link System#nanoTime}: never goes back
- * @param peerRoutes where to dial when a peer URL has that address; must not block
+ * @param fatalErrorHandler called once when the member hits a fatal error or is removed from the
+ *     cluster; the application must then close the member
+ * @param leaseClock monotonic time source for lease expiry, in nanoseconds, like {@link
+ *     System#nanoTime}
+ * @param peerRoutes maps the address in a peer URL to the address to dial; must not block
  */
 public record EmbeddingOptions(
     FatalErrorHandler fatalErrorHandler,
@@ -23,26 +25,29 @@ public record EmbeddingOptions(
     UnaryOperator<HostPort> peerRoutes) {
   private static final Logger LOG = LoggerFactory.getLogger(EmbeddingOptions.class);
 
-  /** Real time, real addresses, and faults in the log. */
+  /**
+   * Returns options that use the system clock, dial the configured peer addresses and log fatal
+   * errors.
+   */
   public static EmbeddingOptions defaults() {
     PeerAddressMapper routes = PeerAddressMapper.fromSystemProperty();
     return new EmbeddingOptions(
-        (member, what, cause) -> LOG.error("member {} can't go on: {}", member, what, cause),
+        (member, what, cause) -> LOG.error("member {} failed: {}", member, what, cause),
         System::nanoTime,
         routes::map);
   }
 
-  /** The same with somebody else to tell of faults. */
+  /** Returns a copy with the given fatal error handler. */
   public EmbeddingOptions withFatalErrorHandler(FatalErrorHandler handler) {
     return new EmbeddingOptions(handler, leaseClock, peerRoutes);
   }
 
-  /** The same with another pace of the lease clock. */
+  /** Returns a copy with the given time source for lease expiry. */
   public EmbeddingOptions withLeaseClock(LongSupplier nanos) {
     return new EmbeddingOptions(fatalErrorHandler, nanos, peerRoutes);
   }
 
-  /** The same with other ways to the peers. */
+  /** Returns a copy with the given mapping of peer addresses. */
   public EmbeddingOptions withPeerRoutes(UnaryOperator<HostPort> routes) {
     return new EmbeddingOptions(fatalErrorHandler, leaseClock, routes);
   }

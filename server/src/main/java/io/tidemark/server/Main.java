@@ -27,20 +27,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs one member as a process.
+ * The entry point that runs one member as a process.
  *
- * <p>Exit status: 0 after help or version and when the member was removed from its cluster, 1 when
- * the member can't start or can't go on, 2 for a wrong configuration, 3 when the heap is exhausted,
- * 128 + n when signal n ended it. A signal hands leadership over first.
+ * <p>The exit status is 0 after {@code --help} or {@code --version} and when the member was removed
+ * from its cluster, 1 after a startup failure or a fatal error, 2 for an invalid configuration, 3
+ * when the heap is exhausted, and 128 + n after signal n. On a signal, the member transfers
+ * leadership before it exits.
  */
 public final class Main {
   private static final int EXIT_FAILURE = 1;
   private static final int EXIT_BAD_CONFIG = 2;
 
-  /** The status of {@code -XX:+ExitOnOutOfMemoryError}. */
+  /** Matches the exit status of {@code -XX:+ExitOnOutOfMemoryError}. */
   private static final int EXIT_OUT_OF_MEMORY = 3;
 
-  /** Encoded in advance: nothing can be allocated when it is needed. */
+  /** Encoded in advance, because allocation may fail once the heap is exhausted. */
   private static final byte[] OUT_OF_MEMORY_MESSAGE =
       "tidemark: terminating due to java.lang.OutOfMemoryError; raise the heap limit (-Xmx)\n"
           .getBytes(StandardCharsets.UTF_8);
@@ -48,26 +49,25 @@ public final class Main {
   private static final String READY_MESSAGE = "ready to serve client requests";
   private static final String UNCAUGHT_MESSAGE = "uncaught exception";
 
-  /** As a Go program that panics. */
+  /** Matches the exit status of a Go program that panics. */
   private static final int EXIT_PANIC = 2;
 
   /**
-   * From the signal to the end. Hand-over takes up to half of it. What isn't closed by then is left
-   * as a crash would leave it, which the next start copes with.
+   * Maximum time from a signal to process exit; leadership transfer takes up to half of it.
+   * Components that are still open by then are left as after a crash, and the next start recovers.
    */
   private static final long SHUTDOWN_TIMEOUT_MILLIS = 1_800;
 
   private static final String RATIS_NETTY_PREFIX = "org.apache.ratis.thirdparty.io.netty.";
 
-  /** The property prefixes of our Netty and of Ratis's copy. */
+  /** The system property prefixes of Netty and of the Netty copy shaded into Ratis. */
   private static final List<String> NETTY_PREFIXES = List.of("io.netty.", RATIS_NETTY_PREFIX);
 
   private Main() {}
 
-  /** Entry point. */
   public static void main(String[] args) {
     setDefaultProperties();
-    Thread preloader = new Thread(Main::preload, "tidemark-ahead");
+    Thread preloader = new Thread(Main::preload, "tidemark-preload");
     preloader.setDaemon(true);
     preloader.start();
     int status = MemberConfigReader.read(args, System.getenv()).accept(new Launcher());
@@ -76,22 +76,24 @@ public final class Main {
   }
 
   /**
-   * Sets the system properties of a member's process, except those that are set already. They are
-   * here and not in the launcher so that {@code java -jar} gets them too. Call before Netty, the
-   * common pool or name resolution is first used.
+   * Sets default system properties for a member process, keeping any that are already set. They are
+   * set here rather than in the launcher script so that they also apply to {@code java -jar}. Must
+   * be called before the first use of Netty, the common fork-join pool or name resolution.
    */
   public static void setDefaultProperties() {
     int cores = Runtime.getRuntime().availableProcessors();
     for (String netty : NETTY_PREFIXES) {
-      // Registering JFR events takes a tenth of the CPU time of a start.
+      // Registering JFR events costs a tenth of the startup CPU time.
       setDefault(netty + "jfr.enabled", false);
       setDefault(netty + "leakDetection.level", "disabled");
     }
-    // On few cores one thread writes to all followers, and wakes up once for each entry.
+    // With few cores, a single event loop writes to all followers and so wakes up only once per
+    // entry.
     setDefault(RATIS_NETTY_PREFIX + "eventLoopThreads", (cores + 1) / 2);
     // With a parallelism of 1, CompletableFuture starts a thread for each task.
     setDefault("java.util.concurrent.ForkJoinPool.common.parallelism", Math.max(2, cores));
-    // The JDK fails a handshake whose SNI has an underscore, and a member has no use for SNI.
+    // The JDK fails a TLS handshake whose SNI contains an underscore, and the server does not use
+    // SNI.
     setDefault("jdk.tls.server.disableExtensions", "server_name");
     shortenDnsCaches();
   }
@@ -100,7 +102,10 @@ public final class Main {
     System.setProperty(property, System.getProperty(property, value.toString()));
   }
 
-  /** For a JVM without {@code -XX:+ExitOnOutOfMemoryError}, which cannot be set at run time. */
+  /**
+   * Emulates {@code -XX:+ExitOnOutOfMemoryError}, which cannot be set at run time, in a JVM started
+   * without it.
+   */
   private static void haltOnOutOfMemory() {
     try {
       System.err.write(OUT_OF_MEMORY_MESSAGE, 0, OUT_OF_MEMORY_MESSAGE.length);
@@ -110,10 +115,10 @@ public final class Main {
   }
 
   /**
-   * The JVM caches addresses for 30 s and failed lookups for 10 s; etcd caches neither. A peer that
-   * starts late or returns under a new IP address must be found soon, and one second still limits
-   * the lookups of a member that reconnects in a loop. The JVM reads these once, at its first
-   * lookup.
+   * Lowers the JVM's DNS cache TTLs to one second. By default the JVM caches addresses for 30 s and
+   * failed lookups for 10 s; etcd caches neither. A peer that starts late or changes its IP address
+   * must be found quickly, and one second still limits the lookups of a reconnect loop. The JVM
+   * reads these properties once, at its first lookup.
    */
   private static void shortenDnsCaches() {
     Security.setProperty(
@@ -123,7 +128,10 @@ public final class Main {
         System.getProperty("sun.net.inetaddr.negative.ttl", "1"));
   }
 
-  /** Each case gives the exit status; a valid configuration runs until the member fails. */
+  /**
+   * Maps the result of configuration parsing to an exit status. For a valid configuration, runs the
+   * member and blocks until it terminates.
+   */
   private static final class Launcher implements ConfigResult.Visitor<Integer> {
     @Override
     public Integer valid(ConfigResult.Valid valid) {
@@ -137,7 +145,7 @@ public final class Main {
       LoggingConfigurator.onOutOfMemory(Main::haltOnOutOfMemory);
       Thread.setDefaultUncaughtExceptionHandler(
           (thread, cause) -> {
-            // Reaches the check for an exhausted heap without allocating, unlike the fluent API.
+            // Unlike the fluent API, this call reaches OutOfMemoryFilter without allocating.
             log.trace(UNCAUGHT_MESSAGE, cause);
             log.atError()
                 .addKeyValue("thread", thread.getName())
@@ -153,7 +161,8 @@ public final class Main {
         System.err.println("tidemark: " + memoryProblem.get());
         return EXIT_BAD_CONFIG;
       }
-      // A small container with the default flags may never receive a large request.
+      // Only warn at the default request size limit: a member in a small container may never
+      // receive a large request.
       memoryProblem.ifPresent(log::warn);
       return run(valid.config(), log);
     }
@@ -179,7 +188,10 @@ public final class Main {
     }
   }
 
-  /** gofail's own variables; without them no failpoint can be set. */
+  /**
+   * Configures failpoints from gofail's environment variables. Failpoints stay disabled if neither
+   * is set.
+   */
   private static void configureFailpoints(Logger log) throws IOException {
     String address = System.getenv().getOrDefault("GOFAIL_HTTP", "");
     String assignments = System.getenv().getOrDefault("GOFAIL_FAILPOINTS", "");
@@ -205,13 +217,16 @@ public final class Main {
       var unused = FailpointServer.listen(address);
       log.atWarn()
           .addKeyValue("address", address)
-          .log("fault points are enabled; any client of this address can crash the member");
+          .log("failpoints are enabled; any client of this address can crash the member");
     }
   }
 
-  /** Before any class of RocksDB or Netty is used, which would extract its library elsewhere. */
+  /**
+   * Loads the native libraries from the data directory. Must run before any RocksDB or Netty class
+   * is used, because those would extract their libraries elsewhere.
+   */
   private static void loadNativeLibraries(MemberConfig config) throws IOException {
-    DataDirValidator.validate(config); // not even a transient file goes into a foreign directory
+    DataDirValidator.validate(config); // never write even a temporary file to a foreign directory
     String directory = NativeLibraryLoader.load(config.dataDir()).toAbsolutePath().toString();
     for (String netty : NETTY_PREFIXES) {
       // Netty extracts its libraries there, and deletes them once loaded.
@@ -228,10 +243,11 @@ public final class Main {
       configureFailpoints(log);
       member = Member.start(config, exitHandler);
     } catch (IOException | RuntimeException e) {
-      log.error("member {} can't start: {}", config.name(), e.getMessage(), e);
-      System.err.println("tidemark: can't start: " + e.getMessage());
+      log.error("member {} failed to start: {}", config.name(), e.getMessage(), e);
+      System.err.println("tidemark: failed to start: " + e.getMessage());
       if (!dataDirExisted) {
-        // It was created for the native libraries. This deletes it only if it is empty.
+        // The directory was created for the native libraries. File.delete() removes it only if it
+        // is empty.
         var unused = config.dataDir().toFile().delete();
       }
       return EXIT_FAILURE;
@@ -248,7 +264,8 @@ public final class Main {
                       .addKeyValue("client-urls", config.urls().listenClient())
                       .log(READY_MESSAGE);
                   if (config.bootstrap().forceNewCluster()) {
-                    // scripts/recover waits for it, and the log may go anywhere
+                    // scripts/recover waits for this line on stderr, because the log may be
+                    // redirected.
                     System.err.println("tidemark: " + READY_MESSAGE);
                   }
                 }));
@@ -256,21 +273,21 @@ public final class Main {
   }
 
   /**
-   * Does what the start would have to wait for later, beside what it does first. Whoever asks for
-   * services or resources opens every jar, and Ratis announces itself to the JVM's management while
-   * it opens the log: together a tenth of a start.
+   * Runs two slow JVM initializations in parallel with startup. The first service or resource
+   * lookup opens every jar, and Ratis registers an MBean while it opens the Raft log. Together they
+   * take a tenth of the startup time.
    */
   private static void preload() {
     var unused = ClassLoader.getSystemResource("in/no/jar");
     var unusedToo = ManagementFactory.getPlatformMBeanServer();
   }
 
-  /** Waits for the member's own reason to end. */
+  /** Turns a fatal error or the member's removal into the exit status of the process. */
   private static final class ExitHandler implements FatalErrorHandler {
     private final Logger log;
     private final CompletableFuture<Integer> exitStatus = new CompletableFuture<>();
 
-    /** A fault of what was let go unfinished is none. */
+    /** Set after a shutdown timeout. Errors from the work abandoned at that point are ignored. */
     private volatile boolean exiting;
 
     ExitHandler(Logger log) {
@@ -282,9 +299,9 @@ public final class Main {
       if (exiting) {
         return;
       }
-      log.error("member {} can't go on: {}", member, what, cause);
+      log.error("member {} failed: {}", member, what, cause);
       System.err.println(
-          "tidemark: can't go on: " + what + ": " + RecoveryAdvice.forFailure(cause));
+          "tidemark: fatal error: " + what + ": " + RecoveryAdvice.forFailure(cause));
       exitStatus.complete(EXIT_FAILURE);
     }
 
@@ -299,7 +316,10 @@ public final class Main {
     }
   }
 
-  /** Bounded: whatever hangs, the process ends. */
+  /**
+   * Closes the member from the shutdown hook. The wait is bounded, so the process exits even if a
+   * component hangs.
+   */
   private static void stop(Member member, ExitHandler exitHandler, Logger log) {
     if (!exitHandler.exitStatus.isDone()) {
       log.info("received signal; shutting down");

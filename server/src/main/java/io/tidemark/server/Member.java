@@ -19,8 +19,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One member: its replica, its services and its client port, wired by hand and closed in reverse.
- * Several members may live in one JVM. It decides nothing itself.
+ * A running cluster member: its Raft replica, gRPC services and client listeners. The counterpart
+ * of etcd's {@code embed.Etcd}. It only manages the lifecycle of these components and closes them
+ * in reverse order of creation. Several members may run in one JVM.
  *
  * <p>Thread-safe. {@link #start} and {@link #close} block.
  */
@@ -60,24 +61,27 @@ public final class Member implements AutoCloseable {
     this.termination = termination;
   }
 
-  /** The same with real time, real addresses, and faults in the log and in {@link #terminated}. */
+  /**
+   * Starts a member with {@link EmbeddingOptions#defaults}. Fatal errors are logged and reported
+   * through {@link #terminated}.
+   */
   public static Member start(MemberConfig config) throws IOException {
     return start(config, EmbeddingOptions.defaults());
   }
 
-  /** The same with somebody to tell of faults. */
+  /** Starts a member with the default options and the given fatal error handler. */
   public static Member start(MemberConfig config, FatalErrorHandler fatalErrorHandler)
       throws IOException {
     return start(config, EmbeddingOptions.defaults().withFatalErrorHandler(fatalErrorHandler));
   }
 
   /**
-   * Opens the data, joins the cluster and binds the ports. Returns without waiting for a leader;
-   * see {@link #ready}. With discovery, the first start blocks until all members have registered or
-   * the thread is interrupted. When it throws, nothing is left open.
+   * Opens the data directory, joins the cluster and binds the ports. Returns without waiting for a
+   * leader; see {@link #ready}. With discovery, the first start blocks until all members have
+   * registered or the thread is interrupted. On failure, all resources are released.
    *
-   * @throws IOException when a port or the data can't be opened, or discovery fails
-   * @throws IllegalArgumentException when the configuration asks for what isn't there
+   * @throws IOException if a port or the data directory cannot be opened, or discovery fails
+   * @throws IllegalArgumentException if the configuration is invalid or unsupported
    */
   public static Member start(MemberConfig config, EmbeddingOptions options) throws IOException {
     TidemarkVersion version = TidemarkVersion.reported(System.getenv("ETCD_COMPAT_VERSION"));
@@ -88,17 +92,19 @@ public final class Member implements AutoCloseable {
   }
 
   /**
-   * Completes when this member serves: it is in the member table, knows a leader, has passed a read
-   * barrier of its own and its ports are bound. Until then client requests are held back; see
-   * {@link ReadinessGate}. Cancelled when the member is closed before that.
+   * Returns a future that completes when this member is ready to serve: it is in the member list,
+   * has a leader, has completed a ReadIndex round and has bound its ports. Until then {@link
+   * ReadinessGate} holds client requests back. The future is cancelled if the member is closed
+   * first.
    */
   public CompletableFuture<Void> ready() {
     return ready.copy();
   }
 
   /**
-   * Completes when this member serves no more: normally once it is closed or was removed from its
-   * cluster, exceptionally when it met a fault. It must be closed in any case.
+   * Returns a future that completes when this member stops serving: normally when it is closed or
+   * removed from its cluster, exceptionally on a fatal error. The member must be closed in every
+   * case.
    */
   public CompletableFuture<Void> terminated() {
     return termination.future();
@@ -108,45 +114,47 @@ public final class Member implements AutoCloseable {
     return name;
   }
 
-  /** The bound client ports in the order of the listen URLs; -1 for a unix socket. */
+  /** Returns the bound client ports in the order of the listen URLs, with -1 for a Unix socket. */
   public List<Integer> clientPorts() {
     return transport.ports();
   }
 
-  /** The bound peer port; -1 for a Unix socket. */
+  /** Returns the bound peer port, or -1 for a Unix socket. */
   public int peerPort() {
     return raft.peerPort();
   }
 
-  /** Its id, as member lists and response headers show it. */
+  /** Returns the member ID, as shown in member lists and response headers. */
   public long id() {
     return raft.status().memberId();
   }
 
-  /** Whether it believes that it leads; for a moment after an election two members may. */
+  /**
+   * Returns whether this member considers itself the leader. Just after an election, two members
+   * may return true.
+   */
   public boolean isLeader() {
     RaftStatus status = raft.status();
     return status.leaderId() == status.memberId();
   }
 
-  /** The highest Raft term that it has heard of. */
+  /** Returns the highest Raft term that this member has seen. */
   public long term() {
     return raft.term();
   }
 
-  /** Everything this member measures. */
   public MetricRegistry metrics() {
     return metrics;
   }
 
-  /** The replica, for embedding code and tests. */
+  /** Returns the underlying Raft member, for embedding code and tests. */
   public RaftMember raft() {
     return raft;
   }
 
   /**
-   * Stops: clients are sent to other members, leadership is handed over, everything is closed.
-   * Takes a few seconds at most. Further calls do nothing.
+   * Shuts down gracefully: drains client connections, transfers leadership and closes all
+   * components. Blocks for a few seconds at most. Idempotent.
    */
   @Override
   public void close() {
@@ -157,9 +165,10 @@ public final class Member implements AutoCloseable {
   }
 
   /**
-   * Ends at once, as near to a kill as can be without ending the JVM: connections break, leadership
-   * stays where it was, the store isn't flushed. Unlike after a kill, what was being written to the
-   * log gets finished, which may take a second. Further calls, and {@link #close}, do nothing.
+   * Stops immediately, simulating a crash without exiting the JVM: connections are dropped,
+   * leadership is not transferred and the store is not flushed. Unlike in a real crash, Raft log
+   * writes in progress complete, which may take a second. Later calls to this method or {@link
+   * #close} have no effect.
    */
   public void abort() {
     servingState.setServing(false);
@@ -171,8 +180,8 @@ public final class Member implements AutoCloseable {
   }
 
   /**
-   * For a process that ends before {@link #close} has come back: nothing in the background of the
-   * store keeps it any more. The member can't be used after that.
+   * Cancels the store's background work so that it cannot delay the exit of a process whose {@link
+   * #close} has not returned. The member is unusable afterwards.
    */
   public void cancelBackgroundWork() {
     raft.cancelBackgroundWork();
@@ -181,7 +190,7 @@ public final class Member implements AutoCloseable {
   private void startReadinessWaiter() {
     Thread waiter = new Thread(this::awaitReady, "tidemark-" + name + "-ready");
     waiter.setDaemon(true);
-    closer.add("waiting for the cluster", waiter::interrupt);
+    closer.add("readiness waiter", waiter::interrupt);
     waiter.start();
   }
 
@@ -194,7 +203,8 @@ public final class Member implements AutoCloseable {
 
   private void awaitReady() {
     try {
-      // Asked for at once: its way to the leader and back goes beside that of the publication.
+      // Send the ReadIndex request now, so that its round trip overlaps with publishing the
+      // member's attributes.
       CompletableFuture<Optional<EtcdError>> barrier = readHandler.readBarrier();
       while (!raft.awaitReady(NOT_READY_LOG_INTERVAL)) {
         logNotReady(

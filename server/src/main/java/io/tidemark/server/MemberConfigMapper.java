@@ -31,9 +31,12 @@ import java.util.OptionalLong;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** What the parts of a member are told, out of its one configuration. Pure. */
+/** Derives the configuration of each component from a {@link MemberConfig}. Stateless. */
 final class MemberConfigMapper {
-  /** etcd's allowance for what gRPC puts around a request. */
+  /**
+   * etcd's allowance for gRPC overhead on top of the maximum request size ({@code
+   * grpcOverheadBytes}).
+   */
   static final int MESSAGE_OVERHEAD_BYTES = 512 * 1024;
 
   private MemberConfigMapper() {}
@@ -42,7 +45,7 @@ final class MemberConfigMapper {
     return raftConfig(config, peerTls(config));
   }
 
-  /** For work on a data directory without a peer port, which needs no certificates. */
+  /** Returns a Raft configuration without peer TLS, for offline work on a data directory. */
   static RaftMemberConfig offlineRaftConfig(MemberConfig config) {
     return raftConfig(config, null);
   }
@@ -50,8 +53,9 @@ final class MemberConfigMapper {
   private static RaftMemberConfig raftConfig(MemberConfig config, @Nullable TlsConfig peerTls) {
     Map<String, List<URI>> cluster = new LinkedHashMap<>(config.bootstrap().initialCluster());
     List<URI> advertised = config.urls().advertisePeer();
-    // At the first start the entry counts, since all initial members derive the same ids from it.
-    // Later, --initial-cluster may omit this member or list an old address.
+    // On the first start the --initial-cluster entry is authoritative, because all initial members
+    // derive the same IDs from it. On later starts the flag may omit this member or list an old
+    // address.
     List<URI> listed = cluster.get(config.name());
     if (listed == null
         || (config.isInitialized()
@@ -102,7 +106,7 @@ final class MemberConfigMapper {
 
   static TransportConfig transportConfig(MemberConfig config) {
     MemberUrls urls = config.urls();
-    // As in etcd, the files need not exist if no URL uses them.
+    // As in etcd, the TLS files need not exist if no URL uses TLS.
     boolean usesTls =
         Stream.of(urls.listenClient(), urls.listenClientHttp(), urls.listenMetrics())
             .flatMap(List::stream)
@@ -152,20 +156,21 @@ final class MemberConfigMapper {
     return TlsConfig.of(effective, config.security());
   }
 
-  /** Where a self-signed certificate for clients stands. */
+  /** Returns the directory of the self-signed certificate for client connections. */
   static Path clientFixturesDir(MemberConfig config) {
     return config.dataDir().resolve("fixtures/client");
   }
 
-  /** Where a self-signed certificate for members stands. */
+  /** Returns the directory of the self-signed certificate for peer connections. */
   static Path peerFixturesDir(MemberConfig config) {
     return config.dataDir().resolve("fixtures/peer");
   }
 
   /**
-   * Members have one way of talking, and so all their URLs the same scheme.
+   * Returns the peer TLS configuration, or null for plaintext. All members use one peer transport,
+   * so all peer URLs must have the same scheme.
    *
-   * @throws IllegalArgumentException when they don't
+   * @throws IllegalArgumentException if the schemes differ
    */
   private static @Nullable TlsConfig peerTls(MemberConfig config) {
     String scheme = config.urls().listenPeer().get(0).getScheme();

@@ -8,7 +8,10 @@ import io.tidemark.server.request.Replica;
 import io.tidemark.watch.model.WatchStats;
 import java.util.function.BooleanSupplier;
 
-/** The state of a member as metrics under etcd's names. Any thread. */
+/**
+ * Exports a member's status and its watch and lease statistics, under etcd's metric names where
+ * they exist. Thread-safe.
+ */
 final class MemberGauges {
   private final Replica replica;
   private final TidemarkVersion version;
@@ -64,7 +67,8 @@ final class MemberGauges {
     families.counter("tidemark_watch_disk_revisions_total", watchStats.revisionsReadFromDisk());
     families.counter("tidemark_watch_progress_answered_total", watchStats.progressAllSent());
     families.counter("tidemark_watch_progress_silent_total", watchStats.progressAllSkipped());
-    // Before the member has caught up, its revisions may be below those it reported earlier.
+    // Omit revisions until the member has caught up, because they may be lower than those it
+    // reported before a restart.
     if (ready.getAsBoolean()) {
       families.gauge("etcd_debugging_mvcc_current_revision", status.appliedRevision());
       families.gauge("etcd_debugging_mvcc_compact_revision", replica.compactRevision());

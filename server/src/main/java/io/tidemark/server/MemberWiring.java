@@ -75,12 +75,12 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Builds the object graph of one member. Used once, by one thread. */
+/** Builds the object graph of one member. Single-use and not thread-safe. */
 final class MemberWiring {
   private static final Logger LOG = LoggerFactory.getLogger(MemberWiring.class);
   private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(2);
 
-  /** Covers a restart of the discovery service. */
+  /** Long enough to outlast a restart of the discovery service. */
   private static final Duration DISCOVERY_RETRY_TIMEOUT = Duration.ofMinutes(1);
 
   private final MemberConfig config;
@@ -97,7 +97,10 @@ final class MemberWiring {
   private volatile @Nullable TransportServer transport;
   private volatile @Nullable TransportServer metricsTransport;
 
-  /** With discovery, blocks until all members have registered. */
+  /**
+   * Validates the data directory and prepares the configuration. With discovery, blocks until all
+   * members have registered.
+   */
   MemberWiring(MemberConfig initialConfig, TidemarkVersion version, MemberEnvironment environment)
       throws IOException {
     this.version = version;
@@ -109,7 +112,10 @@ final class MemberWiring {
     this.transportConfig = MemberConfigMapper.transportConfig(config);
   }
 
-  /** Runs before anything is written, so that a failure leaves the data directory as it was. */
+  /**
+   * Resolves the initial cluster through the discovery service, if configured. Runs before anything
+   * is written, so a failure leaves the data directory unchanged.
+   */
   private static MemberConfig discover(MemberConfig config) throws IOException {
     DiscoveryConfig discovery = config.discovery();
     if (discovery == null) {
@@ -127,7 +133,8 @@ final class MemberWiring {
   }
 
   /**
-   * Blocks on asking the other members: for seconds, or for a minute if none responds to a join.
+   * Resolves the member and cluster IDs. May block on requests to the other members: for a few
+   * seconds, or for a minute if none responds to a join.
    */
   private RaftMemberConfig resolveRaftConfig(RaftMemberConfig configured) throws IOException {
     if (config.bootstrap().forceNewCluster()) {
@@ -174,7 +181,7 @@ final class MemberWiring {
         .toList();
   }
 
-  /** Starts everything; on failure nothing is left open. */
+  /** Starts all components. On failure, closes those already started. */
   Member start(TerminationListener termination) throws IOException {
     try {
       return build(termination);
@@ -191,12 +198,13 @@ final class MemberWiring {
     MetricRegistry metrics = new MetricRegistry();
     ServingState servingState = new ServingState();
     ReadExecutors readExecutors = new ReadExecutors(config.name());
-    closer.add("read threads", readExecutors);
-    // Closed after the replica, so that the last writes are still answered.
-    closer.add("client port", this::closeTransport);
+    closer.add("read executors", readExecutors);
+    // Closed after the replica, so that clients still get responses to the last writes.
+    closer.add("client transport", this::closeTransport);
 
-    // As in etcd, ports and key files are acquired before the data directory is written. A start
-    // that fails for a wrong flag then leaves no state that overrides the corrected flags.
+    // As in etcd, bind the ports and read the key files before writing to the data directory. A
+    // start that fails because of a wrong flag then leaves no state that would override the
+    // corrected flags.
     RaftMemberConfig configured = MemberConfigMapper.raftConfig(config);
     StorageOpener.probePeerPort(configured);
     AuthenticationManager.validate(MemberConfigMapper.authConfig(config));
@@ -228,7 +236,7 @@ final class MemberWiring {
     isLearner = replica::isLearner;
     AuthenticationManager authManager =
         AuthenticationManager.open(config.name(), MemberConfigMapper.authConfig(config), replica);
-    closer.add("password threads", authManager);
+    closer.add("authentication manager", authManager);
     RequireLeaderCheck requireLeader = new RequireLeaderCheck(raft::hasLeaderOrTransferInProgress);
     Authorizer authorizer = new Authorizer(requireLeader, authManager.authenticator(), replica);
     ReadHandler readHandler =
@@ -263,10 +271,10 @@ final class MemberWiring {
     server.startAccepting();
     if (metricsServer != null) {
       metricsServer.startAccepting();
-      closer.add("metrics port", metricsServer);
+      closer.add("metrics transport", metricsServer);
     }
     StartupLog.logListeners(config.urls());
-    closer.add("accepting", server::drain);
+    closer.add("client listeners", server::drain);
     return new Member(
         config.name(),
         raft,
@@ -279,7 +287,10 @@ final class MemberWiring {
         termination);
   }
 
-  /** Nobody is served what the others would contradict. Blocks for as long as hashing takes. */
+  /**
+   * Compares this member's KV hash with its peers' before it serves clients (etcd's initial
+   * corruption check). Blocks until hashing completes.
+   */
   private static void runInitialCorruptCheck(RaftMember raft) throws IOException {
     try {
       List<Long> differing = raft.findHashMismatches().get();
@@ -289,10 +300,10 @@ final class MemberWiring {
                 + differing.stream().map(Long::toHexString).collect(Collectors.joining(", ")));
       }
     } catch (ExecutionException e) {
-      throw new IOException("cannot compare data with peers", e.getCause());
+      throw new IOException("failed to compare KV hashes with peers", e.getCause());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new IOException("interrupted while data was compared with peers", e);
+      throw new IOException("interrupted while comparing KV hashes with peers", e);
     }
   }
 
@@ -325,7 +336,7 @@ final class MemberWiring {
     LeaderLossMonitor leaderLossMonitor =
         new LeaderLossMonitor(
             config.name(), authorizer.requireLeader(), raftConfig.electionTimeout());
-    closer.add("leader checks", leaderLossMonitor);
+    closer.add("leader loss monitor", leaderLossMonitor);
     WatchService watch =
         new WatchService(
             replica,
@@ -334,7 +345,7 @@ final class MemberWiring {
             methodRegistry,
             responseHeaders,
             TransportServer.maxDirectMemory() / 4);
-    closer.add("watch streams", watch);
+    closer.add("watch service", watch);
     watch.register();
     LeaseGrantFactory grants = new LeaseGrantFactory(raftConfig.electionTimeout());
     LeaseService leases =
@@ -349,7 +360,7 @@ final class MemberWiring {
                 responseHeaders),
             quota,
             grants);
-    closer.add("keep-alive streams", leases);
+    closer.add("lease service", leases);
     leases.register(methodRegistry);
     ConcurrencyServices concurrency =
         new ConcurrencyServices(
@@ -357,7 +368,7 @@ final class MemberWiring {
                 authorizer, quota, validator, replica, readHandler, readExecutors, grants),
             leaderLossMonitor,
             responseHeaders);
-    closer.add("queues", concurrency);
+    closer.add("lock and election services", concurrency);
     concurrency.register(methodRegistry);
     ClusterService.Config clusterConfig =
         new ClusterService.Config(
@@ -382,7 +393,7 @@ final class MemberWiring {
         .register(methodRegistry);
     HashRpcHandler hashHandler =
         new HashRpcHandler(config.name(), authorizer, readHandler, responseHeaders, metrics);
-    closer.add("hashes", hashHandler);
+    closer.add("hash handler", hashHandler);
     hashHandler.register(methodRegistry);
     new ConsoleService(authorizer, replica, readHandler, readExecutors, responseHeaders)
         .register(methodRegistry);
@@ -390,11 +401,14 @@ final class MemberWiring {
         .register(methodRegistry);
     SnapshotRpcHandler snapshotHandler =
         new SnapshotRpcHandler(config.name(), authorizer, replica, version.cluster(), metrics);
-    closer.add("backups", snapshotHandler);
+    closer.add("snapshot handler", snapshotHandler);
     snapshotHandler.register(methodRegistry);
   }
 
-  /** Addresses for those who only look after members; they reach no data. */
+  /**
+   * Binds {@code --listen-metrics-urls}, which serve only health and metrics. Returns null if the
+   * flag is unset.
+   */
   private @Nullable TransportServer listenForMetrics(HttpRouter probeRouter) throws IOException {
     List<URI> urls = config.urls().listenMetrics();
     if (urls.isEmpty()) {
@@ -404,7 +418,7 @@ final class MemberWiring {
     return TransportServer.listen(transportConfig.forMetricsUrls(urls), noMethods, probeRouter);
   }
 
-  /** What probes and dashboards ask for. */
+  /** Registers the health and metrics endpoints. */
   private void addProbeRoutes(
       HttpRouter router,
       MetricRegistry metrics,
@@ -424,11 +438,11 @@ final class MemberWiring {
           addFeatureGates(metricFamilies);
         };
     MetricsHandler handler = new MetricsHandler(config.name(), metrics, collector);
-    closer.add("metrics thread", handler);
+    closer.add("metrics handler", handler);
     router.addGet("/metrics", handler);
   }
 
-  /** Those of etcd's feature gates that have an effect here. */
+  /** Exports the etcd feature gates that Tidemark implements. */
   private void addFeatureGates(MetricFamilies metricFamilies) {
     metricFamilies.gauge(
         "etcd_server_feature_enabled{name=\"InitialCorruptCheck\",stage=\"ALPHA\"}",
@@ -457,7 +471,7 @@ final class MemberWiring {
     }
     if (config.http().pprof() || config.logging().level() == LoggingConfig.Level.DEBUG) {
       PprofHandler pprof = new PprofHandler(config.name());
-      closer.add("debugging pages", pprof);
+      closer.add("pprof handler", pprof);
       pprof.register(router);
       LOG.atInfo().addKeyValue("path", "/debug/pprof").log("pprof is enabled");
     }

@@ -20,7 +20,8 @@ import java.util.TreeMap;
 import java.util.function.Function;
 
 /**
- * What a member's log, writes, barriers and peers say, as metrics under etcd's names. Any thread.
+ * Exports the Raft, proposal, ReadIndex, store and peer metrics of a member, under etcd's metric
+ * names where they exist. Thread-safe.
  */
 final class RaftGauges {
   private final RaftMember raft;
@@ -52,7 +53,9 @@ final class RaftGauges {
     addPeers(families);
   }
 
-  /** Blocks on the disk, for one row per group of keys. */
+  /**
+   * Adds the MVCC metrics. Blocks on disk I/O: counting the keys reads one row per group of keys.
+   */
   private void addStore(MetricFamilies families) {
     KvCounters counters = raft.kvCounters();
     families.counter("etcd_mvcc_range_total", (double) counters.ranges());
@@ -111,7 +114,10 @@ final class RaftGauges {
     }
   }
 
-  /** Those of all members, and that this one has none. */
+  /**
+   * Adds a gauge of 1 for each active alarm of any member, and of 0 for each alarm type that this
+   * member has not raised.
+   */
   private void addAlarms(MetricFamilies families) {
     List<AlarmMember> raised = raft.alarms().all();
     for (AlarmType type : new AlarmType[] {AlarmType.NOSPACE, AlarmType.CORRUPT}) {

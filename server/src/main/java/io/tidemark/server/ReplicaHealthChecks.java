@@ -15,7 +15,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.RejectedExecutionException;
 
-/** Answers the health pages with real reads. */
+/** Implements the health checks by performing real reads on the local replica. */
 record ReplicaHealthChecks(
     Replica replica,
     RequireLeaderCheck requireLeader,
@@ -54,8 +54,8 @@ record ReplicaHealthChecks(
 
   @Override
   public CompletionStage<String> linearizableRead() {
-    // ReadIndex succeeds on a leader whose disk has stalled. In etcd it blocks and the probe fails,
-    // so also wait for the fsync of the Raft log that is in progress.
+    // ReadIndex succeeds on a leader whose disk has stalled, whereas in etcd it blocks and the
+    // probe fails. To match etcd, also wait for the Raft log fsync in progress.
     return readHandler
         .readBarrier()
         .thenCombine(

@@ -6,7 +6,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What has to be closed, last one first. A part that fails to close doesn't keep the others open.
+ * Closes resources in reverse order of registration. A failure is logged, and the remaining
+ * resources are still closed. Thread-safe.
  */
 final class ResourceCloser {
   private static final Logger LOG = LoggerFactory.getLogger(ResourceCloser.class);
@@ -20,7 +21,7 @@ final class ResourceCloser {
     resources.push(new Resource(name, resource));
   }
 
-  /** Blocks until all are closed; later calls find nothing left. */
+  /** Closes all registered resources and blocks until they are closed. Idempotent. */
   void closeAll() {
     for (Resource resource = pollNext(); resource != null; resource = pollNext()) {
       try {

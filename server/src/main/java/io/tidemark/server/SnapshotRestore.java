@@ -21,33 +21,33 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * What can be done with a snapshot file without a running member: look at it, and make a founder's
- * data directory out of it. Blocks on the disk.
+ * Offline operations on snapshot files, like {@code etcdutl snapshot}: status, verify, save, and
+ * restore into the data directory of an initial member. All methods block on disk I/O.
  */
 public final class SnapshotRestore {
   private SnapshotRestore() {}
 
   /**
-   * What a file holds.
+   * The summary of a snapshot file, as in {@code etcdutl snapshot status}.
    *
-   * @param hash CRC-32C of all names of buckets, keys and values, unsigned
-   * @param revision of the last entry
-   * @param totalKeys keys that exist at that revision
-   * @param totalSize bytes of all pages
+   * @param hash unsigned CRC-32C of all bucket names, keys and values
+   * @param revision the revision of the last entry
+   * @param totalKeys the number of keys that exist at that revision
+   * @param totalSize the size of all bbolt pages, in bytes
    * @param version etcd's storage version; empty if the file has none
    */
   public record FileStatus(
       long hash, long revision, long totalKeys, long totalSize, String version) {}
 
   /**
-   * A founder to be.
+   * The options for restoring one initial member of a new cluster.
    *
-   * @param file a snapshot, or a member's data file
-   * @param flags the member's flags that found the cluster: name, data directory, initial cluster,
-   *     token, advertised peer URLs
-   * @param verifyHash whether the file must end with the digest of what is before
-   * @param bumpRevision added to the revision
-   * @param markCompacted whether everything up to the new revision is compacted
+   * @param file a snapshot file, or a member's database file
+   * @param flags the member's bootstrap flags: name, data directory, initial cluster, cluster token
+   *     and advertised peer URLs
+   * @param verifyHash whether the file must end with a valid hash of its contents
+   * @param bumpRevision the amount to add to the revision
+   * @param markCompacted whether to mark all revisions up to the new one as compacted
    */
   public record RestoreOptions(
       Path file, List<String> flags, boolean verifyHash, long bumpRevision, boolean markCompacted) {
@@ -56,14 +56,14 @@ public final class SnapshotRestore {
     }
   }
 
-  /** A founder's data directory, and what is in it. */
+  /** The restored data directory, with its IDs and revisions. */
   public record RestoreResult(
       Path dataDirectory, long memberId, long clusterId, long revision, long compactRevision) {}
 
   /**
-   * Reads a whole file.
+   * Reads the entire file and returns its summary.
    *
-   * @throws IOException if it can't be read or is no good; the message is for the user
+   * @throws IOException with a user-facing message, if the file is unreadable or corrupt
    */
   public static FileStatus status(Path file) throws IOException {
     try (SnapshotFileReader snapshot =
@@ -79,9 +79,9 @@ public final class SnapshotRestore {
   }
 
   /**
-   * Makes sure that a snapshot is whole, without looking at what it holds.
+   * Verifies the integrity hash of a snapshot file without interpreting its contents.
    *
-   * @throws IOException as above
+   * @throws IOException with a user-facing message, if the file is unreadable or corrupt
    */
   public static void verify(Path file) throws IOException {
     SnapshotFileReader.open(file, SnapshotFileReader.HashCheck.REQUIRED).close();
@@ -90,9 +90,9 @@ public final class SnapshotRestore {
   /**
    * Writes a snapshot file from the data directory of a stopped member; see {@link OfflineBackup}.
    *
-   * @param scratchParent where a temporary copy of the data directory is made
-   * @return the position of the backup, as text for the user
-   * @throws IOException as above
+   * @param scratchParent the directory in which a temporary copy of the data directory is made
+   * @return the revision and the last Raft log entry of the snapshot, as text for the user
+   * @throws IOException with a user-facing message, if the data directory is unreadable or corrupt
    */
   public static String save(Path dataDirectory, Path scratchParent, OutputStream out)
       throws IOException {
@@ -113,11 +113,12 @@ public final class SnapshotRestore {
   }
 
   /**
-   * Makes the data directory of one founder. The same file and cluster give the other founders
-   * equal stores.
+   * Creates the data directory of one initial member. Members restored from the same file with the
+   * same initial cluster have identical stores.
    *
-   * @throws IOException as above, or if the directory isn't empty
-   * @throws IllegalArgumentException if the flags are wrong; one problem a line
+   * @throws IOException with a user-facing message, if the file is unreadable or corrupt or the
+   *     data directory is not empty
+   * @throws IllegalArgumentException if the flags are invalid; the message lists one error per line
    */
   public static RestoreResult restore(RestoreOptions options) throws IOException {
     RaftMemberConfig raftConfig =
@@ -176,12 +177,12 @@ public final class SnapshotRestore {
 
     @Override
     public MemberConfig help(ConfigResult.Help help) {
-      throw new IllegalArgumentException("help isn't a founder");
+      throw new IllegalArgumentException("--help is not a valid restore flag");
     }
 
     @Override
     public MemberConfig version() {
-      throw new IllegalArgumentException("version isn't a founder");
+      throw new IllegalArgumentException("--version is not a valid restore flag");
     }
   }
 }

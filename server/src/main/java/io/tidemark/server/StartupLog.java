@@ -17,15 +17,15 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.spi.LoggingEventBuilder;
 
 /**
- * Logs a member's version, configuration and listeners with etcd's messages. Logs no key, password
- * or token option.
+ * Logs a member's version, configuration and listeners at startup, with etcd's messages. Never logs
+ * keys, passwords or token options.
  */
 final class StartupLog {
   private static final Logger LOG = LoggerFactory.getLogger(StartupLog.class);
 
   private StartupLog() {}
 
-  /** The effective settings by flag name, in a fixed order. */
+  /** Returns the effective settings by flag name, in a fixed order. */
   static Map<String, Object> effectiveFlags(MemberConfig config) {
     Map<String, Object> flags = new LinkedHashMap<>();
     flags.put("name", config.name());
@@ -57,7 +57,10 @@ final class StartupLog {
     return flags;
   }
 
-  /** Before anything is opened, so that a start that fails or hangs has said what it is. */
+  /**
+   * Logs the version and configuration. Called before anything is opened, so that they appear even
+   * if startup fails or hangs.
+   */
   static void logStarting(MemberConfig config, TidemarkVersion version) {
     LoggingEventBuilder event =
         LOG.atInfo()
@@ -76,7 +79,7 @@ final class StartupLog {
     logTls("starting with client TLS", config.security().client(), config.security());
   }
 
-  /** Once the member knows its identity. */
+  /** Logs the member and cluster IDs, once they are resolved. */
   static void logIdentity(RaftMemberConfig raftConfig) {
     LOG.atInfo()
         .addKeyValue("local-member-id", Long.toHexString(raftConfig.memberId()))
@@ -84,7 +87,7 @@ final class StartupLog {
         .log("starting local member");
   }
 
-  /** Once all ports are bound. */
+  /** Logs the listen addresses, once all ports are bound. */
   static void logListeners(MemberUrls urls) {
     urls.listenPeer().forEach(url -> logListener("serving peer traffic", url));
     for (List<URI> clientUrls : List.of(urls.listenClient(), urls.listenClientHttp())) {

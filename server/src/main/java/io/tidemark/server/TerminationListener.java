@@ -3,7 +3,10 @@ package io.tidemark.server;
 import io.tidemark.raftcore.FatalErrorHandler;
 import java.util.concurrent.CompletableFuture;
 
-/** How a member's life ends, for whoever waits for it; passes on what it hears. Thread-safe. */
+/**
+ * Completes a future when the member terminates, and forwards fatal errors and member removal to a
+ * delegate. Thread-safe.
+ */
 final class TerminationListener implements FatalErrorHandler {
   private final FatalErrorHandler delegate;
   private final CompletableFuture<Void> terminated = new CompletableFuture<>();
@@ -15,7 +18,7 @@ final class TerminationListener implements FatalErrorHandler {
   @Override
   public void onFatalError(String member, String what, Throwable cause) {
     terminated.completeExceptionally(
-        new IllegalStateException("member " + member + " can't go on: " + what, cause));
+        new IllegalStateException("member " + member + " failed: " + what, cause));
     delegate.onFatalError(member, what, cause);
   }
 

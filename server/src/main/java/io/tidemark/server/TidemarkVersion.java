@@ -8,16 +8,17 @@ import java.util.Properties;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The versions this server goes by. Clients decide by the etcd version what they may ask for, so it
- * is that of the etcd release whose behaviour is offered here, never a pre-release.
+ * The versions that the server reports to clients. Clients use the etcd version for feature
+ * detection, so it is the version of the etcd release that Tidemark is compatible with, and never a
+ * pre-release.
  *
- * @param server reported as server version, {@code x.y.z}
- * @param cluster reported as cluster and storage version, {@code x.y.0}
+ * @param server the server version, {@code x.y.z}
+ * @param cluster the cluster and storage version, {@code x.y.0}
  */
 public record TidemarkVersion(String server, String cluster) {
   private static final Properties VERSIONS = load();
 
-  /** Our own version, from the build. */
+  /** Tidemark's own version, set by the build. */
   public static final String TIDEMARK = VERSIONS.getProperty("tidemark");
 
   private static final String ETCD_VERSION = VERSIONS.getProperty("etcd");
@@ -29,10 +30,10 @@ public record TidemarkVersion(String server, String cluster) {
   }
 
   /**
-   * The versions to report.
+   * Returns the versions to report.
    *
-   * @param override version to report instead (variable {@code ETCD_COMPAT_VERSION}); null or empty
-   *     for none
+   * @param override the etcd version to report instead of the default (from {@code
+   *     ETCD_COMPAT_VERSION}); null or empty for the default
    */
   public static TidemarkVersion reported(@Nullable String override) {
     String server = override == null || override.isEmpty() ? ETCD_VERSION : override;
@@ -49,7 +50,7 @@ public record TidemarkVersion(String server, String cluster) {
     }
   }
 
-  /** What {@code --version} prints; the first line is the one that tools look for. */
+  /** Returns the output of {@code --version}. Tools that expect etcd parse the first line. */
   public String text() {
     return "etcd Version: %s%nTidemark Version: %s%nJava Version: %s%nJava OS/Arch: %s/%s%n"
         .formatted(

@@ -1,10 +1,10 @@
 /**
- * Starts one member and wires its object graph by hand. {@code Main} runs a member as a process,
- * and {@code Member} embeds one in another JVM.
+ * Starts one member and wires its components by hand. {@code Main} runs a member as a process, and
+ * {@code Member} embeds one in an application's JVM.
  *
- * <p>Must not decide anything that members have to agree on; that belongs to {@code statemachine}.
- * {@code ctl} and {@code testkit} depend on it. Network threads never block; work that may wait
- * runs on named executors.
+ * <p>This module must not make decisions that all members have to agree on; those belong in {@code
+ * statemachine}. {@code ctl} and {@code testkit} depend on it. Event loops never block; blocking
+ * work runs on named executors.
  */
 @NullMarked
 package io.tidemark.server;

@@ -50,7 +50,10 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
-/** v3 discovery, with a member in this JVM as the service. etcd's own e2e tests cover TLS. */
+/**
+ * Tests v3 discovery, with an in-process member as the discovery service. etcd's own e2e tests
+ * cover TLS.
+ */
 @Timeout(180)
 final class DiscoveryTest {
   private static final String WAITING = "waiting for peers from discovery service";
@@ -298,7 +301,10 @@ final class DiscoveryTest {
     }
   }
 
-  /** The start fails with this message, and writes neither to the disk nor to the service. */
+  /**
+   * Asserts that startup fails with this message and writes nothing to the disk or the discovery
+   * service.
+   */
   private void assertRejected(MemberConfig config, String message) {
     List<String> before = values("members");
     IOException failure = assertThrows(IOException.class, () -> Member.start(config).close());

@@ -21,7 +21,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** A start that fails for a wrong flag leaves no state that would override the corrected flags. */
+/**
+ * Tests that a start that fails because of a wrong flag leaves no state that would override the
+ * corrected flags.
+ */
 @Timeout(120)
 final class FailedFirstStartTest {
   @TempDir Path home;
@@ -60,7 +63,7 @@ final class FailedFirstStartTest {
   }
 
   @Test
-  void aFailedStartNeitherFoundsNorForcesAClusterOfOne() throws Exception {
+  void failedStartDoesNotCreateSingleMemberCluster() throws Exception {
     List<MemberConfig> configs = SingleMemberCluster.twoMemberConfigs(home);
     Path data = configs.get(0).dataDir();
     String peerUrl = configs.get(0).urls().advertisePeer().get(0).toString();

@@ -32,7 +32,10 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
-/** The {@code --initial-*} flags count only at the first start, and a join is retried. */
+/**
+ * Tests that the {@code --initial-*} flags apply only to the first start, and that a join is
+ * retried.
+ */
 @Timeout(180)
 final class InitialClusterFlagsTest {
   private static final String PEER_URLS_IGNORED = "--initial-advertise-peer-urls differs";
@@ -70,7 +73,8 @@ final class InitialClusterFlagsTest {
     putThrough(first);
     assertWarnings();
 
-    // A new peer port, another token, and a list that is malformed and omits this member.
+    // Restart with a new peer port, a different token, and a malformed --initial-cluster that omits
+    // this member.
     ResponseHeader after =
         putThrough(
             SingleMemberCluster.config(
@@ -143,7 +147,8 @@ final class InitialClusterFlagsTest {
             data.resolve("first"),
             List.of(),
             "--initial-cluster=first=" + firstName);
-    // The id follows from the entry, which is all that the other initial members know.
+    // The ID is derived from the --initial-cluster entry, because the other initial members see
+    // only that.
     assertEquals(
         MemberIds.memberId(List.of(URI.create(firstName)), "etcd-cluster", OptionalLong.empty()),
         putThrough(first).getMemberId());
@@ -161,7 +166,7 @@ final class InitialClusterFlagsTest {
   }
 
   @Test
-  void aJoinWithNoOtherMemberListedFailsAtOnce() throws Exception {
+  void joinWithNoOtherMemberListedFailsImmediately() throws Exception {
     MemberConfig alone =
         SingleMemberCluster.config(data, List.of(), "--initial-cluster-state=existing");
     IOException failure = assertThrows(IOException.class, () -> Member.start(alone).close());

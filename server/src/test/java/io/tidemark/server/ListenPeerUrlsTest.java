@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Other members may connect at every one of {@code --listen-peer-urls}. */
+/** Tests that a member accepts peer connections on every URL in {@code --listen-peer-urls}. */
 @Timeout(60)
 final class ListenPeerUrlsTest {
   @Test

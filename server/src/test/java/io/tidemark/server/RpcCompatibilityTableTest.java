@@ -13,7 +13,10 @@ import java.util.TreeMap;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/** The table of calls in {@code docs/compatibility.md} names every call of the protocol, once. */
+/**
+ * Tests that the RPC table in {@code docs/compatibility.md} lists every RPC of the protocol exactly
+ * once.
+ */
 class RpcCompatibilityTableTest {
   private static final Pattern ROW =
       Pattern.compile("(?m)^\\| `(\\w+/\\w+)` \\| (same|differs|ours|absent) \\|");

@@ -27,10 +27,13 @@ import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Every method of the protocol is either built, and listed here, or answers UNIMPLEMENTED. */
+/**
+ * Tests that every RPC of the protocol is either implemented and listed here, or returns
+ * UNIMPLEMENTED.
+ */
 @Timeout(60)
 final class UnimplementedRpcsTest {
-  /** What is built. Whoever builds a method adds it here. */
+  /** The implemented RPCs. Add new ones here. */
   private static final Set<String> IMPLEMENTED =
       Set.of(
           "etcdserverpb.KV/Range",

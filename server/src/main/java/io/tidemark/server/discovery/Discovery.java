@@ -24,13 +24,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds a new member's initial cluster, as etcd's documentation specifies under "Discovery service
- * protocol". Under {@code /_etcd/registry/TOKEN}, the operator puts the number of members in {@code
- * _config/size}, and each member puts {@code NAME=URL} in {@code members/ID}. The first {@code
- * size} of these keys by create revision are the cluster.
+ * Finds a new member's initial cluster through etcd's v3 discovery protocol ("Discovery service
+ * protocol" in etcd's documentation). Under {@code /_etcd/registry/TOKEN}, the operator puts the
+ * number of members in {@code _config/size}, and each member puts {@code NAME=URL} in {@code
+ * members/ID}. The first {@code size} of these keys by create revision form the cluster.
  *
- * <p>Unlike etcd, a member registers in a transaction that fails if another has registered since it
- * checked. So a rejected member leaves no key that would spoil the token for the others.
+ * <p>Unlike in etcd, a member registers with a transaction that fails if another member has
+ * registered since it read the list. A rejected member therefore leaves no key behind that would
+ * make the token unusable for the others.
  */
 public final class Discovery {
   private static final Logger LOG = LoggerFactory.getLogger(Discovery.class);
@@ -54,16 +55,15 @@ public final class Discovery {
   }
 
   /**
-   * Registers a member, unless it is registered already, and blocks without a time limit until all
-   * members are.
+   * Registers a member, unless it is already registered, and blocks without a timeout until all
+   * members have registered.
    *
-   * @param name the member's name
-   * @param peerUrls its advertised peer URLs
+   * @param peerUrls the member's advertised peer URLs
    * @param retryTimeout how long to retry while every endpoint fails
    * @return the peer URLs by member name, in the order of registration
    * @throws InterruptedIOException if the thread is interrupted
-   * @throws IOException with the cause and the remedy, if the member can't be part of the cluster
-   *     or can't use the discovery service
+   * @throws IOException if the member cannot join the cluster or the discovery service is unusable;
+   *     the message gives the cause and the remedy
    */
   public static Map<String, List<URI>> join(
       DiscoveryConfig config, String name, List<URI> peerUrls, Duration retryTimeout)
@@ -105,7 +105,10 @@ public final class Discovery {
     }
   }
 
-  /** Logs a failure when its cause changes, or throws if a retry can't help. */
+  /**
+   * Logs a failure if it differs from the endpoint's previous one, or throws if it is not
+   * retriable.
+   */
   private void recordFailure(URI endpoint, Status status) throws IOException {
     String description = status.getDescription();
     if (EtcdError.AUTH_FAILED.message().equals(description)
@@ -135,7 +138,10 @@ public final class Discovery {
         : cause.getMessage();
   }
 
-  /** Every step starts from a fresh read, so it can resume on any endpoint. */
+  /**
+   * Runs the protocol against one endpoint. Every iteration starts with a fresh read, so a failed
+   * attempt can resume on any endpoint.
+   */
   private Map<String, List<URI>> joinVia(DiscoveryClient client) throws IOException {
     client.authenticate();
     while (true) {
@@ -182,7 +188,10 @@ public final class Discovery {
     return Integer.parseInt(value);
   }
 
-  /** The first {@code size} registrations. As in etcd, a value without '=' is not one. */
+  /**
+   * Returns the first {@code size} registrations by create revision. As in etcd, values without '='
+   * are ignored.
+   */
   private static List<Registration> parseMembers(List<KeyValue> keys, int size) throws IOException {
     List<KeyValue> first =
         keys.stream()

@@ -47,8 +47,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 
 /**
- * A connection to one endpoint of the discovery service. Confined to one thread. Methods block,
- * don't retry, and throw {@link StatusRuntimeException}; after an interrupt the flag stays set.
+ * A gRPC client for one endpoint of the discovery service. Not thread-safe. Methods block, do not
+ * retry, and throw {@link StatusRuntimeException} on failure. They preserve the thread's interrupt
+ * status.
  */
 final class DiscoveryClient implements AutoCloseable {
   private final DiscoveryConfig config;
@@ -59,9 +60,9 @@ final class DiscoveryClient implements AutoCloseable {
   private Duration dialAllowance;
 
   /**
-   * Resolves the endpoint's host; the first request connects.
+   * Resolves the endpoint's host. The connection is established by the first request.
    *
-   * @param round number of earlier attempts; each uses the next address of the host
+   * @param round the number of earlier attempts; each attempt uses the next address of the host
    */
   DiscoveryClient(DiscoveryConfig config, URI endpoint, int round, SslContext tls) {
     NettyChannelBuilder builder =
@@ -80,12 +81,16 @@ final class DiscoveryClient implements AutoCloseable {
     this.connection =
         ("https".equals(endpoint.getScheme()) ? builder.sslContext(tls) : builder.usePlaintext())
             .build();
-    // Without it, a watch on a partitioned member would stay open and silent.
+    // Require a leader; otherwise a watch on a partitioned member would stay open without ever
+    // receiving events.
     this.channel = withHeader(connection, "hasleader", "true");
     this.dialAllowance = config.dialTimeout();
   }
 
-  /** gRPC's own resolver rejects host names with an underscore, which container networks use. */
+  /**
+   * Resolves the host directly, because gRPC's resolver rejects host names with an underscore,
+   * which container networks use.
+   */
   private static InetSocketAddress resolve(HostPort endpoint, int round) {
     try {
       InetAddress[] addresses = InetAddress.getAllByName(endpoint.host());
@@ -98,7 +103,7 @@ final class DiscoveryClient implements AutoCloseable {
     }
   }
 
-  /** Reads the TLS files. */
+  /** Builds the client TLS context from the configured files. */
   static SslContext tls(DiscoveryConfig config) throws IOException {
     SslContextBuilder builder = GrpcSslContexts.forClient();
     Path caFile = config.caFile();
@@ -123,7 +128,10 @@ final class DiscoveryClient implements AutoCloseable {
     }
   }
 
-  /** Gets a token for the later requests, if a user is configured and the service needs one. */
+  /**
+   * Obtains an auth token for later requests, if a user is configured and the service has
+   * authentication enabled.
+   */
   void authenticate() {
     if (config.user().isEmpty()) {
       return;
@@ -222,14 +230,17 @@ final class DiscoveryClient implements AutoCloseable {
     return ByteString.copyFromUtf8(text);
   }
 
-  /** The range end of a prefix. UTF-8 has no byte 0xff, so the increment can't overflow. */
+  /**
+   * Returns the range end of a prefix. UTF-8 never contains the byte 0xff, so the increment cannot
+   * overflow.
+   */
   private static ByteString end(String prefix) {
     byte[] end = bytes(prefix).toByteArray();
     end[end.length - 1]++;
     return ByteString.copyFrom(end);
   }
 
-  /** Called on gRPC's threads. */
+  /** Completes a future on the first event or compaction of a watch. Called on gRPC threads. */
   private static final class ChangeObserver implements StreamObserver<WatchResponse> {
     final CompletableFuture<Void> changed = new CompletableFuture<>();
 

@@ -10,18 +10,21 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
- * One member's key in the discovery service. Immutable.
+ * One member's entry in the discovery service. Immutable.
  *
- * @param key ends in the member id
+ * @param key the key of the entry, which ends with the member ID
  * @param name the member's name
- * @param peerUrls its advertised peer URLs, sorted; not empty
+ * @param peerUrls the member's advertised peer URLs, sorted; not empty
  */
 record Registration(String key, String name, List<URI> peerUrls) {
   Registration {
     peerUrls = peerUrls.stream().sorted().toList();
   }
 
-  /** Empty unless {@code value} is one member in the syntax of {@code --initial-cluster}. */
+  /**
+   * Parses an entry. Returns empty unless {@code value} describes exactly one member in the syntax
+   * of {@code --initial-cluster}.
+   */
   static Optional<Registration> parse(String key, String value) {
     Map<String, List<URI>> members = PeerUrls.parseInitialCluster(value).orElse(Map.of());
     return members.entrySet().stream()
@@ -34,7 +37,10 @@ record Registration(String key, String name, List<URI> peerUrls) {
     return peerUrls.stream().map(url -> name + "=" + url).collect(Collectors.joining(","));
   }
 
-  /** Throws unless both members can be in one cluster. */
+  /**
+   * Throws if the two members have the same name, share a peer URL or differ in their use of peer
+   * TLS.
+   */
   void requireCompatible(Registration other) throws IOException {
     if (name.equals(other.name)) {
       throw conflict(other, "have the same name; give each member its own --name");

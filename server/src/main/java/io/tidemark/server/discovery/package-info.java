@@ -3,8 +3,8 @@
  * discovery service, and reads its initial cluster from there. The service needs only etcd's KV,
  * Watch and Auth APIs, so it can be etcd or Tidemark.
  *
- * <p>Knows the configuration and the API, and nothing of a running member. Writes no files. Runs on
- * the starting thread and blocks it.
+ * <p>This package depends on the configuration and the API, but not on a running member. It writes
+ * no files and blocks the thread that starts the member.
  */
 @NullMarked
 package io.tidemark.server.discovery;

@@ -2,9 +2,12 @@ package io.tidemark.server.http;
 
 import java.util.concurrent.CompletionStage;
 
-/** Answers HTTP requests. Thread: called on an event loop, which it must not block. */
+/** Handles HTTP requests. Called on an event loop, so implementations must not block. */
 @FunctionalInterface
 public interface HttpHandler {
-  /** The answer, on any thread; a failed stage is reported as an internal error. */
+  /**
+   * Returns the response. The stage may complete on any thread; an exceptional completion is sent
+   * as an internal server error.
+   */
   CompletionStage<ServerHttpResponse> handle(ServerHttpRequest request);
 }

@@ -4,7 +4,8 @@ import io.grpc.Attributes;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who asked, for as long as one request and its answer take. Thread: the connection's event loop.
+ * The connection attributes and lifecycle callbacks of one HTTP request. Confined to the
+ * connection's event loop.
  */
 public final class HttpRequestContext {
   private final Attributes attributes;
@@ -12,15 +13,15 @@ public final class HttpRequestContext {
   private final OneShotEvent done = new OneShotEvent();
 
   /**
-   * A caller.
+   * Creates a context.
    *
-   * @param attributes what a gRPC call of the same connection would carry
+   * @param attributes the attributes that a gRPC call on the same connection would carry
    */
   public HttpRequestContext(Attributes attributes) {
     this.attributes = attributes;
   }
 
-  /** A caller without a connection. */
+  /** Returns a context that is not attached to a connection. */
   public static HttpRequestContext detached() {
     return new HttpRequestContext(Attributes.EMPTY);
   }
@@ -30,24 +31,27 @@ public final class HttpRequestContext {
   }
 
   /**
-   * Runs once when the caller has closed its half of the connection, or all of it; at once when it
-   * has done so already. One action a request.
+   * Sets the callback that runs once when the client half-closes or closes the connection. It runs
+   * immediately if that has already happened. A request has at most one such callback.
    */
   public void onDisconnect(Runnable action) {
     disconnected.subscribe(action);
   }
 
-  /** Runs once when the answer is written or can't be written any more. One action a request. */
+  /**
+   * Sets the callback that runs once when the response has been written or can no longer be
+   * written. A request has at most one such callback.
+   */
   public void onDone(Runnable action) {
     done.subscribe(action);
   }
 
-  /** For the transport. */
+  /** Runs the {@link #onDisconnect} callback. Called by the transport. */
   public void markDisconnected() {
     disconnected.fire();
   }
 
-  /** For the transport. */
+  /** Runs the {@link #onDone} callback. Called by the transport. */
   public void markDone() {
     done.fire();
   }

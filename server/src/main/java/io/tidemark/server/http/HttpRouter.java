@@ -5,16 +5,22 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/** Finds the page for a path: an exact one, else the longest prefix that ends in a slash. */
+/**
+ * Routes a request to the handler registered for its exact path or, failing that, for the longest
+ * prefix that ends in a slash.
+ */
 public final class HttpRouter implements HttpHandler {
   private final Map<String, HttpHandler> byPath = new HashMap<>();
 
-  /** Length of the longest path here. Only so much of a path is looked at, however long it is. */
+  /**
+   * The length of the longest registered path. Bounds the prefix search for very long request
+   * paths.
+   */
   private int longestPathLength;
 
   /**
-   * Adds a page. A path that ends in a slash stands for everything below it. Before the port opens
-   * only.
+   * Registers a handler. A path that ends in a slash matches all paths below it. Must be called
+   * before the server accepts connections.
    */
   public HttpRouter add(String path, HttpHandler handler) {
     byPath.put(path, handler);
@@ -22,7 +28,7 @@ public final class HttpRouter implements HttpHandler {
     return this;
   }
 
-  /** Adds a page that takes GET only. */
+  /** Registers a handler for GET requests. Other methods get status 405. */
   public HttpRouter addGet(String path, HttpHandler handler) {
     return add(
         path,

@@ -7,14 +7,14 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * A whole HTTP request.
+ * A fully received HTTP request.
  *
  * @param method upper-case method name
  * @param path decoded path without the query
- * @param query decoded query parameters in order of appearance
- * @param headers first value of each header, names in lower case
- * @param body the body, empty when there is none
- * @param context whoever asked
+ * @param query decoded query parameters, each with its values in order of appearance
+ * @param headers first value of each header, by lower-case name
+ * @param body the body, empty if there is none
+ * @param context the connection attributes and lifecycle callbacks
  */
 public record ServerHttpRequest(
     String method,
@@ -25,17 +25,17 @@ public record ServerHttpRequest(
     HttpRequestContext context) {
 
   public ServerHttpRequest {
-    // Not Map.copyOf: it takes quadratic time for names with colliding hash codes.
+    // Avoid Map.copyOf, which takes quadratic time for names with colliding hash codes.
     query = Collections.unmodifiableMap(new TreeMap<>(query));
     headers = Collections.unmodifiableMap(new TreeMap<>(headers));
   }
 
-  /** All values of one query parameter; empty when it was not given. */
+  /** Returns all values of a query parameter, or an empty list if it is absent. */
   public List<String> parameters(String name) {
     return query.getOrDefault(name, List.of());
   }
 
-  /** Whether the parameter is there with no value or with the value {@code true}. */
+  /** Returns whether a query parameter is present with no value or with the value {@code true}. */
   public boolean flag(String name) {
     List<String> values = parameters(name);
     return !values.isEmpty() && (values.get(0).isEmpty() || values.get(0).equals("true"));

@@ -8,8 +8,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * An HTTP response.
  *
- * @param body all of the body; empty when there is a flow
- * @param streamingBody makes the body while it is sent; null when the body is whole
+ * @param body the complete body; empty for a streaming response
+ * @param streamingBody produces the body incrementally; null unless the response is streaming
  */
 public record ServerHttpResponse(
     int status,
@@ -23,7 +23,7 @@ public record ServerHttpResponse(
     headers = Map.copyOf(headers);
   }
 
-  /** A whole response without headers of its own. */
+  /** Returns a non-streaming response without extra headers. */
   public static ServerHttpResponse of(int status, String contentType, ByteString body) {
     return new ServerHttpResponse(status, contentType, body, Map.of(), null);
   }
@@ -40,19 +40,22 @@ public record ServerHttpResponse(
     return of(status, JSON, body);
   }
 
-  /** JSON values, one a line, as they come. */
+  /** Returns a 200 response that streams newline-delimited JSON. */
   public static ServerHttpResponse jsonLines(StreamingBody streamingBody) {
     return new ServerHttpResponse(200, JSON, ByteString.EMPTY, Map.of(), streamingBody);
   }
 
-  /** Accepts an upgrade request. The transport starts the body of a 101 with a WebSocket. */
+  /**
+   * Returns a 101 response that accepts a WebSocket upgrade. The transport passes the upgraded
+   * connection to {@code onOpen}.
+   */
   public static ServerHttpResponse webSocket(
       Map<String, String> headers, Consumer<WebSocket> onOpen) {
     return new ServerHttpResponse(
         101, JSON, ByteString.EMPTY, headers, sink -> onOpen.accept((WebSocket) sink));
   }
 
-  /** The answer to a method that the page does not take. */
+  /** Returns a 405 response with the given {@code Allow} header. */
   public static ServerHttpResponse methodNotAllowed(String allowed) {
     return new ServerHttpResponse(
         405,

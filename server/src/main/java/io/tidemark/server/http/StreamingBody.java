@@ -2,22 +2,29 @@ package io.tidemark.server.http;
 
 import com.google.protobuf.ByteString;
 
-/** A body that is made while it is sent. Thread: the connection's event loop. */
+/**
+ * A response body that is produced incrementally while it is sent. Called on the connection's event
+ * loop.
+ */
 @FunctionalInterface
 public interface StreamingBody {
-  /** Called once, when the head of the response is on its way. */
+  /**
+   * Starts producing the body. Called once, after the response headers have been queued for
+   * writing.
+   */
   void start(Sink sink);
 
-  /** Where the parts go. Thread: the connection's event loop. */
+  /** Receives the chunks of a streaming body. Confined to the connection's event loop. */
   interface Sink {
     /**
-     * Sends a part. Nothing bounds what waits here: whoever makes the parts counts them.
+     * Sends a chunk. The sink's queue is unbounded, so the producer must apply backpressure by
+     * tracking its unwritten bytes.
      *
-     * @param onWritten runs on the event loop when the part has left, or never will
+     * @param onWritten runs on the event loop when the write has completed or failed
      */
     void write(ByteString chunk, Runnable onWritten);
 
-    /** The body is complete. */
+    /** Ends the body. */
     void end();
   }
 }

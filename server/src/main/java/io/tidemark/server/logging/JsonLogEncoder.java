@@ -12,7 +12,10 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.event.KeyValuePair;
 
-/** One record as one line of JSON, with the field names of etcd's log: level, ts, caller, msg. */
+/**
+ * Encodes a log event as one line of JSON, with the field names of etcd's log: level, ts, caller
+ * and msg.
+ */
 final class JsonLogEncoder extends EncoderBase<ILoggingEvent> {
   private static final DateTimeFormatter TIMESTAMP_FORMAT =
       DateTimeFormatter.ofPattern("yyyy-MM-dd'T'HH:mm:ss.SSSSSS'Z'", Locale.ROOT)
@@ -53,7 +56,10 @@ final class JsonLogEncoder extends EncoderBase<ILoggingEvent> {
     return line.toString().getBytes(StandardCharsets.UTF_8);
   }
 
-  /** The last package and the class: finding the line of code would cost a walk of the stack. */
+  /**
+   * Returns the logger's last package and class name. Finding the source line would require a stack
+   * walk.
+   */
   private static String caller(String logger) {
     int simple = logger.lastIndexOf('.');
     int parent = simple <= 0 ? -1 : logger.lastIndexOf('.', simple - 1);

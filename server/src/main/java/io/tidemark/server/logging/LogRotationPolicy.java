@@ -26,9 +26,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Puts a log file aside under etcd's names, {@code NAME-TIME.EXT}, and keeps as many of them as is
- * wanted. Logback's own policies can't keep those of more than twenty sizes without beginning a
- * file each day. Compressing and deleting is done by a thread of logback's.
+ * Rotates a log file using etcd's naming scheme, {@code NAME-TIME.EXT}, and enforces the configured
+ * retention. Logback's own policies cannot keep more than twenty size-based backups unless they
+ * also rotate daily. Compression and deletion run on Logback's executor.
  */
 final class LogRotationPolicy extends ContextAwareBase implements RollingPolicy {
   private static final DateTimeFormatter TIMESTAMP_FORMAT =
@@ -54,7 +54,9 @@ final class LogRotationPolicy extends ContextAwareBase implements RollingPolicy 
     this.nameSuffix = dot < 0 ? "" : name.substring(dot);
   }
 
-  /** What a former process left has become older in the meantime. */
+  /**
+   * Also schedules a cleanup, because backups left by an earlier process may have expired since.
+   */
   @Override
   public void start() {
     started = true;
@@ -82,7 +84,7 @@ final class LogRotationPolicy extends ContextAwareBase implements RollingPolicy 
     try {
       Files.move(activeFile, target);
     } catch (IOException e) {
-      throw new RolloverFailure("cannot rename " + activeFile, e);
+      throw new RolloverFailure("failed to rename " + activeFile, e);
     }
     scheduleCleanup();
   }
@@ -116,7 +118,7 @@ final class LogRotationPolicy extends ContextAwareBase implements RollingPolicy 
         kept.forEach(this::compress);
       }
     } catch (IOException e) {
-      addWarn("cannot tidy up old files of " + activeFile, e);
+      addWarn("failed to clean up rotated files of " + activeFile, e);
     }
   }
 
@@ -146,7 +148,10 @@ final class LogRotationPolicy extends ContextAwareBase implements RollingPolicy 
     return all;
   }
 
-  /** When a file was put aside, by its name; null if it is none of ours. */
+  /**
+   * Returns the rotation time encoded in a file name, or null if the file is not a backup of this
+   * log.
+   */
   private @Nullable Instant parseTimestamp(String name) {
     String plain =
         name.endsWith(GZIP_SUFFIX) ? name.substring(0, name.length() - GZIP_SUFFIX.length()) : name;
@@ -168,7 +173,7 @@ final class LogRotationPolicy extends ContextAwareBase implements RollingPolicy 
     return activeFile.toString();
   }
 
-  /** Logback compresses nothing by itself. */
+  /** Disables Logback's compression, because this policy compresses backups itself. */
   @Override
   public CompressionMode getCompressionMode() {
     return CompressionMode.NONE;

@@ -28,11 +28,11 @@ import java.util.logging.SimpleFormatter;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
-/** Sets up the log of this process. */
+/** Configures Logback for the whole process. */
 public final class LoggingConfigurator {
   /**
-   * gRPC warns of what clients and networks do, which the transport logs with more context. Below
-   * INFO, libraries log the frames on connections, which contain passwords and tokens.
+   * gRPC warns about client and network errors that the transport already logs with more context.
+   * Below INFO, libraries log connection frames, which contain passwords and tokens.
    */
   private static final Map<String, Level> LIBRARY_LEVELS =
       Map.of(
@@ -44,9 +44,9 @@ public final class LoggingConfigurator {
   private LoggingConfigurator() {}
 
   /**
-   * Replaces whatever was set up before. Call before other threads log.
+   * Replaces the current logging configuration. Must be called before other threads log.
    *
-   * @throws IOException if an output can't be written to
+   * @throws IOException if an output is not writable
    */
   public static void configure(LoggingConfig loggingConfig) throws IOException {
     LoggerContext context = (LoggerContext) LoggerFactory.getILoggerFactory();
@@ -71,10 +71,10 @@ public final class LoggingConfigurator {
   }
 
   /**
-   * Runs an action whenever an exception is logged whose cause is an exhausted heap or metaspace.
-   * Call after {@link #configure}.
+   * Runs an action whenever a logged exception was caused by an exhausted heap or metaspace. Must
+   * be called after {@link #configure}.
    *
-   * @param action runs on the thread that logs, and must not allocate
+   * @param action runs on the logging thread and must not allocate
    */
   public static void onOutOfMemory(Runnable action) {
     ((LoggerContext) LoggerFactory.getILoggerFactory())
@@ -88,7 +88,7 @@ public final class LoggingConfigurator {
         (name, level) -> context.getLogger(name).setLevel(debug ? Level.INFO : level));
   }
 
-  /** Writes the lines that the rate limit holds back. Call before the process exits. */
+  /** Writes the lines that the rate limiter is holding back. Call this before the process exits. */
   public static void flush() {
     LoggerContext context = (LoggerContext) LoggerFactory.getILoggerFactory();
     context
@@ -118,12 +118,12 @@ public final class LoggingConfigurator {
     appender.setEncoder(createEncoder(loggingConfig.format(), context));
     appender.start();
     if (!appender.isStarted()) {
-      throw new IOException("open sink \"" + output + "\": can't be written to");
+      throw new IOException("open sink \"" + output + "\": not writable");
     }
     return appender;
   }
 
-  /** Not started, and without an encoder. */
+  /** Returns an appender that is not started and has no encoder yet. */
   static OutputStreamAppender<ILoggingEvent> createAppender(
       String output, @Nullable LogRotationConfig rotation, Clock clock, LoggerContext context) {
     if (output.equals("default") || output.equals("stderr") || output.equals("stdout")) {
@@ -146,7 +146,7 @@ public final class LoggingConfigurator {
     SizeBasedTriggeringPolicy<ILoggingEvent> size = new SizeBasedTriggeringPolicy<>();
     size.setContext(context);
     size.setMaxFileSize(new FileSize(rotation.maxMegabytes() * FileSize.MB_COEFFICIENT));
-    // Else it looks once a minute.
+    // By default Logback checks the file size only once a minute.
     size.setCheckIncrement(Duration.buildByMilliseconds(0));
     size.start();
     LogRotationPolicy rotationPolicy = new LogRotationPolicy(Path.of(output), rotation, clock);
@@ -175,7 +175,7 @@ public final class LoggingConfigurator {
     return plain;
   }
 
-  /** gRPC, also the copy inside Ratis, logs through java.util.logging. */
+  /** Forwards java.util.logging, which gRPC and its copy shaded into Ratis use, to SLF4J. */
   private static void forwardJavaLogging() {
     LogManager.getLogManager().reset();
     java.util.logging.Logger root = java.util.logging.Logger.getLogger("");

@@ -27,12 +27,15 @@ import org.slf4j.event.KeyValuePair;
  * per kind, and the number of kinds by the log statements in the code.
  */
 final class RateLimitingAppender extends AppenderBase<ILoggingEvent> {
-  /** Up to {@code burst} lines at once, then one per {@code interval}. */
+  /** Allows a burst of {@code burst} lines, then one line per {@code interval}. */
   record Limit(int burst, Duration interval) {}
 
   static final Limit TIDEMARK_LIMIT = new Limit(50, Duration.ofSeconds(1));
 
-  /** Ratis warns of every failed RPC, which is every heartbeat for as long as a peer is down. */
+  /**
+   * Stricter, because Ratis logs a warning for every failed RPC, and so for every heartbeat while a
+   * peer is down.
+   */
   static final Limit LIBRARY_LIMIT = new Limit(5, Duration.ofSeconds(30));
 
   /** Runs a task later, on any thread. */

@@ -6,9 +6,8 @@ import ch.qos.logback.core.filter.Filter;
 import ch.qos.logback.core.spi.FilterReply;
 
 /**
- * Drops what Ratis logs, as an error with a stack trace, when a peer's message reaches a member
- * that is starting or stopping. That happens in every orderly shutdown, and the peer retries.
- * Stateless.
+ * Drops the errors, with stack traces, that Ratis logs when a peer's message reaches a member that
+ * is starting or stopping. They occur in every graceful shutdown, and the peer retries. Stateless.
  */
 final class RatisNotReadyFilter extends Filter<ILoggingEvent> {
   private static final String NOT_READY_EXCEPTION =

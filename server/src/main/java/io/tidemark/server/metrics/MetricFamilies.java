@@ -7,8 +7,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Samples on their way to Prometheus's text format: families in the order of their names, the
- * samples of one family together. A sample's name may carry labels in braces. Not thread-safe.
+ * Collects samples and renders them in the Prometheus text format, grouped by family and sorted by
+ * family name. A sample name may include labels in braces. Not thread-safe.
  */
 public final class MetricFamilies {
   private static final double[] QUANTILES = {0.5, 0.9, 0.99};
@@ -21,15 +21,15 @@ public final class MetricFamilies {
     add("gauge", sample, value);
   }
 
-  /** A figure that only grows while the process lives. */
+  /** Adds a sample of a counter, a value that only increases while the process runs. */
   public void counter(String sample, double value) {
     add("counter", sample, value);
   }
 
   /**
-   * Quantiles and a count.
+   * Adds a summary with the 0.5, 0.9 and 0.99 quantiles and a count.
    *
-   * @param unit what a value is divided by
+   * @param unit the divisor for the quantile values, such as 1e9 to convert nanoseconds to seconds
    */
   public void summary(String name, Snapshot snapshot, long count, double unit) {
     StringBuilder samples = family("summary", name);
@@ -59,9 +59,9 @@ public final class MetricFamilies {
   }
 
   /**
-   * One histogram per operation and success.
+   * Adds one histogram for each combination of operation and success.
    *
-   * @param label the label that names the operation
+   * @param label the name of the label that holds the operation
    * @param moreLabels constant labels, each preceded by a comma
    */
   public void histograms(
@@ -77,7 +77,7 @@ public final class MetricFamilies {
     }
   }
 
-  /** All of it. */
+  /** Returns all families in the Prometheus text format. */
   public String toText() {
     StringBuilder out = new StringBuilder(65_536);
     byName.forEach(

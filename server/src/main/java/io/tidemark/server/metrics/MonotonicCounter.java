@@ -3,9 +3,12 @@ package io.tidemark.server.metrics;
 import com.codahale.metrics.Counter;
 import com.codahale.metrics.MetricRegistry;
 
-/** A count that only grows: a counter in Prometheus's sense. Thread-safe. */
+/**
+ * A counter that only increases, and is therefore exported as a Prometheus counter rather than a
+ * gauge. Thread-safe.
+ */
 public final class MonotonicCounter extends Counter {
-  /** The total of this name, made when it isn't there yet. */
+  /** Returns the counter with the given name, registering it if it does not exist. */
   public static MonotonicCounter getOrRegister(MetricRegistry registry, String name) {
     if (registry.getMetrics().get(name) instanceof MonotonicCounter existing) {
       return existing;

@@ -9,7 +9,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-/** What this process takes, under the names that Prometheus's own libraries use. Linux. */
+/**
+ * Exports the resource usage of this process under the names used by the Prometheus client
+ * libraries. Metrics that come from {@code /proc} are available only on Linux.
+ */
 public final class ProcessMetrics {
   private static final Path PROC_STATM = Path.of("/proc/self/statm");
   private static final long PAGE_BYTES = 4096;
@@ -29,7 +32,7 @@ public final class ProcessMetrics {
     }
   }
 
-  /** Of the process's network namespace, as in Prometheus's Go client. */
+  /** Adds the traffic of the process's network namespace, as Prometheus's Go client does. */
   private static void addNetworkBytes(MetricFamilies out) throws IOException {
     List<List<String>> table =
         Files.readAllLines(Path.of("/proc/self/net/netstat")).stream()
@@ -48,7 +51,7 @@ public final class ProcessMetrics {
     }
   }
 
-  /** Adds the figures of this moment; one that can't be found out is left out. */
+  /** Adds the current values, omitting those that are unavailable. */
   public static void addTo(MetricFamilies out) {
     out.gauge(
         "process_start_time_seconds",
@@ -67,7 +70,7 @@ public final class ProcessMetrics {
       addAddressSpaceLimit(out);
       addNetworkBytes(out);
     } catch (IOException noProc) {
-      // Elsewhere than on Linux there is no such file.
+      // /proc exists only on Linux.
     }
     MemoryMXBean memory = ManagementFactory.getMemoryMXBean();
     out.gauge("jvm_memory_used_bytes{area=\"heap\"}", memory.getHeapMemoryUsage().getUsed());

@@ -1,7 +1,9 @@
 /**
- * Prometheus's text exposition format over a Dropwizard registry, and the standard process metrics.
+ * The Prometheus text exposition format on top of a Dropwizard registry, and the standard process
+ * metrics.
  *
- * <p>No figures of any service. Used by whatever counts, and by the metrics page.
+ * <p>This package defines no service-specific metrics. It is used by the code that records metrics
+ * and by the {@code /metrics} handler.
  */
 @NullMarked
 package io.tidemark.server.metrics;

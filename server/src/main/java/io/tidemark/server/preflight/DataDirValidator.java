@@ -13,14 +13,14 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Rejects a data directory that holds state which this program can't start from. A member would
- * otherwise bootstrap an empty store beside it, with authentication disabled and the same cluster
- * id.
+ * Rejects a data directory that contains state Tidemark cannot start from, such as etcd's. Without
+ * this check, a member would bootstrap an empty store next to that state, with the same cluster ID
+ * and with authentication disabled.
  *
- * <p>Only reads. Runs on the starting thread, before anything is written; blocks on the disk.
+ * <p>Read-only. Runs on the starting thread before anything is written, and blocks on disk I/O.
  */
 public final class DataDirValidator {
-  /** Set by the launcher: the path of {@code tidemarkctl}. */
+  /** System property with the path of {@code tidemarkctl}, set by the launcher. */
   private static final String CTL_PROPERTY = "tidemark.ctl";
 
   private static final String CTL_MAIN_CLASS = "io.tidemark.ctl.CtlMain";
@@ -28,16 +28,19 @@ public final class DataDirValidator {
   /** etcd keeps these in {@code member}; etcd 2.0.0 kept them in the data directory itself. */
   private static final List<String> ETCD_DIRECTORIES = List.of("snap", "wal");
 
-  /** What an interrupted first start can leave in {@code member} before it writes {@code owner}. */
+  /**
+   * The entries that an interrupted first start can leave in {@code member} before it writes {@code
+   * owner}.
+   */
   private static final Set<String> FILES_BEFORE_OWNER =
       Set.of("founders", "founders.new", "owner.new", "lost+found");
 
   private DataDirValidator() {}
 
   /**
-   * Accepts a directory that is absent, holds no state, or belongs to a Tidemark member.
+   * Checks that the data directory is absent, contains no state, or belongs to a Tidemark member.
    *
-   * @throws IOException with the cause and the remedy, for any other directory
+   * @throws IOException otherwise; the message gives the cause and the remedy
    */
   public static void validate(MemberConfig config) throws IOException {
     Path dataDir = config.dataDir().toAbsolutePath();
@@ -99,7 +102,10 @@ public final class DataDirValidator {
     }
   }
 
-  /** {@code --wal-dir} may be a directory named {@code wal} in the data directory, or a mount. */
+  /**
+   * Excludes {@code lost+found} and Tidemark's own Raft log directories, because {@code --wal-dir}
+   * may be a directory or mount point named {@code wal} inside the data directory.
+   */
   private static boolean mayBeEtcdFile(Path entry) {
     return !entry.getFileName().toString().matches("\\p{XDigit}+-\\p{XDigit}+|lost\\+found");
   }
@@ -133,7 +139,10 @@ public final class DataDirValidator {
             + importCommand(config, db, target));
   }
 
-  /** A sibling, unless the data directory is a volume or the only place that can be written. */
+  /**
+   * Chooses the target directory of an import: a sibling of the data directory, or a subdirectory
+   * if the data directory is a mount point or its parent is not writable.
+   */
   private static Path importTarget(Path dataDir) {
     Path directory = dataDir.normalize();
     Path parent = directory.getParent();
@@ -144,7 +153,7 @@ public final class DataDirValidator {
         return parent.resolve(directory.getFileName() + ".tidemark");
       }
     } catch (IOException unknownMount) {
-      // The directory itself is always on the right volume.
+      // Fall back to a subdirectory, which is always on the same volume.
     }
     return dataDir.resolve("tidemark");
   }
@@ -166,7 +175,10 @@ public final class DataDirValidator {
         .collect(Collectors.joining(" "));
   }
 
-  /** How to run the client that came with this process: a launcher, or the single jar. */
+  /**
+   * Returns the command that runs the bundled {@code tidemarkctl}, through its launcher or from the
+   * single jar.
+   */
   private static Stream<String> ctlCommand() {
     String launcher = System.getProperty(CTL_PROPERTY);
     if (launcher != null) {
@@ -179,7 +191,7 @@ public final class DataDirValidator {
     return Stream.of(java, "-cp", System.getProperty("java.class.path"), CTL_MAIN_CLASS);
   }
 
-  /** One word for a POSIX shell. */
+  /** Quotes a string as a single argument for a POSIX shell. */
   private static String shellQuote(String word) {
     return word.matches("[\\w@%+=:,./-]+") ? word : "'" + word.replace("'", "'\\''") + "'";
   }
@@ -189,7 +201,10 @@ public final class DataDirValidator {
         "data directory " + dataDir + " " + cause + "; nothing was changed. " + remedy);
   }
 
-  /** Sorted; none if the path is absent or a file. An unreadable directory is not an empty one. */
+  /**
+   * Returns the sorted entries of a directory, or an empty list if the path is absent or not a
+   * directory. An unreadable directory is an error, so that it is not mistaken for an empty one.
+   */
   private static List<Path> listEntries(Path directory) throws IOException {
     if (!Files.isDirectory(directory)) {
       return List.of();

@@ -14,7 +14,10 @@ public final class MemoryValidator {
 
   private MemoryValidator() {}
 
-  /** Returns the cause and the remedy if a limit is too low. All arguments are in bytes. */
+  /**
+   * Returns a message with the cause and the remedy if a memory limit is too low. All arguments are
+   * in bytes.
+   */
   public static Optional<String> validate(long maxRequestBytes, long heapBytes, long directBytes) {
     long heapNeeded = REQUESTS_IN_HEAP * maxRequestBytes;
     long directNeeded = REQUESTS_IN_DIRECT_MEMORY * maxRequestBytes;

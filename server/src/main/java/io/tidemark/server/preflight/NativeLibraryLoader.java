@@ -6,19 +6,19 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * Finds a directory through which native libraries can be loaded from their jars, where they are
- * not on {@code java.library.path}. A hardened host mounts its temporary directory read-only or
- * {@code noexec}, so that one is only the second choice. Blocks on the disk.
+ * Finds a directory to which native libraries can be extracted from their jars when they are not on
+ * {@code java.library.path}. Tries the data directory before the temporary directory, because
+ * hardened hosts mount the latter read-only or {@code noexec}. Blocks on disk I/O.
  */
 public final class NativeLibraryLoader {
   private NativeLibraryLoader() {}
 
   /**
-   * Loads RocksDB's library and leaves no file behind.
+   * Loads RocksDB's native library and removes the extracted file.
    *
-   * @param dataDir created if it is absent
-   * @return the directory that worked, for other libraries
-   * @throws IOException if none did, with the error of each
+   * @param dataDir the data directory; created if absent
+   * @return the directory that worked, to be used for other native libraries
+   * @throws IOException if neither directory works; the message includes both errors
    */
   public static Path load(Path dataDir) throws IOException {
     IOException dataDirFailure;

@@ -17,10 +17,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A connection's accounts for large requests and responses. It is the first handler of the pipeline
- * and counts the bytes that the socket transfers, which tells a slow client from a stalled one.
+ * Holds a connection's memory accounts for large requests and responses. As the first handler in
+ * the pipeline, it counts the bytes transferred on the socket, which distinguishes a slow client
+ * from a stalled one.
  *
- * <p>Thread: the connection's event loop.
+ * <p>Confined to the connection's event loop.
  */
 final class ClientConnection extends ChannelDuplexHandler {
   private static final Logger LOG = LoggerFactory.getLogger(ClientConnection.class);
@@ -51,31 +52,36 @@ final class ClientConnection extends ChannelDuplexHandler {
     channel.pipeline().addFirst(connection);
   }
 
-  /** The handler of a connection, or of the connection that an HTTP/2 stream belongs to. */
+  /** Returns the handler of a connection, or of the parent connection of an HTTP/2 stream. */
   static ClientConnection of(Channel channel) {
     return (channel instanceof HttpStreamChannel ? channel.parent() : channel).attr(KEY).get();
   }
 
-  /** Admission for the requests of one HTTP/2 stream or HTTP/1.1 connection. */
+  /** Creates the admission control for the requests of one HTTP/2 stream or HTTP/1.1 connection. */
   RequestAdmission newAdmission(RequestAdmission.Reader reader) {
     return new RequestAdmission(
         limiters, requestAccount, channel.eventLoop(), () -> readBytes, reader);
   }
 
-  /** Measures the progress of responses for each stream, of a connection that has none yet. */
+  /**
+   * Starts tracking send progress per stream. Must be called before the connection has any streams.
+   */
   SendProgressTracker trackSendProgress(Http2ConnectionHandler http2) {
     progressTracker = SendProgressTracker.install(http2, this::writtenBytes);
     return progressTracker;
   }
 
-  /** The progress of the responses on this connection's own channel or on one of its streams. */
+  /**
+   * Returns the send progress counter for a call on this connection's channel or on one of its
+   * streams.
+   */
   LongSupplier sendProgress(Channel callChannel) {
     return progressTracker != null && callChannel instanceof HttpStreamChannel stream
         ? progressTracker.forStream(stream.streamId())
         : this::writtenBytes;
   }
 
-  /** The socket's channel. */
+  /** Returns the socket channel. */
   Channel channel() {
     return channel;
   }
@@ -100,7 +106,10 @@ final class ClientConnection extends ChannelDuplexHandler {
     var unused = ctx.write(message, promise);
   }
 
-  /** Approximately what the kernel has taken; Netty counts a small overhead per pending buffer. */
+  /**
+   * Returns the approximate number of bytes written to the socket. Netty's pending count includes a
+   * small overhead per buffer.
+   */
   private long writtenBytes() {
     ChannelOutboundBuffer pending = channel.unsafe().outboundBuffer();
     return pending == null
@@ -134,7 +143,7 @@ final class ClientConnection extends ChannelDuplexHandler {
           .addKeyValue("direction", name)
           .addKeyValue("held-bytes", heldBytes)
           .log("closing the connection of a stalled client");
-      // Not through the pipeline: HTTP/2 would wait for open streams.
+      // Bypass the pipeline, because the HTTP/2 handler would wait for open streams to finish.
       channel.unsafe().close(channel.voidPromise());
     }
   }

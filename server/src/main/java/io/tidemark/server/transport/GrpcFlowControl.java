@@ -13,13 +13,14 @@ import io.tidemark.server.transport.limits.Http2StreamLimiter;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies {@link RequestAdmission} to the streams of a gRPC connection. grpc-java replenishes a
- * stream's window for as long as a message is incomplete, so by itself it applies no backpressure
- * to unary calls. This listener reads the length prefix of each message (gRPC over HTTP/2,
- * "Length-Prefixed-Message") and withholds WINDOW_UPDATE frames while a large one waits. The
- * connection window is replenished regardless, so a waiting stream blocks no other.
+ * Applies {@link RequestAdmission} to the streams of a gRPC connection through HTTP/2 flow control.
+ * grpc-java keeps replenishing a stream's window while a message is incomplete, so by itself it
+ * applies no backpressure to unary calls. This listener reads the length prefix of each message
+ * (gRPC over HTTP/2, "Length-Prefixed-Message") and withholds WINDOW_UPDATE frames while a large
+ * message waits for admission. The connection window is always replenished, so a waiting stream
+ * does not block other streams.
  *
- * <p>Thread: the connection's event loop.
+ * <p>Confined to the connection's event loop.
  */
 final class GrpcFlowControl extends Http2FrameListenerDecorator {
   static final int PREFIX_BYTES = 5;
@@ -36,7 +37,7 @@ final class GrpcFlowControl extends Http2FrameListenerDecorator {
   }
 
   /**
-   * Controls the streams of a connection that has none yet.
+   * Installs the listener. Must be called before the connection has any streams.
    *
    * @param maxMessageBytes the size above which the transport rejects a message without reading it
    */
@@ -58,16 +59,18 @@ final class GrpcFlowControl extends Http2FrameListenerDecorator {
   }
 
   /**
-   * Makes a connection's window practically unlimited. What a client can send is bounded by the
-   * windows of its streams; a smaller connection window would let waiting streams block the
-   * admitted ones.
+   * Makes the connection-level window practically unlimited. The stream windows already bound what
+   * a client can send, and a smaller connection window would let waiting streams block admitted
+   * ones.
    */
   static void openConnectionWindow(ChannelHandlerContext ctx, Http2ConnectionHandler http2) {
     changeWindow(ctx, http2, http2.connection().connectionStream(), 1 << 30);
     ctx.flush();
   }
 
-  /** Changes the size to which Netty replenishes a window; at 0 it sends no WINDOW_UPDATE. */
+  /**
+   * Changes the size to which Netty replenishes a window. At size 0, Netty sends no WINDOW_UPDATE.
+   */
   private static void changeWindow(
       ChannelHandlerContext ctx, Http2ConnectionHandler http2, Http2Stream stream, int delta) {
     try {
@@ -88,7 +91,7 @@ final class GrpcFlowControl extends Http2FrameListenerDecorator {
       stream.setProperty(key, inboundStream);
     }
     inboundStream.scan(data);
-    // While the call has requested no message, gRPC itself withholds the window.
+    // If the call has not requested a message, gRPC already withholds WINDOW_UPDATE frames.
     int unconsumed = http2.decoder().flowController().unconsumedBytes(stream);
     if (!endOfStream && unconsumed <= data.readableBytes() + padding) {
       inboundStream.admit(); // before gRPC consumes the frame, which may replenish the window
@@ -96,7 +99,7 @@ final class GrpcFlowControl extends Http2FrameListenerDecorator {
     return super.onDataRead(ctx, streamId, data, padding, endOfStream);
   }
 
-  /** The position within the current message of one stream. */
+  /** Tracks the read position within the current message of one stream. */
   private final class InboundStream implements RequestAdmission.Reader {
     private final ChannelHandlerContext ctx;
     private final Http2Stream stream;
@@ -110,7 +113,7 @@ final class GrpcFlowControl extends Http2FrameListenerDecorator {
       this.stream = stream;
     }
 
-    /** Follows the message boundaries without consuming anything. */
+    /** Tracks message boundaries without consuming any bytes. */
     void scan(ByteBuf data) {
       for (int offset = data.readerIndex(); offset < data.writerIndex(); ) {
         if (prefixBytes < PREFIX_BYTES) {
@@ -155,7 +158,7 @@ final class GrpcFlowControl extends Http2FrameListenerDecorator {
       flushLater();
     }
 
-    /** Grants the rest of the message at once; afterwards the window is as small as before. */
+    /** Opens the window for the remainder of the message, then restores its previous size. */
     @Override
     public void onReserved() {
       int remainingBytes = (int) remaining;
@@ -167,7 +170,7 @@ final class GrpcFlowControl extends Http2FrameListenerDecorator {
     @Override
     public void reject() {
       try {
-        // Tells gRPC that the call is over.
+        // Simulate an RST_STREAM so that gRPC cancels the call.
         listener.onRstStreamRead(ctx, stream.id(), Http2Error.CANCEL.code());
         Http2StreamLimiter.rejectCall(ctx, http2, stream);
       } catch (Http2Exception e) {
@@ -176,7 +179,7 @@ final class GrpcFlowControl extends Http2FrameListenerDecorator {
       flushLater();
     }
 
-    /** Not at once: a flush may close streams while their frames are being read. */
+    /** Defers the flush, because a flush may close streams while their frames are being read. */
     private void flushLater() {
       ctx.executor().execute(ctx::flush);
     }

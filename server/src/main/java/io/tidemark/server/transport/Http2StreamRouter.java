@@ -24,7 +24,7 @@ import java.util.function.Consumer;
  * calls and HTTP requests over one connection. gRPC frames pass through unchanged to grpc-netty,
  * which owns the connection. Any other stream gets an {@link HttpStreamChannel}.
  *
- * <p>Thread: the connection's event loop.
+ * <p>Confined to the connection's event loop.
  */
 final class Http2StreamRouter extends Http2FrameListenerDecorator {
   private static final AsciiString GRPC_CONTENT_TYPE = AsciiString.cached("application/grpc");
@@ -44,7 +44,7 @@ final class Http2StreamRouter extends Http2FrameListenerDecorator {
   }
 
   /**
-   * Routes the streams of a connection that has none yet.
+   * Installs the router. Must be called before the connection has any streams.
    *
    * @param httpInitializer adds the handlers to the channel of an HTTP request
    */
@@ -68,8 +68,9 @@ final class Http2StreamRouter extends Http2FrameListenerDecorator {
   }
 
   /**
-   * Whether a request goes to gRPC. The rule is that of etcd's TLS listener and is case-sensitive;
-   * gRPC itself then rejects suffixes that do not start with {@code +} or {@code ;}.
+   * Returns whether a request is routed to gRPC. Uses the case-sensitive rule of etcd's TLS
+   * listener; gRPC then rejects content type suffixes that do not start with {@code +} or {@code
+   * ;}.
    */
   boolean isGrpc(Http2Headers headers) {
     CharSequence contentType = headers.get(HttpHeaderNames.CONTENT_TYPE);
@@ -100,7 +101,7 @@ final class Http2StreamRouter extends Http2FrameListenerDecorator {
     } else if (!isGrpc(headers)) {
       startHttpRequest(ctx, stream, headers, endOfStream);
     } else if (ConnectionLimiter.isOverflow(ctx.channel())) {
-      // Not through the pipeline: HTTP/2 would wait for open streams.
+      // Bypass the pipeline, because the HTTP/2 handler would wait for open streams to finish.
       ctx.channel().unsafe().close(ctx.channel().voidPromise());
     } else {
       super.onHeadersRead(

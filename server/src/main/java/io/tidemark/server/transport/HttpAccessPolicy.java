@@ -6,9 +6,11 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which pages of other sites may read answers, and under which names plain HTTP is served (against
- * DNS rebinding). {@code *} and an empty set stand for anything. As etcd's {@code --cors} and
- * {@code --host-whitelist}.
+ * The CORS and Host header policy of the HTTP endpoints, configured by {@code --cors} and {@code
+ * --host-whitelist} as in etcd. An empty set, or one that contains {@code *}, allows everything.
+ *
+ * @param origins the origins that may read responses
+ * @param hosts the host names that plaintext HTTP requests may use; protects against DNS rebinding
  */
 public record HttpAccessPolicy(Set<String> origins, Set<String> hosts) {
   private static final String ANY = "*";
@@ -22,12 +24,15 @@ public record HttpAccessPolicy(Set<String> origins, Set<String> hosts) {
     return new HttpAccessPolicy(Set.copyOf(origins), Set.copyOf(hosts));
   }
 
-  /** For addresses that aren't for clients. */
+  /** Returns a policy without restrictions, for listeners that do not serve the client API. */
   public static HttpAccessPolicy allowAll() {
     return new HttpAccessPolicy(Set.of(), Set.of());
   }
 
-  /** What a page of that origin is told; null if it may not read the answer. */
+  /**
+   * Returns the {@code Access-Control-Allow-Origin} value for an origin, or null if the origin is
+   * not allowed.
+   */
   @Nullable String allowedOrigin(@Nullable String origin) {
     if (origins.isEmpty() || origins.contains(ANY)) {
       return ANY;
@@ -36,8 +41,10 @@ public record HttpAccessPolicy(Set<String> origins, Set<String> hosts) {
   }
 
   /**
-   * Browsers do not apply CORS to a WebSocket, so the server checks the origin of an upgrade
-   * request (RFC 6455, section 10.2). The names in {@code headers} are in lower case.
+   * Returns false for a WebSocket upgrade from a disallowed origin. Browsers do not apply CORS to
+   * WebSockets, so the server must check the origin (RFC 6455, section 10.2).
+   *
+   * @param headers the request headers, with lower-case names
    */
   boolean isUpgradeAllowed(Map<String, String> headers) {
     String origin = headers.get("origin");
@@ -47,12 +54,15 @@ public record HttpAccessPolicy(Set<String> origins, Set<String> hosts) {
         || origin.endsWith("://" + headers.get("host"));
   }
 
-  /** Whether plain HTTP is served under the name in that Host header, port or not. */
+  /** Returns whether a plaintext request with this Host header is allowed. The port is ignored. */
   boolean isHostAllowed(@Nullable String host) {
     return hosts.isEmpty() || hosts.contains(ANY) || hosts.contains(hostName(host));
   }
 
-  /** The name in a Host header without its port, and without the brackets of an IPv6 address. */
+  /**
+   * Returns the host name in a Host header, without the port and without the brackets of an IPv6
+   * address.
+   */
   static String hostName(@Nullable String host) {
     if (host == null) {
       return "";

@@ -48,17 +48,20 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Serves the HTTP requests of one HTTP/1.1 connection or one HTTP/2 stream, one at a time and in
- * order. While one is being answered nothing more is read, so requests that wait here are only
- * those that came in the same read. Requests are counted as open calls until they are answered.
+ * order. Reading is paused while a request is being handled, so the queue holds only pipelined
+ * requests that arrived in the same read. Requests count against the {@link CallMemoryLimiter}
+ * until their response is written.
  *
- * <p>Thread: the connection's event loop.
+ * <p>Confined to the connection's event loop.
  */
 final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRequest> {
   private static final Logger LOG = LoggerFactory.getLogger(HttpConnectionHandler.class);
 
   private static final long LINGER_MILLIS = 500;
 
-  /** Before the path, in requests of clients that take the server for a proxy. */
+  /**
+   * Matches the scheme and host of an absolute-form request target, which clients send to proxies.
+   */
   private static final Pattern ABSOLUTE_URI_PREFIX =
       Pattern.compile("^https?://[^/]*", Pattern.CASE_INSENSITIVE);
 
@@ -71,27 +74,27 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
   private boolean busy;
   private boolean upgraded;
 
-  /** What the requests here are counted with. */
+  /** The bytes that this handler has acquired from the call memory limiter. */
   private long heldBytes;
 
-  /** Who waits for the answer that is being made or sent. */
+  /** The context of the request currently being handled. */
   private HttpRequestContext currentContext = HttpRequestContext.detached();
 
-  /** Nothing more will come in: the client has closed its half of the connection. */
+  /** Whether the client has half-closed the connection. */
   private boolean inputShutdown;
 
-  /** The last answer is written; whatever still comes in is dropped. */
+  /** Whether the final response has been written. Further requests are discarded. */
   private boolean outputShutdown;
 
   /**
-   * One request.
+   * A queued request.
    *
-   * @param response asks for the answer, once
-   * @param bytes what it is counted with
-   * @param keepAlive whether the connection may go on afterwards
-   * @param chunked whether the client understands bodies in chunks
-   * @param rejected whether no page gets to see it
-   * @param origin the site whose page may read the answer, {@code *} for any; null for none
+   * @param response runs the handler; called once
+   * @param bytes the bytes acquired from the call memory limiter
+   * @param keepAlive whether the connection stays open after the response
+   * @param chunked whether the client supports chunked transfer encoding
+   * @param rejected whether the request was rejected without reaching a handler
+   * @param origin the {@code Access-Control-Allow-Origin} value, or null to send no CORS headers
    */
   private record PendingRequest(
       Supplier<CompletionStage<ServerHttpResponse>> response,
@@ -115,7 +118,7 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
     this.requestLimiter = requestLimiter;
   }
 
-  /** For a connection that speaks HTTP/1.1. */
+  /** Creates the handler for an HTTP/1.1 connection. */
   static HttpConnectionHandler http1(
       HttpHandler handler,
       HttpAccessPolicy accessPolicy,
@@ -124,7 +127,7 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
     return new HttpConnectionHandler(handler, accessPolicy, true, callMemory, requestLimiter);
   }
 
-  /** For one stream of an HTTP/2 connection. */
+  /** Creates the handler for one HTTP/2 stream. */
   static HttpConnectionHandler http2Stream(
       HttpHandler handler,
       HttpAccessPolicy accessPolicy,
@@ -151,7 +154,8 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
     }
     Channel connection = ClientConnection.of(ctx.channel()).channel();
     long size = estimateBytes(request);
-    // One probe at a time is not counted, so the limit on connections bounds probes.
+    // One health probe at a time is exempt from the memory limit; the connection limit bounds such
+    // probes.
     boolean probe = !busy && pending.isEmpty() && CallMemoryLimiter.isProbe(request.uri(), size);
     long bytes = probe ? 0 : size;
     if (!ConnectionLimiter.tryAdmitRequest(connection, request.method().equals(HttpMethod.GET))
@@ -196,7 +200,10 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
         null);
   }
 
-  /** The head, and the body, which a call that stays open keeps. */
+  /**
+   * Estimates the memory that a request retains while its call is open: headers, body and a fixed
+   * overhead.
+   */
   private static long estimateBytes(FullHttpRequest request) {
     long bytes =
         CallMemoryLimiter.CALL_OVERHEAD_BYTES
@@ -208,7 +215,10 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
     return bytes;
   }
 
-  /** A flow may end after its connection, when everything has been given back. */
+  /**
+   * Releases at most the bytes still held, because a streaming response may end after its
+   * connection has closed and released everything.
+   */
   private void release(long bytes) {
     long released = Math.min(bytes, heldBytes);
     heldBytes -= released;
@@ -222,7 +232,8 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
   }
 
   /**
-   * A client may close its half right behind its last request; it gets its answers all the same.
+   * Handles a half-close. A client may half-close right after its last request and still receives
+   * its responses.
    */
   @Override
   public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
@@ -233,7 +244,7 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
     inputShutdown = true;
     currentContext.markDisconnected();
     if (!busy) {
-      // behind what is still being written
+      // Close after the pending writes have completed.
       ctx.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(ChannelFutureListener.CLOSE);
     }
   }
@@ -249,7 +260,7 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
 
   @Override
   public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
-    LOG.debug("HTTP connection given up: {}", cause.toString());
+    LOG.debug("closing HTTP connection after an error: {}", cause.toString());
     var unused = ctx.close();
   }
 
@@ -305,7 +316,10 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
     }
   }
 
-  /** For HTTP/1.1 only: the HTTP/2 decoder rejects requests with an Upgrade header. */
+  /**
+   * Switches the connection to the WebSocket protocol. HTTP/1.1 only: the HTTP/2 decoder rejects
+   * requests with an Upgrade header.
+   */
   private WebSocket upgrade(
       ChannelHandlerContext ctx, PendingRequest request, ServerHttpResponse response) {
     upgraded = true;
@@ -321,14 +335,17 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
         });
   }
 
-  /** Goes on when the last of an answer is written: those that nobody reads would pile up. */
+  /**
+   * Starts the next request only after the response is fully written, so that responses cannot
+   * accumulate for a client that does not read.
+   */
   private void completeAfterWrite(
       ChannelFuture written, ChannelHandlerContext ctx, PendingRequest request, boolean keepAlive) {
     requestLimiter.onResponseSent();
     written.addListener(done -> completeRequest(ctx, request, keepAlive));
   }
 
-  /** An answer is written; what comes next? */
+  /** Releases a finished request, then starts the next one or closes the connection. */
   private void completeRequest(
       ChannelHandlerContext ctx, PendingRequest request, boolean keepAlive) {
     busy = false;
@@ -351,9 +368,9 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
   }
 
   /**
-   * Closing a socket with unread bytes would reset it, and the reset may overtake the answer; so
-   * only our half ends, and what still comes in is read and dropped until the client closes, or a
-   * moment has passed.
+   * Half-closes the connection and discards input until the client closes or the linger time
+   * expires. Closing a socket with unread bytes would send a TCP reset, which may make the client
+   * lose the response.
    */
   private static void lingeringClose(ChannelHandlerContext ctx) {
     ctx.channel().config().setAutoRead(true);

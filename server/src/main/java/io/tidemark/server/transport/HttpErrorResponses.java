@@ -11,14 +11,17 @@ import java.util.List;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Requests that no page gets to see, refused with etcd's status and text. */
+/**
+ * Responses for requests that are rejected before they reach a handler, with etcd's status codes
+ * and texts.
+ */
 final class HttpErrorResponses {
-  /** What Go's HTTP server, and so etcd, takes for the head of a request. */
+  /** The limit on the request line and headers in Go's HTTP server, and therefore in etcd. */
   static final int MAX_HEADER_BYTES = (1 << 20) + 4096;
 
   private static final Pattern VALID_HOST = Pattern.compile("[0-9A-Za-z!$%&'()*+,.:;=\\[\\]_~-]*");
 
-  /** etcd's text, to the byte. */
+  /** Identical to etcd's text. */
   private static final String MISDIRECTED_MESSAGE =
       """
 
@@ -43,7 +46,7 @@ final class HttpErrorResponses {
     return error(400, "400 Bad Request");
   }
 
-  /** The refusal of a message that could not be decoded; null when it could. */
+  /** Returns the error response for a request that failed to decode, or null if it was decoded. */
   static @Nullable ServerHttpResponse checkDecoded(FullHttpRequest request) {
     if (request.decoderResult().isSuccess()) {
       return null;
@@ -61,7 +64,10 @@ final class HttpErrorResponses {
         : badRequest();
   }
 
-  /** The refusal for want of a usable Host header; only HTTP/1.1 demands one. */
+  /**
+   * Returns the error response for a missing, repeated or malformed Host header, or null if the
+   * header is acceptable. Only HTTP/1.1 requires it.
+   */
   static @Nullable ServerHttpResponse checkHostHeader(FullHttpRequest request) {
     List<String> hosts = request.headers().getAll(HttpHeaderNames.HOST);
     if (hosts.isEmpty()) {
@@ -77,7 +83,9 @@ final class HttpErrorResponses {
         : error(400, "400 Bad Request: malformed Host header");
   }
 
-  /** The answer to plain HTTP under a name that isn't on the list. */
+  /**
+   * Returns the 421 response for a plaintext request whose host is not in {@code --host-whitelist}.
+   */
   static ServerHttpResponse misdirectedRequest(@Nullable String host) {
     return ServerHttpResponse.text(
         421, MISDIRECTED_MESSAGE.formatted(HttpAccessPolicy.hostName(host)));

@@ -27,20 +27,23 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The request that an HTTP/1.1 connection or an HTTP/2 stream is in the middle of sending: its
- * bytes are counted with those of all others, and it is given so long. Stands in front of the
- * handler that puts bodies together, which holds those bytes. What is refused goes on, in the place
- * of the request, as one that can't be read, so that it is answered in its turn; what comes behind
- * it is dropped.
+ * Enforces size, memory and time limits on the request that an HTTP/1.1 connection or HTTP/2 stream
+ * is currently receiving. Sits before the {@link HttpObjectAggregator}, which buffers the body, and
+ * charges the received bytes to a budget shared by all connections. A rejected request is replaced
+ * by one with a decoder failure, so that its error response is sent in order, and all later input
+ * is discarded.
  *
- * <p>A large body is read only as far as {@link RequestAdmission} admits it; that wait does not
- * count against the client.
+ * <p>A large body is read only as far as {@link RequestAdmission} allows; time spent waiting for
+ * admission does not count toward the read timeout.
  *
- * <p>While an answer is made or sent there is no limit of time; between two requests there is
- * another one. Thread: the connection's event loop.
+ * <p>No timeout applies while a request is being handled, and the idle timeout applies between
+ * requests. Confined to the connection's event loop.
  */
 final class HttpRequestLimiter extends ChannelDuplexHandler implements RequestAdmission.Reader {
-  /** A body that comes faster than this, on average, may take longer than the limit. */
+  /**
+   * Each received byte extends the read timeout, so a request that arrives at least this fast on
+   * average never times out.
+   */
   private static final int MIN_BYTES_PER_SECOND = 16 * 1024;
 
   private static final int MAX_PROBE_HEADER_BYTES = 4096;
@@ -53,7 +56,7 @@ final class HttpRequestLimiter extends ChannelDuplexHandler implements RequestAd
   private @Nullable ChannelHandlerContext handlerContext;
   private @Nullable Future<?> timer;
 
-  /** Of the request that arrives; when none does, without meaning. */
+  /** When the current request started to arrive. Valid only while a request is being received. */
   private long requestStartNanos;
 
   private long receivedBytes;
@@ -65,13 +68,16 @@ final class HttpRequestLimiter extends ChannelDuplexHandler implements RequestAd
   private boolean rejected;
   private boolean paused;
 
-  /** Why a request was given up before it was whole. */
+  /**
+   * The decoder failure of a request that was rejected before it was fully received. Carries the
+   * HTTP status.
+   */
   static final class RequestRejectedException extends Exception {
     private static final long serialVersionUID = 1;
     private final int status;
 
     private RequestRejectedException(int status) {
-      super("refused with " + status, null, false, false);
+      super("request rejected with status " + status, null, false, false);
       this.status = status;
     }
 
@@ -92,37 +98,45 @@ final class HttpRequestLimiter extends ChannelDuplexHandler implements RequestAd
     this.timeouts = timeouts;
   }
 
-  /** To stand where bytes haven't been made requests of yet: heads count, and take time, too. */
+  /**
+   * Returns a handler to install before the HTTP codec, so that headers also count toward the
+   * memory and time limits.
+   */
   ChannelHandler rawBytesCounter() {
     countsRawBytes = true;
     return new RawBytesCounter();
   }
 
-  /** Hands an upgraded connection over to the WebSocket codec, with the same limits. */
+  /** Switches an upgraded connection to the WebSocket codec, with the same limits. */
   WebSocket upgrade(ChannelPipeline pipeline, Consumer<ChannelFuture> onClose) {
     pipeline.remove(RawBytesCounter.class);
     return new WebSocketConnection(pipeline, maxBodyBytes, timeouts.request(), budget, onClose);
   }
 
-  /** An answer is on its way. */
+  /** Suspends the timeouts while a request is being handled. */
   void onResponseStarted() {
     responding = true;
     cancelTimer();
   }
 
-  /** The last of an answer is being written; the client has as long for it as between requests. */
+  /**
+   * Called when the last part of a response has been queued for writing. The client must read it
+   * within the idle timeout.
+   */
   void onResponseSent() {
-    if (!admission.isReceiving()) { // else it is the next request's
+    if (!admission.isReceiving()) { // otherwise the permit belongs to the next request
       admission.release();
     }
     scheduleTimer(timeouts.idle().toNanos(), this::closeIdle);
   }
 
-  /** All answers are written, and the connection goes on. */
+  /**
+   * Restarts the read or idle timeout when all responses are written and the connection stays open.
+   */
   void onIdle() {
     responding = false;
     if (receiving) {
-      // Nothing was read meanwhile, so the client isn't late yet.
+      // Reading was paused, so restart the read timeout from now.
       requestStartNanos = System.nanoTime();
       scheduleTimer(timeouts.request().toNanos(), this::checkReadTimeout);
     } else {
@@ -160,7 +174,10 @@ final class HttpRequestLimiter extends ChannelDuplexHandler implements RequestAd
     }
   }
 
-  /** The aggregator asks for more whenever it has an incomplete body, auto-read or not. */
+  /**
+   * Suppresses reads while paused. The aggregator requests a read whenever its body is incomplete,
+   * even with auto-read off.
+   */
   @Override
   public void read(ChannelHandlerContext ctx) {
     if (paused) {
@@ -206,7 +223,10 @@ final class HttpRequestLimiter extends ChannelDuplexHandler implements RequestAd
     }
   }
 
-  /** The status that ends the request here; 0 for none. */
+  /**
+   * Accounts for a message and returns the HTTP status to reject the request with, or 0 to accept
+   * it.
+   */
   private int rejectionStatus(Object message) {
     if (message instanceof HttpRequest request) {
       declaredBytes = declaredLength(request);
@@ -229,7 +249,7 @@ final class HttpRequestLimiter extends ChannelDuplexHandler implements RequestAd
     if (!countsRawBytes && !recordBytes(addedBytes)) {
       return 429;
     }
-    // A chunked body that has turned out to be large may grow to any size.
+    // A chunked body declares no length, so assume the maximum once it exceeds one window.
     boolean unbounded = declaredBytes == 0 && bodyBytes > RequestAdmission.WINDOW_BYTES;
     admission.onBytesReceived(bodyBytes, unbounded ? maxBodyBytes : declaredBytes);
     return 0;
@@ -243,14 +263,15 @@ final class HttpRequestLimiter extends ChannelDuplexHandler implements RequestAd
     }
   }
 
-  /** Whether there is room for them. */
+  /** Charges received bytes to the inbound budget and returns whether the request may continue. */
   private boolean recordBytes(int addedBytes) {
     if (!receiving) {
       beginRequest();
     }
     receivedBytes += addedBytes;
     boolean withinLimit = inboundBytes.record(addedBytes);
-    // The head of a health probe must pass, and is not known for one before it is complete.
+    // Always accept small headers, because a health probe must get through and cannot be recognized
+    // until its headers are complete.
     return withinLimit
         || (countsRawBytes ? receivedBytes <= MAX_PROBE_HEADER_BYTES : receivedBytes == 0);
   }
@@ -275,7 +296,7 @@ final class HttpRequestLimiter extends ChannelDuplexHandler implements RequestAd
 
   private void checkReadTimeout() {
     if (paused) {
-      return; // resume() starts the time anew
+      return; // resume() restarts the timeout
     }
     long allowedNanos =
         timeouts.request().toNanos()
@@ -292,7 +313,7 @@ final class HttpRequestLimiter extends ChannelDuplexHandler implements RequestAd
   private void rejectWith(ChannelHandlerContext ctx, int status) {
     rejected = true;
     cleanUp();
-    // With it goes what it has of the body.
+    // Removing the aggregator releases the partial body.
     ctx.pipeline().remove(HttpObjectAggregator.class);
     FullHttpRequest rejection =
         new DefaultFullHttpRequest(

@@ -23,11 +23,11 @@ import java.net.SocketAddress;
 import java.nio.channels.ClosedChannelException;
 
 /**
- * One HTTP/2 stream as a channel of HTTP objects, so that the handlers of HTTP/1.1 serve it. This
- * replaces Netty's {@code Http2StreamChannel}, which cannot share a connection with grpc-netty.
+ * Presents one HTTP/2 stream as a channel of HTTP objects, so that the HTTP/1.1 handlers can serve
+ * it. Replaces Netty's {@code Http2StreamChannel}, which cannot share a connection with grpc-netty.
  *
  * <p>Frames are delivered as they arrive. While auto-read is off, the stream's flow-control window
- * is not replenished, which bounds them. Thread: the connection's event loop.
+ * is not replenished, which bounds the incoming data. Confined to the connection's event loop.
  */
 final class HttpStreamChannel extends AbstractChannel {
   private static final ChannelMetadata METADATA = new ChannelMetadata(false);
@@ -46,7 +46,11 @@ final class HttpStreamChannel extends AbstractChannel {
     this.stream = stream;
   }
 
-  /** Returns the registered channel of a new stream; {@code connection} is the context of http2. */
+  /**
+   * Creates and registers the channel of a new stream.
+   *
+   * @param connection the pipeline context of {@code http2}
+   */
   static HttpStreamChannel open(
       ChannelHandlerContext connection, Http2ConnectionHandler http2, Http2Stream stream) {
     HttpStreamChannel channel = new HttpStreamChannel(connection, http2, stream);
@@ -90,7 +94,7 @@ final class HttpStreamChannel extends AbstractChannel {
     }
   }
 
-  /** Not at once: a flush may close streams while their frames are being read. */
+  /** Defers the flush, because a flush may close streams while their frames are being read. */
   private void flushLater() {
     eventLoop().execute(parent()::flush);
   }
@@ -142,7 +146,7 @@ final class HttpStreamChannel extends AbstractChannel {
 
   @Override
   protected void doWrite(ChannelOutboundBuffer in) {
-    throw new UnsupportedOperationException("FrameWriter takes every write");
+    throw new UnsupportedOperationException("all writes must go through FrameWriter");
   }
 
   @Override

@@ -1,11 +1,11 @@
 package io.tidemark.server.transport;
 
-/** What an address takes. */
+/** The protocols that a listener serves. */
 enum ListenerMode {
   /** gRPC and HTTP; each request is routed by its content type. */
   BOTH,
-  /** gRPC; whoever sends something else hears so in gRPC's way, or is cut off. */
+  /** gRPC only. Other HTTP/2 requests get a gRPC error, and HTTP/1.1 connections are closed. */
   GRPC,
-  /** Pages over HTTP/1.1 or HTTP/2; a gRPC call is a path that isn't there. */
+  /** HTTP/1.1 and HTTP/2 requests only. A gRPC call is treated as a request for an unknown path. */
   HTTP
 }

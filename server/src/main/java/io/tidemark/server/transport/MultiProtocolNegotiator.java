@@ -29,15 +29,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Builds the pipeline of a new connection. grpc-netty's handler owns every HTTP/2 connection, whose
- * streams {@link Http2StreamRouter} routes; it stays out of HTTP/1.1 connections.
+ * Builds the pipeline of a new connection, so that one port serves gRPC and HTTP, as cmux does in
+ * etcd. grpc-netty's handler owns every HTTP/2 connection, and {@link Http2StreamRouter} routes its
+ * streams. HTTP/1.1 connections bypass grpc-netty.
  */
 final class MultiProtocolNegotiator implements InternalProtocolNegotiator.ProtocolNegotiator {
   private static final Logger LOG = LoggerFactory.getLogger(MultiProtocolNegotiator.class);
 
   private final @Nullable ServerTlsContext tls;
 
-  /** Whether an address with TLS also has a plaintext URL. */
+  /**
+   * Whether this address is also configured with a plaintext URL and so accepts both TLS and
+   * plaintext.
+   */
   private final boolean tlsOptional;
 
   private final TransportConfig config;
@@ -76,7 +80,10 @@ final class MultiProtocolNegotiator implements InternalProtocolNegotiator.Protoc
   @Override
   public void close() {}
 
-  /** The names in Host headers are judged without TLS only. */
+  /**
+   * Returns the access policy of a connection. The Host header is checked only on plaintext
+   * connections.
+   */
   private HttpAccessPolicy accessPolicy(Channel connection) {
     HttpAccessPolicy access = config.accessPolicy();
     return connection.pipeline().get(SslHandler.class) == null
@@ -132,10 +139,10 @@ final class MultiProtocolNegotiator implements InternalProtocolNegotiator.Protoc
     GrpcFlowControl.install(grpc, TransportServer.maxInboundMessageSize(config.maxMessageBytes()));
     Http2StreamRouter router = Http2StreamRouter.install(grpc, mode, this::configureHttpStream);
     Http2StreamLimiter.install(grpc, limiters.callMemory(), router::isGrpc);
-    // The handler has to be in the pipeline before it is told that negotiation is complete.
+    // The handler must be in the pipeline before handleProtocolNegotiationCompleted is called.
     pipeline.addAfter(ctx.name(), null, grpc);
     pipeline.addAfter(ctx.name(), null, new OutOfMemoryHandler());
-    if (ssl == null) { // TLS gathers them itself
+    if (ssl == null) { // SslHandler already coalesces writes
       pipeline.addAfter(ctx.name(), null, new WriteCoalescingHandler());
     }
     grpc.handleProtocolNegotiationCompleted(attributes.build(), null);
@@ -155,8 +162,8 @@ final class MultiProtocolNegotiator implements InternalProtocolNegotiator.Protoc
   }
 
   /**
-   * What calls learn about their connection, whatever they came as. JSON calls learn no more: as in
-   * etcd, a certificate logs nobody in through the gateway.
+   * Returns the connection attributes common to gRPC and gateway calls. They exclude the TLS
+   * session: as in etcd, a client certificate does not authenticate gateway calls.
    */
   static Attributes.Builder callAttributes(Channel channel) {
     ClientConnection connection = ClientConnection.of(channel);
@@ -166,12 +173,13 @@ final class MultiProtocolNegotiator implements InternalProtocolNegotiator.Protoc
         .set(CallAttributes.EVENT_LOOP, channel.eventLoop())
         .set(CallAttributes.RESPONSE_ACCOUNT, connection.responseAccount())
         .set(CallAttributes.SEND_PROGRESS, headers -> connection.sendProgress(channel))
-        // Not through the pipeline: HTTP/2 would wait for open streams.
+        // Bypass the pipeline, because the HTTP/2 handler would wait for open streams to finish.
         .set(CallAttributes.CLOSE_CONNECTION, () -> channel.unsafe().close(channel.voidPromise()));
   }
 
   /**
-   * A message grows by a third in base64; what is still larger gets its refusal from the method.
+   * Returns twice the message limit, because base64 enlarges a message by a third. The gRPC method
+   * enforces the exact limit on the decoded message.
    */
   private int maxBodyBytes() {
     return (int) Math.min(Integer.MAX_VALUE, config.maxMessageBytes() * 2L);
@@ -182,7 +190,10 @@ final class MultiProtocolNegotiator implements InternalProtocolNegotiator.Protoc
         ClientConnection.of(channel), maxBodyBytes(), limiters.inboundBytes(), config.timeouts());
   }
 
-  /** First handler of every connection: puts TLS and the sniffer in place. */
+  /**
+   * The first handler of every connection. Installs the TLS and protocol detection handlers, then
+   * removes itself.
+   */
   private final class ConnectionInitializer extends ChannelInboundHandlerAdapter {
     private final GrpcHttp2ConnectionHandler grpc;
 
@@ -229,14 +240,14 @@ final class MultiProtocolNegotiator implements InternalProtocolNegotiator.Protoc
   }
 
   /**
-   * Ends a connection for whose bytes there is no buffer: grpc-netty would tell the client why, in
-   * words about this process.
+   * Closes a connection when a buffer allocation fails. grpc-netty would otherwise send the client
+   * the error message, which reveals details of this process.
    */
   private static final class OutOfMemoryHandler extends ChannelInboundHandlerAdapter {
     @Override
     public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
       if (cause instanceof OutOfMemoryError) {
-        LOG.debug("connection given up: {}", cause.toString());
+        LOG.debug("closing connection after a buffer allocation failure: {}", cause.toString());
         var unused = ctx.close();
       } else {
         ctx.fireExceptionCaught(cause);

@@ -20,14 +20,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells HTTP/2 from HTTP/1.1 by the first bytes of a connection, without consuming them. A request
- * to upgrade to h2c is served as HTTP/1.1, which the protocol allows.
+ * Distinguishes HTTP/2 from HTTP/1.1 by the first bytes of a connection, without consuming them. A
+ * request to upgrade to h2c is served as HTTP/1.1, which the protocol allows.
  *
- * <p>While the {@link ReadinessGate} is closed, an HTTP/2 client gets no SETTINGS frame before its
- * first request. gRPC clients wait for that frame, as with a starting etcd, so their load balancers
- * use other members; HTTP probes do not wait. This protects no data: the gate checks each call.
+ * <p>While the {@link ReadinessGate} is closed, the server sends an HTTP/2 client no SETTINGS frame
+ * until its first request. gRPC clients wait for that frame, as they do for a starting etcd, so
+ * their load balancers pick other members; HTTP probes do not wait for it. Correctness does not
+ * depend on this, because the gate also checks each call.
  *
- * <p>Thread: the connection's event loop.
+ * <p>Confined to the connection's event loop.
  */
 final class ProtocolDetectionHandler extends ByteToMessageDecoder {
   private static final Logger LOG = LoggerFactory.getLogger(ProtocolDetectionHandler.class);
@@ -125,7 +126,7 @@ final class ProtocolDetectionHandler extends ByteToMessageDecoder {
 
   @Override
   public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
-    // Only the class: the message may quote what the client sent.
+    // Log only the exception class, because the message may quote client data.
     LOG.atDebug()
         .addKeyValue("remote-addr", ctx.channel().remoteAddress())
         .addKeyValue("error", cause.getClass().getName())

@@ -8,38 +8,49 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Backpressure for the large requests of one HTTP/2 stream or HTTP/1.1 connection. A request holds
- * nothing until half of its first window has arrived. Then its whole declared size is reserved if
- * possible, so that partly received requests cannot deadlock. Otherwise it goes on for as long as
- * it can borrow the bytes that have really arrived: clients that declare much and send little take
- * the reservations at most, and make nobody wait. What a request holds lasts until the response,
- * which keeps the proposal queue from overflowing.
+ * Applies backpressure to the large requests of one HTTP/2 stream or HTTP/1.1 connection. A request
+ * holds no memory permit until half of its first flow-control window has arrived. Its whole
+ * declared size is then reserved if possible, so that partially received requests cannot deadlock.
+ * Otherwise the request continues while it can borrow spare capacity for the bytes actually
+ * received. Clients that declare a large size but send little can thus exhaust the reservations but
+ * cannot block other clients. The permit is held until the response is sent, which keeps the
+ * proposal queue from overflowing.
  *
- * <p>Bound: {@link TransportLimits#maxAdmittedBytes}. Policy: wait; when more than {@link
- * TransportLimits#maxWaitingRequests} requests wait, reject one of the connection with the most.
- * Thread: the connection's event loop.
+ * <p>Bounded by {@link TransportLimits#maxAdmittedBytes}; when that is exhausted, requests wait.
+ * When more than {@link TransportLimits#maxWaitingRequests} are waiting, one from the connection
+ * with the most waiters is rejected. Confined to the connection's event loop.
  */
 final class RequestAdmission {
-  /** HTTP/2's initial flow-control window. A request of up to this size is never held back. */
+  /** HTTP/2's initial flow-control window. Requests up to this size are never paused. */
   static final int WINDOW_BYTES = 65_535;
 
-  /** Netty replenishes a window when half of it is used; a request asks just before that. */
+  /**
+   * Netty replenishes a window when half of it is consumed, so admission is decided just before
+   * that point.
+   */
   private static final int ADMISSION_THRESHOLD_BYTES =
       WINDOW_BYTES / 2 - GrpcFlowControl.PREFIX_BYTES;
 
-  /** Longer than a write takes by default. Locks and streams must not keep a reservation. */
+  /**
+   * Maximum time that a permit is held after its request has arrived. Longer than the default write
+   * timeout, but keeps long-lived calls, such as locks and streams, from holding a reservation
+   * indefinitely.
+   */
   private static final long MAX_HOLD_SECONDS = 10;
 
-  /** Stops and resumes reading from the client. */
+  /** Pauses and resumes reading from the client. */
   interface Reader {
     void pause();
 
     void resume();
 
-    /** The whole request is reserved, so the client may send the rest at once. */
+    /**
+     * Called when the whole request is reserved, so that the client can send the remainder without
+     * further checks.
+     */
     default void onReserved() {}
 
-    /** Ends the paused request with "too many requests". */
+    /** Fails the paused request with "too many requests". */
     void reject();
   }
 
@@ -56,8 +67,10 @@ final class RequestAdmission {
   private @Nullable Future<?> expiry;
 
   /**
-   * @param readBytes what the connection has received. A client may send its requests one after
-   *     another, so the progress of a single stream would not tell a stalled client.
+   * Creates the admission control for one stream or connection.
+   *
+   * @param readBytes the bytes received on the whole connection; a client may send its requests one
+   *     after another, so a single stream's progress cannot show whether the client has stalled
    */
   RequestAdmission(
       TransportLimiters limiters,
@@ -72,12 +85,17 @@ final class RequestAdmission {
     this.permit = account.newPermit(readBytes, this::reject);
   }
 
-  /** Whether a request has asked for admission and has not been received completely. */
+  /** Returns whether a request is subject to admission and has not been fully received. */
   boolean isReceiving() {
     return receiving;
   }
 
-  /** So many bytes of a request of the declared size have arrived. May pause the reader. */
+  /**
+   * Records the progress of the current request. May pause the reader.
+   *
+   * @param bytes the bytes of the request received so far
+   * @param declared the declared size of the request
+   */
   void onBytesReceived(long bytes, long declared) {
     if (declared <= WINDOW_BYTES || bytes < ADMISSION_THRESHOLD_BYTES) {
       return;
@@ -123,7 +141,7 @@ final class RequestAdmission {
     }
   }
 
-  /** The last byte of a request, large or not, has arrived. */
+  /** Called when the last byte of a request of any size has arrived. */
   void onRequestComplete() {
     if (waiting) {
       release();
@@ -135,7 +153,7 @@ final class RequestAdmission {
     }
   }
 
-  /** The request was answered or abandoned. */
+  /** Releases the permit after the response has been sent or the request was abandoned. */
   void release() {
     if (receiving || expiry != null) { // small requests never take the semaphore's lock
       permit.release();

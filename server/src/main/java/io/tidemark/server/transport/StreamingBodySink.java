@@ -12,8 +12,8 @@ import java.nio.ByteBuffer;
 import java.util.function.Consumer;
 
 /**
- * Writes the parts of a body. Those of one turn of the event loop leave together. Thread: the
- * connection's event loop.
+ * Writes the chunks of a streaming HTTP response. Chunks written in one event loop iteration are
+ * flushed together. Confined to the connection's event loop.
  */
 final class StreamingBodySink implements StreamingBody.Sink {
   private final ChannelHandlerContext ctx;
@@ -29,7 +29,7 @@ final class StreamingBodySink implements StreamingBody.Sink {
   @Override
   public void write(ByteString chunk, Runnable onWritten) {
     if (ended) {
-      throw new IllegalStateException("the body is complete");
+      throw new IllegalStateException("write after the end of the body");
     }
     ctx.write(new DefaultHttpContent(wrap(chunk))).addListener(done -> onWritten.run());
     if (!flushScheduled) {
@@ -51,7 +51,7 @@ final class StreamingBodySink implements StreamingBody.Sink {
     }
   }
 
-  /** The same bytes, not copied. */
+  /** Wraps the bytes without copying them. */
   static ByteBuf wrap(ByteString bytes) {
     return Unpooled.wrappedBuffer(bytes.asReadOnlyByteBufferList().toArray(new ByteBuffer[0]));
   }

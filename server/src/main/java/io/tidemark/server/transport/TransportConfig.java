@@ -7,19 +7,19 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How the client port behaves.
+ * The configuration of a {@link TransportServer}.
  *
- * @param member name that the threads carry
- * @param listenUrls http, https, unix or unixs, bound once per address: gRPC and pages, or gRPC
- *     alone if there are page URLs
- * @param httpUrls the same, for pages alone
- * @param tls key material for the https and unixs URLs; null when there is none of them
- * @param maxMessageBytes largest request message
- * @param maxConcurrentStreams open streams of one connection
- * @param keepalive pings in both directions
- * @param timeouts how long clients may take
- * @param limits what clients may make this member hold
- * @param accessPolicy whom the pages are served to
+ * @param member the member name, used in thread names
+ * @param listenUrls http, https, unix or unixs URLs that serve gRPC and HTTP, or only gRPC if
+ *     {@code httpUrls} is not empty; each address is bound once
+ * @param httpUrls URLs that serve only HTTP
+ * @param tls the key material for https and unixs URLs; null if there are none
+ * @param maxMessageBytes the maximum size of a request message
+ * @param maxConcurrentStreams the maximum number of open streams per connection
+ * @param keepalive the HTTP/2 ping settings
+ * @param timeouts the timeouts for slow or idle clients
+ * @param limits the limits on connections and on the memory held for clients
+ * @param accessPolicy the CORS and Host header policy
  */
 public record TransportConfig(
     String member,
@@ -41,7 +41,10 @@ public record TransportConfig(
     }
   }
 
-  /** The same on other URLs, with pages alone, for anybody. */
+  /**
+   * Returns a copy for the metrics listeners: HTTP only, on the given URLs, with their own limits
+   * and no CORS or Host restrictions.
+   */
   public TransportConfig forMetricsUrls(List<URI> urls) {
     return new TransportConfig(
         member,
@@ -57,11 +60,12 @@ public record TransportConfig(
   }
 
   /**
-   * Pings in both directions.
+   * The HTTP/2 keepalive settings.
    *
-   * @param minClientPingInterval pings that come closer than this, less a tenth, end the connection
-   * @param serverPingInterval pause before the server pings an idle connection
-   * @param serverPingTimeout wait for the answer to such a ping
+   * @param minClientPingInterval the minimum interval between client pings; a client that pings
+   *     more often, with a tolerance of 10%, is disconnected
+   * @param serverPingInterval the idle time after which the server pings a connection
+   * @param serverPingTimeout how long the server waits for the ping to be acknowledged
    */
   public record Keepalive(
       Duration minClientPingInterval, Duration serverPingInterval, Duration serverPingTimeout) {
@@ -69,19 +73,19 @@ public record TransportConfig(
       return new Keepalive(Duration.ofSeconds(5), Duration.ofHours(2), Duration.ofSeconds(20));
     }
 
-    /** Whether the server pings at all: a zero for either of its times switches that off. */
+    /** Returns whether the server sends pings. A zero interval or timeout disables them. */
     boolean isServerPingEnabled() {
       return serverPingInterval.toMillis() > 0 && serverPingTimeout.toMillis() > 0;
     }
   }
 
   /**
-   * How long clients may take.
+   * The timeouts for slow or idle clients.
    *
-   * @param handshake limit for TLS handshake and first bytes together
-   * @param request limit for one HTTP request, head and body, unless the body comes fast enough;
-   *     what the answer takes doesn't count
-   * @param idle how long HTTP/1.1 connections may stay without a request
+   * @param handshake the time allowed for the TLS handshake and protocol detection together
+   * @param request the time allowed for receiving one HTTP request, extended while its body arrives
+   *     fast enough; excludes the time to handle it
+   * @param idle how long an HTTP/1.1 connection may stay open without a request
    */
   public record Timeouts(Duration handshake, Duration request, Duration idle) {
     public static Timeouts defaults() {

@@ -13,7 +13,10 @@ import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.util.concurrent.TimeUnit;
 
-/** The event loops of one edge: epoll where the machine has it, NIO elsewhere. */
+/**
+ * The Netty event loops of one {@link TransportServer}. Uses epoll where available, and NIO
+ * otherwise.
+ */
 final class TransportEventLoops {
   private static final int MAX_WORKERS = 8;
   private static final long SHUTDOWN_TIMEOUT_SECONDS = 2;
@@ -27,7 +30,7 @@ final class TransportEventLoops {
     int workerCount =
         Math.max(2, Math.min(MAX_WORKERS, Runtime.getRuntime().availableProcessors()));
     bossGroup = newGroup(1, "tidemark-" + member + "-accept", io);
-    workerGroup = newGroup(workerCount, "tidemark-" + member + "-edge", io);
+    workerGroup = newGroup(workerCount, "tidemark-" + member + "-transport", io);
   }
 
   private static EventLoopGroup newGroup(int threads, String name, IoHandlerFactory io) {
@@ -46,7 +49,7 @@ final class TransportEventLoops {
     return epoll ? new EpollServerSocketChannel() : new NioServerSocketChannel();
   }
 
-  /** Listening on a path in the file system needs epoll. */
+  /** Creates a Unix domain socket channel, which requires epoll. */
   ServerChannel newUnixChannel() {
     if (!epoll) {
       throw new UnsupportedOperationException("unix sockets need epoll");
@@ -54,7 +57,7 @@ final class TransportEventLoops {
     return new EpollServerDomainSocketChannel();
   }
 
-  /** Blocks until the threads have ended, for two seconds at most. */
+  /** Shuts down the event loops and waits up to two seconds for each group to terminate. */
   void close() {
     var bossTermination =
         bossGroup.shutdownGracefully(0, SHUTDOWN_TIMEOUT_SECONDS, TimeUnit.SECONDS);

@@ -5,7 +5,7 @@ import io.tidemark.server.transport.limits.ByteSemaphore;
 import io.tidemark.server.transport.limits.CallMemoryLimiter;
 import io.tidemark.server.transport.limits.InboundBytesLimiter;
 
-/** What all connections of one edge share. Thread-safe. */
+/** The limiters shared by all connections of one {@link TransportServer}. Thread-safe. */
 record TransportLimiters(
     CallMemoryLimiter callMemory,
     InboundBytesLimiter.Budget inboundBytes,

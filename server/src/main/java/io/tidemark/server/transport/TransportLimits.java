@@ -5,16 +5,19 @@ import io.tidemark.server.transport.limits.CallMemoryLimiter;
 import io.tidemark.server.transport.limits.ConnectionLimiter;
 
 /**
- * What clients may make one edge hold, over all connections.
+ * Limits on the resources that clients can hold in one {@link TransportServer}, summed over all
+ * connections.
  *
- * @param maxCallMemoryBytes what open calls hold, headers included: {@link CallMemoryLimiter}
- * @param maxInboundBytes requests that have come in part, before large ones are refused
- * @param maxAdmittedBytes large requests that are being received or processed; further ones share
- *     half as much again for what they have sent, and then wait
- * @param maxWaitingRequests large requests that wait for admission; further ones are rejected
- * @param maxResponseBytes large responses in network buffers; modest ones share a quarter as much
- *     again, and further reads wait
- * @param maxConnections open connections, whatever they speak; see {@link ConnectionLimiter}
+ * @param maxCallMemoryBytes heap held by open calls, including their headers; see {@link
+ *     CallMemoryLimiter}
+ * @param maxInboundBytes bytes of partially received requests, above which large requests are
+ *     rejected
+ * @param maxAdmittedBytes bytes reserved for large requests being received or processed; further
+ *     requests share an extra 50% for the bytes they have sent, and then wait
+ * @param maxWaitingRequests large requests waiting for admission; further ones are rejected
+ * @param maxResponseBytes bytes of large responses in network buffers; moderately sized responses
+ *     share an extra 25%, and further reads wait
+ * @param maxConnections open connections of any protocol; see {@link ConnectionLimiter}
  */
 public record TransportLimits(
     long maxCallMemoryBytes,
@@ -23,19 +26,22 @@ public record TransportLimits(
     int maxWaitingRequests,
     long maxResponseBytes,
     int maxConnections) {
-  /** Of the heap, for each connection: TLS, tables of header fields, what both ends have said. */
+  /** Estimated heap per connection: TLS state, HPACK tables and the settings of both endpoints. */
   private static final int HEAP_BYTES_PER_CONNECTION = 64 * 1024;
 
-  /** What a waiting request holds: its first window, and a margin for the buffers around it. */
+  /**
+   * Memory held by a waiting request: its first flow-control window plus a margin for buffer
+   * overhead.
+   */
   private static final int BYTES_PER_WAITING_REQUEST = RequestAdmission.WINDOW_BYTES * 3 / 2;
 
   /**
-   * The limits of this process.
+   * Derives the limits from this process's heap, direct memory and file descriptor limits.
    *
-   * <p>Network buffers get a quarter for what arrives, since buffers are larger than what is in
-   * them; but no less than two of the largest requests, if those fit into half. Admitted and
-   * waiting requests together stay below that, and admitted ones fill at most half of the proposal
-   * queue.
+   * <p>Inbound data gets only a quarter of direct memory, because buffers are larger than their
+   * contents, but at least twice the maximum message size, up to half of direct memory. Admitted
+   * and waiting requests together stay within that budget, and admitted requests fill at most half
+   * of the proposal queue.
    *
    * @param proposalQueueBytes the capacity of the proposal queue
    */
@@ -57,12 +63,12 @@ public record TransportLimits(
                 heapBytes / HEAP_BYTES_PER_CONNECTION));
   }
 
-  /** The capacity for the received parts of requests that have no reservation. */
+  /** Returns the spare capacity for the received bytes of requests that have no reservation. */
   static long spareRequestBytes(long maxAdmittedBytes) {
     return maxAdmittedBytes / 2;
   }
 
-  /** For an address with nothing but pages for probes. */
+  /** Returns reduced limits for the metrics listeners, which serve only health and metrics. */
   TransportLimits forMetricsPort() {
     return new TransportLimits(
         maxCallMemoryBytes / 8,

@@ -34,28 +34,29 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The open client ports of a member. Each listen URL takes gRPC, HTTP/1.1 and plain HTTP/2 side by
- * side, or gRPC alone when the pages have URLs of their own.
+ * The Netty server behind a member's client ports. Each listen URL serves gRPC, HTTP/1.1 and
+ * non-gRPC HTTP/2 together, or only gRPC if separate HTTP URLs are configured.
  *
- * <p>Handlers run on event loops and must not block. Ping policy as etcd's: pings are welcome down
- * to {@link TransportConfig.Keepalive#minClientPingInterval}, also without calls, so that idle
- * clients aren't thrown out.
+ * <p>Handlers run on event loops and must not block. As in etcd, clients may send keepalive pings
+ * as often as {@link TransportConfig.Keepalive#minClientPingInterval}. Pings are also allowed
+ * without active calls, so that idle clients are not disconnected.
  */
 public final class TransportServer implements AutoCloseable {
-  /** Headers of one call; tokens and the like are far smaller. */
+  /** Limit on the headers of one call; far larger than any auth token. */
   private static final int MAX_METADATA_BYTES = 64 * 1024;
 
-  // Larger messages are still read up to this factor, so that they can be refused in etcd's words.
+  // Oversized messages are read up to this multiple of the limit, so that they can be rejected with
+  // etcd's error message.
   private static final int OVERSIZE_FACTOR = 4;
   private static final long SHUTDOWN_TIMEOUT_SECONDS = 1;
-  // Connections that aren't gRPC never end grpc's handshake; ours is timed by
-  // ProtocolDetectionHandler.
+  // Effectively disables gRPC's handshake timeout, because non-gRPC connections never complete that
+  // handshake. ProtocolDetectionHandler enforces the timeout instead.
   private static final long HANDSHAKE_TIMEOUT_DAYS = 10_000;
 
   private final TransportEventLoops eventLoops;
   private final List<Server> servers = new ArrayList<>();
 
-  /** Added on the acceptor's event loop. */
+  /** Modified on the acceptor's event loop. */
   private final List<ServerChannel> listenerChannels = new CopyOnWriteArrayList<>();
 
   private final ChannelGroup connections =
@@ -78,9 +79,10 @@ public final class TransportServer implements AutoCloseable {
   }
 
   /**
-   * Binds every URL. Blocks until they are bound or one can't be; then none is left open.
+   * Binds all URLs and starts accepting connections. Blocks until they are bound. On failure, no
+   * port is left open.
    *
-   * @throws IOException when a URL can't be bound or the TLS files can't be read
+   * @throws IOException if a URL cannot be bound or the TLS files cannot be read
    */
   public static TransportServer open(
       TransportConfig config, MethodRegistry methodRegistry, HttpHandler httpHandler)
@@ -91,8 +93,8 @@ public final class TransportServer implements AutoCloseable {
   }
 
   /**
-   * As {@link #open}, but connections wait in the listen backlog until {@link #startAccepting}.
-   * Until then the calling thread may add methods and HTTP handlers.
+   * Binds all URLs like {@link #open}, but leaves connections in the listen backlog until {@link
+   * #startAccepting}. Until then the calling thread may register gRPC methods and HTTP handlers.
    */
   public static TransportServer listen(
       TransportConfig config, MethodRegistry methodRegistry, HttpHandler httpHandler)
@@ -144,42 +146,47 @@ public final class TransportServer implements AutoCloseable {
     }
   }
 
-  /** Starts to accept connections. Called once, by the thread that bound the ports. */
+  /** Starts accepting connections. Must be called once, by the thread that bound the ports. */
   public void startAccepting() {
     listenerChannels.forEach(listener -> listener.config().setAutoRead(true));
   }
 
-  /** Bytes that network buffers of this process may take in all. */
+  /** Returns this process's limit on direct memory for network buffers, in bytes. */
   public static long maxDirectMemory() {
     return PlatformDependent.maxDirectMemory();
   }
 
-  /** Ports in the order of the listen addresses; -1 for a unix socket. */
+  /** Returns the bound gRPC ports in the order of the listen URLs, with -1 for a Unix socket. */
   public List<Integer> ports() {
     return servers.stream().limit(grpcListenerCount).map(Server::getPort).toList();
   }
 
-  /** Connections open now, whatever they speak. */
+  /** Returns the number of open connections of any protocol. */
   public int connectionCount() {
     return connections.size();
   }
 
-  /** The number of connections rejected because too many were open. */
+  /** Returns the number of connections rejected by the connection limit. */
   public long rejectedConnections() {
     return quota.rejections();
   }
 
-  /** What clients make this edge hold. */
   TransportLimiters limiters() {
     return limiters;
   }
 
-  /** Stops accepting and tells clients to move on; running calls go on. Does not block. */
+  /**
+   * Stops accepting connections and sends GOAWAY to clients. Calls in progress continue. Does not
+   * block.
+   */
   public void drain() {
     servers.forEach(Server::shutdown);
   }
 
-  /** Ends every connection and blocks until the threads have ended, a few seconds at most. */
+  /**
+   * Closes all connections and blocks until the event loops have terminated, for a few seconds at
+   * most.
+   */
   @Override
   public void close() {
     servers.forEach(Server::shutdownNow);
@@ -244,14 +251,17 @@ public final class TransportServer implements AutoCloseable {
     }
   }
 
-  /** One address to bind; {@code url} is the one with TLS if the address has both kinds. */
+  /**
+   * One address to bind. If the address has both a plaintext and a TLS URL, {@code url} is the TLS
+   * one.
+   */
   private record Listener(URI url, boolean tlsOptional) {}
 
   /** As in etcd, a plaintext URL and a TLS URL with the same address share one listener. */
   private static Collection<Listener> listeners(List<URI> urls) {
     Map<String, Listener> byAddress = new LinkedHashMap<>();
     for (URI url : urls) {
-      // Each URL with port 0 gets a port of its own.
+      // URLs with port 0 are not merged, because each gets its own ephemeral port.
       String address =
           url.getPort() == 0 ? url.toString() : Urls.isUnix(url) + url.getRawSchemeSpecificPart();
       byAddress.merge(
@@ -269,7 +279,10 @@ public final class TransportServer implements AutoCloseable {
     return listener;
   }
 
-  /** Pings that leave a client at the least pause may well arrive a little closer together. */
+  /**
+   * Allows a tolerance of 10%, because pings sent at the minimum interval may arrive closer
+   * together.
+   */
   private static Duration permittedPingInterval(TransportConfig.Keepalive keepalive) {
     return keepalive.minClientPingInterval().multipliedBy(9).dividedBy(10);
   }
@@ -282,7 +295,7 @@ public final class TransportServer implements AutoCloseable {
     return String.valueOf(root.getMessage());
   }
 
-  /** The size up to which a message is read. */
+  /** Returns the size above which gRPC rejects a message without reading it. */
   static int maxInboundMessageSize(int maxMessageBytes) {
     return (int) Math.min(Integer.MAX_VALUE, (long) maxMessageBytes * OVERSIZE_FACTOR);
   }

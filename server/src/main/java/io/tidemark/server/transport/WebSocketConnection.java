@@ -30,13 +30,14 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The frames of an upgraded HTTP/1.1 connection.
+ * Handles the WebSocket frames of an upgraded HTTP/1.1 connection.
  *
- * <p>A message has the limits of an HTTP request: its size (else close code 1009), the time from
- * its first byte to its last (1008), and the budget for inbound bytes (1013). Nothing is read while
- * messages wait for {@link #poll}, so the queue holds what one read has brought.
+ * <p>A message has the same limits as an HTTP request. Exceeding one closes the connection: with
+ * code 1009 for the message size, 1008 for the time from first to last byte, and 1013 for the
+ * inbound bytes budget. Reading is paused while messages wait for {@link #poll}, so the queue holds
+ * at most the messages of one read.
  *
- * <p>Thread: the connection's event loop.
+ * <p>Confined to the connection's event loop.
  */
 final class WebSocketConnection extends ChannelInboundHandlerAdapter implements WebSocket {
   private final ChannelHandlerContext ctx;
@@ -53,7 +54,7 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
   /** The fragments of the current message; null between messages. */
   private @Nullable ByteString fragments;
 
-  private @Nullable ByteString unansweredPing;
+  private @Nullable ByteString pendingPing;
   private boolean pongInFlight;
   private @Nullable Future<?> timer;
   private boolean closed;
@@ -61,7 +62,8 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
   /**
    * Replaces the HTTP codec of a connection whose 101 response has been written.
    *
-   * @param onClose receives the write of the Close frame, and closes the connection after it
+   * @param onClose receives the write future of the Close frame, and must close the connection when
+   *     it completes
    */
   WebSocketConnection(
       ChannelPipeline pipeline,
@@ -108,7 +110,7 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
     if (frame instanceof CloseWebSocketFrame close) {
       close(close.retainedDuplicate());
     } else if (frame instanceof PingWebSocketFrame) {
-      unansweredPing = payload;
+      pendingPing = payload;
       sendPong();
     } else if (!(frame instanceof PongWebSocketFrame)) {
       fragments = fragments == null ? payload : fragments.concat(payload);
@@ -146,13 +148,16 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
     }
   }
 
-  /** One Pong at a time, for the latest Ping (RFC 6455, 5.5.3): unread ones would pile up. */
+  /**
+   * Sends a Pong for the latest Ping only, with at most one in flight (RFC 6455, section 5.5.3), so
+   * that Pongs cannot accumulate for a client that does not read.
+   */
   private void sendPong() {
-    ByteString ping = unansweredPing;
+    ByteString ping = pendingPing;
     if (ping == null || pongInFlight || closed) {
       return;
     }
-    unansweredPing = null;
+    pendingPing = null;
     pongInFlight = true;
     ctx.writeAndFlush(new PongWebSocketFrame(StreamingBodySink.wrap(ping)))
         .addListener(
@@ -206,7 +211,8 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
 
   private void close(CloseWebSocketFrame frame) {
     discardInput();
-    // The decoder's buffer is no longer counted, and the client may never take the Close frame.
+    // Free the decoder's buffer now: it is no longer counted, and the client may never read the
+    // Close frame.
     ctx.pipeline().remove(decoder);
     onClose.accept(ctx.writeAndFlush(frame));
   }
@@ -235,12 +241,15 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
 
   private void onMessageTimeout() {
     timer = null;
-    if (messages.isEmpty()) { // otherwise the server has stopped reading
+    if (messages.isEmpty()) { // otherwise the server paused reading, and the client is not at fault
       close(WebSocketCloseStatus.POLICY_VIOLATION);
     }
   }
 
-  /** Frees the buffers of a decoded frame at once; Netty's default keeps their capacity. */
+  /**
+   * Frees the buffers of a frame as soon as it is decoded. Netty's default cumulator keeps their
+   * capacity.
+   */
   private static final class FrameDecoder extends WebSocket13FrameDecoder {
     FrameDecoder(WebSocketDecoderConfig config) {
       super(config);
@@ -253,7 +262,9 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
     }
   }
 
-  /** Stands before the decoder, which buffers a frame until it is complete. */
+  /**
+   * Counts and times incoming bytes before the decoder, which buffers a frame until it is complete.
+   */
   private final class ByteCounter extends ChannelInboundHandlerAdapter {
     @Override
     public void channelRead(ChannelHandlerContext context, Object bytes) {
@@ -263,7 +274,8 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
         return;
       }
       context.fireChannelRead(bytes);
-      if (timer == null && decoder.bufferedBytes() > 0) { // a message ended, and the next began
+      // this read ended one message and began the next
+      if (timer == null && decoder.bufferedBytes() > 0) {
         count(context, decoder.bufferedBytes());
       }
     }

@@ -9,18 +9,21 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Copies the small pieces that HTTP/2 writes between two flushes into few buffers. The answer to a
- * put is six of them; each that waits for the socket holds a buffer of the pool, a slice and a
- * place in the queue, all of which have left the processor's cache when they are used again.
+ * Coalesces the small writes that the HTTP/2 codec makes between two flushes into a few buffers. A
+ * Put response consists of six such writes. Each pending write holds a pooled buffer, a slice and
+ * an outbound queue entry, all of which have left the CPU cache by the time they are reused.
  *
- * <p>Order is kept, and a piece's promise ends with that of its buffer. Bound: one buffer; policy:
- * passed on when full. Thread: the connection's event loop.
+ * <p>Write order is preserved, and the promise of each write completes with that of its buffer.
+ * Holds at most one buffer, which is passed on when full. Confined to the connection's event loop.
  */
 final class WriteCoalescingHandler extends ChannelOutboundHandlerAdapter {
   static final int MAX_COALESCED_WRITE_BYTES = 4 * 1024;
   static final int MAX_BUFFER_BYTES = 16 * 1024;
 
-  /** It grows from here: flushes that wait for a client hold little more than their bytes. */
+  /**
+   * Starts small and grows, so that flushes queued for a slow client hold little more than their
+   * payload.
+   */
   private static final int INITIAL_BUFFER_BYTES = 256;
 
   private @Nullable ByteBuf coalesced;
@@ -37,7 +40,7 @@ final class WriteCoalescingHandler extends ChannelOutboundHandlerAdapter {
       bufferFor(data.readableBytes(), ctx).writeBytes(data);
       promises.add(promise);
     } catch (OutOfMemoryError noBuffer) {
-      var unused = ctx.close(); // nothing may follow a gap
+      var unused = ctx.close(); // later writes would corrupt the stream after a lost one
       throw noBuffer;
     } finally {
       data.release();

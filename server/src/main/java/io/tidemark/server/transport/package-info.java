@@ -2,9 +2,9 @@
  * The Netty server behind the client and metrics ports, which serves gRPC, HTTP/1.1 and HTTP/2 on
  * one listener.
  *
- * <p>Everything that leans on internal types of grpc-netty lives here and nowhere else. No service
- * logic: handlers come in from outside. {@code Member} is the only user. The event loops own every
- * handler; nothing in here blocks them.
+ * <p>All code that depends on grpc-netty's internal types is confined to this package. It contains
+ * no service logic; {@code MemberWiring} supplies the handlers. All handlers run on event loops,
+ * and none blocks.
  */
 @NullMarked
 package io.tidemark.server.transport;

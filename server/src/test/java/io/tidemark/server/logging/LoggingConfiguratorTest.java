@@ -48,7 +48,7 @@ class LoggingConfiguratorTest {
           assertThrows(
               IOException.class,
               () -> LoggingConfigurator.startAppender(output, loggingConfig, new LoggerContext()));
-      assertEquals("open sink \"" + output + "\": can't be written to", rejection.getMessage());
+      assertEquals("open sink \"" + output + "\": not writable", rejection.getMessage());
     }
   }
 }

@@ -18,11 +18,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * The console's files. They hold no data, so anybody who may connect may have them; what the page
- * shows comes from calls that know their caller.
+ * Serves the static files of the web console. They contain no data and therefore need no
+ * authentication; the console loads its data through authenticated API calls.
  */
 public final class ConsoleAssetHandler implements HttpHandler {
-  /** Every file, as it lies in {@code src/main/resources/console}. */
+  /** All files in {@code src/main/resources/console}. */
   static final List<String> FILES =
       List.of(
           "index.html",
@@ -54,8 +54,8 @@ public final class ConsoleAssetHandler implements HttpHandler {
           "watchers.js");
 
   /**
-   * Nothing but this member's own files and answers, no script in the page, no frame around it; and
-   * text never becomes markup, since nothing may turn it into such.
+   * Allows only same-origin resources and requests, and forbids inline scripts and framing. Trusted
+   * Types are required and no policy is allowed, so strings can never be injected as markup.
    */
   static final String CONTENT_SECURITY_POLICY =
       "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self';"
@@ -72,7 +72,7 @@ public final class ConsoleAssetHandler implements HttpHandler {
 
   private final Map<String, ServerHttpResponse> byPath = new HashMap<>();
 
-  /** Reads all files. */
+  /** Loads all files into memory. */
   public ConsoleAssetHandler() {
     for (String name : FILES) {
       byPath.put(PATH_PREFIX + name, assetResponse(name, readResource(name)));
@@ -125,7 +125,7 @@ public final class ConsoleAssetHandler implements HttpHandler {
   private static ByteString readResource(String name) {
     try (InputStream in = ConsoleAssetHandler.class.getResourceAsStream(PATH_PREFIX + name)) {
       if (in == null) {
-        throw new IllegalStateException("this build lacks " + PATH_PREFIX + name);
+        throw new IllegalStateException("missing classpath resource " + PATH_PREFIX + name);
       }
       return ByteString.readFrom(in);
     } catch (IOException e) {
@@ -138,7 +138,7 @@ public final class ConsoleAssetHandler implements HttpHandler {
       byte[] digest = MessageDigest.getInstance("SHA-256").digest(content.toByteArray());
       return '"' + HexFormat.of().formatHex(digest, 0, 12) + '"';
     } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every Java platform has SHA-256", e);
+      throw new IllegalStateException("SHA-256 is not available", e);
     }
   }
 

@@ -19,18 +19,20 @@ import java.util.concurrent.CompletionStage;
 import java.util.stream.Collectors;
 
 /**
- * {@code /debug/vars}: the variables that etcd publishes through Go's expvar, as far as they have a
- * meaning here. Any thread.
+ * Serves {@code /debug/vars}: those of etcd's Go expvar variables that have an equivalent in
+ * Tidemark. Thread-safe.
  *
  * <p>{@code cmdline} lists the member's effective settings rather than the process's arguments,
- * which may hold passwords of the JVM or of an embedding application.
+ * which may contain passwords for the JVM or for an embedding application.
  */
 public final class DebugVarsHandler implements HttpHandler {
   private final Map<String, Object> settings;
   private final RaftMember raft;
 
   /**
-   * @param settings values by flag name
+   * Creates the handler.
+   *
+   * @param settings the effective settings by flag name
    */
   public DebugVarsHandler(Map<String, Object> settings, RaftMember raft) {
     this.settings = settings;

@@ -24,16 +24,18 @@ import jdk.jfr.Recording;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code /debug/pprof/}: what a JVM has in place of Go's profiles, under the paths that etcd's
- * have. There are names of classes, methods and threads in them, and nothing of any key, value,
- * variable or flag: anybody may ask. One question at a time, and on a thread of their own.
+ * Serves the JVM equivalents of Go's profiles under etcd's {@code /debug/pprof/} paths. The output
+ * contains class, method and thread names but no keys, values, environment variables or flags, so
+ * it requires no authentication.
+ *
+ * <p>Handles one request at a time, on a dedicated thread; concurrent requests get status 503.
  */
 public final class PprofHandler implements AutoCloseable {
   private static final String INDEX =
       """
-      goroutine          all threads, what they do and what they wait for
-      heap               objects by class; with ?gc=1 those that are in use
-      profile?seconds=N  where time and memory go, for Java Mission Control or `jfr print`
+      goroutine          stack traces and locks of all threads
+      heap               heap histogram by class; with ?gc=1, live objects only
+      profile?seconds=N  CPU and allocation profile (JFR), for Java Mission Control or `jfr print`
       """;
 
   private static final int DEFAULT_PROFILE_SECONDS = 30;
@@ -41,7 +43,9 @@ public final class PprofHandler implements AutoCloseable {
   private static final long MAX_PROFILE_BYTES = 16L << 20;
   private static final Duration SAMPLE_PERIOD = Duration.ofMillis(20);
 
-  /** Recordings know variables and flags of the process too; these events don't. */
+  /**
+   * An allowlist, because other JFR events expose the process's environment variables and flags.
+   */
   private static final List<String> JFR_EVENTS =
       List.of(
           "jdk.ObjectAllocationSample",
@@ -57,7 +61,11 @@ public final class PprofHandler implements AutoCloseable {
   private final AtomicBoolean busy = new AtomicBoolean();
   private volatile @Nullable Recording recording;
 
-  /** Pages of the JVM that this member lives in. */
+  /**
+   * Creates the handler. Profiles cover the whole JVM.
+   *
+   * @param member the member name, used to name the thread
+   */
   public PprofHandler(String member) {
     executor =
         Executors.newSingleThreadExecutor(
@@ -68,7 +76,6 @@ public final class PprofHandler implements AutoCloseable {
             });
   }
 
-  /** Adds them. */
   public void register(HttpRouter router) {
     router
         .addGet("/debug/pprof", request -> index())
@@ -92,7 +99,7 @@ public final class PprofHandler implements AutoCloseable {
     return CompletableFuture.completedFuture(ServerHttpResponse.text(200, INDEX));
   }
 
-  /** What {@code jcmd} says to this. */
+  /** Responds with the output of a {@code jcmd} diagnostic command. */
   private CompletionStage<ServerHttpResponse> diagnosticResponse(
       String command, String... arguments) {
     return runExclusively(
@@ -164,18 +171,21 @@ public final class PprofHandler implements AutoCloseable {
     }
   }
 
-  /** Unless another one is being answered: what they ask for costs all who live here. */
+  /**
+   * Runs the task, or responds with 503 if another is running, because profiling slows down the
+   * whole JVM.
+   */
   private CompletionStage<ServerHttpResponse> runExclusively(
       Function<CompletableFuture<Void>, CompletableFuture<ServerHttpResponse>> task) {
     if (!busy.compareAndSet(false, true)) {
       return CompletableFuture.completedFuture(
-          ServerHttpResponse.text(503, "another profile is being made\n"));
+          ServerHttpResponse.text(503, "another profile is in progress\n"));
     }
     return task.apply(CompletableFuture.completedFuture(null))
         .whenComplete((response, failure) -> busy.set(false));
   }
 
-  /** Ends a profile that is being made; whoever waits for it gets no answer. */
+  /** Aborts the profile in progress, if any. Its client gets no response. */
   @Override
   public void close() {
     executor.shutdownNow();

@@ -1,6 +1,6 @@
 package io.tidemark.server.http.gateway;
 
-/** A request that can't be understood; the text goes to the client. */
+/** Signals a malformed request. The message is returned to the client. */
 final class BadRequestException extends Exception {
   private static final long serialVersionUID = 1;
 
@@ -8,7 +8,7 @@ final class BadRequestException extends Exception {
     super(message, null, false, false);
   }
 
-  /** What the client is told. */
+  /** Returns the message for the client. */
   String text() {
     return String.valueOf(getMessage());
   }

@@ -34,23 +34,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A call that came as JSON. To its handler it looks like any gRPC call; to the connection it is an
- * answer, whole or in lines.
+ * Adapts an HTTP/JSON request to a gRPC {@link ServerCall}, so that the gRPC handlers serve it
+ * unchanged. The response is one JSON document for a unary call, and one line of JSON per message
+ * for a server-streaming call.
  *
- * <p>Lines that wait for a slow client are bounded as in gRPC: handlers send only while {@link
- * #isReady}, that is, while few bytes wait.
+ * <p>Backpressure works as in gRPC: handlers send only while {@link #isReady} is true, that is,
+ * while the unsent bytes are below a threshold.
  *
- * <p>Thread: the connection's event loop, but for what {@link ServerCall} lets any thread do:
- * sending, closing, requesting and asking.
+ * <p>Confined to the connection's event loop, except that any thread may send, close, request
+ * messages and query the state of the call.
  */
 final class GatewayCall extends ServerCall<RawRequest, CompositeMessage> implements StreamingBody {
   private static final Logger LOG = LoggerFactory.getLogger(GatewayCall.class);
   private static final int DEFAULT_READY_THRESHOLD_BYTES = 64 * 1024;
 
-  /** A reply is deeper than its request by what it found, and requests may be 100 deep. */
+  /** Requests may be nested 100 levels deep, and a response adds levels for its results. */
   private static final int MAX_RESPONSE_DEPTH = 200;
 
-  /** Smaller replies become JSON where they are. */
+  /** Unary responses of at least this size are encoded to JSON off the event loop. */
   private static final int OFFLOAD_THRESHOLD_BYTES = 64 * 1024;
 
   private final GatewayRoute gatewayRoute;
@@ -73,10 +74,13 @@ final class GatewayCall extends ServerCall<RawRequest, CompositeMessage> impleme
   private boolean listenerNotified;
   private @Nullable ScheduledFuture<?> deadline;
 
-  /** The reply of a call with one reply, until the call is closed. */
+  /** The response of a unary call, held until the call is closed. */
   private @Nullable CompositeMessage unaryResponse;
 
-  /** Lines that were made before the head was on its way; bounded as those behind it. */
+  /**
+   * Lines produced before the transport supplied the sink. They count against the ready threshold
+   * like later lines.
+   */
   private final Deque<ByteString> pendingLines = new ArrayDeque<>();
 
   private boolean endPending;
@@ -100,15 +104,15 @@ final class GatewayCall extends ServerCall<RawRequest, CompositeMessage> impleme
     return httpResponse;
   }
 
-  /** Says who counts this call; before it starts. */
+  /** Sets the metrics recorder of this call. Must be called before the call starts. */
   void setMetrics(GrpcServerMetrics.@Nullable CallMetrics call) {
     callMetrics = call;
   }
 
   /**
-   * Runs the handler.
+   * Starts the call on the given handler.
    *
-   * @param timeoutNanos the call's limit, or {@link GatewayHeaders#NO_TIMEOUT}
+   * @param timeoutNanos the timeout of the call, or {@link GatewayHeaders#NO_TIMEOUT}
    */
   void start(
       ServerCallHandler<RawRequest, CompositeMessage> handler,
@@ -141,7 +145,10 @@ final class GatewayCall extends ServerCall<RawRequest, CompositeMessage> impleme
     runOnEventLoop(this::deliverRequests);
   }
 
-  /** Hands over as many requests as the handler wants. */
+  /**
+   * Delivers the available request messages to the listener, up to the number that it has
+   * requested.
+   */
   void deliverRequests() {
     if (delivering) {
       return;
@@ -198,7 +205,7 @@ final class GatewayCall extends ServerCall<RawRequest, CompositeMessage> impleme
     return !cancelled && unsentBytes.get() < readyThresholdBytes;
   }
 
-  /** Before anything is sent. */
+  /** Must be called before the first message is sent. */
   @Override
   public void setOnReadyThreshold(int bytes) {
     readyThresholdBytes = bytes;
@@ -259,7 +266,7 @@ final class GatewayCall extends ServerCall<RawRequest, CompositeMessage> impleme
     }
   }
 
-  /** The handler is done. */
+  /** Ends the call with the given status and completes the HTTP response. */
   private void end(Status status) {
     if (ended) {
       return;
@@ -306,7 +313,8 @@ final class GatewayCall extends ServerCall<RawRequest, CompositeMessage> impleme
     unaryResponse = null;
     if (message == null) {
       httpResponse.complete(
-          JsonErrors.unaryError(Status.INTERNAL.withDescription("the call ended without a reply")));
+          JsonErrors.unaryError(
+              Status.INTERNAL.withDescription("unary call completed without a response")));
     } else if (message.size() < OFFLOAD_THRESHOLD_BYTES) {
       respondWith(message);
     } else {
@@ -322,13 +330,13 @@ final class GatewayCall extends ServerCall<RawRequest, CompositeMessage> impleme
     }
   }
 
-  /** Any thread. */
+  /** Encodes a unary response and completes the HTTP response. May run on any thread. */
   private void respondWith(CompositeMessage message) {
     try {
       httpResponse.complete(
           ServerHttpResponse.json(200, JsonMessageCodec.encode("", parseResponse(message), "")));
     } catch (OutOfMemoryError e) {
-      // One reply too many is no reason to stop.
+      // Fail only this call; one oversized response should not stop the member.
       httpResponse.complete(tooLarge());
     } catch (RuntimeException e) {
       httpResponse.completeExceptionally(e);
@@ -345,11 +353,11 @@ final class GatewayCall extends ServerCall<RawRequest, CompositeMessage> impleme
       in.setRecursionLimit(MAX_RESPONSE_DEPTH);
       return gatewayRoute.responsePrototype().getParserForType().parseFrom(in);
     } catch (InvalidProtocolBufferException e) {
-      throw new IllegalStateException("a reply of this member is unreadable", e);
+      throw new IllegalStateException("failed to parse a locally produced response", e);
     }
   }
 
-  /** Ends the call from this side. */
+  /** Cancels the call and notifies the listener. */
   private void cancel(Status status) {
     if (ended) {
       return;
@@ -359,7 +367,7 @@ final class GatewayCall extends ServerCall<RawRequest, CompositeMessage> impleme
     notifyListener(true);
   }
 
-  /** The answer is written, or there is nobody to write it to. */
+  /** Called when the response has been written or the client has disconnected. */
   private void onRequestDone() {
     cancel(Status.CANCELLED.withDescription("context canceled"));
     notifyListener(false);
@@ -381,7 +389,7 @@ final class GatewayCall extends ServerCall<RawRequest, CompositeMessage> impleme
     try {
       eventLoop.execute(task);
     } catch (RejectedExecutionException stopped) {
-      LOG.debug("call outlived its event loop");
+      LOG.debug("dropped a task of a gateway call; the event loop has shut down");
     }
   }
 }

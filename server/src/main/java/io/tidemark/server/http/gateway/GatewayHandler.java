@@ -23,8 +23,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Everything under {@code /v3/}, and under the older {@code /v3beta/}; and what the console asks,
- * under {@code /console/api/}. Any event loop.
+ * The JSON gateway, the counterpart of etcd's grpc-gateway. Serves etcd's API under {@code /v3/}
+ * and the legacy {@code /v3beta/}, and the console's API under {@code /console/api/}. May be called
+ * from any event loop.
  */
 public final class GatewayHandler implements HttpHandler {
   private static final Logger LOG = LoggerFactory.getLogger(GatewayHandler.class);
@@ -42,9 +43,9 @@ public final class GatewayHandler implements HttpHandler {
   private final Executor encodeExecutor;
 
   /**
-   * A gateway to these methods.
+   * Creates a gateway to the methods of a registry.
    *
-   * @param encodeExecutor where large replies are turned into JSON
+   * @param encodeExecutor encodes large responses to JSON
    */
   public GatewayHandler(MethodRegistry methodRegistry, Executor encodeExecutor) {
     this.methodRegistry = methodRegistry;
@@ -65,7 +66,8 @@ public final class GatewayHandler implements HttpHandler {
   }
 
   /**
-   * Runs the call as a POST whose body is the client's messages; each line is sent as a message.
+   * Serves a WebSocket as a POST whose body consists of the client's messages. Each response line
+   * is sent as one message.
    */
   private void serveWebSocket(ServerHttpRequest upgrade, WebSocket socket) {
     ServerHttpRequest post =

@@ -6,11 +6,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 
 /**
- * HTTP headers as a call's metadata: {@code Authorization} under its own name, and {@code
- * Grpc-Metadata-X} as {@code x}. {@code Grpc-Timeout} limits the call.
+ * Converts HTTP headers to gRPC metadata. {@code Authorization} keeps its name, and {@code
+ * Grpc-Metadata-X} becomes {@code x}. {@code Grpc-Timeout} sets the deadline of the call.
  */
 final class GatewayHeaders {
-  /** No limit. */
   static final long NO_TIMEOUT = -1;
 
   private static final String METADATA_PREFIX = "grpc-metadata-";
@@ -20,9 +19,9 @@ final class GatewayHeaders {
   private GatewayHeaders() {}
 
   /**
-   * The metadata.
+   * Returns the metadata of a call, skipping binary headers and invalid names.
    *
-   * @param headers names in lower case
+   * @param headers the HTTP headers, with lower-case names
    */
   static Metadata toMetadata(Map<String, String> headers) {
     Metadata metadata = new Metadata();
@@ -43,7 +42,10 @@ final class GatewayHeaders {
     }
   }
 
-  /** How many nanoseconds the call may take; {@link #NO_TIMEOUT} when nothing is said. */
+  /**
+   * Returns the {@code Grpc-Timeout} in nanoseconds, or {@link #NO_TIMEOUT} if the header is
+   * absent.
+   */
   static long timeoutNanos(Map<String, String> headers) throws BadRequestException {
     String value = headers.get("grpc-timeout");
     if (value == null) {

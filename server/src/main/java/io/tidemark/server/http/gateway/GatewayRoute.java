@@ -6,13 +6,13 @@ import io.grpc.MethodDescriptor.PrototypeMarshaller;
 import java.util.Objects;
 
 /**
- * Where a path leads.
+ * The gRPC method that a gateway path maps to.
  *
- * @param method full gRPC name
- * @param clientStreaming whether the body may hold several requests
- * @param serverStreaming whether the answer is one line per reply
- * @param requestPrototype an empty request
- * @param responsePrototype an empty reply
+ * @param method the full gRPC method name
+ * @param clientStreaming whether the body may contain several requests
+ * @param serverStreaming whether the HTTP response has one line per response message
+ * @param requestPrototype the default instance of the request type
+ * @param responsePrototype the default instance of the response type
  */
 record GatewayRoute(
     String method,
@@ -34,6 +34,6 @@ record GatewayRoute(
     if (marshaller instanceof PrototypeMarshaller<?> generated) {
       return (Message) Objects.requireNonNull(generated.getMessagePrototype());
     }
-    throw new IllegalArgumentException("not a method of generated code");
+    throw new IllegalArgumentException("method has no generated protobuf marshaller");
   }
 }

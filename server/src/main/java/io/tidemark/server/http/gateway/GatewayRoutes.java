@@ -14,13 +14,13 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** The paths of contract section 5.2, without {@code /v3/} in front. Immutable. */
+/** Maps gateway paths, without their prefix, to gRPC methods. Immutable. */
 final class GatewayRoutes {
   private final Map<String, GatewayRoute> byPath = new TreeMap<>();
 
   private GatewayRoutes() {}
 
-  /** Etcd's. */
+  /** Returns the routes of etcd's gateway, relative to {@code /v3/}. */
   static GatewayRoutes etcdRoutes() {
     GatewayRoutes gatewayRoutes = new GatewayRoutes();
     gatewayRoutes.addKvRoutes();
@@ -31,7 +31,7 @@ final class GatewayRoutes {
     return gatewayRoutes;
   }
 
-  /** What the console asks beside them, without {@code /console/api/} in front. */
+  /** Returns the console's additional routes, relative to {@code /console/api/}. */
   static GatewayRoutes consoleRoutes() {
     return new GatewayRoutes()
         .add("members", ConsoleGrpc.getMembersMethod())

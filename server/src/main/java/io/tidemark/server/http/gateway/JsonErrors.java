@@ -4,13 +4,16 @@ import io.grpc.Status;
 import io.tidemark.server.http.ServerHttpResponse;
 
 /**
- * Errors as grpc-gateway writes them. Names of old and new releases stand side by side, so that
- * clients of either find theirs.
+ * Formats errors as grpc-gateway does. Bodies contain the field names of both old and new
+ * grpc-gateway releases, so that clients written for either can parse them.
  */
 final class JsonErrors {
   private JsonErrors() {}
 
-  /** The answer to a call that failed before it had answered anything. */
+  /**
+   * Returns the response for a failed unary call, or for a request rejected before its call
+   * started.
+   */
   static ServerHttpResponse unaryError(Status status) {
     String text = JsonMessageCodec.quote(description(status));
     return ServerHttpResponse.json(
@@ -24,12 +27,12 @@ final class JsonErrors {
             + "}");
   }
 
-  /** The answer to a stream that failed before its first line. */
+  /** Returns the response for a streaming call that failed before its first message. */
   static ServerHttpResponse streamError(Status status) {
     return ServerHttpResponse.json(httpStatus(status.getCode()), streamErrorLine(status));
   }
 
-  /** The last line of a stream that failed. */
+  /** Returns the final line of a failed stream. */
   static String streamErrorLine(Status status) {
     int code = status.getCode().value();
     return "{\"error\":{\"grpc_code\":"
@@ -43,7 +46,7 @@ final class JsonErrors {
         + "}}\n";
   }
 
-  /** The HTTP status of a gRPC code. */
+  /** Maps a gRPC status code to an HTTP status. */
   static int httpStatus(Status.Code code) {
     return switch (code) {
       case OK -> 200;

@@ -12,10 +12,10 @@ import java.io.Writer;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Messages as JSON and back, in protobuf's mapping with the names of the .proto files: bytes in
- * base64, 64-bit numbers as decimal strings, enums by name, fields without a value left out. Input
- * takes camel case too, enums by number, and ignores unknown fields and enum names, as etcd 3.7
- * does. Stateless.
+ * Converts between protobuf messages and JSON, using protobuf's JSON mapping with the field names
+ * of the .proto files: bytes in base64, 64-bit integers as decimal strings, enums by name, and
+ * unset fields omitted. Like etcd 3.7, the parser also accepts camel-case names and numeric enum
+ * values, and ignores unknown fields and enum names. Stateless.
  */
 final class JsonMessageCodec {
   private static final JsonFormat.Printer PRINTER =
@@ -24,12 +24,12 @@ final class JsonMessageCodec {
 
   private JsonMessageCodec() {}
 
-  /** A text in quotes. */
+  /** Returns the text as a JSON string literal. */
   static String quote(String text) {
     return new JsonPrimitive(text).toString();
   }
 
-  /** The message as JSON between two pieces of ASCII text. */
+  /** Encodes a message as JSON, between an ASCII prefix and suffix. */
   static ByteString encode(String prefix, Message message, String suffix) {
     ByteString.Output out =
         ByteString.newOutput(Math.max(256, message.getSerializedSize() * 3 / 2));
@@ -44,9 +44,9 @@ final class JsonMessageCodec {
   }
 
   /**
-   * Reads a message.
+   * Parses a message from JSON.
    *
-   * @param prototype a message of the kind
+   * @param prototype any instance of the message type
    */
   static Message decode(String json, Message prototype) throws BadRequestException {
     JsonNumberValidator.validate(json, prototype.getDescriptorForType());

@@ -10,38 +10,43 @@ import java.io.StringReader;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Refuses texts that are too long for a number. The parser works them out exactly first, which
- * takes time with the square of their digits, or with the value of their exponent. Stateless.
+ * Rejects overlong JSON numbers before they reach protobuf's parser. The parser first evaluates
+ * numbers with arbitrary precision, in time that grows with the square of the digit count or with
+ * the value of the exponent, so one request could otherwise tie up a CPU. Stateless.
  */
 final class JsonNumberValidator {
-  /** More than any number or name of an enum has, with zeros behind the point. */
+  /** Longer than any valid number, even with trailing decimal zeros, and than any enum name. */
   private static final int MAX_LENGTH = 100;
 
-  /** Of an exponent with its sign. */
+  /** Maximum number of characters in an exponent, including its sign. */
   private static final int MAX_EXPONENT_LENGTH = 3;
 
-  /** Messages inside of each other; the parser goes less deep. */
+  /** Maximum message nesting; above the parser's own limit. */
   private static final int MAX_DEPTH = 128;
 
   private JsonNumberValidator() {}
 
-  /** Looks at the fields of one message, and leaves everything else about them to the parser. */
+  /**
+   * Checks the length of the numeric and enum values in one message. All other validation is left
+   * to the parser.
+   */
   static void validate(String json, Descriptor type) throws BadRequestException {
     JsonReader reader = new JsonReader(new StringReader(json));
-    reader.setLenient(true); // as the parser reads
+    reader.setLenient(true); // like protobuf's parser
     try {
       visitValue(reader, type, null, 0);
     } catch (IOException | IllegalStateException | NumberFormatException malformed) {
-      // The parser finds it out too, before it looks at any value, and says it better.
+      // The parser detects malformed JSON too, before it evaluates any value, and gives a better
+      // error message.
     }
   }
 
   /**
-   * Passes over one value.
+   * Consumes and checks one JSON value.
    *
-   * @param type of the message that may stand here; null for none
-   * @param numericField the field of a number or enum whose value it is, else null
-   * @param depth messages around it
+   * @param type the message type expected here, or null if none is
+   * @param numericField the numeric or enum field that the value belongs to, or null
+   * @param depth the number of enclosing messages
    */
   private static void visitValue(
       JsonReader reader,
@@ -73,7 +78,7 @@ final class JsonNumberValidator {
     JsonToken token = reader.peek();
     if (token == JsonToken.BEGIN_OBJECT && type != null) {
       if (depth == MAX_DEPTH) {
-        throw new IllegalStateException("too deep for any parser");
+        throw new IllegalStateException("messages are nested too deeply");
       }
       reader.beginObject();
       while (reader.hasNext()) {

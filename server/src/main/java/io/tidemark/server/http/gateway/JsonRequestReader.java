@@ -6,9 +6,9 @@ import io.tidemark.server.rpc.RawRequest;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The requests of a body, one at a time. A call with one request takes the first value, and an
- * empty request when there is none; the rest of its body is not looked at. Over a WebSocket, the
- * messages take the place of the body. Not thread-safe.
+ * Reads request messages one at a time from an HTTP body or from the messages of a WebSocket. A
+ * call without client streaming uses the first JSON value, or an empty request if there is none,
+ * and ignores the remainder of the body. Not thread-safe.
  */
 final class JsonRequestReader {
   private final GatewayRoute gatewayRoute;
@@ -29,12 +29,12 @@ final class JsonRequestReader {
     this.values = new JsonValueSplitter(body);
   }
 
-  /** Whether no further request can arrive. */
+  /** Returns whether no further request can arrive. */
   boolean isExhausted() {
     return exhausted;
   }
 
-  /** Returns the next request, or null if there is none now. */
+  /** Returns the next request, or null if none is currently available. */
   @Nullable RawRequest next() throws BadRequestException {
     if (exhausted) {
       return null;

@@ -4,11 +4,11 @@ import com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Cuts a body into the JSON values that stand in it one behind the other, with or without white
- * space between them. Finds where values end, and judges nothing else about them. Not thread-safe.
+ * Splits a body into consecutive JSON values, with or without whitespace between them. It only
+ * finds the boundaries of values and does not validate them. Not thread-safe.
  */
 final class JsonValueSplitter {
-  /** More than any message that the parser takes. */
+  /** Above the nesting depth of any message that the parser accepts. */
   private static final int MAX_DEPTH = 256;
 
   private final ByteString body;
@@ -19,9 +19,9 @@ final class JsonValueSplitter {
   }
 
   /**
-   * The next value as UTF-8 text; null when there is none.
+   * Returns the next value, decoded as UTF-8, or null at the end of the body.
    *
-   * @throws BadRequestException when the body ends in the middle of it, or it is nested too deep
+   * @throws BadRequestException if the value is truncated or nested too deeply
    */
   @Nullable String next() throws BadRequestException {
     while (position < body.size() && isWhitespace(body.byteAt(position))) {

@@ -78,7 +78,7 @@ final class WebSocketHandshake {
       byte[] input = (key + ACCEPT_GUID).getBytes(StandardCharsets.US_ASCII);
       return Base64.getEncoder().encodeToString(MessageDigest.getInstance("SHA-1").digest(input));
     } catch (NoSuchAlgorithmException e) {
-      throw new AssertionError("every JDK has SHA-1", e);
+      throw new AssertionError("SHA-1 is not available", e);
     }
   }
 }

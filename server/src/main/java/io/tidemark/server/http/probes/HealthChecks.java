@@ -4,22 +4,22 @@ import java.util.List;
 import java.util.concurrent.CompletionStage;
 
 /**
- * The questions behind the health pages. Any thread; answers come later. Each answer is empty when
- * all is well, else what is wrong.
+ * The checks behind the health endpoints. Implementations are thread-safe. The asynchronous checks
+ * complete with an empty string on success and with an error message on failure.
  */
 public interface HealthChecks {
-  /** Whether this member knows a leader right now. */
+  /** Returns whether this member currently has a leader. */
   boolean hasLeader();
 
-  /** The types of the alarms that are raised, as etcd spells them. */
+  /** Returns the types of the active alarms, by their etcd names. */
   List<String> alarms();
 
-  /** Whether this member is not a learner. */
+  /** Returns whether this member is a voting member rather than a learner. */
   boolean isVoter();
 
-  /** A read of this member's own data. */
+  /** Performs a serializable read of the local store. */
   CompletionStage<String> serializableRead();
 
-  /** A read that needs a majority. */
+  /** Performs a linearizable read, which requires a quorum. */
   CompletionStage<String> linearizableRead();
 }

@@ -16,7 +16,10 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** {@code /health}, {@code /livez} and {@code /readyz}, with the bodies that etcd gives. */
+/**
+ * Serves {@code /health}, {@code /livez} and {@code /readyz}, with the same response bodies as
+ * etcd.
+ */
 public final class HealthHandler {
   private static final Logger LOG = LoggerFactory.getLogger(HealthHandler.class);
 
@@ -27,15 +30,15 @@ public final class HealthHandler {
   private final MonotonicCounter successes;
   private final MonotonicCounter failures;
 
-  /** Checks in the order in which they are listed. */
+  /** Checks by name, in the order in which the response lists them. */
   private final Map<String, Supplier<CompletionStage<String>>> livezChecks = new LinkedHashMap<>();
 
   private final Map<String, Supplier<CompletionStage<String>>> readyzChecks = new LinkedHashMap<>();
 
   /**
-   * The pages.
+   * Creates the handler.
    *
-   * @param registry counts what was answered
+   * @param registry receives the metrics that count check results
    */
   public HealthHandler(HealthChecks healthChecks, MetricRegistry registry) {
     this.healthChecks = healthChecks;
@@ -114,7 +117,7 @@ public final class HealthHandler {
         : runChecks(request, type, Map.of(name, check));
   }
 
-  /** Runs the checks together and lists them in order. */
+  /** Runs the checks concurrently and reports their results in order. */
   private CompletionStage<ServerHttpResponse> runChecks(
       ServerHttpRequest request,
       String type,
@@ -137,7 +140,7 @@ public final class HealthHandler {
     return errors.thenApply(list -> report(names, list, request.flag("verbose")));
   }
 
-  /** Makes the series of a check, with what they say before it has ever run. */
+  /** Registers the metrics of a check, so that they are exported as zero before its first run. */
   private void registerMetrics(String type, String name) {
     registry.gauge(metricName("etcd_server_healthcheck", type, name, ""), LastResult::new);
     resultCounter(type, name, true);
@@ -162,7 +165,10 @@ public final class HealthHandler {
     return metric + "{type=\"" + type + "\",name=\"" + name + "\"" + extraLabels + "}";
   }
 
-  /** Written by whoever completes a check, read by the metrics page. */
+  /**
+   * The latest result of a check. Written by the thread that completes the check and read during a
+   * scrape.
+   */
   private static final class LastResult implements Gauge<Integer> {
     private volatile boolean success;
 

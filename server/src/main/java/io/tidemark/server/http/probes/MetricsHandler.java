@@ -23,10 +23,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * {@code /metrics}: the registry in Prometheus's text format, and what is asked for on the spot.
+ * Serves {@code /metrics} in the Prometheus text format, from the metric registry and from values
+ * collected at scrape time.
  *
- * <p>A scrape reads files and the store, so it runs on a thread of its own. At most 64 scrapes are
- * queued; further ones get 503.
+ * <p>A scrape reads files and the store, so it runs on a dedicated thread. At most 64 scrapes are
+ * queued; further requests get status 503.
  */
 public final class MetricsHandler implements HttpHandler, AutoCloseable {
   private static final String CONTENT_TYPE = "text/plain; version=0.0.4; charset=utf-8";
@@ -38,9 +39,9 @@ public final class MetricsHandler implements HttpHandler, AutoCloseable {
   private final ThreadPoolExecutor executor;
 
   /**
-   * A page.
+   * Creates the handler.
    *
-   * @param collector adds the figures that nobody keeps in the registry
+   * @param collector adds the metrics that are not in the registry, on every scrape
    */
   public MetricsHandler(
       String member, MetricRegistry registry, Consumer<MetricFamilies> collector) {
@@ -90,7 +91,7 @@ public final class MetricsHandler implements HttpHandler, AutoCloseable {
     if (metric instanceof MonotonicCounter monotonicCounter) {
       out.counter(name, monotonicCounter.getCount());
     } else if (metric instanceof Counter counter) {
-      // Libraries count down with these as well.
+      // Libraries also decrement Dropwizard counters, so export them as gauges.
       out.gauge(name, counter.getCount());
     } else if (metric instanceof BucketHistogram bucketHistogram) {
       out.histogram(name, bucketHistogram);
@@ -105,7 +106,10 @@ public final class MetricsHandler implements HttpHandler, AutoCloseable {
     }
   }
 
-  /** Libraries use other characters; names with labels are our own. */
+  /**
+   * Replaces the characters in library metric names that Prometheus does not allow. Names with
+   * labels are Tidemark's own and are left unchanged.
+   */
   private static String sanitizeName(String name) {
     return name.indexOf('{') >= 0 ? name : name.replaceAll("[^a-zA-Z0-9_:]", "_");
   }

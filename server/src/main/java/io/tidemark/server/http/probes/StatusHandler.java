@@ -12,22 +12,22 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
- * {@code /tidemark/status}: what etcd's Status has no field for, above all how far this member is
- * behind. 64-bit numbers are strings, as in the JSON gateway.
+ * Serves {@code /tidemark/status}, which reports state that etcd's Status RPC has no fields for,
+ * mainly this member's replication lag. 64-bit numbers are strings, as in the JSON gateway.
  *
- * <p>The leader's commit index is the one this member last heard of; {@code leaderCommitAgeMillis}
- * says how long ago. A member that is cut off shows an age that grows, never a lag that looks
- * fresh.
+ * <p>The leader's commit index is the last one that this member received, and {@code
+ * leaderCommitAgeMillis} is its age. On a partitioned member the age keeps growing, so a stale lag
+ * cannot be mistaken for a current one.
  */
 public final class StatusHandler implements HttpHandler {
   private final Supplier<RaftStatus> status;
   private final BooleanSupplier ready;
 
   /**
-   * A page over the member's own view of itself.
+   * Creates the handler.
    *
-   * @param ready whether the member has caught up since its start; until then its revision and
-   *     indexes may be lower than those it has reported before, and the response is 503
+   * @param ready whether the member has caught up since it started; until then its revision and
+   *     indexes may be lower than those it reported before, and the response is 503
    */
   public StatusHandler(Supplier<RaftStatus> status, BooleanSupplier ready) {
     this.ready = ready;

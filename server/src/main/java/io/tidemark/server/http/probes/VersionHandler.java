@@ -7,19 +7,19 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
 
-/** {@code /version}. */
+/** Serves {@code /version}, with the same response body as etcd. */
 public final class VersionHandler implements HttpHandler {
   private final String serverVersion;
   private final String clusterVersion;
   private final BooleanSupplier decided;
 
-  /** A cluster that had a leader once has a version for good. */
+  /** Once the cluster has had a leader, its version stays decided. */
   private volatile boolean wasDecided;
 
   /**
-   * A page that names these versions.
+   * Creates the handler.
    *
-   * @param decided whether the cluster exists, so that it has a version
+   * @param decided whether the cluster has formed and therefore has a version
    */
   public VersionHandler(String serverVersion, String clusterVersion, BooleanSupplier decided) {
     this.serverVersion = serverVersion;

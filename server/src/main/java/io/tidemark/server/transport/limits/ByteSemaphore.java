@@ -14,33 +14,39 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Bounds the bytes of large messages in one direction over all client connections. Waiting takes no
- * thread: a waiter is called back on its connection's event loop.
+ * An asynchronous semaphore that applies backpressure to large messages in one direction, across
+ * all client connections. Waiters do not block a thread; they are called back on their connection's
+ * event loop.
  *
- * <p>Fairness: connections are served round-robin, and the waiters of one connection in order. A
- * connection reserves at most half of the capacity. A single message is granted whatever its size,
- * once nothing else is reserved.
+ * <p>Fairness: connections are served round-robin, and the waiters of one connection in FIFO order.
+ * A connection reserves at most half of the capacity. A message of any size is granted when nothing
+ * else is reserved.
  *
- * <p>Spare capacity: reservations are made on a client's word and may be held for long, so a permit
- * that gets none may <i>borrow</i> the few bytes that it needs to go on, ahead of other
- * connections' waiters. The spare capacity is in addition to the capacity, and is never reserved.
+ * <p>Spare capacity: reservations are based on sizes that clients declare and may be held for a
+ * long time. A permit without a reservation may therefore <i>borrow</i> the bytes that it needs to
+ * continue, ahead of other connections' waiters. The spare capacity is additional to the capacity
+ * and is never reserved.
  *
  * <p>Stalled clients: a connection with a message that makes no progress is closed after 5 minutes,
- * after 5 seconds if anything waits, and after 2 seconds if twice the capacity is in use. Progress
- * is 1 KiB within that time, or 32 KiB while another connection waits; then a message may also take
- * no longer than 30 seconds plus a second for each 256 KiB that its connection holds.
+ * after 5 seconds if there are waiters, or after 2 seconds if more than twice the capacity is in
+ * use. Progress means 1 KiB within that time, or 32 KiB while another connection is waiting. In the
+ * latter case a message must also complete within 30 seconds plus one second per 256 KiB that its
+ * connection holds.
  *
- * <p>Thread-safe; all state is guarded by this object's monitor, and nothing blocks.
+ * <p>Thread-safe and non-blocking. All state is guarded by this object's monitor.
  */
 public final class ByteSemaphore {
-  // Time is counted in checks, one a second, so that a pause of this process blames no client.
+  // Timeouts are counted in checks, one per second, so that a pause of this process (GC, for
+  // example) is not mistaken for a stalled client.
   private static final int STALLED_CHECKS = 300;
   private static final int STALLED_CHECKS_CONTENDED = 5;
   private static final int STALLED_CHECKS_OVERCOMMITTED = 2;
   private static final int SLOW_CHECKS = 30;
   private static final int SLOW_BYTES_PER_CHECK = 256 * 1024;
 
-  /** Less than this is no progress; keepalive pings are far smaller. */
+  /**
+   * The minimum transfer that counts as progress; large enough that keepalive pings do not qualify.
+   */
   private static final int PROGRESS_BYTES = 1024;
 
   private static final int PROGRESS_BYTES_CONTENDED = 32 * 1024;
@@ -62,45 +68,56 @@ public final class ByteSemaphore {
   @GuardedBy("this")
   private long used;
 
-  /** Of the spare capacity; not part of {@link #used}. */
+  /** Bytes borrowed from the spare capacity; not included in {@link #used}. */
   @GuardedBy("this")
   private long spareUsed;
 
   /** One direction of a client connection. */
   public interface Link {
-    /** The connection's event loop, on which the other methods are called. */
+    /** Returns the connection's event loop, on which the other methods are called. */
     ScheduledExecutorService eventLoop();
 
-    /** Bytes transferred so far in this direction. */
+    /** Returns the number of bytes transferred so far in this direction. */
     long transferredBytes();
 
-    /** Closes the connection, because it holds so many bytes and makes too little progress. */
+    /**
+     * Closes the connection because it makes too little progress while holding {@code heldBytes}.
+     */
     void closeStalled(long heldBytes);
   }
 
-  /** A semaphore of {@code capacity} bytes, and {@code spare} more to borrow from. */
+  /**
+   * Creates a semaphore.
+   *
+   * @param capacity the bytes available for reservations
+   * @param spare the additional bytes available for borrowing
+   * @param sparePerAccount the maximum bytes that one connection may borrow
+   */
   public ByteSemaphore(long capacity, long spare, long sparePerAccount) {
     this.capacity = capacity;
     this.spare = spare;
     this.sparePerAccount = sparePerAccount;
   }
 
-  /** The account of a new connection. It needs no closing, but its permits must be released. */
+  /**
+   * Creates the account of a new connection. The account need not be closed, but its permits must
+   * be released.
+   */
   public Account newAccount(Link link) {
     return new Account(link);
   }
 
-  /** The number of permits that wait. */
+  /** Returns the number of waiting permits. */
   public synchronized int waiters() {
     return waiters;
   }
 
-  /** The bytes that permits hold. */
+  /** Returns the bytes held by all permits, including borrowed bytes. */
   public synchronized long usedBytes() {
     return used + spareUsed;
   }
 
-  /** Grants what fits now, and returns those permits. */
+  /** Grants all waiting permits that now fit, and returns them. */
   @GuardedBy("this")
   private List<Permit> grant() {
     if (waiting.isEmpty()) {
@@ -153,7 +170,9 @@ public final class ByteSemaphore {
         && permit.account.borrowed + additional <= sparePerAccount;
   }
 
-  /** What one connection holds and waits for. Its fields are guarded by the semaphore. */
+  /**
+   * The held bytes and the waiting permits of one connection. Guarded by the semaphore's monitor.
+   */
   public final class Account {
     private final Link link;
     private final Set<Permit> queue = new LinkedHashSet<>();
@@ -172,25 +191,25 @@ public final class ByteSemaphore {
       this.link = link;
     }
 
-    /** A permit that holds nothing yet, and whose progress is that of the connection. */
+    /** Creates an empty permit whose progress is measured on the whole connection. */
     public Permit newPermit() {
       return newPermit(link::transferredBytes, () -> {});
     }
 
     /**
-     * A permit that holds nothing yet. Both arguments run on the event loop.
+     * Creates an empty permit. Both callbacks run on the event loop.
      *
-     * @param progress a count of bytes that grows while the client transfers this permit's message;
-     *     it must not block
-     * @param onRejected runs if {@link #limitWaiters} ends the permit's wait
+     * @param progress a byte count that grows while the client transfers this permit's message;
+     *     must not block
+     * @param onRejected runs if {@link #limitWaiters} rejects the permit
      */
     public Permit newPermit(LongSupplier progress, Runnable onRejected) {
       return new Permit(this, progress, onRejected);
     }
 
     /**
-     * If more than {@code max} permits wait, rejects the newest one of the connection with the most
-     * waiters; of several such connections, this one.
+     * If more than {@code max} permits are waiting, rejects the newest waiter of the connection
+     * that has the most. In a tie, this connection is chosen.
      */
     public void limitWaiters(int max) {
       Permit newest;
@@ -213,7 +232,8 @@ public final class ByteSemaphore {
     }
 
     /**
-     * Until {@code work} completes, a lack of progress is this member's fault, not the client's.
+     * Suspends stall detection until {@code work} completes, because the server rather than the
+     * client causes the delay.
      */
     public void suspendChecksDuring(CompletionStage<?> work) {
       addSuspensions(1);
@@ -287,12 +307,12 @@ public final class ByteSemaphore {
       try {
         var unused = link.eventLoop().schedule(task, delaySeconds, TimeUnit.SECONDS);
       } catch (RejectedExecutionException stopping) {
-        // The event loop has closed its connections.
+        // The event loop is shutting down and has closed its connections.
       }
     }
   }
 
-  /** The bytes of one message at a time. Its fields are guarded by the semaphore. */
+  /** A reusable claim on the bytes of one message at a time. Guarded by the semaphore's monitor. */
   public final class Permit {
     private final Account account;
     private final LongSupplier progress;
@@ -313,7 +333,7 @@ public final class ByteSemaphore {
       this.onRejected = onRejected;
     }
 
-    /** Whether the whole message is reserved, as opposed to borrowed or waited for. */
+    /** Returns whether the whole message is reserved, rather than borrowing or waiting. */
     public boolean isReserved() {
       synchronized (ByteSemaphore.this) {
         return reserved;
@@ -321,12 +341,12 @@ public final class ByteSemaphore {
     }
 
     /**
-     * Reserves {@code size} bytes or else borrows {@code neededNow}, unless this permit has either
-     * already. A waiter that asks again keeps its place.
+     * Reserves {@code size} bytes or, failing that, borrows {@code neededNow} bytes, unless this
+     * permit already has either. A waiter that calls again keeps its place in the queue.
      *
-     * @param onGranted runs on the event loop when the bytes are granted later; it may still run
-     *     after {@link #release}
-     * @return whether the permit has the bytes now; if not, it waits
+     * @param onGranted runs on the event loop if the bytes are granted later; may still run after
+     *     {@link #release}
+     * @return true if the permit has the bytes now, false if it was queued
      */
     public boolean reserve(long size, long neededNow, Runnable onGranted) {
       List<Permit> granted;
@@ -347,7 +367,7 @@ public final class ByteSemaphore {
       return now;
     }
 
-    /** Holds exactly {@code size} bytes from now on, even beyond the capacity. */
+    /** Sets the held bytes to exactly {@code size}, even if that exceeds the capacity. */
     public void hold(long size) {
       List<Permit> granted;
       synchronized (ByteSemaphore.this) {
@@ -361,7 +381,7 @@ public final class ByteSemaphore {
       granted.forEach(Permit::notifyGranted);
     }
 
-    /** Expects the client to transfer the message from now on. */
+    /** Starts stall detection for this permit's message. */
     public void beginTransfer() {
       boolean first;
       synchronized (ByteSemaphore.this) {
@@ -377,14 +397,14 @@ public final class ByteSemaphore {
       }
     }
 
-    /** Keeps the bytes, but expects no more of the client. */
+    /** Stops stall detection for this permit, but keeps its bytes. */
     public void endTransfer() {
       synchronized (ByteSemaphore.this) {
         account.transfers.remove(this);
       }
     }
 
-    /** Gives up what this permit holds or waits for. It may be used again. */
+    /** Releases the held bytes and leaves the wait queue. The permit can then be reused. */
     public void release() {
       List<Permit> granted;
       synchronized (ByteSemaphore.this) {

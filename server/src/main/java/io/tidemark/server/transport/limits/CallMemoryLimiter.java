@@ -4,14 +4,17 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.regex.Pattern;
 
 /**
- * What open calls hold on the heap: their headers, which the transport and the calls keep, and a
- * fixed sum for everything else that belongs to a call.
+ * Limits the heap held by open calls across all connections. Each call is charged for its headers,
+ * which the transport and the call retain, plus a fixed overhead.
  *
- * <p>Bound: bytes, over all connections; policy: the call that goes beyond it is refused before
- * anything of it is kept. Thread-safe.
+ * <p>A call that would exceed the limit is rejected before any of its state is retained.
+ * Thread-safe.
  */
 public final class CallMemoryLimiter {
-  /** A call without its headers; a watch with its stream of HTTP/2 is the largest. */
+  /**
+   * Estimated heap per call, excluding headers. Sized for the largest case, a watch and its HTTP/2
+   * stream.
+   */
   public static final int CALL_OVERHEAD_BYTES = 8 * 1024;
 
   private static final Pattern PROBE_PATH = Pattern.compile("/(livez|readyz|health)([/?].*)?");
@@ -24,16 +27,19 @@ public final class CallMemoryLimiter {
   }
 
   /**
-   * Whether a request is a health probe of ordinary size. Those are never rejected for overload: a
-   * member that fails them is restarted or taken out of service.
+   * Returns whether a request is a health probe of normal size. Probes are exempt from the limit,
+   * because a member that fails them is restarted or taken out of service.
    *
-   * @param requestBytes what the request would be counted with
+   * @param requestBytes the bytes that the request would be charged
    */
   public static boolean isProbe(CharSequence uri, long requestBytes) {
     return requestBytes <= 2 * CALL_OVERHEAD_BYTES && PROBE_PATH.matcher(uri).matches();
   }
 
-  /** Whether there was room; then they have to be given back. */
+  /**
+   * Acquires the bytes if they fit within the limit. After a successful call, the caller must
+   * {@link #release} them.
+   */
   public boolean tryAcquire(long bytes) {
     if (usedBytes.addAndGet(bytes) <= maxBytes) {
       return true;
@@ -46,7 +52,6 @@ public final class CallMemoryLimiter {
     usedBytes.addAndGet(-bytes);
   }
 
-  /** Held now. */
   public long usedBytes() {
     return usedBytes.get();
   }

@@ -13,46 +13,49 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Applies the connection quota to the listeners of one edge.
+ * Enforces the connection quota on the listeners of one transport server.
  *
- * <p>A few <i>overflow</i> connections are accepted beyond the quota, each for one HTTP GET that it
- * has to send at once. So health probes and metrics are still served while idle clients hold the
- * whole quota, and an orchestrator does not restart a healthy member. A new connection displaces
- * the oldest one that has sent no request, so silent clients cannot hold these slots either. Any
- * other connection beyond the quota is closed unread.
+ * <p>A few <i>overflow</i> connections are accepted beyond the quota, each for a single HTTP GET
+ * that must arrive within two seconds. Health probes and metrics are thus served even while idle
+ * clients hold the whole quota, so an orchestrator does not restart a healthy member. A new
+ * overflow connection evicts the oldest one that has sent no request, so silent clients cannot hold
+ * these slots either. Any other connection beyond the quota is closed without being read.
  *
- * <p>Thread: the acceptor's event loop; the static methods run on the connection's.
+ * <p>Runs on the acceptor's event loop; the static methods run on the connection's event loop.
  */
 @ChannelHandler.Sharable
 public final class ConnectionLimiter extends ChannelInboundHandlerAdapter {
   private static final int MAX_OVERFLOW_CONNECTIONS = 24;
 
-  /** Fewer than all, since a displaced connection keeps its descriptor until it has closed. */
+  /**
+   * Lower than the overflow limit, because an evicted connection keeps its file descriptor until it
+   * has closed.
+   */
   private static final int MAX_UNSERVED_CONNECTIONS = 16;
 
   private static final long REQUEST_TIMEOUT_SECONDS = 2;
   private static final long RESPONSE_TIMEOUT_SECONDS = 10;
 
-  /** Set on overflow connections only: whether a request was served. */
+  /** Whether a request has been served. Set only on overflow connections. */
   private static final AttributeKey<Boolean> SERVED =
       AttributeKey.valueOf(ConnectionLimiter.class, "SERVED");
 
   private final ConnectionQuota quota;
   private final Semaphore overflowPermits = new Semaphore(MAX_OVERFLOW_CONNECTIONS);
 
-  /** Overflow connections, oldest first; served and closed ones are dropped at the next accept. */
+  /** Overflow connections, oldest first. Served and closed ones are removed at the next accept. */
   private final Queue<Channel> unserved = new ConcurrentLinkedQueue<>();
 
   public ConnectionLimiter(ConnectionQuota quota) {
     this.quota = quota;
   }
 
-  /** Whether a connection was accepted beyond the quota. */
+  /** Returns whether a connection was accepted beyond the quota. */
   public static boolean isOverflow(Channel connection) {
     return connection.hasAttr(SERVED);
   }
 
-  /** Whether a request may be served on a connection. */
+  /** Returns whether a request may be served. An overflow connection is allowed only one GET. */
   public static boolean tryAdmitRequest(Channel connection, boolean isGet) {
     return !isOverflow(connection) || (isGet && !connection.attr(SERVED).getAndSet(true));
   }
@@ -67,7 +70,7 @@ public final class ConnectionLimiter extends ChannelInboundHandlerAdapter {
       acceptOverflow(ctx, connection);
     } else {
       quota.recordRejection(connection.remoteAddress());
-      connection.unsafe().closeForcibly(); // it has no event loop yet
+      connection.unsafe().closeForcibly(); // the channel has no event loop yet
     }
   }
 
@@ -84,7 +87,7 @@ public final class ConnectionLimiter extends ChannelInboundHandlerAdapter {
                     quota.recordRejection(remote);
                   }
                 });
-    ctx.fireChannelRead(connection); // gives it an event loop
+    ctx.fireChannelRead(connection); // registers the channel with an event loop
     closeAfter(connection, REQUEST_TIMEOUT_SECONDS, false);
     closeAfter(connection, RESPONSE_TIMEOUT_SECONDS, true);
     unserved.removeIf(other -> !other.isOpen() || other.attr(SERVED).get());
@@ -95,8 +98,8 @@ public final class ConnectionLimiter extends ChannelInboundHandlerAdapter {
   }
 
   /**
-   * Accepts nothing until the oldest connection has closed. So new connections wait in the listen
-   * backlog, and cannot displace a probe faster than the event loops read.
+   * Closes the oldest connection and pauses accepting until that is done. New connections wait in
+   * the listen backlog meanwhile, so they cannot evict a probe before its request has been read.
    */
   private static void evict(Channel listener, Channel oldest) {
     listener.config().setAutoRead(false);
@@ -111,7 +114,7 @@ public final class ConnectionLimiter extends ChannelInboundHandlerAdapter {
 
   private static void close(Channel connection, boolean evenIfServed) {
     if (evenIfServed || !connection.attr(SERVED).get()) {
-      // Not through the pipeline: HTTP/2 would wait for open streams.
+      // Bypass the pipeline, because the HTTP/2 handler would wait for open streams to finish.
       connection.unsafe().close(connection.voidPromise());
     }
   }

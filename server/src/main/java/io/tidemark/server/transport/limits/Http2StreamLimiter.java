@@ -18,18 +18,18 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * Counts what the streams of one HTTP/2 connection hold, from their headers until the connection
- * has forgotten them, and answers those that there is no room for in place of the handler that
- * would keep them. A stream is reset behind its refusal: a client that leaves its half open would
- * make the connection remember it.
+ * Charges each stream of one HTTP/2 connection to the {@link CallMemoryLimiter}, from its HEADERS
+ * frame until the stream is removed. A stream over the limit is rejected here, before any handler
+ * retains it. The rejection is followed by RST_STREAM, because the connection would otherwise keep
+ * the stream for as long as the client leaves its side open.
  *
- * <p>Thread: the connection's event loop.
+ * <p>Confined to the connection's event loop.
  */
 public final class Http2StreamLimiter extends Http2FrameListenerDecorator {
-  /** Of a header field, besides name and value; what HTTP/2 counts for its own limit. */
+  /** The per-field overhead that HTTP/2 uses to compute header list sizes. */
   private static final int HEADER_FIELD_OVERHEAD_BYTES = 32;
 
-  /** Probes of one connection that may be open beyond the budget. */
+  /** The number of health probes per connection that may be open beyond the limit. */
   private static final int MAX_PROBE_STREAMS = 4;
 
   private final Http2ConnectionHandler http2;
@@ -48,9 +48,9 @@ public final class Http2StreamLimiter extends Http2FrameListenerDecorator {
   }
 
   /**
-   * Counts the streams of a connection that has none yet.
+   * Installs the limiter. Must be called before the connection has any streams.
    *
-   * @param isGrpc whether a request is rejected with a gRPC status or with an HTTP status
+   * @param isGrpc decides whether a request is rejected with a gRPC status or with an HTTP status
    */
   public static void install(
       Http2ConnectionHandler http2, CallMemoryLimiter callMemory, Predicate<Http2Headers> isGrpc) {
@@ -97,7 +97,10 @@ public final class Http2StreamLimiter extends Http2FrameListenerDecorator {
     }
   }
 
-  /** Until the reset is written the rest of a refused stream may still come. */
+  /**
+   * Discards the DATA frames of a rejected stream, which may still arrive until the reset is
+   * written.
+   */
   @Override
   public int onDataRead(
       ChannelHandlerContext ctx, int streamId, ByteBuf data, int padding, boolean endOfStream)
@@ -161,7 +164,7 @@ public final class Http2StreamLimiter extends Http2FrameListenerDecorator {
     reset(ctx, streamId, Http2Error.NO_ERROR);
   }
 
-  /** Rejects a gRPC call that has started already. */
+  /** Rejects a gRPC call that has already started. */
   public static void rejectCall(
       ChannelHandlerContext ctx, Http2ConnectionHandler http2, Http2Stream stream) {
     Http2Error errorCode = Http2Error.ENHANCE_YOUR_CALM;

@@ -7,18 +7,20 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts the bytes of one request message, of a gRPC call or a page, that have arrived while the
- * rest has not: they wait in network buffers, and HTTP/2 windows don't bound them. A call with a
- * single request keeps it, so there they count until the call is over. This is the hard limit; the
- * transport applies backpressure to large requests well before it is reached.
+ * Charges the partially received message of one gRPC call or HTTP request to a shared {@link
+ * Budget}. Such bytes occupy network buffers and are not bounded by HTTP/2 flow control. A unary
+ * call retains its request, so its bytes stay charged until the call ends. This is the hard limit;
+ * the transport applies backpressure to large requests well before it is reached.
  *
- * <p>Thread: the call's event loop.
+ * <p>Confined to the call's event loop.
  */
 public final class InboundBytesLimiter extends ServerStreamTracer {
-  private static final Context.Key<InboundBytesLimiter> KEY =
-      Context.key("tidemark-arriving-bytes");
+  private static final Context.Key<InboundBytesLimiter> KEY = Context.key("tidemark-inbound-bytes");
 
-  /** What keeping a piece costs besides; a message in single bytes is no small one. */
+  /**
+   * Overhead charged per received chunk, so that a message sent in tiny frames does not count as
+   * small.
+   */
   private static final int FRAME_OVERHEAD_BYTES = 512;
 
   private final Budget budget;
@@ -32,7 +34,10 @@ public final class InboundBytesLimiter extends ServerStreamTracer {
     this.budget = budget;
   }
 
-  /** Has the call that starts now ended by {@code onOverflow} should the budget be used up. */
+  /**
+   * Sets the callback that must end the current gRPC call if the budget is exceeded. Call while the
+   * call is starting.
+   */
   public static void onLimitExceeded(Runnable onOverflow) {
     InboundBytesLimiter limiter = KEY.get();
     if (limiter != null) {
@@ -40,7 +45,7 @@ public final class InboundBytesLimiter extends ServerStreamTracer {
     }
   }
 
-  /** As {@link #onLimitExceeded}, for a call that keeps the message it gets. */
+  /** Like {@link #onLimitExceeded}, but also keeps the message charged until the call closes. */
   public static void retainUntilClose(Runnable onOverflow) {
     onLimitExceeded(onOverflow);
     InboundBytesLimiter limiter = KEY.get();
@@ -54,7 +59,10 @@ public final class InboundBytesLimiter extends ServerStreamTracer {
     return context.withValue(KEY, this);
   }
 
-  /** A piece of the message has come. Whether there was room for it; it counts in any case. */
+  /**
+   * Charges a received chunk and returns whether the budget still holds. The chunk is charged in
+   * either case.
+   */
   public boolean record(long addedBytes) {
     long cost = addedBytes + FRAME_OVERHEAD_BYTES;
     bytes += cost;
@@ -86,7 +94,7 @@ public final class InboundBytesLimiter extends ServerStreamTracer {
     release();
   }
 
-  /** The message is handed over or given up: its pieces are gone. */
+  /** Releases all charged bytes, after the message has been delivered or discarded. */
   public void release() {
     budget.bytes.addAndGet(-bytes);
     if (webSocket) {
@@ -96,10 +104,10 @@ public final class InboundBytesLimiter extends ServerStreamTracer {
   }
 
   /**
-   * The bytes that may arrive at a time, over all connections.
+   * The limit on partially received bytes across all connections.
    *
-   * <p>Full policy: refuse. The call whose bytes go beyond it ends with "too many requests"; those
-   * of 64 KiB at most have half as much again, so that large ones don't shut them out. Thread-safe.
+   * <p>A call that exceeds it fails with "too many requests". Messages of up to 64 KiB may use an
+   * extra 50%, so that large messages cannot starve them. Thread-safe.
    */
   public static final class Budget extends ServerStreamTracer.Factory {
     private static final int SMALL_MESSAGE_BYTES = 64 * 1024;
@@ -109,28 +117,30 @@ public final class InboundBytesLimiter extends ServerStreamTracer {
     private final AtomicLong bytes = new AtomicLong();
     private final AtomicLong webSocketBytes = new AtomicLong();
 
-    /** A budget of so many bytes. */
     public Budget(long maxBytes) {
       this.maxBytes = maxBytes;
       this.maxBytesForSmallMessages = maxBytes + maxBytes / 2;
     }
 
-    /** For a message that doesn't come in a gRPC call. */
+    /** Creates a limiter for a request that is not a gRPC call. */
     public InboundBytesLimiter newLimiter() {
       return new InboundBytesLimiter(this, false);
     }
 
-    /** WebSockets bypass request admission, so together they get a quarter of the budget. */
+    /**
+     * Creates a limiter for a WebSocket. WebSockets bypass request admission, so together they may
+     * use only a quarter of the budget.
+     */
     public InboundBytesLimiter newWebSocketLimiter() {
       return new InboundBytesLimiter(this, true);
     }
 
-    /** Whether so much more could come now; nothing is set aside for it. */
+    /** Returns whether a message of the declared size would currently fit. Reserves nothing. */
     public boolean hasCapacityFor(long declaredBytes) {
       return declaredBytes <= SMALL_MESSAGE_BYTES || bytes.get() + declaredBytes <= maxBytes;
     }
 
-    /** Bytes that count now. */
+    /** Returns the bytes currently charged. */
     public long usedBytes() {
       return bytes.get();
     }

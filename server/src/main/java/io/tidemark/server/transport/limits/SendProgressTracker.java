@@ -13,15 +13,17 @@ import java.util.Objects;
 import java.util.function.LongSupplier;
 
 /**
- * Measures whether the client takes the responses of each stream of one HTTP/2 connection, so that
- * other streams cannot hide a stalled one. A stream whose flow-control window is used up advances
- * by the WINDOW_UPDATE frames that it gets. Any other stream only waits for its turn on the socket,
- * and advances with the connection.
+ * Measures how fast the client reads the responses on each stream of one HTTP/2 connection, so that
+ * active streams cannot hide a stalled one. A stream whose flow-control window is exhausted
+ * advances by the WINDOW_UPDATE increments that it receives. Any other stream is waiting only for
+ * the socket, and advances with the bytes written on the connection.
  *
- * <p>Thread: the connection's event loop; a measure may be created on any thread.
+ * <p>Confined to the connection's event loop, but progress counters may be created on any thread.
  */
 public final class SendProgressTracker extends Http2FrameListenerDecorator {
-  /** Added to the headers of each gRPC call: grpc-java does not tell a call its stream. */
+  /**
+   * Added to the headers of each gRPC call, because grpc-java does not expose a call's stream ID.
+   */
   private static final AsciiString STREAM_HEADER = AsciiString.of("tidemark-stream-id");
 
   private static final Metadata.Key<String> STREAM_ID =
@@ -40,7 +42,11 @@ public final class SendProgressTracker extends Http2FrameListenerDecorator {
     this.creditKey = http2.connection().newKey();
   }
 
-  /** Observes a connection that has no streams yet and has written {@code writtenBytes}. */
+  /**
+   * Installs the tracker. Must be called before the connection has any streams.
+   *
+   * @param writtenBytes supplies the bytes written to the connection's socket
+   */
   public static SendProgressTracker install(
       Http2ConnectionHandler http2, LongSupplier writtenBytes) {
     SendProgressTracker progress = new SendProgressTracker(http2, writtenBytes);
@@ -48,13 +54,16 @@ public final class SendProgressTracker extends Http2FrameListenerDecorator {
     return progress;
   }
 
-  /** The measure of a gRPC call. The last value of a header counts, so no client can forge it. */
+  /**
+   * Returns the progress counter of a gRPC call. Clients cannot forge the stream ID header, because
+   * the last value wins and the server appends its own.
+   */
   public LongSupplier forCall(Metadata headers) {
     String streamId = headers.get(STREAM_ID);
     return streamId == null ? writtenBytes : forStream(Integer.parseInt(streamId));
   }
 
-  /** A count of bytes that grows while the stream advances. */
+  /** Returns a byte count that grows while the stream makes progress. */
   public LongSupplier forStream(int streamId) {
     return new LongSupplier() {
       private long advanced;

@@ -34,29 +34,27 @@ import org.bouncycastle.operator.OperatorCreationException;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 
 /**
- * A certificate and its key in a directory of their own, as etcd lays them out: {@code cert.pem}
- * and {@code key.pem}. Those that are there stay.
+ * Generates a self-signed certificate and key with etcd's layout: {@code cert.pem} and {@code
+ * key.pem} in one directory. An existing pair is kept.
  */
 public final class SelfSignedCertificates {
   private static final int SERIAL_BITS = 120;
 
   private SelfSignedCertificates() {}
 
-  /** The certificate's file in a directory. */
   public static Path certificateFile(Path directory) {
     return directory.resolve("cert.pem");
   }
 
-  /** The key's file in a directory. */
   public static Path keyFile(Path directory) {
     return directory.resolve("key.pem");
   }
 
   /**
-   * Makes certificate and key, unless both are there. Blocks on the disk.
+   * Generates the certificate and key unless both exist. Blocks on disk I/O.
    *
-   * @param hosts names and addresses that it speaks for
-   * @param years how long it is valid, at least 1
+   * @param hosts the host names and IP addresses for the subject alternative names
+   * @param years the validity period, at least 1
    */
   public static void generateIfAbsent(Path directory, Collection<String> hosts, int years)
       throws IOException {
@@ -71,7 +69,7 @@ public final class SelfSignedCertificates {
       writeOwnerOnlyPem(keyFile(directory), new JcaPKCS8Generator(keyPair.getPrivate(), null));
       writeOwnerOnlyPem(certificateFile(directory), sign(keyPair, hosts, years));
     } catch (GeneralSecurityException | OperatorCreationException e) {
-      throw new IOException("cannot make a certificate: " + e.getMessage(), e);
+      throw new IOException("failed to generate a self-signed certificate: " + e.getMessage(), e);
     }
   }
 

@@ -15,12 +15,15 @@ import io.tidemark.clusterconfig.tls.TlsConfig;
 import java.io.IOException;
 import java.security.GeneralSecurityException;
 
-/** TLS of the client port: one context whose certificates follow their files. Thread-safe. */
+/**
+ * The TLS context of the client ports. Reloads the certificates when their files change.
+ * Thread-safe.
+ */
 public final class ServerTlsContext implements AutoCloseable {
   private final CertificateReloader certificates;
   private final SslContext context;
 
-  /** Blocks on the files. */
+  /** Loads the TLS files. Blocks on disk I/O. */
   public ServerTlsContext(String member, TlsConfig config) throws IOException {
     try {
       this.certificates =
@@ -62,7 +65,8 @@ public final class ServerTlsContext implements AutoCloseable {
                     ApplicationProtocolNames.HTTP_2,
                     ApplicationProtocolNames.HTTP_1_1));
     if (certificates.requiresClientCert()) {
-      // A resumed session would not be checked again, whatever was revoked since.
+      // Expire sessions after one second, because a resumed session skips certificate validation
+      // and would miss a revocation.
       builder
           .trustManager(certificates.trustManager())
           .clientAuth(ClientAuth.REQUIRE)
