@@ -22,8 +22,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * What this member does of its own accord: giving up history, hashing what it holds, comparing that
- * with the others, giving learners their vote. Any thread.
+ * Runs a member's periodic maintenance: auto-compaction, KV hashing, the corruption check and
+ * automatic learner promotion. Thread-safe.
  */
 final class BackgroundTasks implements AutoCloseable {
   private static final long PROMOTION_CHECK_MILLIS = 1_000;

@@ -3,19 +3,22 @@ package io.tidemark.raftcore;
 import java.util.ArrayDeque;
 
 /**
- * What a member that is being built has opened so far, so that nothing stays open when a later step
- * fails. One thread.
+ * Collects the resources opened while a member is constructed, so that all of them can be closed if
+ * a later step fails. Not thread-safe.
  */
 final class CloseOnFailure {
   private final ArrayDeque<AutoCloseable> resources = new ArrayDeque<>();
 
-  /** Remembers a part that has just been opened. */
+  /** Registers a resource that has just been opened, and returns it. */
   <T extends AutoCloseable> T register(T resource) {
     resources.push(resource);
     return resource;
   }
 
-  /** Closes everything, last one first; what fails on the way is told with the cause. */
+  /**
+   * Closes all resources in reverse order. Failures to close are added to {@code cause} as
+   * suppressed exceptions.
+   */
   void closeAll(Throwable cause) {
     while (!resources.isEmpty()) {
       try {

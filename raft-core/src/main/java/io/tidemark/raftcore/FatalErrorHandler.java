@@ -1,25 +1,26 @@
 package io.tidemark.raftcore;
 
 /**
- * Told once when a member can't go on: its disk or its data can't be trusted, or Ratis gave up.
+ * Callback for errors from which a member cannot recover: a disk failure, corrupt data, or Ratis
+ * closing the Raft group.
  *
- * <p>The member has stopped serving by then. Only a program's {@code main} may end the process; an
- * embedding application decides for itself. Called on any thread; must not block on the member.
+ * <p>Called at most once, after the member has stopped serving. The member never exits the process
+ * itself; that is left to {@code main} or to the embedding application. May be called on any thread
+ * and must not block on the member.
  */
 @FunctionalInterface
 public interface FatalErrorHandler {
   /**
-   * Reports the fault.
+   * Reports a fatal error.
    *
    * @param member the member's name
-   * @param operation what was being done, for a log line
-   * @param cause why it failed
+   * @param operation the operation that failed, for the log message
    */
   void onFatalError(String member, String operation, Throwable cause);
 
   /**
-   * The member was removed from its cluster and has stopped serving. That is no fault of its own;
-   * whoever doesn't tell it apart hears of a fault.
+   * Reports that the member was removed from its cluster and has stopped serving. The default
+   * implementation treats the removal as a fatal error.
    */
   default void onRemoved(String member) {
     onFatalError(

@@ -8,19 +8,21 @@ import io.tidemark.statemachine.command.EntryCodec;
 import io.tidemark.statemachine.command.EntryFormatException;
 
 /**
- * Checks an entry that a peer forwarded before the leader appends it. A committed entry that cannot
- * be applied stops every member, and again after each restart.
+ * Validates a proposal forwarded by a peer before the leader appends it to the log. A committed
+ * entry that cannot be applied would stop every member, and would do so again after each restart.
  *
- * <p>It must accept everything that a follower can make of a client request, however wrong the
- * request is: the other commands in the entry would be rejected with it. Stateless; never blocks.
+ * <p>Must accept every entry that a follower can build from a client request, even an invalid
+ * request, because rejecting an entry also rejects the other commands batched in it. Stateless;
+ * never blocks.
  */
 final class ForwardedEntryValidator {
   private ForwardedEntryValidator() {}
 
   /**
-   * Returns normally if the entry may be appended.
+   * Checks that the entry may be appended.
    *
-   * @throws EntryFormatException if it is too large or malformed, or if no follower would send it
+   * @throws EntryFormatException if the entry is too large or malformed, or contains something that
+   *     only the leader may propose
    */
   static void validate(byte[] bytes) {
     if (bytes.length > RaftLimits.MAX_ENTRY_BYTES) {

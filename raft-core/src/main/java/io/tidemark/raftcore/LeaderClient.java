@@ -14,9 +14,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** The way to the leader: this member's own Ratis when it leads, else the peer port of who does. */
+/**
+ * Routes proposals, ReadIndex requests and lease renewals to the leader: in process if this member
+ * is the leader, otherwise by peer RPC.
+ */
 final class LeaderClient implements ProposalTransport, ReadIndexSource, RenewalTransport {
-  /** A renewal needs a majority; who gets no answer for so long asks again. */
+  /** Timeout of a renewal RPC, which needs a quorum. The caller retries after a timeout. */
   private static final long RENEW_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(2);
 
   private final RatisNode node;
@@ -25,10 +28,9 @@ final class LeaderClient implements ProposalTransport, ReadIndexSource, RenewalT
   private final long readIndexTimeoutNanos;
 
   /**
-   * The way from a node.
+   * Creates a client for the given node.
    *
-   * @param readIndexTimeout how long a question for an index may stay open: nobody waits longer for
-   *     it
+   * @param readIndexTimeout timeout of a ReadIndex RPC; no read waits longer than this
    */
   LeaderClient(RatisNode node, PeerClient peerClient, Lessor lessor, Duration readIndexTimeout) {
     this.node = node;

@@ -54,15 +54,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The parts of a running member and the calls between them.
+ * Constructs the components of a member and wires them together.
  *
- * <p>Built whole before Ratis starts, so that Ratis's threads see every field. The order of what
- * happens to an applied entry stands in {@link #onApplied}.
+ * <p>Fully constructed before Ratis starts, so that all fields are visible to Ratis threads. {@link
+ * #onApplied} defines the order in which the components see an applied entry.
  */
 final class MemberCore implements ApplyListener, RaftEventListener {
   private static final Logger LOG = LoggerFactory.getLogger(MemberCore.class);
 
-  /** A member that still has much to catch up with by then needs a store in good order. */
+  /**
+   * Deferred work starts after this delay even if the member is not serving yet, because a long
+   * catch-up needs RocksDB compaction.
+   */
   private static final Duration DEFERRED_WORK_DELAY = Duration.ofSeconds(15);
 
   final RaftMemberConfig config;
@@ -98,7 +101,10 @@ final class MemberCore implements ApplyListener, RaftEventListener {
   private final AtomicBoolean terminated = new AtomicBoolean();
   private final AtomicBoolean deferredWorkStarted = new AtomicBoolean();
 
-  /** Builds a member; nothing stays open when that fails. {@link #start} follows. */
+  /**
+   * Constructs a member, which the caller then starts with {@link #start}. On failure, closes
+   * everything opened so far.
+   */
   static MemberCore open(
       RaftMemberConfig config,
       MemberEnvironment environment,
@@ -129,7 +135,8 @@ final class MemberCore implements ApplyListener, RaftEventListener {
     Path member = config.dataDirectory().resolve("member");
     Path raft = member.resolve("raft");
     Path stagingDir = member.resolve("checkpoint");
-    // Whatever a wrong flag can fail comes first: the identity file binds all later starts.
+    // Run the steps that a wrong flag can fail before writing the identity file, which all later
+    // starts must match.
     StorageOpener.probePeerPort(config);
     this.transport = resources.register(new PeerTransport(config));
     this.wal = WalDirectory.lock(config);
@@ -141,7 +148,7 @@ final class MemberCore implements ApplyListener, RaftEventListener {
     Path snapshotDir = raft.resolve(RatisNode.group(config.clusterId()).toString()).resolve("sm");
     this.executors =
         resources.register(
-            new MemberExecutors(config.name(), e -> onFatalError("working in the background", e)));
+            new MemberExecutors(config.name(), e -> onFatalError("running a background task", e)));
     this.replica =
         resources.register(
             StorageOpener.openReplica(
@@ -151,7 +158,8 @@ final class MemberCore implements ApplyListener, RaftEventListener {
                 config.initialCluster(),
                 metrics));
     if (wal != null) {
-      wal.link(); // only now that the store's lock shows that no member runs in this directory
+      // Link only now: holding the store's lock proves that no other member runs in this directory.
+      wal.link();
     }
     this.watchableStore =
         resources.register(
@@ -271,8 +279,9 @@ final class MemberCore implements ApplyListener, RaftEventListener {
   }
 
   /**
-   * Begins what a start has put off, as it takes disk and cores from whoever waits for this member.
-   * To be called when it serves. Any thread; doesn't block.
+   * Starts the work that was deferred because it would compete with startup for disk and CPU:
+   * RocksDB auto-compaction and pruning of old snapshots. Called once the member serves.
+   * Thread-safe; does not block.
    */
   void startDeferredWork() {
     if (deferredWorkStarted.compareAndSet(false, true)) {
@@ -281,7 +290,7 @@ final class MemberCore implements ApplyListener, RaftEventListener {
     }
   }
 
-  /** Thread: apply. */
+  /** Called on the apply thread. */
   @Override
   public void onApplied(AppliedEntry entry, long index, ByteString bytes, long startNanos) {
     long endNanos = System.nanoTime();
@@ -317,7 +326,7 @@ final class MemberCore implements ApplyListener, RaftEventListener {
     membership.propagate();
     snapshotter.onMembersChanged();
     if (membership.isRemoved()) {
-      proposer.close(); // nothing of a removed member is applied any more
+      proposer.close(); // a removed member applies no further proposals
     }
   }
 
@@ -331,17 +340,17 @@ final class MemberCore implements ApplyListener, RaftEventListener {
     lessor.onApplied(entry);
   }
 
-  /** Thread: apply. */
+  /** Called on the apply thread. */
   @Override
   public void onAdvanced(long index) {
     if (!membership.isLoaded()) {
-      membership.reload(); // the first position brings the founders
+      membership.reload(); // the first entry stores the initial members
       membership.propagate();
     }
     appliedIndex.advance(index);
   }
 
-  /** Thread: apply. */
+  /** Called on the apply thread. */
   @Override
   public void onRestored(long index) {
     watchableStore.restore();
@@ -355,7 +364,7 @@ final class MemberCore implements ApplyListener, RaftEventListener {
     onMembersChanged();
   }
 
-  /** Called on Ratis's threads, under its lock. */
+  /** Called on a Ratis thread that holds the Ratis lock. */
   @Override
   public void onGroupClosed() {
     if (groupClosed.compareAndSet(false, true)) {
@@ -368,16 +377,17 @@ final class MemberCore implements ApplyListener, RaftEventListener {
 
   private void onGroupClosed(boolean removed) {
     if (!removed) {
-      onFatalError("replicating", new IllegalStateException("Ratis closed this member's group"));
+      onFatalError(
+          "replicating", new IllegalStateException("Ratis closed the Raft group of this member"));
     }
   }
 
-  /** Thread: timer. */
+  /** Called on the timer thread. */
   private void terminateAfterRemoval() {
     terminate("removed", () -> errorHandler.onRemoved(config.name()));
   }
 
-  /** Called under Ratis's lock: only hands over. */
+  /** Called with the Ratis lock held, so the work is passed to the timer thread. */
   @Override
   public void onLeadershipChanged() {
     executors.timer.execute(this::onLeaderEvent);
@@ -396,18 +406,19 @@ final class MemberCore implements ApplyListener, RaftEventListener {
     proposer.close();
     readIndexBatcher.close();
     keepAliveBatcher.close();
-    // A thread of its own: the handler may end the process, which must not wait for this thread.
+    // Use a dedicated thread: the handler may exit the process, and shutdown must not wait for the
+    // calling thread.
     Thread notifier = new Thread(notification, "tidemark-" + config.name() + "-" + role);
     notifier.setDaemon(true);
     notifier.start();
   }
 
-  /** Ends everything, Ratis first; the store is flushed. */
+  /** Closes all components, Ratis first, and flushes the store. */
   void close() {
     close(LocalReplica::close);
   }
 
-  /** As above, but what the store hasn't flushed is lost. */
+  /** Like {@link #close()}, but discards the writes that the store has not flushed. */
   void closeWithoutFlush() {
     close(LocalReplica::closeWithoutFlush);
   }
@@ -430,7 +441,7 @@ final class MemberCore implements ApplyListener, RaftEventListener {
       if (wal != null) {
         wal.close();
       }
-    } // else an apply may still run on its files
+    } // Otherwise leave the store open: the apply thread may still be using its files.
   }
 
   private void tick() {

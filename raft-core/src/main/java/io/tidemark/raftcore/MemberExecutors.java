@@ -19,22 +19,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A member's own threads, one per role.
+ * The executors of one member, each with a single thread.
  *
- * <p>{@code completion} completes callers, in order: its queue holds at most one task per caller or
- * applied entry that somebody waits for. {@code timer} ticks and reacts to leader events; nothing
- * on it blocks. {@code lease} owns the {@link io.tidemark.raftcore.lease.Lessor}: its queue holds
- * at most one task per applied entry that grants, and three more. {@code background} does what may
- * take long, one thing at a time. {@code hash} hashes the store in slices: its queue holds one
- * task.
+ * <p>{@code completion} completes callers' futures in order; its queue holds at most one task per
+ * waiting caller or awaited entry. {@code timer} runs periodic tasks and handles leadership events;
+ * its tasks must not block. {@code lease} runs the {@link io.tidemark.raftcore.lease.Lessor}; its
+ * queue holds at most one task per applied entry that grants a lease, plus three. {@code
+ * background} runs long tasks one at a time. {@code hash} hashes the store in slices; its queue
+ * holds one task.
  *
- * <p>An {@link Error} that a task ends with is told to the member: nobody else would hear of it,
- * and a periodic task would stop running. Any other exception is logged as an error.
+ * <p>An {@link Error} thrown by a task is passed to the error handler, because it would otherwise
+ * go unnoticed and silently cancel a periodic task. Any other exception is logged as an error.
  */
 final class MemberExecutors implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(MemberExecutors.class);
 
-  /** Far above what the proposer's byte bound lets wait; reached only if callers are stuck. */
+  /** Far more tasks than the proposer's byte limit admits; reached only if callbacks are stuck. */
   private static final int QUEUE_CAPACITY = 1 << 16;
 
   private static final RejectedExecutionHandler BACKPRESSURE_POLICY = MemberExecutors::onRejected;
@@ -48,9 +48,9 @@ final class MemberExecutors implements AutoCloseable {
   private final Consumer<Error> errorHandler;
 
   /**
-   * Threads that start when they are needed.
+   * Creates the executors. Threads start on first use.
    *
-   * @param errorHandler hears of errors, on the thread that met them
+   * @param errorHandler receives any {@link Error}, on the thread that threw it
    */
   MemberExecutors(String member, Consumer<Error> errorHandler) {
     this.errorHandler = errorHandler;
@@ -63,17 +63,20 @@ final class MemberExecutors implements AutoCloseable {
     this.background = newSingleThreadExecutor(threadFactory(member, "background"));
   }
 
-  /** Runs a task again and again until close. A throw is a defect: logged, and tried again. */
+  /**
+   * Runs a task on the timer thread with a fixed delay until close. An exception is logged and does
+   * not cancel later runs.
+   */
   void schedulePeriodic(long millis, Runnable task) {
     schedulePeriodic(timer, millis, task);
   }
 
-  /** As above, on the lease thread. */
+  /** Like {@link #schedulePeriodic(long, Runnable)}, but runs the task on the lease thread. */
   void schedulePeriodicLeaseTask(long millis, Runnable task) {
     schedulePeriodic(lease, millis, task);
   }
 
-  /** The lease thread as its owner sees it. A throw is a defect: logged. */
+  /** Returns the lease thread as a {@link LeaseExecutor}. Exceptions thrown by tasks are logged. */
   LeaseExecutor leaseExecutor() {
     return new LeaseExecutor() {
       @Override
@@ -107,22 +110,25 @@ final class MemberExecutors implements AutoCloseable {
     LOG.error("background task failed", cause);
   }
 
-  /** Runs a task soon, unless the member has stopped by then. */
+  /** Runs a task on the timer thread after 200 ms, unless the member has stopped by then. */
   void retryLater(Runnable task) {
     schedule(Duration.ofMillis(200), task);
   }
 
-  /** Runs a task on the timer, unless the member has stopped by then. */
+  /** Runs a task on the timer thread after a delay, unless the member has stopped by then. */
   void schedule(Duration delay, Runnable task) {
     var unused = timer.schedule(task, delay.toMillis(), TimeUnit.MILLISECONDS);
   }
 
-  /** Ends the threads once they have done what is queued; waits a little for the background. */
+  /**
+   * Shuts down the executors. Queued timer and lease tasks are dropped; the others still run. Waits
+   * up to 5 s for background tasks.
+   */
   @Override
   public void close() {
     timer.shutdownNow();
     lease.shutdownNow();
-    hash.shutdown(); // what waits there lets go of its view
+    hash.shutdown(); // the queued task must still run to close its view
     background.shutdown();
     try {
       if (!background.awaitTermination(5, TimeUnit.SECONDS)) {
@@ -162,7 +168,10 @@ final class MemberExecutors implements AutoCloseable {
     return Executors.unconfigurableExecutorService(executor);
   }
 
-  /** A scheduled task keeps what it threw to itself. */
+  /**
+   * Reports the failure of a task. A scheduled task stores its exception in its future instead of
+   * throwing it.
+   */
   private void reportFailure(Runnable task, @Nullable Throwable thrown) {
     Throwable cause = thrown;
     if (task instanceof Future<?> future && future.isDone() && !future.isCancelled()) {
@@ -182,8 +191,9 @@ final class MemberExecutors implements AutoCloseable {
   }
 
   /**
-   * A full queue pushes back: the submitter runs the oldest task in its place and tries again.
-   * After close only late answers come in, whose callers were told already: dropped.
+   * Applies backpressure when the queue is full: the submitting thread runs the oldest queued task
+   * and then retries. After shutdown the task is dropped, since it can only be a late response for
+   * a caller that has already been failed.
    */
   private static void onRejected(Runnable task, ThreadPoolExecutor executor) {
     while (!executor.isShutdown() && !executor.getQueue().offer(task)) {

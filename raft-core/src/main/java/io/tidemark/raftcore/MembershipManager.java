@@ -38,10 +38,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The member table as it was last applied, and what follows it: addresses, Ratis's configuration,
- * this member's departure.
+ * Holds the last applied member table and keeps dependent state in sync with it: peer addresses,
+ * the Ratis configuration, and the shutdown of this member after its removal.
  *
- * <p>The table is read on the apply thread; everything else may be called from any.
+ * <p>The table is loaded on the apply thread. All other methods may be called from any thread.
  */
 final class MembershipManager {
   private static final long TICK_MILLIS = 100;
@@ -62,13 +62,16 @@ final class MembershipManager {
   private final MembershipLogger log;
   private volatile List<Member> members = List.of();
 
-  /** What the table says of this member; null while it says nothing. Asked for with every call. */
+  /**
+   * This member's learner flag from the table, or null until the table lists this member. Cached
+   * because every RPC checks it.
+   */
   private volatile @Nullable Boolean learner;
 
   /**
-   * Reads the table as it is at the start.
+   * Creates the manager and loads the member table.
    *
-   * @param onRemoved called once when this member was removed and may stop
+   * @param onRemoved called once when this member has been removed and may stop
    */
   MembershipManager(
       RaftMemberConfig config,
@@ -117,7 +120,10 @@ final class MembershipManager {
     executors.schedulePeriodic(TICK_MILLIS, this::tick);
   }
 
-  /** Reads the table, once it may have changed, and before anybody hears of that. Thread: apply. */
+  /**
+   * Reloads the member table. Called on the apply thread after a possible change, before any waiter
+   * is notified of it.
+   */
   void reload() {
     List<Member> before = members;
     load();
@@ -135,7 +141,11 @@ final class MembershipManager {
     }
   }
 
-  /** Acts on what was read, which may end this member. May block on the disk. Thread: apply. */
+  /**
+   * Propagates the loaded table to the members file, the address book and the Ratis configuration,
+   * and starts the shutdown if this member was removed. Called on the apply thread; may block on
+   * disk I/O.
+   */
   void propagate() {
     try (ReadView view = replica.view()) {
       if (MemberTable.isRemoved(view, config.memberId())) {
@@ -158,7 +168,7 @@ final class MembershipManager {
         : Stream.of(new PeerInfo(member.getID(), RatisNode.peerId(member.getID()), urls));
   }
 
-  /** The ids of all that have started at some time, this member's among them. */
+  /** Returns the IDs of the members that have started at least once, including this one. */
   List<Long> startedMemberIds() {
     return members.stream()
         .filter(member -> !member.getName().isEmpty())
@@ -166,33 +176,40 @@ final class MembershipManager {
         .toList();
   }
 
-  /** The members as they were last applied; empty while this member knows none. */
+  /** Returns the last applied member list, which is empty until the table has been loaded. */
   List<Member> members() {
     return members;
   }
 
-  /** Whether there is a table. */
   boolean isLoaded() {
     return !members.isEmpty();
   }
 
-  /** Whether this member was removed. */
   boolean isRemoved() {
     return removalMonitor.isRemoved();
   }
 
-  /** Whether this member has no vote: as the table says, or Ratis before there is one. */
+  /**
+   * Returns whether this member is a learner according to the member table, or according to Ratis
+   * until the table lists it.
+   */
   boolean isLearner() {
     Boolean fromTable = learner;
     return fromTable == null ? node.isLearner() : fromTable;
   }
 
-  /** The group was closed. Completes with whether that is because this member was removed. */
+  /**
+   * Handles Ratis closing the Raft group. The future completes with true if the cause is this
+   * member's removal.
+   */
   CompletableFuture<Boolean> onGroupClosed() {
     return removalMonitor.onGroupClosed();
   }
 
-  /** Asks the leader, once there is one, whether a change may be proposed. Never exceptional. */
+  /**
+   * Has the leader validate a membership change before it is proposed, retrying for up to half the
+   * request timeout. The future holds the rejection, if any, and never completes exceptionally.
+   */
   CompletableFuture<Optional<EtcdError>> validateViaLeader(MemberChange change) {
     CompletableFuture<Optional<EtcdError>> result = new CompletableFuture<>();
     validateViaLeader(change, System.nanoTime() + config.requestTimeout().toNanos() / 2, result);
@@ -227,18 +244,24 @@ final class MembershipManager {
         });
   }
 
-  /** As above for a peer that takes this member for the leader, out of {@link #encode}. */
+  /**
+   * Validates a membership change for a peer that considers this member the leader.
+   *
+   * @param entry the change as produced by {@link #encode}
+   */
   CompletableFuture<Optional<EtcdError>> validateAsLeader(byte[] entry) {
     List<Command> commands = EntryCodec.decode(ByteString.copyFrom(entry)).commands();
     return commands.size() == 1 && commands.get(0) instanceof Command.ChangeMembers change
         ? validateAsLeader(change.change(), RPC_TIMEOUT_NANOS / 2)
-        : CompletableFuture.failedFuture(new IllegalArgumentException("no change of members"));
+        : CompletableFuture.failedFuture(
+            new IllegalArgumentException("entry is not a single membership change"));
   }
 
   /**
-   * A follower may have answered for entries that the leader has yet to apply, so these come first.
-   * If they take too long the older table must do: members of an overloaded cluster can be changed
-   * too, and the log checks the table's rules once more.
+   * Validates a change after this member has applied all committed entries, because a follower may
+   * already have responded to a client for an entry that the leader has not applied. After {@code
+   * waitNanos} the stale table is used, so that an overloaded cluster can still be reconfigured;
+   * the table's rules are checked again at apply time.
    */
   private CompletableFuture<Optional<EtcdError>> validateAsLeader(
       MemberChange change, long waitNanos) {
@@ -263,12 +286,18 @@ final class MembershipManager {
         .toByteArray();
   }
 
-  /** Completes with whether an applied change came into force before the request timeout. */
+  /**
+   * Waits for an applied change to take effect in the Raft configuration. The future completes with
+   * false after the request timeout.
+   */
   CompletableFuture<Boolean> awaitCommitted(MemberChange change) {
     return confChangeWaiter.await(change, System.nanoTime() + config.requestTimeout().toNanos());
   }
 
-  /** What this member says of the cluster now. */
+  /**
+   * Returns this member's current view of the cluster, including the removal status of member
+   * {@code id}.
+   */
   DescribeClusterResponse describe(long id) {
     try (ReadView view = replica.view()) {
       return new DescribeClusterResponse(
@@ -282,8 +311,9 @@ final class MembershipManager {
   }
 
   /**
-   * Whether a member's Raft messages are refused: it was removed, and the configuration is rid of
-   * it. Before that a leader that was removed may still have to hand over.
+   * Returns whether Raft messages from a member are rejected, which is the case once it has been
+   * removed from both the member table and the Raft configuration. Until then a removed leader may
+   * still need to transfer leadership.
    */
   boolean rejectsMessagesFrom(long id) {
     if (members.stream().anyMatch(member -> member.getID() == id)
@@ -295,7 +325,7 @@ final class MembershipManager {
     }
   }
 
-  /** Ends all waits. */
+  /** Completes all pending waits for membership changes. */
   void close() {
     confChangeWaiter.close();
   }
@@ -307,7 +337,10 @@ final class MembershipManager {
     confChangeWaiter.tick();
   }
 
-  /** The ids of the other members; before there is a table, of those that were configured. */
+  /**
+   * Returns the IDs of the other members, from the members file until the member table has been
+   * loaded.
+   */
   List<Long> peerIds() {
     List<Long> ids =
         members.isEmpty()

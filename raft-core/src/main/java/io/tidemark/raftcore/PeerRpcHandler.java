@@ -19,11 +19,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What a member answers to others: each question goes to the part that knows. Nothing blocks. The
- * peer port is only bound once all parts are there.
+ * Serves peer RPCs by delegating each to the responsible component. No method blocks. The peer port
+ * is bound only after all components have been constructed.
  */
 final class PeerRpcHandler implements PeerHandler {
-  /** A member that joins should hear of its own addition, but a lost quorum mustn't keep it. */
+  /**
+   * Bounds the wait for a read barrier. A joining member should see its own addition, but must not
+   * hang if quorum is lost.
+   */
   private static final long LINEARIZABLE_WAIT_SECONDS = 2;
 
   /** Any client may call Describe. Requests beyond this number fail at once. */
@@ -83,7 +86,8 @@ final class PeerRpcHandler implements PeerHandler {
       return CompletableFuture.failedFuture(
           new RejectedExecutionException("too many pending Describe requests"));
     }
-    // Only half of the permits may wait for a read barrier; the rest is for the members' probes.
+    // Only half of the permits may wait for a read barrier; the other half is reserved for peer
+    // probes.
     CompletableFuture<?> barrier =
         request.linearizable() && describePermits.availablePermits() > MAX_PENDING_DESCRIBES / 2
             ? core.readIndexBatcher.readBarrier()

@@ -46,12 +46,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One member of a replicated cluster, without the client edge: takes commands, gives barriers,
- * views and watches.
+ * One member of a Raft cluster, without the client API layer. Accepts proposals and provides read
+ * barriers, read views and watches. Comparable to etcd's {@code EtcdServer}.
  *
- * <p>Several members may live in one JVM. Thread-safe. Only {@link #start}, {@link #awaitReady} and
- * {@link #stop} block. A disk error or corruption is told to the fault handler once; the member
- * then refuses everything and waits to be stopped.
+ * <p>Thread-safe. Several members may run in one JVM. Only {@link #start}, {@link #awaitReady} and
+ * {@link #stop} block. A disk error or corruption is reported once to the {@link
+ * FatalErrorHandler}; the member then rejects all requests until it is stopped.
  */
 public final class RaftMember implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(RaftMember.class);
@@ -67,12 +67,12 @@ public final class RaftMember implements AutoCloseable {
   }
 
   /**
-   * Opens the store and the log and joins the cluster. Returns without waiting for a leader.
+   * Opens the store and the Raft log and joins the cluster. Returns without waiting for a leader.
    *
-   * @param environment clock and routes
-   * @param errorHandler told once if the member can't go on
-   * @param metrics where the metrics of this member and of its Ratis go
-   * @throws UncheckedIOException if the directory or the peer port can't be used
+   * @param environment the lease clock and the peer address mapping
+   * @param errorHandler notified once if the member fails
+   * @param metrics the registry for the metrics of this member and its Ratis server
+   * @throws UncheckedIOException if the data directory or the peer port cannot be used
    */
   public static RaftMember start(
       RaftMemberConfig config,
@@ -99,22 +99,27 @@ public final class RaftMember implements AutoCloseable {
     return member;
   }
 
-  /** Messages of the file system's exceptions are bare paths: their class says what is wrong. */
+  /**
+   * Describes an I/O error. The message of a {@link FileSystemException} is often only a path, so
+   * the class name is included.
+   */
   private static String describe(IOException e) {
     String message = e.getMessage();
     return e instanceof FileSystemException || message == null ? e.toString() : message;
   }
 
   /**
-   * Proposes a command, from any member. The future never completes exceptionally; it completes on
-   * a thread of the member that must not be blocked, at the latest after the request timeout.
+   * Proposes a command. Followers forward it to the leader.
+   *
+   * @return a future that completes within the request timeout, never exceptionally, on a member
+   *     thread that must not be blocked
    */
   public CompletableFuture<ProposalResult> propose(Command command) {
     return core.proposer.propose(command.encode());
   }
 
   /**
-   * As above; if the command is applied, the future completes on the thread of {@code
+   * Like {@link #propose(Command)}, but if the command is applied, the future completes on {@code
    * callbackExecutor}.
    */
   public CompletableFuture<ProposalResult> propose(Command command, Executor callbackExecutor) {
@@ -122,29 +127,36 @@ public final class RaftMember implements AutoCloseable {
   }
 
   /**
-   * Asks the leader whether a change of the members may be proposed now. The future never completes
-   * exceptionally; threads as above, a few seconds at most.
+   * Has the leader validate a membership change before it is proposed.
+   *
+   * @return a future with the rejection, if any; completes within a few seconds, never
+   *     exceptionally, on a member thread that must not be blocked
    */
   public CompletableFuture<Optional<EtcdError>> validateMemberChange(MemberChange change) {
     return core.membership.validateViaLeader(change);
   }
 
   /**
-   * Waits until the group's configuration has followed a change of the members that this member has
-   * applied; false after the request timeout. Threads as above.
+   * Waits until the Raft configuration reflects a membership change that this member has applied.
+   *
+   * @return a future that completes with false after the request timeout, on a member thread that
+   *     must not be blocked
    */
   public CompletableFuture<Boolean> awaitMemberChange(MemberChange change) {
     return core.membership.awaitCommitted(change);
   }
 
-  /** Whether this member has no vote. */
+  /** Returns whether this member is a learner (a non-voting member). */
   public boolean isLearner() {
     return core.membership.isLearner();
   }
 
   /**
-   * Asks for a read barrier: once passed, {@link #view()} shows everything that was committed
-   * anywhere when this was called. The future never completes exceptionally; threads as above.
+   * Requests a read barrier for a linearizable read (ReadIndex). Once the barrier has passed,
+   * {@link #view()} reflects every entry that was committed before this call.
+   *
+   * @return a future that completes, never exceptionally, on a member thread that must not be
+   *     blocked
    */
   public CompletableFuture<ReadBarrierResult> readBarrier() {
     return core.readIndexBatcher.readBarrier();
@@ -163,123 +175,123 @@ public final class RaftMember implements AutoCloseable {
   }
 
   /**
-   * Renews a lease, through any member. The future never completes exceptionally; threads and
-   * longest wait as for {@link #propose}.
+   * Renews a lease. Followers forward the renewal to the leader. The future completes like that of
+   * {@link #propose(Command)}.
    */
   public CompletableFuture<KeepAliveResult> keepAlive(long leaseId) {
     return core.keepAliveBatcher.keepAlive(leaseId);
   }
 
-  /** The lease clock in milliseconds, as far as this member knows it; see {@link LeaseClock}. */
+  /** Returns this member's estimate of the cluster's {@link LeaseClock}, in milliseconds. */
   public long leaseClock() {
     return core.leaseClock.now();
   }
 
-  /** What this member has applied of leases. */
   public LeaseMetrics leaseMetrics() {
     return core.leaseMetrics;
   }
 
-  /** What the stages of its writes cost. */
   public WriteMetrics writeMetrics() {
     return core.writeMetrics;
   }
 
-  /** The commands that this member has taken and that aren't over. */
+  /** Returns statistics on the proposals that this member has accepted and not yet completed. */
   public ProposerStats proposerStats() {
     return core.proposer.stats();
   }
 
-  /** What went to the other members and came from them. */
   public PeerMetrics peerMetrics() {
     return core.peerMetrics;
   }
 
-  /** Leaders that this member has come to know since its start, one after the other. */
+  /** Returns the number of leader changes that this member has seen since it started. */
   public long leaderChanges() {
     return core.electionLogger.leaderChanges();
   }
 
-  /** Whether this member is a candidate or pre-candidate. */
+  /** Returns whether this member is a candidate or pre-candidate. */
   public boolean isCampaigning() {
     return core.node.isCandidate();
   }
 
   /**
-   * The leader's match index for each follower, by hexadecimal member id; empty on other members.
+   * Returns the match index of each follower by hexadecimal member ID, or an empty map if this
+   * member is not the leader.
    */
   public Map<String, Long> matchIndexes() {
     return core.node.matchIndexes();
   }
 
-  /** The member table as last applied; empty before the first entry. */
+  /** Returns the last applied member list, which is empty before the first entry. */
   public List<Member> members() {
     return core.membership.members();
   }
 
-  /** Store operations since the start. */
+  /** Returns the counts of KV operations since this member started. */
   public KvCounters kvCounters() {
     return core.replica.counters();
   }
 
-  /** How long commands took to apply, by etcd's operation names. */
+  /** Returns the apply latency histograms, keyed by etcd's operation names. */
   public OperationHistograms applyDurations() {
     return core.replica.applyDurations();
   }
 
-  /** The number of views of the store that are open now. */
+  /** Returns the number of open read views. */
   public long openViews() {
     return core.replica.store().openViews();
   }
 
-  /** The barriers of this member's reads. */
   public ReadIndexBatcher readIndexBatcher() {
     return core.readIndexBatcher;
   }
 
-  /** A consistent view of this member's store as it is now. The caller closes it. */
+  /**
+   * Returns a consistent view of the current state of the local store. The caller must close it.
+   */
   public ReadView view() {
     return core.replica.view();
   }
 
-  /** What this member knows of users and roles. */
   public AuthStore authStore() {
     return core.replica.authStore();
   }
 
-  /** This member's watchers. */
   public WatchableStore watchableStore() {
     return core.watchableStore;
   }
 
-  /** Revision of this member's store. */
+  /** Returns the current revision of the local store. */
   public long revision() {
     return core.replica.revision();
   }
 
-  /** Revision up to which this member's history was given up. */
+  /** Returns the revision at which the local store was last compacted. */
   public long compactRevision() {
     return core.replica.compactRevision();
   }
 
-  /** Bytes that the store has allocated; never 0. */
+  /** Returns the allocated size of the store in bytes; never 0. */
   public long dbSize() {
     return core.replica.logicalBytes();
   }
 
-  /** Bytes of them in use. */
+  /** Returns how many bytes of {@link #dbSize} are in use. */
   public long dbSizeInUse() {
     return core.replica.logicalBytesInUse();
   }
 
-  /** Completes once what compaction up to {@code revision} made superfluous is gone here. */
+  /**
+   * Returns a future that completes once the history compacted at {@code revision} has been
+   * physically removed from the local store.
+   */
   public CompletableFuture<Void> physicalCompaction(long revision) {
     return core.replica.store().physicalCompaction(revision);
   }
 
   /**
-   * Completes once the physical compaction of all compacted history has finished here, and fails if
-   * that does. Blocks neither the caller nor reads and writes.
+   * Returns a future that completes once all compacted history has been physically removed from the
+   * local store, and fails if that removal fails. Blocks neither the caller nor reads and writes.
    */
   public CompletableFuture<Void> defragment() {
     return CompletableFuture.runAsync(
@@ -292,40 +304,40 @@ public final class RaftMember implements AutoCloseable {
   }
 
   /**
-   * Compares this member's data with that of the others, as far as they can be compared now, which
-   * takes as long as hashing all of it. Completes on a thread of the member.
+   * Compares this member's KV hash with those of the peers that can currently be compared. Takes as
+   * long as hashing the whole store.
    *
-   * @return ids of members that hold something else
+   * @return a future with the IDs of the members whose hash differs, completed on a member thread
    */
   public CompletableFuture<List<Long>> findHashMismatches() {
     return core.backgroundTasks.findHashMismatches();
   }
 
-  /** The alarms that are raised, as this member knows them. */
+  /** Returns the active alarms as of the last applied entry. */
   public ActiveAlarms alarms() {
     return core.replica.alarms();
   }
 
-  /** Whether the cluster is to go back to an older version, as this member knows it. */
+  /** Returns the cluster's downgrade status as of the last applied entry. */
   public DowngradeInfo downgradeInfo() {
     return core.replica.downgradeInfo();
   }
 
-  /** The bound peer port; -1 for a Unix socket. */
+  /** Returns the bound peer port, or -1 for a Unix domain socket. */
   public int peerPort() {
     return core.node.peerPort();
   }
 
-  /** Whether this member knows a leader. */
+  /** Returns whether this member currently has a known leader. */
   public boolean hasLeader() {
     return core.node.leader() != null;
   }
 
   /**
-   * Whether this member knows a leader, or is between two leaders of a leadership transfer.
+   * Returns whether this member has a known leader or a leadership transfer is in progress.
    *
-   * <p>A transfer is told from a failure by the age of the last contact with a leader: after a
-   * failure no member campaigns before an election timeout has passed. Any thread; does not block.
+   * <p>The time since the last leader contact distinguishes a transfer from a leader failure: after
+   * a failure, no member campaigns until an election timeout has passed. Does not block.
    */
   public boolean hasLeaderOrTransferInProgress() {
     return hasLeader()
@@ -333,52 +345,57 @@ public final class RaftMember implements AutoCloseable {
             && !core.node.leadershipTransfers().lostQuorumInCurrentTerm());
   }
 
-  /** The Raft term that this member knows. */
+  /** Returns this member's current Raft term. */
   public long term() {
     return core.node.term();
   }
 
-  /** This member's own view of itself and of the leader. */
+  /** Returns this member's local Raft and store status. */
   public RaftStatus status() {
     return core.statusReporter.status();
   }
 
   /**
-   * Every member of the table in its order with what it says of itself now, or without where it
-   * doesn't answer in a second. The future never completes exceptionally; threads as above.
+   * Collects the status of every member, in member table order. A member that does not respond
+   * within one second is listed without statistics.
+   *
+   * @return a future that completes, never exceptionally, on a member thread that must not be
+   *     blocked
    */
   public CompletableFuture<List<MemberView>> clusterStatus() {
     return core.statusReporter.clusterStatus();
   }
 
   /**
-   * Makes another voter lead, if this member leads now. The future never completes exceptionally;
-   * it completes on a thread of the member that must not be blocked, after the request timeout at
-   * the latest.
+   * Transfers leadership to another voting member, provided that this member is the leader.
+   *
+   * @return a future that completes within the request timeout, never exceptionally, on a member
+   *     thread that must not be blocked
    */
   public CompletableFuture<LeadershipTransferResult> transferLeadership(long targetId) {
     return transferLeadership(targetId, core.config.requestTimeout());
   }
 
-  /** As above, but the other one has only so long to take over. */
+  /** Like {@link #transferLeadership(long)}, with an explicit timeout. */
   CompletableFuture<LeadershipTransferResult> transferLeadership(long targetId, Duration timeout) {
     return core.node.leadershipTransfers().transferLeadership(RatisNode.peerId(targetId), timeout);
   }
 
   /**
-   * Waits until this member is part of the cluster: its name and client URLs are in its own copy of
-   * the member table.
+   * Blocks until this member has published its name and client URLs to the cluster and has applied
+   * that entry.
    *
-   * @return false if it wasn't in time
+   * @return false if the timeout elapsed first
    */
   public boolean awaitReady(Duration timeout) throws InterruptedException {
     return published.await(timeout.toNanos(), TimeUnit.NANOSECONDS);
   }
 
   /**
-   * Stops the member: refuses new commands, hands leadership over if it leads others, closes.
+   * Stops the member: rejects new proposals, transfers leadership if it is the leader and has
+   * peers, and closes all components.
    *
-   * @param timeout bounds the hand-over; closing comes on top
+   * @param timeout limits the leadership transfer only, not the time needed to close
    */
   public void stop(Duration timeout) {
     if (!stopped.compareAndSet(false, true)) {
@@ -400,9 +417,9 @@ public final class RaftMember implements AutoCloseable {
   }
 
   /**
-   * Ends the member as abruptly as can be without ending the process: leadership isn't handed over
-   * and the store isn't flushed, so that the next start replays the log. Unlike after a kill, what
-   * was being written to the log is finished.
+   * Simulates a crash without exiting the process. Leadership is not transferred and the store is
+   * not flushed, so the next start replays the log. Unlike in a real crash, log writes in progress
+   * are completed.
    */
   public void abort() {
     if (!stopped.compareAndSet(false, true)) {
@@ -414,8 +431,8 @@ public final class RaftMember implements AutoCloseable {
   }
 
   /**
-   * For a process that ends while this member is still being closed: nothing in the background of
-   * its store keeps it any more. The store takes no writes after that.
+   * Cancels the store's background work so that it does not delay the exit of a process in which
+   * this member is still closing. The store accepts no writes afterwards.
    */
   public void cancelBackgroundWork() {
     core.replica.store().cancelBackgroundWork();

@@ -3,20 +3,21 @@ package io.tidemark.raftcore;
 import java.time.Duration;
 
 /**
- * A member's own view at one moment. The fields are read one after the other.
+ * The local status of a member. The fields are not read atomically.
  *
- * @param memberId this member
- * @param leaderId the leader it follows or is; 0 = none
- * @param term its Raft term
- * @param commitIndex highest index it knows to be committed
- * @param appliedIndex highest index in its store
- * @param isLearner whether it doesn't vote
- * @param leaderCommitIndex the leader's commit index as last heard
- * @param leaderCommitAge how long ago that was; a lag of 0 is worth only as much as this is small
- * @param appliedRevision revision of its store
- * @param dispatchedRevision revision up to which its watchers were served
- * @param dbSize bytes allocated by the store
- * @param dbSizeInUse bytes in use
+ * @param memberId the ID of this member
+ * @param leaderId the ID of the current leader, or 0 if there is none
+ * @param term the current Raft term
+ * @param commitIndex the local commit index
+ * @param appliedIndex the index of the last entry applied to the store
+ * @param isLearner whether this member is a learner
+ * @param leaderCommitIndex the commit index last received from the leader
+ * @param leaderCommitAge the time since {@code leaderCommitIndex} was received; a lag computed from
+ *     that index is meaningful only if this is small
+ * @param appliedRevision the current revision of the store
+ * @param dispatchedRevision the last revision dispatched to watchers
+ * @param dbSize the allocated size of the store in bytes
+ * @param dbSizeInUse the number of those bytes in use
  */
 public record RaftStatus(
     long memberId,

@@ -12,11 +12,13 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/** What members say of themselves: this one, and the others over their peer ports. Any thread. */
+/**
+ * Reports the status of this member and fetches the status of the others by peer RPC. Thread-safe.
+ */
 final class StatusReporter {
   private static final long RPC_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  /** A dispatcher takes far less; one that has ended never answers. */
+  /** Far longer than a running watch dispatcher needs. A stopped dispatcher never responds. */
   private static final long SLOW_WATCHERS_TIMEOUT_MILLIS = 500;
 
   private final MemberCore core;
@@ -25,7 +27,6 @@ final class StatusReporter {
     this.core = core;
   }
 
-  /** This member's own view of itself and of the leader. */
   RaftStatus status() {
     String leader = core.node.leader();
     LeaderCommitTracker.Observation leaderCommit = core.node.leaderCommitTracker().observe();
@@ -44,11 +45,14 @@ final class StatusReporter {
         core.replica.logicalBytesInUse());
   }
 
-  /** The same and its watchers, the slowest by name. Never completes exceptionally. */
+  /**
+   * Returns the local status with watcher statistics, including the slowest watchers. The future
+   * never completes exceptionally.
+   */
   CompletableFuture<MemberFigures> localStats() {
     return core.watchableStore
         .slowestWatchers()
-        .copy() // others may wait for the same answer
+        .copy() // other callers may share the future
         .completeOnTimeout(List.of(), SLOW_WATCHERS_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
         .thenApplyAsync(this::localStats, core.executors.completion);
   }
@@ -99,8 +103,8 @@ final class StatusReporter {
   }
 
   /**
-   * Every member of the table in its order, without figures where there is no answer in a second.
-   * Never completes exceptionally.
+   * Returns the status of every member, in member table order. A member that does not respond
+   * within one second is listed without statistics. The future never completes exceptionally.
    */
   CompletableFuture<List<MemberView>> clusterStatus() {
     List<CompletableFuture<MemberView>> views =

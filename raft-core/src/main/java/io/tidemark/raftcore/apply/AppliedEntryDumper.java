@@ -17,13 +17,17 @@ import java.util.List;
 import java.util.StringJoiner;
 
 /**
- * Writes down everything that was applied, for checkers from outside, before anybody else hears of
- * it: a line of JSON for each entry, described in {@code docs/fault-injection.md}. What is applied
- * again after a crash is written again. For tests: it holds the apply thread up by a write for each
- * entry. Thread: apply.
+ * Records every applied entry as a line of JSON for external checkers, before any other listener
+ * sees the entry. The format is described in {@code docs/fault-injection.md}. Entries replayed
+ * after a crash are recorded again.
+ *
+ * <p>For tests only: it adds one file write per entry to the apply thread.
  */
 public final class AppliedEntryDumper implements ApplyListener {
-  /** Names the property with a directory that each member of this process writes its file to. */
+  /**
+   * System property that enables the dump and names the directory in which each member writes its
+   * file.
+   */
   public static final String PROPERTY = "tidemark.applied.dump";
 
   private final Path file;
@@ -34,7 +38,10 @@ public final class AppliedEntryDumper implements ApplyListener {
     this.delegate = delegate;
   }
 
-  /** A dump that passes everything on, if the property asks for one; else the listener itself. */
+  /**
+   * Returns {@code delegate} wrapped in a dumper if {@link #PROPERTY} is set, otherwise {@code
+   * delegate} itself.
+   */
   public static ApplyListener wrapIfEnabled(ApplyListener delegate, String member) {
     String directory = System.getProperty(PROPERTY, "");
     return directory.isEmpty()
@@ -68,7 +75,7 @@ public final class AppliedEntryDumper implements ApplyListener {
           StandardOpenOption.CREATE,
           StandardOpenOption.APPEND);
     } catch (IOException e) {
-      throw new UncheckedIOException("can't write down what was applied", e);
+      throw new UncheckedIOException("failed to write the applied entry dump", e);
     }
   }
 
@@ -105,7 +112,7 @@ public final class AppliedEntryDumper implements ApplyListener {
                   + ",\"version\":"
                   + kv.getVersion()
                   + ",\"lease\":"
-                  // As in protobuf's JSON: ids use all 64 bits, which numbers of JSON may not have.
+                  // Quoted as in protobuf's JSON mapping: a JSON number may not hold all 64 bits.
                   + quoted(Long.toString(kv.getLease()))
                   + "}");
     }
@@ -116,7 +123,7 @@ public final class AppliedEntryDumper implements ApplyListener {
     return quoted(Base64.getEncoder().encodeToString(bytes.toByteArray()));
   }
 
-  /** No escapes: numbers, Base64 and the texts of errors need none. */
+  /** Quotes without escaping, which numbers, Base64 and the error messages do not need. */
   private static String quoted(String text) {
     return "\"" + text + "\"";
   }

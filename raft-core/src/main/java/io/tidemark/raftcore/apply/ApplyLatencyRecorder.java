@@ -9,8 +9,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Measures how long entries take to be applied, and logs the slow ones with etcd's message. The
- * clock is read around applying, never by it. Thread: apply, but for {@link #enableLogging}.
+ * Records apply latency and logs slow entries with etcd's message. The clock is read outside the
+ * state machine, never inside it. Confined to the apply thread, except for {@link #enableLogging}.
  */
 public final class ApplyLatencyRecorder {
   private static final Logger LOG = LoggerFactory.getLogger(ApplyLatencyRecorder.class);
@@ -21,19 +21,21 @@ public final class ApplyLatencyRecorder {
   private volatile boolean loggingEnabled;
 
   /**
-   * @param slowThreshold applying for longer than this is logged
+   * Creates a recorder.
+   *
+   * @param slowThreshold entries that take longer than this to apply are logged
    */
   public ApplyLatencyRecorder(WriteMetrics metrics, Duration slowThreshold) {
     this.metrics = metrics;
     this.slowThreshold = slowThreshold;
   }
 
-  /** From now on slow ones are logged: until then everything in a new process is slow. */
+  /** Enables logging of slow entries. It is off during startup, when every entry is slow. */
   public void enableLogging() {
     loggingEnabled = true;
   }
 
-  /** An entry was applied between these two times of {@link System#nanoTime}. */
+  /** Records that an entry was applied between two {@link System#nanoTime} readings. */
   public void record(ByteString entry, long index, long startNanos, long endNanos) {
     long nanos = endNanos - startNanos;
     metrics.recordApplied(nanos);

@@ -3,19 +3,22 @@ package io.tidemark.raftcore.apply;
 import com.google.protobuf.ByteString;
 import io.tidemark.statemachine.AppliedEntry;
 
-/** Hears of everything applied, in order, once it is readable. Thread: apply; must not block. */
+/**
+ * Receives every applied entry in log order, after its effects have become visible to reads. Called
+ * on the apply thread; implementations must not block.
+ */
 public interface ApplyListener {
   /**
-   * An entry with commands was applied.
+   * Called after an entry with commands has been applied.
    *
-   * @param bytes the entry as it stands in the log
-   * @param startNanos when applying it began, on the clock of {@link System#nanoTime}
+   * @param bytes the encoded entry as stored in the log
+   * @param startNanos the {@link System#nanoTime} at which applying began
    */
   void onApplied(AppliedEntry entry, long index, ByteString bytes, long startNanos);
 
-  /** An entry without commands was passed. */
+  /** Called after an entry without commands has advanced the applied index. */
   void onAdvanced(long index);
 
-  /** A snapshot replaced the store, which now stands at {@code index}. */
+  /** Called after a snapshot with applied index {@code index} has replaced the store. */
   void onRestored(long index);
 }

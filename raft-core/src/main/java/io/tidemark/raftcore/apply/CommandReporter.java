@@ -8,8 +8,8 @@ import io.tidemark.statemachine.command.CommandResult;
 import java.util.Map;
 
 /**
- * Times each applied command under etcd's name for the operation, and logs changes of users and
- * roles. Thread: apply.
+ * Records the latency of each applied command under etcd's name for the operation, and logs changes
+ * to users and roles. Confined to the apply thread.
  */
 final class CommandReporter implements CommandObserver {
   private static final Map<Class<?>, String> OPERATIONS =

@@ -35,10 +35,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * This member's copy of the data: the current store and the machine that applies to it.
+ * Holds this member's current MVCC store and the state machine that writes to it.
  *
- * <p>Entries are applied on the apply thread only. A snapshot swaps the store under all readers:
- * views opened before stay valid until closed. Reads are thread-safe.
+ * <p>Entries are applied on the apply thread only; reads are thread-safe. Installing a snapshot
+ * replaces the store while readers are active. Views of the old store stay valid until they are
+ * closed.
  */
 public final class LocalReplica
     implements HistorySource, CheckpointSource, LeaseState, AutoCloseable {
@@ -55,7 +56,7 @@ public final class LocalReplica
   private volatile MvccStore store;
   private volatile KvStateMachine stateMachine;
 
-  /** Opens the store, or restores it from a newer snapshot that a crash left half installed. */
+  /** Opens the store, first completing any snapshot installation that a crash interrupted. */
   public LocalReplica(
       StoreDirectory storeDirectory, InitialCluster initialCluster, SnapshotMetrics metrics) {
     this.storeDirectory = storeDirectory;
@@ -65,12 +66,15 @@ public final class LocalReplica
     try {
       this.stateMachine = new KvStateMachine(store, initialCluster, authStore, counters, reporter);
     } catch (RuntimeException | Error e) {
-      store.close(); // or nobody could open it again
+      store.close(); // release the lock so that the store can be reopened
       throw e;
     }
   }
 
-  /** Applies an entry; it is readable when this returns. Thread: apply. A throw is a fault. */
+  /**
+   * Applies an entry; its effects are visible to reads on return. Must be called on the apply
+   * thread. Any exception is fatal for the member.
+   */
   public AppliedEntry apply(long term, long index, ByteString entry) {
     ActiveAlarms before = alarms();
     AppliedEntry applied = stateMachine.apply(term, index, entry);
@@ -98,30 +102,35 @@ public final class LocalReplica
         .log(message);
   }
 
-  /** Store operations since the start, across snapshots. */
+  /**
+   * Returns the counts of KV operations since startup. Installing a snapshot does not reset them.
+   */
   public KvCounters counters() {
     return counters;
   }
 
-  /** How long commands took to apply, by etcd's operation names. */
+  /** Returns the apply latency histograms, keyed by etcd's operation names. */
   public OperationHistograms applyDurations() {
     return applyDurations;
   }
 
-  /** Takes note of an entry without commands. Thread: apply. A throw is a fault. */
+  /**
+   * Advances the applied index past an entry without commands. Must be called on the apply thread.
+   * Any exception is fatal for the member.
+   */
   public void advance(long term, long index) {
     stateMachine.advance(term, index);
   }
 
   /**
-   * Makes a member the only one, at a position of its own; see {@link
-   * KvStateMachine#forceNewCluster}. Before Ratis runs.
+   * Makes {@code self} the only member, at the given term and index; see {@link
+   * KvStateMachine#forceNewCluster}. Must be called before Ratis starts.
    */
   public void forceNewCluster(long term, long index, Member self) {
     stateMachine.forceNewCluster(term, index, self);
   }
 
-  /** Replaces the store by a copy of a snapshot. Thread: apply. */
+  /** Replaces the store with a copy of a snapshot. Must be called on the apply thread. */
   public void restore(Path snapshot) {
     long startNanos = System.nanoTime();
     metrics.recordInstallStarted();
@@ -148,14 +157,14 @@ public final class LocalReplica
     logAlarmChanges(alarmsBefore);
   }
 
-  /** Users and roles; follows every store that a snapshot brings. */
+  /** Returns the auth store. The instance stays the same when a snapshot is installed. */
   public AuthStore authStore() {
     return authStore;
   }
 
   /**
-   * What the store remembers of a batch; see {@link ProposalDeduplicator#results}. Blocks on the
-   * disk.
+   * Returns the results that deduplication has stored for a batch; see {@link
+   * ProposalDeduplicator#results}. Blocks on disk I/O.
    */
   public Optional<List<CommandResult>> storedResults(BatchId id) {
     try (ReadView view = view()) {
@@ -163,12 +172,12 @@ public final class LocalReplica
     }
   }
 
-  /** The alarms after the last applied entry. */
+  /** Returns the active alarms as of the last applied entry. */
   public ActiveAlarms alarms() {
     return stateMachine.alarms();
   }
 
-  /** The wish to go back to an older version, as of the last applied entry. */
+  /** Returns the downgrade status as of the last applied entry. */
   public DowngradeInfo downgradeInfo() {
     return stateMachine.downgradeInfo();
   }
@@ -193,7 +202,7 @@ public final class LocalReplica
         if (current == store) {
           throw e;
         }
-        // Swapped between the two reads; the new store has a view.
+        // A snapshot replaced and closed the store after it was read. Retry on the new store.
       }
     }
   }
@@ -208,17 +217,17 @@ public final class LocalReplica
     return store.compactRevision();
   }
 
-  /** Bytes allocated. */
+  /** Returns the allocated size of the store in bytes. */
   public long logicalBytes() {
     return store.logicalBytes();
   }
 
-  /** Bytes in use. */
+  /** Returns how many of the allocated bytes are in use. */
   public long logicalBytesInUse() {
     return store.logicalBytesInUse();
   }
 
-  /** Memory outside the heap. */
+  /** Returns the store's off-heap memory usage in bytes. */
   public long memoryBytes() {
     return store.memoryBytes();
   }
@@ -233,7 +242,7 @@ public final class LocalReplica
     return stateMachine.alarms().isActive(AlarmType.CORRUPT);
   }
 
-  /** The store of this moment; a snapshot may replace it. */
+  /** Returns the current store, which a snapshot may replace at any time. */
   public MvccStore store() {
     return store;
   }
@@ -243,7 +252,10 @@ public final class LocalReplica
     store.close();
   }
 
-  /** Closes as a killed process would: the log has what the store hasn't flushed. */
+  /**
+   * Closes the store without flushing, as in a crash. Unflushed writes are replayed from the Raft
+   * log at the next start.
+   */
   public void closeWithoutFlush() {
     store.closeWithoutFlush();
   }

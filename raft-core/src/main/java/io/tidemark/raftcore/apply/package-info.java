@@ -1,8 +1,9 @@
 /**
- * Applying the log: the store and its command machine, and handing what was applied to watchers,
- * barriers and callers.
+ * Applies committed entries to the local store and notifies watchers, read barriers and proposers
+ * of the results.
  *
- * <p>Must not know Ratis. Owned by the apply thread; reads may come from any thread.
+ * <p>Must not depend on Ratis. Writes are confined to the apply thread; reads may come from any
+ * thread.
  */
 @NullMarked
 package io.tidemark.raftcore.apply;

@@ -15,7 +15,11 @@ import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Proposes the compactions of a schedule, one at a time, while its member leads. */
+/**
+ * Proposes compactions according to a {@link CompactionSchedule} while this member is the leader,
+ * with at most one proposal in flight. Corresponds to etcd's {@code v3compactor}. Confined to the
+ * executor in {@link Dependencies}.
+ */
 public final class AutoCompactor {
   private static final Logger LOG = LoggerFactory.getLogger(AutoCompactor.class);
 
@@ -27,13 +31,13 @@ public final class AutoCompactor {
   private boolean proposalInFlight;
 
   /**
-   * What a compactor needs of its member. Calls don't block.
+   * The member functions that the compactor uses. None of them blocks.
    *
-   * @param nanoClock a clock that never goes back
-   * @param revision the newest revision
-   * @param isLeader whether this member leads
-   * @param propose puts an encoded command into the log
-   * @param executor the thread that owns the compactor
+   * @param nanoClock a monotonic clock in nanoseconds
+   * @param revision supplies the current revision
+   * @param isLeader supplies whether this member is the leader
+   * @param propose proposes an encoded command
+   * @param executor the single thread that runs the compactor
    */
   public record Dependencies(
       LongSupplier nanoClock,
@@ -48,7 +52,10 @@ public final class AutoCompactor {
     this.dependencies = dependencies;
   }
 
-  /** Called once in the schedule's pause. */
+  /**
+   * Proposes a compaction if one is due. Must be called once per {@link
+   * CompactionSchedule#pollInterval}.
+   */
   public void tick() {
     long revision = dependencies.revision.getAsLong();
     boolean mayCompact = dependencies.isLeader.getAsBoolean() && !proposalInFlight;
@@ -92,7 +99,7 @@ public final class AutoCompactor {
     return schedule instanceof PeriodicCompactionSchedule ? "periodic" : "revision";
   }
 
-  /** Somebody else may have been quicker. */
+  /** Returns whether the revision is now compacted, by this proposal or by an earlier one. */
   private static boolean isCompacted(ProposalResult result) {
     if (!(result instanceof ProposalResult.Applied applied)) {
       return false;

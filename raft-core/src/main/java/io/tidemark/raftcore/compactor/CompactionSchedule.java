@@ -6,12 +6,12 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * When history is given up, and how much (contract section 4). Times are nanoseconds of one clock
- * that never goes back.
+ * Decides when auto-compaction runs and at which revision. All times are in nanoseconds of one
+ * monotonic clock.
  */
 public sealed interface CompactionSchedule
     permits PeriodicCompactionSchedule, RevisionCompactionSchedule {
-  /** The schedule that was configured, or nothing. */
+  /** Returns the configured schedule, or empty if auto-compaction is disabled. */
   static Optional<CompactionSchedule> of(BackgroundTasksConfig config, long now, long revision) {
     if (!config.retentionPeriod().isZero()) {
       return Optional.of(new PeriodicCompactionSchedule(config.retentionPeriod(), now, revision));
@@ -21,18 +21,22 @@ public sealed interface CompactionSchedule
         : Optional.empty();
   }
 
-  /** The time between two looks. */
+  /** Returns the interval between calls to {@link #poll}. */
   Duration pollInterval();
 
   /**
-   * Looks, on any member and in every case, once in a {@link #pollInterval}.
+   * Checks whether a compaction is due. Must be called once per {@link #pollInterval} on every
+   * member, including followers.
    *
-   * @param revision the newest one
-   * @param isLeader whether this member may compact
-   * @return the revision below which history is to be given up now
+   * @param revision the current revision
+   * @param isLeader whether this member may propose a compaction now
+   * @return the revision to compact at, or empty if no compaction is due
    */
   OptionalLong poll(long now, long revision, boolean isLeader);
 
-  /** A compaction that {@link #poll} asked for is done, by this member or earlier by another. */
+  /**
+   * Records that a revision returned by {@link #poll} has been compacted, by this member or earlier
+   * by another.
+   */
   void onCompacted(long now, long revision);
 }

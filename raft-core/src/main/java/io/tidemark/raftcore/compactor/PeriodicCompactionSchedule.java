@@ -6,12 +6,13 @@ import java.util.Deque;
 import java.util.OptionalLong;
 
 /**
- * Keeps what is younger than a period. The revision is noted ten times in a period, or in an hour
- * if that is shorter, and what is compacted to is the oldest note, which is one period old and up
- * to a tenth more. Compacts once in a period, at least hourly, the first time after a whole period.
+ * Retains the history of a fixed period, like etcd's {@code periodic} auto-compaction mode.
  *
- * <p>A member notes revisions whether it leads or not, so that one which takes over goes on at
- * once.
+ * <p>The compaction interval is the period or one hour, whichever is shorter. The revision is
+ * sampled ten times per interval, and each compaction uses the oldest sample, whose age is the
+ * period plus at most one sampling step. The first compaction runs after a full period.
+ *
+ * <p>Followers sample revisions too, so that a new leader can continue immediately.
  */
 final class PeriodicCompactionSchedule implements CompactionSchedule {
   private static final Duration MAX_INTERVAL = Duration.ofHours(1);

@@ -3,7 +3,10 @@ package io.tidemark.raftcore.compactor;
 import java.time.Duration;
 import java.util.OptionalLong;
 
-/** Keeps so many newest revisions; looks every five minutes. */
+/**
+ * Retains a fixed number of recent revisions, like etcd's {@code revision} auto-compaction mode.
+ * Polled every five minutes.
+ */
 final class RevisionCompactionSchedule implements CompactionSchedule {
   private static final Duration POLL_INTERVAL = Duration.ofMinutes(5);
 

@@ -10,8 +10,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Ends chains of futures. A callback's exception only fails the stage that the chain returns, so it
- * is lost if that stage is discarded. Thread-safe.
+ * Utilities for terminating chains of futures. An exception thrown by a callback only fails the
+ * stage that the chain returns, so it is lost if that stage is discarded. Thread-safe.
  */
 public final class Futures {
   private static final Logger LOG = LoggerFactory.getLogger(Futures.class);
@@ -40,7 +40,10 @@ public final class Futures {
     whenComplete(stage, callback, Runnable::run);
   }
 
-  /** As {@link #whenComplete(CompletionStage, BiConsumer)}, on the given executor. */
+  /**
+   * Like {@link #whenComplete(CompletionStage, BiConsumer)}, but runs the callback on the given
+   * executor.
+   */
   public static <T> void whenComplete(
       CompletionStage<T> stage, BiConsumer<T, @Nullable Throwable> callback, Executor executor) {
     logFailure(

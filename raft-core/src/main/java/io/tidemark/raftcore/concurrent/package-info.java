@@ -1,4 +1,7 @@
-/** Support for asynchronous work whose result no caller waits for. Depends on nothing of ours. */
+/**
+ * Utilities for asynchronous work whose result no caller waits for. Depends on no other Tidemark
+ * package.
+ */
 @NullMarked
 package io.tidemark.raftcore.concurrent;
 

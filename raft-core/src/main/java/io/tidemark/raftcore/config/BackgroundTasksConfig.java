@@ -3,15 +3,17 @@ package io.tidemark.raftcore.config;
 import java.time.Duration;
 
 /**
- * What a member does of its own accord while it leads.
+ * Configures the periodic tasks that a member runs while it is the leader.
  *
- * @param retentionPeriod history younger than this is kept, older one given up; zero for no limit
- *     of time
- * @param retentionRevisions so many newest revisions are kept, older ones given up; 0 for no limit
- * @param compactHashCheckInterval how often it is looked whether there was a compaction, after
- *     which members are compared; zero for never
- * @param corruptCheckInterval how often members are compared whatever has happened; zero for never
- * @param autoPromoteLearners whether learners that have caught up get their vote
+ * @param retentionPeriod auto-compaction retains history younger than this; zero disables periodic
+ *     mode
+ * @param retentionRevisions auto-compaction retains this many recent revisions; 0 disables revision
+ *     mode
+ * @param compactHashCheckInterval how often the leader checks for a new compaction and, if there
+ *     was one, compares the members' KV hashes; zero disables the check
+ * @param corruptCheckInterval how often the leader compares the members' KV hashes unconditionally;
+ *     zero disables the check
+ * @param autoPromoteLearners whether learners are promoted once they have caught up
  */
 public record BackgroundTasksConfig(
     Duration retentionPeriod,
@@ -19,7 +21,7 @@ public record BackgroundTasksConfig(
     Duration compactHashCheckInterval,
     Duration corruptCheckInterval,
     boolean autoPromoteLearners) {
-  /** Nothing. */
+  /** Disables all tasks. */
   public static final BackgroundTasksConfig NONE =
       new BackgroundTasksConfig(Duration.ZERO, 0, Duration.ZERO, Duration.ZERO, false);
 
@@ -28,20 +30,21 @@ public record BackgroundTasksConfig(
         || retentionRevisions < 0
         || compactHashCheckInterval.isNegative()
         || corruptCheckInterval.isNegative()) {
-      throw new IllegalArgumentException("a negative time or number");
+      throw new IllegalArgumentException("retention and check intervals must not be negative");
     }
     if (!retentionPeriod.isZero() && retentionRevisions != 0) {
-      throw new IllegalArgumentException("history is kept by time or by revisions, not by both");
+      throw new IllegalArgumentException(
+          "retention period and retention revisions are mutually exclusive");
     }
   }
 
-  /** These, with what is younger than a period kept. */
+  /** Returns a copy with periodic auto-compaction that retains {@code time} of history. */
   public BackgroundTasksConfig withRetention(Duration time) {
     return new BackgroundTasksConfig(
         time, 0, compactHashCheckInterval, corruptCheckInterval, autoPromoteLearners);
   }
 
-  /** These, with so many revisions kept. */
+  /** Returns a copy with auto-compaction that retains the given number of revisions. */
   public BackgroundTasksConfig withRetention(long revisions) {
     return new BackgroundTasksConfig(
         Duration.ZERO,
@@ -51,13 +54,16 @@ public record BackgroundTasksConfig(
         autoPromoteLearners);
   }
 
-  /** These, with members compared after compactions, and now and then. */
+  /**
+   * Returns a copy with the given intervals for the compaction hash check and the periodic
+   * corruption check.
+   */
   public BackgroundTasksConfig withHashChecks(Duration afterCompaction, Duration period) {
     return new BackgroundTasksConfig(
         retentionPeriod, retentionRevisions, afterCompaction, period, autoPromoteLearners);
   }
 
-  /** These, with learners promoted once they have caught up. */
+  /** Returns a copy with automatic learner promotion enabled. */
   public BackgroundTasksConfig withLearnerAutoPromotion() {
     return new BackgroundTasksConfig(
         retentionPeriod, retentionRevisions, compactHashCheckInterval, corruptCheckInterval, true);

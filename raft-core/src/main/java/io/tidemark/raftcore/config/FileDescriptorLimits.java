@@ -14,10 +14,16 @@ import java.lang.management.ManagementFactory;
  */
 public record FileDescriptorLimits(
     int storeFiles, int clientConnections, int metricsConnections, int peerConnections) {
-  /** For the JVM's jars, event loops, the Raft log, snapshots and connections to peers. */
+  /**
+   * Descriptors reserved for the JVM's jars, event loops, the Raft log, snapshots and outbound peer
+   * connections.
+   */
   private static final int RESERVED = 256;
 
-  /** The limits of this process. The JVM has raised the soft limit to the hard one by now. */
+  /**
+   * Returns the limits for this process. The JVM raises the soft limit to the hard limit at
+   * startup.
+   */
   public static FileDescriptorLimits ofProcess() {
     long max =
         ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean unix

@@ -3,13 +3,13 @@ package io.tidemark.raftcore.config;
 import java.util.function.LongSupplier;
 
 /**
- * What a member takes from the process around it rather than from its configuration.
+ * The dependencies that a member takes from its process and that tests can replace.
  *
- * @param leaseNanoClock the pace of the lease clock, as {@link System#nanoTime}: never goes back
- * @param addressMapper where to dial peers
+ * @param leaseNanoClock the monotonic time source of the lease clock, like {@link System#nanoTime}
+ * @param addressMapper maps advertised peer addresses to the addresses to connect to
  */
 public record MemberEnvironment(LongSupplier leaseNanoClock, PeerAddressMapper addressMapper) {
-  /** Those of a process of its own. */
+  /** Returns the environment of a standalone server process. */
   public static MemberEnvironment ofProcess() {
     return new MemberEnvironment(System::nanoTime, PeerAddressMapper.fromSystemProperty());
   }

@@ -3,22 +3,22 @@ package io.tidemark.raftcore.config;
 import io.tidemark.clusterconfig.types.HostPort;
 
 /**
- * Where a member dials in place of the address in a peer URL. For proxies between members, which
- * tests put there; each member has routes of its own, so that a link has two ends. Called on any
- * thread; must not block.
+ * Maps the address in a peer URL to the address that a member actually connects to. Tests use it to
+ * put proxies between members. Each member has its own mapper, so the two directions of a link can
+ * be routed separately. Called on any thread; must not block.
  */
 @FunctionalInterface
 public interface PeerAddressMapper {
   /**
-   * Names the property that sends addresses elsewhere: a comma list of {@code
-   * <host:port>=<host:port>}. It holds for all members of a process.
+   * System property with a comma-separated list of {@code <host:port>=<host:port>} redirections. It
+   * applies to all members in the process.
    */
   String PROPERTY = "tidemark.peer.routes";
 
-  /** Where to dial when a peer URL says {@code advertised}. */
+  /** Returns the address to connect to for an advertised peer address. */
   HostPort map(HostPort advertised);
 
-  /** What the property says; read anew at each dialing. */
+  /** Returns a mapper that reads {@link #PROPERTY} again for each connection attempt. */
   static PeerAddressMapper fromSystemProperty() {
     return advertised -> {
       for (String route : System.getProperty(PROPERTY, "").split(",", -1)) {

@@ -4,11 +4,11 @@ import java.net.URI;
 import java.util.List;
 
 /**
- * A founder of the cluster as the configuration names it.
+ * The identity and addresses of a cluster member, such as an entry of {@code --initial-cluster}.
  *
- * @param id member id, as computed from the peer URLs and the cluster token
- * @param name the name given in the configuration
- * @param peerUrls where its peer port listens, at least one
+ * @param id the member ID, derived from the peer URLs and the cluster token
+ * @param name the configured member name
+ * @param peerUrls the advertised peer URLs; not empty
  */
 public record PeerInfo(long id, String name, List<URI> peerUrls) {
   public PeerInfo {

@@ -3,20 +3,20 @@ package io.tidemark.raftcore.config;
 import io.tidemark.clusterconfig.model.MemberLimits;
 
 /**
- * Sizes of the log and of the write path. All are bytes unless the name says otherwise.
+ * Size limits of the Raft log and the write path.
  *
- * @param segmentBytes size at which a log segment is closed
- * @param preallocatedBytes bytes written ahead in a log segment
- * @param purgeGap purging waits until it can drop this many entries; an entry may be as large as
- *     the largest request, so more than 1 leaves the log's size open
- * @param snapshotBytes log appended between two checkpoints; the log holds two such intervals, what
- *     is appended while a checkpoint is made, and a segment; and more while a follower is sent a
- *     snapshot
- * @param snapshotEntries entries between two checkpoints; 0 = only bytes count
- * @param batchBytes upper bound of an entry that carries more than one command
- * @param maxBatchesInFlight upper bound of entries submitted and not yet applied here
- * @param inFlightBytes upper bound of the bytes of those entries
- * @param queueBytes upper bound of commands waiting to be submitted
+ * @param segmentBytes the size at which a log segment is rolled
+ * @param preallocatedBytes the preallocation size of a log segment
+ * @param purgeGap the minimum number of entries that one log purge removes; since an entry may be
+ *     as large as the largest request, a value above 1 weakens the bound on the log size
+ * @param snapshotBytes the log volume between two snapshots; the log holds two such intervals, the
+ *     entries appended while a snapshot is taken, and one segment, or more while a snapshot is sent
+ *     to a follower
+ * @param snapshotEntries the number of entries between two snapshots, or 0 to trigger on bytes only
+ * @param batchBytes the maximum size of an entry with more than one command
+ * @param maxBatchesInFlight the maximum number of entries submitted but not yet applied locally
+ * @param inFlightBytes the maximum total size of those entries
+ * @param queueBytes the maximum total size of the commands waiting to be submitted
  */
 public record RaftLimits(
     long segmentBytes,
@@ -37,7 +37,9 @@ public record RaftLimits(
    */
   public static final int MAX_ENTRY_BYTES = MemberLimits.MAX_REQUEST_BYTES_LIMIT + (1 << 20);
 
-  /** The values for a member that accepts requests of up to {@code maxRequestBytes}. */
+  /**
+   * Returns the default limits for a member that accepts requests of up to {@code maxRequestBytes}.
+   */
   public static RaftLimits defaults(int maxRequestBytes) {
     return new RaftLimits(
         16 * MIB,
@@ -51,12 +53,18 @@ public record RaftLimits(
         Math.max(64 * MIB, 16L * maxRequestBytes));
   }
 
-  /** What a start leaves of log that the store contains, for followers that lag; 32 MiB. */
+  /**
+   * Returns how many bytes of already applied log are retained at startup for lagging followers; 32
+   * MiB by default.
+   */
   public long retainedLogBytesAtStart() {
     return snapshotBytes / 6;
   }
 
-  /** The same with a checkpoint at least every so many entries; 10,000 and more changes nothing. */
+  /**
+   * Returns a copy that takes a snapshot at least every {@code entries} entries. Values of 10,000
+   * or more are ignored.
+   */
   public RaftLimits withSnapshotEntries(long entries) {
     if (entries >= 10_000) {
       return this;

@@ -13,26 +13,25 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Everything a member needs to start.
+ * The configuration of a {@code RaftMember}.
  *
- * @param clusterId id of the cluster
- * @param memberId id of this member
- * @param name name of this member
- * @param initialMembers the members that the cluster began with; a member that isn't among them
- *     joins
- * @param clientUrls URLs that this member announces to clients
- * @param dataDirectory directory of this member alone
- * @param wal where and how the Raft log is written
- * @param listenPeerUrls where other members may connect: at least one, all of one scheme; port 0 =
- *     any free one
- * @param peerTls TLS between members, all of them; null for plain text
- * @param heartbeatInterval how often a leader sends heartbeats and checks its quorum
- * @param electionTimeout how long a follower waits for the leader before it campaigns, at least
- * @param slowApplyThreshold applying an entry for longer than this is logged
- * @param limits sizes of log and write path
- * @param mvccLimits sizes of the store
- * @param watchLimits sizes of the watch store
- * @param backgroundTasks what a member does of its own accord
+ * @param clusterId the cluster ID
+ * @param memberId the ID of this member
+ * @param name the name of this member
+ * @param initialMembers the initial cluster; a member that is not listed joins an existing cluster
+ * @param clientUrls the advertised client URLs
+ * @param dataDirectory the data directory, used by this member only
+ * @param wal the location and durability of the Raft log
+ * @param listenPeerUrls the peer URLs to listen on: at least one, all with the same scheme; port 0
+ *     selects a free port
+ * @param peerTls the TLS configuration of all peer connections, or null for plaintext
+ * @param heartbeatInterval how often the leader sends heartbeats and checks its quorum
+ * @param electionTimeout the minimum time that a follower waits for the leader before it campaigns
+ * @param slowApplyThreshold entries that take longer than this to apply are logged
+ * @param limits the limits of the Raft log and the write path
+ * @param mvccLimits the limits of the MVCC store
+ * @param watchLimits the limits of the watchable store
+ * @param backgroundTasks the leader's periodic tasks
  */
 public record RaftMemberConfig(
     long clusterId,
@@ -57,17 +56,17 @@ public record RaftMemberConfig(
     listenPeerUrls = List.copyOf(listenPeerUrls);
   }
 
-  /** Whether this member is a founder; any other one joins. */
+  /** Returns whether this member belongs to the initial cluster, as opposed to joining later. */
   public boolean isInitialMember() {
     return initialMembers.stream().anyMatch(initialMember -> initialMember.id() == memberId);
   }
 
-  /** Whether this member listens for peers on Unix domain sockets instead of TCP. */
+  /** Returns whether this member listens for peers on Unix domain sockets instead of TCP. */
   public boolean listensOnUnixSockets() {
     return Urls.isUnix(listenPeerUrls.get(0));
   }
 
-  /** The same as another member, in a cluster that was founded by others. */
+  /** Returns a copy with another cluster ID, member ID and initial cluster. */
   public RaftMemberConfig withIdentity(
       long newClusterId, long newMemberId, List<PeerInfo> newInitialMembers) {
     return new RaftMemberConfig(
@@ -89,7 +88,7 @@ public record RaftMemberConfig(
         backgroundTasks);
   }
 
-  /** Longest wait of a request: 5 s and two election timeouts. */
+  /** Returns the request timeout: 5 s plus two election timeouts, as in etcd. */
   public Duration requestTimeout() {
     return Duration.ofSeconds(5).plus(electionTimeout.multipliedBy(2));
   }

@@ -1,9 +1,9 @@
 /**
- * The immutable configuration that a member starts with: IDs, addresses, timeouts and size limits.
+ * The configuration that a member starts with: IDs, addresses, timeouts and size limits.
  *
- * <p>Values only, immutable, checked in their constructors; {@link
- * io.tidemark.raftcore.config.MemberEnvironment} holds the two functions that a process brings.
- * Anyone may depend on it; it depends on the limits of the store and of the watches alone.
+ * <p>Contains immutable values that are validated in their constructors, and the two process-level
+ * dependencies in {@link io.tidemark.raftcore.config.MemberEnvironment}. Any package may depend on
+ * this one.
  */
 @NullMarked
 package io.tidemark.raftcore.config;

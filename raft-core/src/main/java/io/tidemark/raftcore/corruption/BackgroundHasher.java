@@ -14,17 +14,18 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Hashes of this member's data, made in short slices with long pauses, one at a time. The newest
- * few are kept, so that whoever asks again is answered at once.
+ * Computes KV hashes of the local store for the corruption check, one at a time, throttled to short
+ * slices with long pauses. The eight most recent hashes are cached, so a repeated request returns
+ * immediately.
  *
- * <p>Any thread may ask; it opens a view at most. Hashing is done on a thread of its own.
+ * <p>Thread-safe. A request at most opens a read view; the hashing runs on a dedicated executor.
  */
 public final class BackgroundHasher implements AutoCloseable {
   private static final int CACHE_SIZE = 8;
   private static final int ROWS_PER_STEP = 256;
   private static final long SLICE_NANOS = TimeUnit.MILLISECONDS.toNanos(4);
 
-  /** Pauses are so many times as long as the slices before them. */
+  /** The pause after a slice is this many times as long as the slice. */
   private static final int PAUSE_TO_WORK_RATIO = 4;
 
   private final Supplier<ReadView> views;
@@ -32,7 +33,7 @@ public final class BackgroundHasher implements AutoCloseable {
   private final Consumer<RuntimeException> errorHandler;
   private final Object lock = new Object();
 
-  /** The eldest goes. */
+  /** Recent hashes; the oldest is evicted first. */
   @GuardedBy("lock")
   private final Map<PeerHashKvRequest, PeerHashKvResponse> cache = new LinkedHashMap<>();
 
@@ -43,10 +44,10 @@ public final class BackgroundHasher implements AutoCloseable {
   private boolean closed;
 
   /**
-   * Nothing is hashed yet.
+   * Creates a hasher.
    *
-   * @param executor one thread
-   * @param errorHandler hears when the store can't be read
+   * @param executor a single-threaded executor
+   * @param errorHandler notified if reading the store fails
    */
   public BackgroundHasher(
       Supplier<ReadView> views,
@@ -57,7 +58,11 @@ public final class BackgroundHasher implements AutoCloseable {
     this.errorHandler = errorHandler;
   }
 
-  /** The hash if it is known; otherwise it is begun if that is possible now. */
+  /**
+   * Returns the cached hash. On a miss, starts hashing if possible and returns {@code Retry}, or
+   * returns {@code Unavailable} if the store has been compacted past the request's compact
+   * revision.
+   */
   public PeerHashKvResponse getOrStart(PeerHashKvRequest request) {
     synchronized (lock) {
       PeerHashKvResponse cached = cache.get(request);
@@ -132,7 +137,7 @@ public final class BackgroundHasher implements AutoCloseable {
     }
   }
 
-  /** Nothing more is hashed; a slice that is waiting lets go of its view when its time comes. */
+  /** Stops hashing. A slice that is already scheduled still runs and then closes its view. */
   @Override
   public void close() {
     synchronized (lock) {

@@ -12,14 +12,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Has the leader compare what the members hold, at one revision and under one compact revision:
- * after each compaction, and now and then if that was asked for. Whose data differs from the
- * majority's gets the alarm of corruption, as in etcd; without a majority it is everybody's.
+ * Compares the members' KV hashes at one revision and compact revision, like etcd's {@code
+ * corruptionChecker}. The leader runs the check after each compaction and, if configured,
+ * periodically.
  *
- * <p>A compaction in the middle of a comparison ends it without a word; the next one follows.
+ * <p>A CORRUPT alarm is raised for each member whose hash differs from the majority's, or for the
+ * whole cluster if no majority agrees. A compaction during a check silently aborts it; the next
+ * check covers the new compact revision.
  */
 public final class CorruptionChecker {
-  /** Nothing hangs on the tick but when a comparison begins. */
+  /**
+   * The interval between calls to {@link #tick}. It only determines how promptly a check starts.
+   */
   public static final Duration TICK = Duration.ofMillis(200);
 
   private static final Logger LOG = LoggerFactory.getLogger(CorruptionChecker.class);
@@ -46,7 +50,7 @@ public final class CorruptionChecker {
     this.lastPeriodicCheckNanos = lastCompactCheckNanos;
   }
 
-  /** Looks whether a comparison is due. */
+  /** Starts a check if one is due and this member is the leader. */
   public void tick() {
     if (checkInProgress || !context.isLeader()) {
       return;
@@ -109,9 +113,9 @@ public final class CorruptionChecker {
   }
 
   /**
-   * Compares this member with the others, once, whoever leads.
+   * Compares this member's hash with those of its peers once. Works on followers too.
    *
-   * @return the members that hold something else; those that can't be compared are left out
+   * @return the IDs of the members whose hash differs; members that cannot be compared are omitted
    */
   public static CompletableFuture<List<Long>> findMismatches(HashCheckContext context) {
     return HashCheckRound.run(context.currentRequest(), context.memberIds(), context, () -> true)

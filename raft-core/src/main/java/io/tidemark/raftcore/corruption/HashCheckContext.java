@@ -6,29 +6,27 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
-/** What comparing members needs of the member that does it. Calls don't block. */
+/** The member functions that the corruption check uses. No method blocks. */
 public interface HashCheckContext {
-  /** This member's id. */
   long localMemberId();
 
-  /** All members, this one included. */
+  /** Returns the IDs of the members to compare, including this one. */
   List<Long> memberIds();
 
-  /** Whether this member leads. */
   boolean isLeader();
 
-  /** What to ask for now: this member's revision and compact revision. */
+  /** Returns a hash request for this member's current revision and compact revision. */
   PeerHashKvRequest currentRequest();
 
-  /** Asks a member; this one, too. */
+  /** Requests the KV hash of a member, which may be the local one. */
   CompletableFuture<PeerHashKvResponse> fetchHash(long member, PeerHashKvRequest request);
 
-  /** Raises the alarm of corruption for a member; 0 for all. */
+  /** Raises the CORRUPT alarm for a member, or for the whole cluster if {@code member} is 0. */
   void raiseCorruptAlarm(long member);
 
-  /** Runs a task some time later on {@link #executor}. */
+  /** Runs a task on {@link #executor} after a short delay. */
   void retryLater(Runnable task);
 
-  /** The thread that owns what compares. */
+  /** Returns the single thread on which the check runs. */
   Executor executor();
 }

@@ -6,13 +6,13 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What different hashes of the same say about members.
+ * The result of comparing the members' KV hashes.
  *
- * @param corruptMemberIds the members outside the majority, ascending; 0 alone if there is no
- *     majority that agrees
+ * @param corruptMemberIds the members that disagree with the majority, in ascending order; the
+ *     single ID 0 if the hashes differ and no majority agrees
  */
 record HashCheckResult(List<Long> corruptMemberIds) {
-  /** In doubt about who is right, all are meant. */
+  /** The alarm's member ID when the corrupt member cannot be identified, as in etcd. */
   private static final long ALL_MEMBERS = 0;
 
   HashCheckResult {
@@ -20,10 +20,10 @@ record HashCheckResult(List<Long> corruptMemberIds) {
   }
 
   /**
-   * Judges.
+   * Determines the corrupt members.
    *
-   * @param hashes of those that gave one, ascending by id
-   * @param members how many there are
+   * @param hashes the hashes that were received, by member ID
+   * @param members the cluster size
    */
   static HashCheckResult of(Map<Long, Integer> hashes, int members) {
     Map<Integer, List<Long>> membersByHash = new HashMap<>();

@@ -12,12 +12,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 
 /**
- * One question to all members, put again and again to those that are still at it. Who doesn't
- * answer, or is behind, is given up once nobody is at work any more and some further looks have
- * brought nothing. Thread: the one of its ways.
+ * Collects the KV hashes of all members for one request, polling those that are still hashing.
+ * Unreachable or lagging members are skipped after several polls in which no member is hashing.
+ * Confined to the executor of its {@link HashCheckContext}.
  */
 final class HashCheckRound {
-  /** Looks without anybody at work after which the rest is given up. */
+  /** The round ends after more than this many consecutive polls in which no member is hashing. */
   private static final int MAX_IDLE_POLLS = 5;
 
   private final PeerHashKvRequest request;
@@ -40,10 +40,10 @@ final class HashCheckRound {
   }
 
   /**
-   * Asks until all has been said, or until it mustn't go on.
+   * Polls the members until the round is complete or {@code shouldContinue} returns false.
    *
-   * @return the hash of each member that gave one; completes on the thread of its ways, empty if
-   *     the round was broken off
+   * @return the received hashes by member ID, or an empty map if the round was aborted; completes
+   *     on the context's executor
    */
   static CompletableFuture<Map<Long, Integer>> run(
       PeerHashKvRequest request,
@@ -86,7 +86,7 @@ final class HashCheckRound {
     }
   }
 
-  /** Takes note of an answer; true if the member is at work. */
+  /** Records a response and returns whether the member is still hashing. */
   private boolean recordResponse(long id, PeerHashKvResponse response) {
     return response.accept(
         new PeerHashKvResponse.Visitor<>() {

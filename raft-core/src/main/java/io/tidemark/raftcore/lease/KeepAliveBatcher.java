@@ -14,18 +14,21 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The member's side of renewals: all that wait share the next question to the leader.
+ * Batches a member's lease keep-alives into renewal requests to the leader.
  *
- * <p>A few wait until the last question is answered. A crowd doesn't: the leader answers many
- * questions at once, and who comes too late for that waits for its next entry. A question that
- * fails is asked again at the next leader event or tick, until the deadline of those who wait.
- * Bound: requests; policy: refuse with "too many requests". Thread-safe; never blocks.
+ * <p>A small batch waits until no request is in flight. A large batch is pipelined, because the
+ * leader puts many requests into one log entry and a request that misses it must wait for the next.
+ * A failed request is retried on the next leader event or tick, until the deadline of its
+ * keep-alives.
+ *
+ * <p>Tracks at most 262,144 keep-alives and rejects more with "too many requests". Thread-safe;
+ * never blocks.
  */
 public final class KeepAliveBatcher {
   private static final int MAX_WAITERS = 1 << 18;
   private static final int MAX_LEASES_PER_REQUEST = 2048;
 
-  /** As many have a question of their own while others are out. */
+  /** The smallest batch that is sent while other requests are in flight. */
   private static final int MIN_PIPELINED_BATCH = 64;
 
   private static final int MAX_IN_FLIGHT_REQUESTS = 32;
@@ -41,18 +44,18 @@ public final class KeepAliveBatcher {
   @GuardedBy("this")
   private final Deque<Waiter> byDeadline = new ArrayDeque<>();
 
-  /** Questions that aren't answered, the oldest first. */
+  /** Requests in flight, oldest first. */
   @GuardedBy("this")
   private final Deque<RenewRequest> inFlight = new ArrayDeque<>();
 
-  /** The last question failed: no use asking before something changes. */
+  /** Set when a request fails. Nothing is sent until the next tick or leader event. */
   @GuardedBy("this")
   private boolean backingOff;
 
   @GuardedBy("this")
   private @Nullable EtcdError closeError;
 
-  /** Requests that last at most {@code timeout}. */
+  /** Creates a batcher whose keep-alives fail after {@code timeout}. */
   public KeepAliveBatcher(
       RenewalTransport transport,
       BooleanSupplier hasLeader,
@@ -80,7 +83,10 @@ public final class KeepAliveBatcher {
     return waiter.future;
   }
 
-  /** A leader came or became ready. Open questions are asked again: the old one may only hang. */
+  /**
+   * Handles a leader being elected or becoming ready. Requests in flight are resent, because the
+   * old leader may never respond.
+   */
   public void onLeaderEvent() {
     synchronized (this) {
       while (!inFlight.isEmpty()) {
@@ -90,7 +96,7 @@ public final class KeepAliveBatcher {
     maybeSend(true);
   }
 
-  /** Called several times a second: ends what is overdue, asks again what failed. */
+  /** Fails timed-out keep-alives and retries failed requests. Called several times a second. */
   public void tick() {
     long now = System.nanoTime();
     List<Waiter> expired = new ArrayList<>();
@@ -108,7 +114,7 @@ public final class KeepAliveBatcher {
     maybeSend(true);
   }
 
-  /** Fails all that wait and all that come. */
+  /** Fails all pending and future keep-alives. */
   public void close() {
     List<Waiter> all;
     synchronized (this) {
@@ -155,7 +161,7 @@ public final class KeepAliveBatcher {
       }
     }
     if (!succeeded || ttls == null) {
-      return; // asked again at the next event or tick
+      return; // retried on the next leader event or tick
     }
     completions.execute(
         () -> {
@@ -166,7 +172,7 @@ public final class KeepAliveBatcher {
     maybeSend(false);
   }
 
-  /** To the front, in order. */
+  /** Puts the unfinished waiters of a request back at the head of the queue, in order. */
   @GuardedBy("this")
   private void requeue(RenewRequest request) {
     for (int i = request.waiters.size() - 1; i >= 0; i--) {
@@ -185,7 +191,7 @@ public final class KeepAliveBatcher {
     }
   }
 
-  /** Known by its identity: the same waiters may be asked for twice. */
+  /** Compared by identity, because a resent request may have the same waiters. */
   private static final class RenewRequest {
     final List<Waiter> waiters = new ArrayList<>();
   }

@@ -2,23 +2,22 @@ package io.tidemark.raftcore.lease;
 
 import io.tidemark.api.errors.EtcdError;
 
-/** What became of a request to renew a lease. */
+/** The result of a lease keep-alive. */
 public sealed interface KeepAliveResult {
-  /** One method per kind. */
+  /** Visits each result type. */
   interface Visitor<R> {
     R renewed(Renewed renewed);
 
     R failed(Failed failed);
   }
 
-  /** Calls the method for this kind. */
   <R> R accept(Visitor<R> visitor);
 
   /**
-   * The log holds the renewal.
+   * The renewal is committed to the log.
    *
-   * @param ttlSeconds the granted time to live, from a moment after the request came; 0 if there is
-   *     no such lease
+   * @param ttlSeconds the granted TTL, counted from a time after the request arrived; 0 if the
+   *     lease does not exist
    */
   record Renewed(long ttlSeconds) implements KeepAliveResult {
     @Override
@@ -27,7 +26,7 @@ public sealed interface KeepAliveResult {
     }
   }
 
-  /** It isn't known to be renewed. */
+  /** The keep-alive failed. The lease may or may not have been renewed. */
   record Failed(EtcdError error) implements KeepAliveResult {
     @Override
     public <R> R accept(Visitor<R> visitor) {

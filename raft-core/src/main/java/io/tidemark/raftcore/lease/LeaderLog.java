@@ -4,14 +4,17 @@ import com.google.protobuf.ByteString;
 import io.tidemark.raftcore.peer.SubmitResult;
 import java.util.concurrent.CompletableFuture;
 
-/** The log of a member that may lead. Calls don't block. */
+/** The {@link Lessor}'s access to the local Raft log. No method blocks. */
 public interface LeaderLog {
   /**
-   * The term in which this member leads and has applied everything from before that term; -1 when
-   * it doesn't.
+   * Returns the current term if this member is the leader and has applied all entries of earlier
+   * terms, otherwise -1.
    */
   long readyLeaderTerm();
 
-  /** Tries once to append an entry here; done when it is applied here. Never exceptional. */
+  /**
+   * Appends an entry to the local log, without retrying. The future completes when the entry has
+   * been applied locally or the attempt has failed; it never completes exceptionally.
+   */
   CompletableFuture<SubmitResult> submit(ByteString entry);
 }

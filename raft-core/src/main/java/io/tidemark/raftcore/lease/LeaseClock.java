@@ -3,51 +3,55 @@ package io.tidemark.raftcore.lease;
 import java.util.function.LongSupplier;
 
 /**
- * The lease clock, in milliseconds, as this member knows it: the newest time that the log tells,
- * and what has passed since it was heard.
+ * This member's estimate of the cluster's lease clock, in milliseconds: the last time recorded in
+ * the log plus the real time elapsed since that entry was applied.
  *
- * <p>It runs at the pace of real time while somebody leads, and never ahead of the clock that a
- * leader before had: what passes between a leader's last word and its successor isn't counted. So a
- * lease may get some time as a present, and none loses any. While this member leads, its own
- * entries don't set the clock: each would take away the time that it needed to be applied.
- * Thread-safe.
+ * <p>A new leader resumes from the last logged time, so the time between the old leader's last
+ * entry and the new leader's start is not counted. A failover may therefore extend a lease but
+ * never shortens one. On the leader, applied entries do not reset the clock, because each reset
+ * would subtract that entry's commit latency. Thread-safe.
  */
 public final class LeaseClock {
   private final LongSupplier nanoTime;
   private volatile Anchor anchor;
   private boolean isLeader;
 
-  /** A clock that stands at {@code loggedMillis} now. */
+  /** Creates a clock that currently reads {@code loggedMillis}. */
   public LeaseClock(LongSupplier nanoTime, long loggedMillis) {
     this.nanoTime = nanoTime;
     this.anchor = new Anchor(loggedMillis, nanoTime.getAsLong());
   }
 
-  /** The time now. */
+  /** Returns the current lease time in milliseconds. */
   public long now() {
     Anchor from = anchor;
     return from.clock + (nanoTime.getAsLong() - from.nanos) / 1_000_000;
   }
 
-  /** The time of this machine that the clock is measured by, in nanoseconds from anywhere. */
+  /**
+   * Returns the reading of the underlying monotonic clock, in nanoseconds from an arbitrary origin.
+   */
   long nanos() {
     return nanoTime.getAsLong();
   }
 
-  /** The log tells a time. Thread: apply. */
+  /**
+   * Sets the clock to a time from an applied entry, unless this member is the leader. Called on the
+   * apply thread.
+   */
   public synchronized void onLoggedTime(long loggedMillis) {
     if (!isLeader) {
       anchor = new Anchor(loggedMillis, nanoTime.getAsLong());
     }
   }
 
-  /** This member leads from now on; everything before its term is applied. */
+  /** Switches to leader mode. Called once all entries of earlier terms have been applied. */
   synchronized void promote(long loggedMillis) {
     isLeader = true;
     anchor = new Anchor(loggedMillis, nanoTime.getAsLong());
   }
 
-  /** This member doesn't lead any more. */
+  /** Switches to follower mode. */
   synchronized void demote() {
     isLeader = false;
   }

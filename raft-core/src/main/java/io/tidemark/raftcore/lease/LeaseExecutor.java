@@ -1,10 +1,13 @@
 package io.tidemark.raftcore.lease;
 
-/** The one thread that owns a {@link Lessor}. After close tasks are dropped. Any thread. */
+/**
+ * The single thread to which a {@link Lessor} is confined. Tasks may be submitted from any thread
+ * and are dropped after shutdown.
+ */
 public interface LeaseExecutor {
-  /** Runs a task after those that came before. */
+  /** Runs a task in submission order. */
   void execute(Runnable task);
 
-  /** Runs a task after a while. */
+  /** Runs a task after a delay of {@code nanos} nanoseconds. */
   void schedule(Runnable task, long nanos);
 }

@@ -6,10 +6,11 @@ import java.util.TreeMap;
 import java.util.function.LongPredicate;
 
 /**
- * Lease ids by the time at which somebody should look at them, in slots of 100 ms.
+ * Orders lease IDs by the time of their next expiry check, in 100 ms slots. Comparable to etcd's
+ * {@code LeaseExpiredNotifier}.
  *
- * <p>A renewal costs nothing here: a lease that turns out to live on is put back under its new
- * time. About 12 bytes a lease. One thread.
+ * <p>Renewals do not update the queue: a lease that is still alive when checked is added again
+ * under its new expiry time. Uses about 12 bytes per lease. Not thread-safe.
  */
 final class LeaseExpiryQueue {
   private static final long SLOT_MILLIS = 100;
@@ -22,12 +23,12 @@ final class LeaseExpiryQueue {
     size = 0;
   }
 
-  /** How many ids wait, those of leases that have ended since included. */
+  /** Returns the number of queued IDs, including those of leases that no longer exist. */
   long size() {
     return size;
   }
 
-  /** Look at the lease when the clock shows {@code millis}, or up to a slot later. */
+  /** Schedules a check of the lease at lease time {@code millis}, rounded up to the next slot. */
   void add(long millis, long id) {
     slots
         .computeIfAbsent(Math.floorDiv(millis + SLOT_MILLIS - 1, SLOT_MILLIS), s -> new Slot())
@@ -35,7 +36,7 @@ final class LeaseExpiryQueue {
     size++;
   }
 
-  /** Takes out what is due, one after the other, until the visitor says false. */
+  /** Removes each due ID and passes it to the visitor, until the visitor returns false. */
   void drainDue(long now, LongPredicate visitor) {
     long due = Math.floorDiv(now, SLOT_MILLIS);
     boolean more = true;

@@ -7,7 +7,10 @@ import io.tidemark.statemachine.lease.LeaseChanges;
 import io.tidemark.statemachine.lease.LeaseTable;
 import java.util.concurrent.atomic.LongAdder;
 
-/** Counts what this member has applied, and what it has renewed as a leader. Thread-safe. */
+/**
+ * Counts the lease changes that this member has applied and the renewals that it has served as the
+ * leader. Thread-safe.
+ */
 public final class LeaseMetrics {
   private final LongAdder granted = new LongAdder();
   private final LongAdder revoked = new LongAdder();
@@ -15,15 +18,15 @@ public final class LeaseMetrics {
   private final LongAdder renewed = new LongAdder();
   private final BucketHistogram ttls = BucketHistogram.exponential(1, 2, 24);
 
-  /** Counters whose times to live, in seconds, are a histogram of that registry. */
+  /** Creates the counters and registers the histogram of granted TTLs, in seconds. */
   public LeaseMetrics(MetricRegistry registry) {
     registry.register("etcd_debugging_lease_ttl_total", ttls);
   }
 
   /**
-   * Counts an entry. Thread: apply.
+   * Records the lease changes of an applied entry. Called on the apply thread.
    *
-   * @param leases as they are after it
+   * @param leases the lease table after the entry
    */
   public void record(LeaseChanges changes, LeaseTable leases) {
     granted.add(changes.granted().size());
@@ -37,27 +40,27 @@ public final class LeaseMetrics {
     }
   }
 
-  /** This member, as the leader, has answered so many renewals of leases that live. */
+  /** Records renewals of existing leases that this member served as the leader. */
   void recordRenewals(int leases) {
     renewed.add(leases);
   }
 
-  /** Leases granted since the member started. */
+  /** Returns the number of leases granted since startup. */
   public long granted() {
     return granted.sum();
   }
 
-  /** Leases revoked since then, expired ones included. */
+  /** Returns the number of leases revoked since startup, including expired ones. */
   public long revoked() {
     return revoked.sum();
   }
 
-  /** Leases that expired since then. */
+  /** Returns the number of leases that expired since startup. */
   public long expired() {
     return expired.sum();
   }
 
-  /** Renewals since then, while this member led. */
+  /** Returns the number of renewals that this member served as the leader since startup. */
   public long renewed() {
     return renewed.sum();
   }

@@ -2,14 +2,14 @@ package io.tidemark.raftcore.lease;
 
 import io.tidemark.statemachine.lease.LeaseTable;
 
-/** What the log has made of the leases so far. Any thread. */
+/** Read access to the applied lease state. Thread-safe. */
 public interface LeaseState {
-  /** The present table; it is another one after a snapshot was brought in. */
+  /** Returns the current lease table. Installing a snapshot replaces the instance. */
   LeaseTable leases();
 
   /**
-   * Whether applying refuses to end leases at present, as it does under a CORRUPT alarm: proposing
-   * it would be vain, for every lease and again and again.
+   * Returns whether the state machine currently rejects lease expiry, as it does under a CORRUPT
+   * alarm. The lessor then proposes no expiries, since they would fail repeatedly.
    */
   boolean isExpiryBlocked();
 }

@@ -27,44 +27,52 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The leader's work for leases: puts renewals, its clock and expired leases into the log, in
- * entries of their own that pass by everything the proposer has waiting.
+ * Drives lease renewal and lease expiry on the leader, like etcd's {@code lessor}. Appends
+ * renewals, lease clock checkpoints and expiries to the log in dedicated entries that bypass the
+ * proposer's queue.
  *
- * <p>At most one entry is in flight. A renewal is proposed at once if there is none, and otherwise
- * joins the next entry, so commit latency bounds the entry rate. An expiry is therefore always
- * evaluated against a table that holds every renewal this leader has logged, and renewals go first.
- * On a member that doesn't lead it only looks whether it does. All state belongs to the lease
- * thread; {@link #renew} and {@link #onApplied} may be called from any.
+ * <p>At most one entry is in flight. A renewal is proposed immediately if there is none, and
+ * otherwise joins the next entry, so commit latency bounds the entry rate. An expiry is therefore
+ * always evaluated against a table that holds every renewal this leader has logged. Within an
+ * entry, renewals precede expiries. On a follower, the lessor only polls for leadership.
+ *
+ * <p>All state is confined to the lease thread. {@link #renew} and {@link #onApplied} may be called
+ * from any thread.
  */
 public final class Lessor {
-  /** How often expired leases are looked for. */
+  /** The interval between checks for expired leases. */
   public static final long TICK_MILLIS = 100;
 
-  /** The longest time between two words of the clock while there are leases. */
+  /** The maximum interval between lease clock checkpoints in the log while any lease exists. */
   private static final long CLOCK_CHECKPOINT_MILLIS = 1000;
 
-  /** Some milliseconds on the apply thread. */
+  /** Limits the apply time of an entry to a few milliseconds. */
   private static final int MAX_RENEWALS_PER_ENTRY = 2048;
 
-  /** Each deletes its keys on the apply thread, so an entry holds it up for some milliseconds. */
+  /** Each expiry deletes keys on the apply thread; this limits an entry to a few milliseconds. */
   private static final int MAX_EXPIRIES_PER_ENTRY = 128;
 
   /**
-   * Entries with expiries leave this often, on average, so that a crowd that ends together, at more
-   * than ten thousand a second, leaves time for everything else on the log and on the apply thread.
+   * The average interval between entries with expiries. It rate-limits a mass expiry to a little
+   * over 10,000 leases per second, which leaves capacity for other work in the log and on the apply
+   * thread.
    */
   private static final long EXPIRY_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(11);
 
-  /** What a pause of this member or of its disk has cost is made up for; longer times are not. */
+  /**
+   * How far the expiry schedule may fall behind, after a process or disk pause, and still catch up.
+   */
   private static final long MAX_CATCH_UP_NANOS = 10 * EXPIRY_INTERVAL_NANOS;
 
-  /** No stall is shorter, whatever the election time-out: the time between two ticks isn't one. */
+  /**
+   * Lower bound of the stall threshold, so that the gap between two ticks is not taken for a stall.
+   */
   private static final long MIN_STALL_NANOS = TimeUnit.MILLISECONDS.toNanos(3 * TICK_MILLIS);
 
-  /** No lease may end later than a second after an election that it has waited for. */
+  /** Caps a new leader's grace period: an overdue lease must expire within 1 s of the election. */
   private static final long MAX_GRACE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  /** The ids of ended leases wait for their time, unless they outnumber the others by so many. */
+  /** The expiry queue is rebuilt when its stale IDs outnumber the live leases by this many. */
   private static final int MAX_STALE_IDS = 4096;
 
   private static final long NOT_LEADER = -1;
@@ -82,17 +90,17 @@ public final class Lessor {
 
   private final LeaseExpiryQueue expiryQueue = new LeaseExpiryQueue();
 
-  /** Grants whose time the log doesn't know yet. */
+  /** Granted leases whose start time has not been written to the log yet. */
   private final Deque<Renewal> unloggedGrants = new ArrayDeque<>();
 
   private long term = NOT_LEADER;
   private long sequence;
   private @Nullable InFlightEntry inFlight;
 
-  /** When the last entry with expiries was due; it may have left a little later. */
+  /** The scheduled time of the last entry with expiries, which may have been submitted later. */
   private long lastExpiryNanos;
 
-  /** The last entry had no room for all that was over. */
+  /** Whether expired leases remained that did not fit into the last entry. */
   private boolean moreExpired;
 
   private long lastLoggedClock;
@@ -100,14 +108,15 @@ public final class Lessor {
   private long noExpiryUntilNanos;
 
   /**
-   * A keeper that isn't started.
+   * Creates a lessor, which stays idle until {@link #tick} finds that this member is the leader.
    *
-   * @param electionTimeout the election time-out; a new leader ends no lease for so long, a second
-   *     at most, and who sleeps for half of it waits as long before it believes its clock again
-   * @param incarnationId names this run's entries; its sequence is ignored, and the entries' own
-   *     are negative
-   * @param executor one thread, the owner of this object
-   * @param metrics hear of renewals
+   * @param electionTimeout determines two grace periods without expiries: one election timeout (at
+   *     most 1 s) after becoming leader, and half of one after the lease thread has stalled for
+   *     that long
+   * @param incarnationId the member ID and incarnation for the lessor's entries; its sequence
+   *     number is ignored, as lessor entries use negative ones
+   * @param executor the thread to which the lessor is confined
+   * @param metrics counts renewals
    */
   public Lessor(
       LeaderLog log,
@@ -130,36 +139,44 @@ public final class Lessor {
     this.lastExpiryNanos = lastStepNanos - EXPIRY_INTERVAL_NANOS;
   }
 
-  /** Renews leases, from now on. Exceptional when this member couldn't; ask again then. */
+  /**
+   * Renews leases as of the current lease time.
+   *
+   * @return a future with the granted TTL of each lease in seconds, or 0 for an unknown lease;
+   *     fails with {@link LeaseRenewalException} if the caller should retry
+   */
   public CompletableFuture<long[]> renew(long[] ids) {
     CompletableFuture<long[]> future = renewalQueue.add(ids, clock::now);
     wakeUp();
     return future;
   }
 
-  /** An entry was applied here, with effect on leases or proposed by this keeper. Thread: apply. */
+  /**
+   * Handles an applied entry if it grants leases or was proposed by this lessor. Called on the
+   * apply thread.
+   */
   public void onApplied(AppliedEntry entry) {
     boolean own =
         entry.id().memberId() == incarnationId.memberId()
             && entry.id().incarnation() == incarnationId.incarnation()
-            && entry.id().sequence() < 0; // the others are the proposer's
+            && entry.id().sequence() < 0; // non-negative ones are the proposer's
     List<Long> granted = entry.leases().granted();
     if (own || !granted.isEmpty()) {
       executor.execute(() -> handleApplied(entry, own, granted));
     }
   }
 
-  /** Looks whether this member leads, and does what is due. Thread: lease. */
+  /** Checks for a leadership change and submits any due work. Called on the lease thread. */
   public void tick() {
     step();
   }
 
-  /** Fails everything that waits, and all that comes. Thread: any. */
+  /** Fails all queued and future renewals. May be called from any thread. */
   public void close() {
     renewalQueue.close();
   }
 
-  /** Has the lease thread look whether there is something to do. Thread: any. */
+  /** Schedules a check for pending work on the lease thread. May be called from any thread. */
   public void wakeUp() {
     if (pollScheduled.compareAndSet(false, true)) {
       executor.execute(this::poll);
@@ -169,7 +186,8 @@ public final class Lessor {
   private void step() {
     long now = clock.nanos();
     if (now - lastStepNanos > stallNanos) {
-      // We slept; so did those who came with renewals. Let them in first.
+      // This process stalled, and so did incoming keep-alives. Let them arrive before expiring
+      // leases.
       deferExpiries(stallNanos);
     }
     lastStepNanos = now;
@@ -206,9 +224,12 @@ public final class Lessor {
       return;
     }
     LeaseTable leases = state.leases();
-    clock.promote(leases.clock() + 1); // followers set theirs only when the log's moves
-    renewalQueue.failAll(); // their times are of the clock before; they come again
-    deferExpiries(newLeaderGraceNanos); // who had nobody to renew with has to find this one first
+    // Add 1 ms, because followers reset their clocks only when the logged time changes.
+    clock.promote(leases.clock() + 1);
+    // Queued renewals carry times from before the clock was reset; their senders will retry.
+    renewalQueue.failAll();
+    // Clients could not renew without a leader, so give them time to reach the new one.
+    deferExpiries(newLeaderGraceNanos);
     lastLoggedClock = clock.now() - CLOCK_CHECKPOINT_MILLIS;
     leases.forEach(
         (id, lease) -> {
@@ -219,7 +240,7 @@ public final class Lessor {
         });
   }
 
-  /** Sees to it that the lease is looked at when it may be over. */
+  /** Schedules an expiry check for the time at which the lease's TTL runs out. */
   private void scheduleExpiry(long id, Lease lease) {
     long now = clock.now();
     expiryQueue.add(now + lease.remainingMillis(now), id);
@@ -231,7 +252,8 @@ public final class Lessor {
       for (long id : granted) {
         Lease lease = leases.find(id);
         if (lease != null) {
-          // Even if it has a time: that may be of an earlier lease with its id.
+          // Log the start time even if one is recorded: it may belong to an earlier lease with the
+          // same ID.
           unloggedGrants.add(new Renewal(id, clock.now()));
           scheduleExpiry(id, lease);
         }
@@ -251,7 +273,7 @@ public final class Lessor {
     }
   }
 
-  /** For tests: how many ids wait to be looked at. Thread: lease. */
+  /** Returns the size of the expiry queue. For tests; called on the lease thread. */
   long expiryQueueSize() {
     return expiryQueue.size();
   }
@@ -273,7 +295,8 @@ public final class Lessor {
       return;
     }
     if (!expiries.isEmpty()) {
-      // Who comes late goes on by the plan, or a busy machine would slow the crowd down.
+      // Schedule expiry batches at a fixed rate, not with a fixed delay, so that late ticks do not
+      // lower throughput.
       boolean onSchedule = untilNextExpiry > -MAX_CATCH_UP_NANOS;
       lastExpiryNanos = onSchedule ? lastExpiryNanos + EXPIRY_INTERVAL_NANOS : nanos;
       moreExpired = expiries.size() >= MAX_EXPIRIES_PER_ENTRY;
@@ -283,7 +306,8 @@ public final class Lessor {
 
   private void submitEntry(List<LeaseExpiry> expiries) {
     List<RenewalQueue.RenewalBatch> batches = renewalQueue.take(MAX_RENEWALS_PER_ENTRY);
-    long clockMillis = clock.now(); // after them: no renewal is later than its entry
+    // Read the clock after taking the renewals, so that none is later than its entry.
+    long clockMillis = clock.now();
     List<Renewal> all = new ArrayList<>();
     batches.forEach(batch -> batch.addTo(all));
     List<Renewal> grants = new ArrayList<>();
@@ -320,7 +344,10 @@ public final class Lessor {
     step();
   }
 
-  /** What is over at {@code now}; the log has the last word. */
+  /**
+   * Returns the leases that are expired at {@code now}. The state machine checks each again at
+   * apply time.
+   */
   private List<LeaseExpiry> findExpired(long now) {
     List<LeaseExpiry> expired = new ArrayList<>();
     LeaseTable leases = state.leases();
@@ -338,7 +365,7 @@ public final class Lessor {
             return true;
           }
           expired.add(new LeaseExpiry(term, now, id, lease.renewedAt()));
-          // Looked at again in case this attempt comes to nothing.
+          // Check the lease again later in case this expiry is not applied.
           expiryQueue.add(now + CLOCK_CHECKPOINT_MILLIS, id);
           return expired.size() < MAX_EXPIRIES_PER_ENTRY;
         });
@@ -347,7 +374,7 @@ public final class Lessor {
 
   private void onSubmitResult(InFlightEntry entry, SubmitResult result) {
     if (inFlight != entry) {
-      return; // given up when the term changed
+      return; // already failed when the term changed
     }
     inFlight = null;
     List<CommandResult> results = entry.results;
@@ -364,7 +391,10 @@ public final class Lessor {
     step();
   }
 
-  /** Those for which there was no room in the entry come first in the next. */
+  /**
+   * Requeues the expiries that exceeded the entry's apply budget, so that they go first in the next
+   * entry.
+   */
   private void requeueExpiries(List<LeaseExpiry> expiries, List<CommandResult> results) {
     for (int i = 0; i < expiries.size(); i++) {
       if (results.get(i) instanceof CommandResult.Rejected rejected
@@ -375,7 +405,7 @@ public final class Lessor {
     }
   }
 
-  /** An entry on its way. */
+  /** A submitted entry whose result is pending. */
   private static final class InFlightEntry {
     final long sequence;
     final List<RenewalQueue.RenewalBatch> batches;

@@ -11,9 +11,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
 
 /**
- * Renewals that wait for the leader's next entry, in groups as they were asked for.
+ * Queues the renewal requests that wait for the leader's next lease entry, one batch per request.
  *
- * <p>Bound: leases; policy: refuse, and the member that asked tries again. Thread-safe.
+ * <p>Holds at most 524,288 lease IDs; when full, it rejects the request and the requesting member
+ * retries. Thread-safe.
  */
 final class RenewalQueue {
   private static final int MAX_QUEUED_LEASES = 1 << 19;
@@ -28,9 +29,10 @@ final class RenewalQueue {
   private boolean closed;
 
   /**
-   * A group; its future completes with the granted TTL of each lease, 0 for none.
+   * Queues a batch. The future completes with the granted TTL of each lease, or 0 for an unknown
+   * lease.
    *
-   * @param clock read under the lock, so that {@link #failAll} gets all that have an earlier
+   * @param clock read under the lock, so that {@link #failAll} catches every batch with an earlier
    *     reading
    */
   synchronized CompletableFuture<long[]> add(long[] ids, LongSupplier clock) {
@@ -47,7 +49,10 @@ final class RenewalQueue {
     return queue.isEmpty();
   }
 
-  /** Takes whole groups, at least one if there is one, up to about {@code maxLeases} leases. */
+  /**
+   * Removes whole batches with up to {@code maxLeases} leases in total. The first batch is taken
+   * even if it is larger.
+   */
   synchronized List<RenewalBatch> take(int maxLeases) {
     List<RenewalBatch> taken = new ArrayList<>();
     int count = 0;
@@ -60,12 +65,12 @@ final class RenewalQueue {
     return taken;
   }
 
-  /** Fails all that wait. */
+  /** Fails all queued batches. */
   void failAll() {
     take(Integer.MAX_VALUE).forEach(RenewalBatch::failAll);
   }
 
-  /** Fails all that wait, and all that come. */
+  /** Fails all queued and future batches. */
   void close() {
     synchronized (this) {
       closed = true;
@@ -74,9 +79,9 @@ final class RenewalQueue {
   }
 
   /**
-   * Leases that were asked for together.
+   * The leases of one renewal request.
    *
-   * @param clock when that was
+   * @param clock the lease time at which the request was queued
    */
   record RenewalBatch(long[] ids, long clock, CompletableFuture<long[]> future) {
     void addTo(List<Renewal> renewals) {
@@ -85,7 +90,10 @@ final class RenewalQueue {
       }
     }
 
-    /** Reads this group's share of what applying gave; tells how many of its leases live. */
+    /**
+     * Completes the batch with its share of the applied TTLs and returns how many of its leases
+     * exist.
+     */
     int complete(ByteBuffer ttls) {
       long[] batchTtls = new long[ids.length];
       int alive = 0;

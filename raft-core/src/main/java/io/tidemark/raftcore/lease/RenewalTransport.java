@@ -2,12 +2,14 @@ package io.tidemark.raftcore.lease;
 
 import java.util.concurrent.CompletableFuture;
 
-/** Who renews leases: this member's keeper, or the leader's over the peer port. */
+/** Sends lease renewals to the leader's {@link Lessor}, in process or by peer RPC. */
 @FunctionalInterface
 public interface RenewalTransport {
   /**
-   * Asks once. Gives the granted TTL of each lease, 0 for none; exceptional when nobody could tell,
-   * and then it may be asked again freely.
+   * Sends one renewal request, without retrying.
+   *
+   * @return a future with the granted TTL of each lease, or 0 for an unknown lease; fails if the
+   *     outcome is unknown, in which case retrying is safe
    */
   CompletableFuture<long[]> renew(long[] ids);
 }

@@ -1,10 +1,10 @@
 /**
- * What a leader does for leases, and how every member reaches it: the lease clock, renewals, the
- * finding that a lease is over.
+ * The lease clock, the forwarding of keep-alives to the leader, and the leader's detection of lease
+ * expiry.
  *
- * <p>Proposes and never decides: whether a lease lives is a matter of the log. Knows no Ratis; the
- * way into the log is {@link io.tidemark.raftcore.lease.LeaderLog}. Used by {@code
- * io.tidemark.raftcore}, which owns the thread {@code tidemark-<member>-lease}.
+ * <p>This package only proposes; the state machine decides whether a lease is alive. It reaches the
+ * log through {@link io.tidemark.raftcore.lease.LeaderLog} and does not depend on Ratis. Used by
+ * {@code io.tidemark.raftcore}, which owns the thread {@code tidemark-<member>-lease}.
  */
 @NullMarked
 package io.tidemark.raftcore.lease;

@@ -9,26 +9,28 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * The next step from a configuration towards the member table. One at a time: a configuration that
- * is half-way is never far from either end, and each step keeps a majority of known members.
+ * The next step that moves the Raft configuration towards the member table. Each step adds or
+ * removes at most one voter, so the majorities of consecutive configurations always overlap.
  */
 sealed interface ConfChangeStep {
-  /** Sets the configuration. */
+  /** Replaces the Raft configuration. */
   record SetConfiguration(Set<Long> voters, Set<Long> learners) implements ConfChangeStep {}
 
-  /** Has one of these lead, so that it can remove this member. */
+  /**
+   * Transfers leadership to one of the candidates, so that the new leader can remove this member.
+   */
   record TransferLeadership(Collection<Long> candidates) implements ConfChangeStep {}
 
-  /** Nothing can be done now; these members wait until they show up. */
+  /** Does nothing until one of the absent members is running. */
   record AwaitMembers(List<Long> absent) implements ConfChangeStep {}
 
   /**
-   * The step of a leader.
+   * Computes the leader's next step.
    *
-   * @param self the leader
-   * @param current its configuration, settled
+   * @param self the leader's ID
+   * @param current the leader's configuration, which must not be joint
    * @param table the member table
-   * @param running members that were seen running; the others aren't added yet
+   * @param running the members that were seen running; others are not added yet
    */
   static ConfChangeStep next(long self, ConfState current, List<Member> table, Set<Long> running) {
     Set<Long> targetVoters = new TreeSet<>(Long::compareUnsigned);
@@ -64,9 +66,9 @@ sealed interface ConfChangeStep {
   }
 
   /**
-   * Without learners that were removed, and with one voter less or more at most: a new leader of
-   * Ratis's leaves a joint configuration that isn't committed, which is safe for no larger step.
-   * The leader itself stays.
+   * Drops removed learners and then removes or promotes at most one voter, never the leader itself.
+   * A new Ratis leader leaves a joint configuration even if it is uncommitted, which is safe only
+   * for single-voter changes.
    */
   private static SetConfiguration removeOrPromoteOne(
       long self, ConfState current, Set<Long> voters, Set<Long> learners) {

@@ -9,14 +9,15 @@ import java.util.Optional;
 import java.util.function.LongPredicate;
 
 /**
- * What the leader checks before a change of the members is proposed, in etcd's order (contract
- * section 2.12): whether enough voters have started, whether enough are healthy, whether a learner
- * is in sync. A peer is active if it is connected and has responded within an election timeout, and
- * healthy if it is also stable. Any thread.
+ * Runs the leader's checks before a membership change is proposed, in etcd's order: whether enough
+ * voters have started, whether enough are healthy, and whether a learner is in sync.
+ *
+ * <p>A peer is active if it is connected and has responded within an election timeout, and healthy
+ * if it is also stable. Thread-safe.
  *
  * @param stable whether a peer has had no outage for the health interval; see {@link
  *     PeerHealthTracker}
- * @param members the member table of the leader
+ * @param members the leader's member table
  */
 public record ConfChangeValidator(
     long self, ReplicationGroup group, LongPredicate stable, List<Member> members)
@@ -41,7 +42,7 @@ public record ConfChangeValidator(
     }
     boolean voter = members.stream().anyMatch(m -> m.getID() == remove.id() && !m.getIsLearner());
     if (!voter || !isActive(remove.id())) {
-      return Optional.empty(); // it takes no part in the quorum as it is
+      return Optional.empty(); // the member does not contribute to the quorum anyway
     }
     return healthyVoterCount() - 1 < 1 + (voterCount() - 1) / 2 ? UNHEALTHY : Optional.empty();
   }

@@ -9,12 +9,13 @@ import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 
 /**
- * Waits until the configuration has followed a change that was applied: whoever is told that a
- * member is removed may stop it at once, and that must not cost the rest their majority.
+ * Delays the response to a membership change until the Raft configuration reflects it. An operator
+ * may stop a removed member as soon as the response arrives, and that must not cost the cluster its
+ * quorum.
  *
- * <p>Judged on the timer thread, where steps begin too: so no step of an older table, which might
- * still add the member that was removed, goes unseen. At most one waiter for each unanswered
- * request.
+ * <p>Waiters are evaluated on the timer thread, which also starts configuration changes. A change
+ * based on an older member table, which might still add the removed member, therefore cannot be
+ * missed. Holds at most one waiter per pending request.
  */
 public final class ConfChangeWaiter {
   private final ReplicationGroup group;
@@ -31,12 +32,12 @@ public final class ConfChangeWaiter {
       MemberChange change, long deadlineNanos, CompletableFuture<Boolean> future) {}
 
   /**
-   * One without waiters.
+   * Creates an instance with no waiters.
    *
-   * @param changeInProgress whether this member is just changing the configuration
-   * @param selfRemoved whether this member itself has left the configuration
+   * @param changeInProgress whether this member is currently changing the configuration
+   * @param selfRemoved whether this member has left the configuration
    * @param timer the thread that calls {@link #tick}
-   * @param completions runs what hangs on the futures
+   * @param completions completes the futures
    */
   public ConfChangeWaiter(
       long self,
@@ -53,10 +54,13 @@ public final class ConfChangeWaiter {
     this.completions = completions;
   }
 
-  /** Completes with true once the change is in force, with false at the deadline. */
+  /**
+   * Returns a future that completes with true once the change is in effect, or with false at the
+   * deadline.
+   */
   public CompletableFuture<Boolean> await(MemberChange change, long deadlineNanos) {
     if (change instanceof MemberChange.Add || change instanceof MemberChange.Update) {
-      return CompletableFuture.completedFuture(true); // in force where it was applied
+      return CompletableFuture.completedFuture(true); // these take effect when they are applied
     }
     Waiter waiter = new Waiter(change, deadlineNanos, new CompletableFuture<>());
     synchronized (this) {
@@ -66,7 +70,10 @@ public final class ConfChangeWaiter {
     return waiter.future();
   }
 
-  /** Ends the waits that are over. Thread: timer. */
+  /**
+   * Completes the waiters whose change is in effect or whose deadline has passed. Called on the
+   * timer thread.
+   */
   public void tick() {
     List<Waiter> all;
     synchronized (this) {
@@ -81,7 +88,7 @@ public final class ConfChangeWaiter {
     }
   }
 
-  /** Ends all waits. */
+  /** Completes all waiters immediately. */
   public void close() {
     List<Waiter> all;
     synchronized (this) {
@@ -102,7 +109,7 @@ public final class ConfChangeWaiter {
         new MemberChange.Visitor<>() {
           @Override
           public Boolean add(MemberChange.Add add) {
-            return true; // it may start whenever it likes
+            return true; // the new member may start at any time
           }
 
           @Override
@@ -117,7 +124,7 @@ public final class ConfChangeWaiter {
 
           @Override
           public Boolean update(MemberChange.Update update) {
-            return true; // it took effect where it was applied
+            return true; // took effect when it was applied
           }
 
           @Override

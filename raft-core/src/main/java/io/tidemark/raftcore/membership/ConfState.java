@@ -3,11 +3,11 @@ package io.tidemark.raftcore.membership;
 import java.util.Set;
 
 /**
- * Ratis's configuration at one moment, as this member's log has it.
+ * A snapshot of the Raft configuration in this member's log, like etcd's {@code raftpb.ConfState}.
  *
- * @param voters members that count for a majority
- * @param learners members that only receive
- * @param outgoing members of the configuration that is being replaced; empty once it is
+ * @param voters the members that count towards a quorum
+ * @param learners the non-voting members
+ * @param outgoing the members of the old configuration during joint consensus, otherwise empty
  */
 public record ConfState(Set<Long> voters, Set<Long> learners, Set<Long> outgoing) {
   public ConfState {
@@ -16,12 +16,12 @@ public record ConfState(Set<Long> voters, Set<Long> learners, Set<Long> outgoing
     outgoing = Set.copyOf(outgoing);
   }
 
-  /** Whether no change is under way. */
+  /** Returns whether the configuration is not joint. */
   public boolean isStable() {
     return outgoing.isEmpty();
   }
 
-  /** Whether a member is in the configuration, or in the one being replaced. */
+  /** Returns whether a member is in the current or the outgoing configuration. */
   public boolean contains(long id) {
     return voters.contains(id) || learners.contains(id) || outgoing.contains(id);
   }

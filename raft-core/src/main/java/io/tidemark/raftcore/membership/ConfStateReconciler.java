@@ -13,11 +13,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the group's configuration in line with the member table while this member leads: one step
- * at a time, tried again until done. A new member is added when its process shows up, so that one
- * that never comes costs nobody the quorum.
+ * Reconciles the Raft configuration with the member table while this member is the leader, one
+ * {@link ConfChangeStep} at a time, retrying until they match. A new member is added only once its
+ * process is running, so a member that never starts cannot cost the cluster its quorum.
  *
- * <p>Thread: one, given at construction; {@link #tick} is called on it.
+ * <p>Confined to the executor given at construction, on which {@link #tick} must be called.
  */
 public final class ConfStateReconciler {
   private static final Logger LOG = LoggerFactory.getLogger(ConfStateReconciler.class);
@@ -32,11 +32,11 @@ public final class ConfStateReconciler {
   private volatile boolean changeInProgress;
 
   /**
-   * One that has done nothing yet.
+   * Creates a reconciler.
    *
-   * @param memberTable the member table as it was last applied
-   * @param runningProbe asks whether a member runs; never completes exceptionally
-   * @param executor the one that owns this object
+   * @param memberTable supplies the last applied member table
+   * @param runningProbe checks whether a member is running; never completes exceptionally
+   * @param executor the single thread to which the reconciler is confined
    */
   public ConfStateReconciler(
       long self,
@@ -52,13 +52,14 @@ public final class ConfStateReconciler {
   }
 
   /**
-   * Whether a step is under way that began with an older table, perhaps. Exact on the owner thread.
+   * Returns whether a step is in progress, possibly one based on an older member table. Exact only
+   * on the reconciler's executor.
    */
   public boolean isChangeInProgress() {
     return changeInProgress;
   }
 
-  /** Looks whether there is something to do, and begins it. */
+  /** Starts the next step, if one is needed and none is in progress. */
   public void tick() {
     if (!group.isLeaderReady()) {
       running.clear();
@@ -99,7 +100,7 @@ public final class ConfStateReconciler {
         done.thenAcceptAsync(
             succeeded -> {
               changeInProgress = false;
-              running.clear(); // whoever wasn't added may be gone again
+              running.clear(); // probe again: a member may have stopped meanwhile
               if (succeeded) {
                 tick();
               }

@@ -14,11 +14,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Gives a learner its vote once it has caught up, while this member leads: when it holds within one
- * look what the leader held at the look before. Nine tenths of the log, which etcd's users are
- * asked for, may leave it hours behind. Under the rules of strict reconfiguration, one at a time.
+ * Promotes learners that have caught up, one at a time and subject to the strict reconfiguration
+ * check, while this member is the leader.
  *
- * <p>Thread: one, given at construction; {@link #tick} is called on it, once a second or so.
+ * <p>A learner has caught up when it has replicated the leader's last index as of the previous
+ * tick. etcd's criterion for manual promotion, 90% of the log, can leave a learner hours behind.
+ *
+ * <p>Confined to the executor given at construction, on which {@link #tick} is called about once a
+ * second.
  */
 public final class LearnerAutoPromoter {
   private static final Logger LOG = LoggerFactory.getLogger(LearnerAutoPromoter.class);
@@ -29,17 +32,17 @@ public final class LearnerAutoPromoter {
   private final Function<MemberChange, CompletableFuture<Boolean>> propose;
   private final Executor executor;
 
-  /** How far each learner has to come, by its id. */
+  /** The index that each learner must reach by the next tick, by member ID. */
   private final Map<Long, Long> targetIndexes = new HashMap<>();
 
   private boolean proposalInFlight;
 
   /**
-   * One that has looked at nothing yet.
+   * Creates a promoter.
    *
-   * @param memberTable the member table as it was last applied
-   * @param propose proposes a change; completes, never exceptionally, with whether it was applied
-   * @param executor the one that owns this object
+   * @param memberTable supplies the last applied member table
+   * @param propose proposes a change; completes with whether it was applied, never exceptionally
+   * @param executor the single thread to which the promoter is confined
    */
   public LearnerAutoPromoter(
       long self,
@@ -54,7 +57,7 @@ public final class LearnerAutoPromoter {
     this.executor = executor;
   }
 
-  /** Looks whether a learner has caught up, and has it promoted. */
+  /** Proposes the promotion of a learner that has caught up, if there is one. */
   public void tick() {
     if (!group.isLeaderReady()) {
       targetIndexes.clear();
@@ -86,7 +89,7 @@ public final class LearnerAutoPromoter {
     MemberChange.Promote promote = new MemberChange.Promote(learner, true);
     // As in etcd, the health interval does not apply to promotions.
     if (promote.accept(new ConfChangeValidator(self, group, id -> true, members)).isPresent()) {
-      return; // not now; it is looked at again
+      return; // retried on a later tick
     }
     LOG.atInfo()
         .addKeyValue("local-member-id", Long.toHexString(self))

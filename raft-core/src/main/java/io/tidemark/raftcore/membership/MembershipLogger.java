@@ -9,16 +9,16 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.spi.LoggingEventBuilder;
 
 /**
- * Logs changes of the member table with etcd's messages. It compares tables, so that changes that
- * arrive inside a snapshot are logged too. Stateless.
+ * Logs changes to the member table with etcd's messages. It compares whole tables, so changes that
+ * arrive in a snapshot are logged too. Stateless.
  *
- * @param clusterId this member's cluster
- * @param self this member's id
+ * @param clusterId the cluster ID
+ * @param self the local member ID
  */
 public record MembershipLogger(long clusterId, long self) {
   private static final Logger LOG = LoggerFactory.getLogger(MembershipLogger.class);
 
-  /** Logs the table that was found in the store at start. */
+  /** Logs the members recovered from the store at startup. */
   public void logRecovered(List<Member> table) {
     table.forEach(
         member ->

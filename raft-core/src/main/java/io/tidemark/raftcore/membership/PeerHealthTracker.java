@@ -30,7 +30,7 @@ public final class PeerHealthTracker {
   private boolean joined;
 
   /**
-   * The health interval is five election timeouts, and at most 5 s.
+   * Creates a tracker whose health interval is five election timeouts, at most 5 s.
    *
    * @param nanoClock a monotonic clock, in nanoseconds
    */
@@ -47,7 +47,7 @@ public final class PeerHealthTracker {
    * Records the current outages. Called several times a second.
    *
    * @param peers the IDs of the other members
-   * @param hasLeader whether this member knows a leader
+   * @param hasLeader whether this member has a known leader
    */
   public void sample(Collection<Long> peers, boolean hasLeader) {
     long now = nanoClock.getAsLong();
@@ -63,7 +63,10 @@ public final class PeerHealthTracker {
     }
   }
 
-  /** Whether the health interval has passed since this member joined and the peer's last outage. */
+  /**
+   * Returns whether the health interval has passed since this member joined and since the peer's
+   * last outage.
+   */
   public boolean isStable(long id) {
     return nanoClock.getAsLong() - lastOutageNanos.getOrDefault(id, joinedNanos) >= intervalNanos;
   }

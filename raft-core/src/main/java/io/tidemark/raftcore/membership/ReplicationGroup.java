@@ -4,38 +4,49 @@ import java.util.Collection;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
-/** The replicating group as membership needs it. Any thread; nothing blocks. */
+/**
+ * The operations on the Raft group that membership management needs. Thread-safe; no method blocks.
+ */
 public interface ReplicationGroup {
-  /** Whether this member leads and has applied everything of earlier terms. */
+  /** Returns whether this member is the leader and has applied all entries of earlier terms. */
   boolean isLeaderReady();
 
-  /** The configuration that this member's log has. */
+  /** Returns the latest configuration in this member's log. */
   ConfState confState();
 
   /**
-   * Replaces the configuration, if this member leads. Completes, never exceptionally, with whether
-   * the new one is in force; false after a time-out may still become true.
+   * Replaces the configuration, provided that this member is the leader.
+   *
+   * @return a future with whether the new configuration is in effect; never completes
+   *     exceptionally. After a timeout it holds false, although the change may still take effect.
    */
   CompletableFuture<Boolean> setConfiguration(Set<Long> voters, Set<Long> learners);
 
-  /** Makes the most advanced of some voters lead. Never completes exceptionally. */
+  /**
+   * Transfers leadership to the most up-to-date candidate. The future never completes
+   * exceptionally.
+   */
   CompletableFuture<Boolean> transferLeadership(Collection<Long> candidates);
 
-  /** Whether a member answered this leader within an election timeout. */
+  /** Returns whether a member has responded to this leader within an election timeout. */
   boolean isRecentlyActive(long id);
 
   /**
-   * Whether this leader has a replication stream to a member that has not failed since the member's
-   * last response. Unlike {@link #isRecentlyActive}, it stays true for a member that is only slow.
+   * Returns whether this leader has a replication stream to a member that has not failed since the
+   * member's last response. Unlike {@link #isRecentlyActive}, it stays true for a member that is
+   * only slow.
    */
   boolean isConnected(long id);
 
-  /** The newest index of this member's log. */
+  /** Returns the last index of this member's log. */
   long lastIndex();
 
-  /** Whether a member's log reaches an index, as this leader knows it. */
+  /** Returns whether this leader's match index for a member is at least {@code index}. */
   boolean hasReplicated(long id, long index);
 
-  /** Whether a member holds nine tenths of this leader's log or more, as etcd wants it. */
+  /**
+   * Returns whether a member has replicated at least 90% of this leader's log, which is etcd's
+   * criterion for learner promotion.
+   */
   boolean isCaughtUp(long id);
 }

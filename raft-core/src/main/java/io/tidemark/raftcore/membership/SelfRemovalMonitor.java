@@ -10,26 +10,28 @@ import java.util.function.LongFunction;
 import java.util.function.Supplier;
 
 /**
- * Finds out when a removed member may go: when the configuration is rid of it. Before that its vote
- * may be needed to remove it.
+ * Detects that this member was removed and decides when it may stop. It must keep running until it
+ * has left the Raft configuration, because its vote may be needed to commit its own removal.
  *
- * <p>A member that was down when it was removed hears of it from nobody; when it has known no
- * leader for a while, it asks the others. Thread: one, given at construction; {@link
- * #outOfConfiguration} any.
+ * <p>A member that was down when it was removed receives no notification, so a member that has had
+ * no leader for a while polls its peers.
+ *
+ * <p>Confined to the executor given at construction, except for {@link #markRemoved}, {@link
+ * #isRemoved} and {@link #isOutOfConfiguration}.
  */
 public final class SelfRemovalMonitor {
-  /** Time for the last answers to reach their callers, as etcd takes it. */
+  /** Grace period for the last responses to reach their clients, as in etcd. */
   private static final long SHUTDOWN_GRACE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private static final long POLL_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
-  /** What another member says of this one. */
+  /** This member's status as reported by a peer. */
   public enum RemovalStatus {
-    /** It belongs to the cluster, or the other one can't tell. */
+    /** This member belongs to the cluster, or the peer could not provide its status. */
     MEMBER,
-    /** It was removed, and is still in the configuration. */
+    /** This member was removed from the member table but is still in the Raft configuration. */
     REMOVAL_PENDING,
-    /** It was removed, and the configuration has done without it since. */
+    /** This member was removed from both the member table and the Raft configuration. */
     REMOVED
   }
 
@@ -49,7 +51,7 @@ public final class SelfRemovalMonitor {
   private long outOfConfigurationNanos;
   private boolean notified;
 
-  /** How a member asks and goes. */
+  /** The member functions that the monitor uses to poll peers and to shut down. */
   public record Dependencies(
       Supplier<List<Long>> peerIds,
       LongFunction<CompletableFuture<RemovalStatus>> fetchStatus,
@@ -57,10 +59,11 @@ public final class SelfRemovalMonitor {
       Runnable onRemoved) {}
 
   /**
-   * One that knows of nothing.
+   * Creates a monitor.
    *
-   * @param leaderlessTimeoutNanos how long this member may know no leader before it asks
-   * @param executor the one that owns this object
+   * @param leaderlessTimeoutNanos how long this member may be without a leader before it polls its
+   *     peers
+   * @param executor the single thread to which the monitor is confined
    */
   public SelfRemovalMonitor(
       long self,
@@ -79,22 +82,28 @@ public final class SelfRemovalMonitor {
     this.lastPollNanos = System.nanoTime();
   }
 
-  /** This member's own table says that it was removed. Any thread. */
+  /**
+   * Records that the local member table lists this member as removed. May be called from any
+   * thread.
+   */
   public void markRemoved() {
     removed = true;
   }
 
-  /** Whether this member was removed, as far as it knows. */
+  /** Returns whether this member's removal has been detected. */
   public boolean isRemoved() {
     return removed;
   }
 
-  /** Whether the configuration is rid of this member. */
+  /** Returns whether this member has left the Raft configuration. */
   public boolean isOutOfConfiguration() {
     return outOfConfiguration;
   }
 
-  /** Looks whether it is time to go. */
+  /**
+   * Checks the removal status, polling peers if necessary, and calls {@code onRemoved} once this
+   * member may stop.
+   */
   public void tick() {
     long now = System.nanoTime();
     if (outOfConfiguration) {
@@ -120,8 +129,8 @@ public final class SelfRemovalMonitor {
   }
 
   /**
-   * The group was closed under this member. Completes with whether that is because it left. Thread:
-   * the owner.
+   * Handles Ratis closing the Raft group. The future completes with true if this member was
+   * removed. Must be called on the monitor's executor.
    */
   public CompletableFuture<Boolean> onGroupClosed() {
     if (removed) {

@@ -6,8 +6,8 @@ import java.util.concurrent.atomic.DoubleAdder;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * A histogram in Prometheus's sense: how many values were at most so large. Thread-safe; a reader
- * may see a value in a bucket before it sees it in the sum.
+ * A Prometheus-style histogram with fixed, inclusive upper bucket bounds. Thread-safe; a reader may
+ * see an observation in its bucket before it appears in the sum.
  */
 public final class BucketHistogram implements Metric {
   private final double[] bounds;
@@ -20,7 +20,10 @@ public final class BucketHistogram implements Metric {
     Arrays.setAll(counts, i -> new LongAdder());
   }
 
-  /** Bounds that begin with {@code start}, each {@code factor} times the one before. */
+  /**
+   * Returns a histogram with {@code count} bounds, starting at {@code start} and growing by {@code
+   * factor}.
+   */
   public static BucketHistogram exponential(double start, double factor, int count) {
     double[] bounds = new double[count];
     double bound = start;
@@ -44,7 +47,7 @@ public final class BucketHistogram implements Metric {
     observe((System.nanoTime() - start) / 1e9);
   }
 
-  /** Number of bounds. */
+  /** Returns the number of bounds, excluding {@code +Inf}. */
   public int size() {
     return bounds.length;
   }
@@ -53,7 +56,9 @@ public final class BucketHistogram implements Metric {
     return bounds[index];
   }
 
-  /** Values of one bucket alone; the last one holds what is above all bounds. */
+  /**
+   * Returns the non-cumulative count of one bucket. Index {@link #size} is the {@code +Inf} bucket.
+   */
   public long count(int index) {
     return counts[index].sum();
   }

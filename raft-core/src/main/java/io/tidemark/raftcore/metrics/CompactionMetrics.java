@@ -28,8 +28,8 @@ public final class CompactionMetrics {
   }
 
   /**
-   * A compaction up to {@code revision} was applied; reports it once its history is removed. Does
-   * not block.
+   * Called when a compaction at {@code revision} has been applied. Records and logs it once the
+   * history has been physically removed. Does not block.
    */
   public void onScheduled(MvccStore store, long revision) {
     long startNanos = System.nanoTime();

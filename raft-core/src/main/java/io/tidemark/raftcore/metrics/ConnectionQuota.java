@@ -8,9 +8,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Limits the open connections of one listener, and logs and counts those rejected. It is asked on
- * the thread that accepts, so a burst cannot hold descriptors while it waits for an event loop.
- * Thread-safe; never blocks.
+ * Limits the number of open connections of one listener, and logs and counts rejections. It is
+ * checked on the accept thread, so a burst of connections cannot hold file descriptors while
+ * waiting for an event loop. Thread-safe; never blocks.
  */
 public final class ConnectionQuota {
   private static final Logger LOG = LoggerFactory.getLogger(ConnectionQuota.class);
@@ -21,9 +21,9 @@ public final class ConnectionQuota {
   private final LongAdder rejected = new LongAdder();
 
   /**
-   * A quota of {@code limit} connections.
+   * Creates a quota of {@code limit} connections.
    *
-   * @param listener its name in the log
+   * @param listener the listener's name in log messages
    */
   public ConnectionQuota(String listener, int limit) {
     this.listener = listener;
@@ -31,12 +31,15 @@ public final class ConnectionQuota {
     this.free = new Semaphore(limit);
   }
 
-  /** Whether another connection may be open; if so, {@link #release} must follow its close. */
+  /**
+   * Tries to admit a connection. If this returns true, {@link #release} must be called when the
+   * connection closes.
+   */
   public boolean tryAcquire() {
     return free.tryAcquire();
   }
 
-  /** An acquired connection was closed. */
+  /** Releases the permit of a closed connection. */
   public void release() {
     free.release();
   }
@@ -53,7 +56,7 @@ public final class ConnectionQuota {
                 + " descriptor limit (ulimit -n) and the heap size");
   }
 
-  /** The number of rejected connections since the start. */
+  /** Returns the number of connections rejected since startup. */
   public long rejections() {
     return rejected.sum();
   }

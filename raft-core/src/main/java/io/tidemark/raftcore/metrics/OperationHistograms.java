@@ -12,13 +12,17 @@ public final class OperationHistograms {
   private final Map<String, BucketHistogram> failed = new ConcurrentHashMap<>();
 
   /**
-   * @param histogramFactory creates an empty histogram in seconds
+   * Creates an empty set of histograms.
+   *
+   * @param histogramFactory creates an empty histogram with bounds in seconds
    */
   public OperationHistograms(Supplier<BucketHistogram> histogramFactory) {
     this.histogramFactory = histogramFactory;
   }
 
   /**
+   * Records the duration of an operation.
+   *
    * @param operation one of a fixed set of names, never client input
    */
   public void observe(String operation, boolean success, long nanos) {

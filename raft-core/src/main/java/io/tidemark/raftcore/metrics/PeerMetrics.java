@@ -8,11 +8,14 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * Bytes of messages between this member and each of the others, and what didn't get through; since
- * the start. Without what HTTP/2 and TLS add. Thread-safe.
+ * Counts the message bytes and failures between this member and each peer since startup. Byte
+ * counts exclude HTTP/2 and TLS overhead. Thread-safe.
  */
 public final class PeerMetrics {
-  /** Bounds their memory. A peer opens three connections, so this is ample for any cluster. */
+  /**
+   * Bounds the memory of inbound peer connections. A peer opens three, so this is ample for any
+   * cluster.
+   */
   private static final int MAX_CONNECTIONS = 128;
 
   private final Map<String, Peer> peers = new ConcurrentHashMap<>();
@@ -24,12 +27,12 @@ public final class PeerMetrics {
       new ConnectionQuota(
           "peer", Math.min(MAX_CONNECTIONS, FileDescriptorLimits.ofProcess().peerConnections()));
 
-  /** The quota of the connections that the peer port accepts. */
+  /** Returns the quota for inbound connections on the peer port. */
   public ConnectionQuota connectionQuota() {
     return connections;
   }
 
-  /** What went to and came from one member. */
+  /** The metrics of one peer. */
   public static final class Peer {
     private final LongAdder sent = new LongAdder();
     private final LongAdder received = new LongAdder();
@@ -52,17 +55,17 @@ public final class PeerMetrics {
       return changed;
     }
 
-    /** Whether the last probe reached the peer. */
+    /** Returns whether the last probe reached the peer. */
     public boolean isActive() {
       return active.get();
     }
 
-    /** How often the peer became unreachable. */
+    /** Returns how many times the peer became unreachable. */
     public long disconnects() {
       return disconnects.sum();
     }
 
-    /** A Raft RPC from the peer broke off. */
+    /** Records that an inbound Raft RPC from the peer failed. */
     public void recordReceiveFailure() {
       receiveFailures.increment();
     }
@@ -79,46 +82,43 @@ public final class PeerMetrics {
       return snapshotsReceived;
     }
 
-    /** A message of so many bytes goes there. */
     public void recordSent(long bytes) {
       sent.add(bytes);
     }
 
-    /** A message of so many bytes came from there. */
     public void recordReceived(long bytes) {
       received.add(bytes);
     }
 
-    /** A message got no answer. */
+    /** Records that a request to the peer received no response. */
     public void recordSendFailure() {
       sendFailures.increment();
     }
 
-    /** Bytes sent there. */
     public long sentBytes() {
       return sent.sum();
     }
 
-    /** Bytes received from there. */
     public long receivedBytes() {
       return received.sum();
     }
 
-    /** Messages without an answer. */
     public long sendFailures() {
       return sendFailures.sum();
     }
   }
 
-  /** The counters of a member, by its Ratis id, which is its id in hexadecimal digits. */
+  /**
+   * Returns the metrics of a peer, creating them on first use.
+   *
+   * @param id the Ratis peer ID, which is the member ID in hexadecimal
+   */
   public Peer peer(String id) {
     Peer existing = peers.get(id);
     return existing != null ? existing : peers.computeIfAbsent(id, key -> new Peer());
   }
 
-  /**
-   * This member, as the leader, sent a heartbeat more than two intervals after the previous one.
-   */
+  /** Records that this leader sent a heartbeat more than two intervals after the previous one. */
   public void recordLateHeartbeat() {
     lateHeartbeats.increment();
   }
@@ -127,17 +127,17 @@ public final class PeerMetrics {
     return lateHeartbeats.sum();
   }
 
-  /** Time to fsync each chunk of a received snapshot. */
+  /** Returns the histogram of the time to fsync each chunk of a received snapshot. */
   public BucketHistogram snapshotFsyncSeconds() {
     return snapshotFsyncSeconds;
   }
 
-  /** Time to receive and save a snapshot, from any peer. */
+  /** Returns the histogram of the time to receive and save a snapshot from any peer. */
   public BucketHistogram snapshotSaveSeconds() {
     return snapshotSaveSeconds;
   }
 
-  /** The members that there was anything with. */
+  /** Returns the IDs of the peers that have metrics. */
   public Set<String> peerIds() {
     return Set.copyOf(peers.keySet());
   }

@@ -22,30 +22,34 @@ import org.apache.ratis.metrics.Timekeeper;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One Ratis registry as a name prefix ({@code ratis.<component>.}) in a dropwizard registry.
+ * Maps one Ratis metric registry to a name prefix ({@code ratis.<component>.}) in a Dropwizard
+ * registry.
  *
- * <p>Thread-safe. Several of Ratis's registries of one member may share a prefix; each removes only
- * the names that it made.
+ * <p>Thread-safe. Several Ratis registries of one member may share a prefix; each removes only the
+ * names that it registered.
  */
 final class PrefixedMetricRegistry implements RatisMetricRegistry {
-  /** Ratis's timers of its log, by the names under which they are histograms as well. */
+  /** Maps the Ratis log timers that are also exported as histograms to their histogram names. */
   private static final Map<String, String> HISTOGRAMS =
       Map.of(
           "ratis.log_worker.syncTime", "etcd_disk_wal_fsync_duration_seconds",
           "ratis.log_worker.writelogExecutionTime", "etcd_disk_wal_write_duration_seconds",
           "ratis.log_worker.appendEntryLatency", "tidemark_write_append_seconds");
 
-  /** Its timers of a follower: from a request to the answer, with entries and without. */
+  /**
+   * Matches the per-follower Ratis timers for AppendEntries round trips, with entries or as
+   * heartbeats.
+   */
   private static final Pattern FOLLOWER_TIMER =
       Pattern.compile("ratis\\.log_appender\\.([0-9a-f]+)_latency(_heartbeat)?");
 
   /**
-   * Quantiles are of the last so many. The registry's own choice, samples that fade with time, took
-   * a twentieth of a follower's CPU time under single puts.
+   * Quantiles cover this many recent samples. Dropwizard's default, an exponentially decaying
+   * reservoir, costs too much CPU on the write path.
    */
   private static final int RESERVOIR_SIZE = 1024;
 
-  /** Prometheus works rates out of counts. */
+  /** A no-op meter, since Prometheus derives rates from counts. */
   private static final Meter NO_RATES =
       new Meter() {
         @Override
@@ -57,7 +61,7 @@ final class PrefixedMetricRegistry implements RatisMetricRegistry {
   private final String prefix;
   private final Set<String> names = ConcurrentHashMap.newKeySet();
 
-  /** Ratis asks for some with each entry. */
+  /** Caches timers, because Ratis looks some of them up for every entry. */
   private final Map<String, Timekeeper> timers = new ConcurrentHashMap<>();
 
   PrefixedMetricRegistry(MetricRegistryInfo info, MetricRegistry registry) {
@@ -104,14 +108,12 @@ final class PrefixedMetricRegistry implements RatisMetricRegistry {
         + "\"}";
   }
 
-  /**
-   * Makes what is there from the start: Ratis makes some of its timers when it first needs them.
-   */
+  /** Registers the histograms up front, because Ratis creates some of its timers lazily. */
   static void registerHistograms(MetricRegistry registry) {
     HISTOGRAMS.values().forEach(name -> getOrRegisterHistogram(registry, name));
   }
 
-  /** Stays when Ratis restarts, so that it only grows. */
+  /** Returns the named histogram. It outlives a Ratis restart, so its counts never decrease. */
   private static synchronized BucketHistogram getOrRegisterHistogram(
       MetricRegistry registry, String name) {
     if (registry.getMetrics().get(name) instanceof BucketHistogram existing) {
@@ -120,7 +122,9 @@ final class PrefixedMetricRegistry implements RatisMetricRegistry {
     return registry.register(name, newHistogram(name));
   }
 
-  /** As etcd has them; of what it doesn't have, as those of other stages of a write. */
+  /**
+   * Uses etcd's buckets for etcd's metrics, and the buckets of the other write stages otherwise.
+   */
   private static BucketHistogram newHistogram(String name) {
     if (name.startsWith("etcd_network_peer")) {
       return BucketHistogram.exponential(0.0001, 2, 16);
@@ -130,7 +134,9 @@ final class PrefixedMetricRegistry implements RatisMetricRegistry {
         : BucketHistogram.exponential(0.0001, 2, 20);
   }
 
-  /** Times twice: quantiles under Ratis's name, buckets under the other. */
+  /**
+   * Records each duration twice: in the Ratis timer for quantiles, and in a histogram for buckets.
+   */
   private record HistogramTimekeeper(Timer timer, BucketHistogram histogram) implements Timekeeper {
     @Override
     public Context time() {
@@ -162,7 +168,7 @@ final class PrefixedMetricRegistry implements RatisMetricRegistry {
     String fullName = trackName(name);
     Supplier<T> supplier = gaugeSupplier.get();
     Gauge<T> gauge = supplier::get;
-    registry.remove(fullName); // a restarted division brings a fresh supplier
+    registry.remove(fullName); // a restarted division has a new supplier
     registry.gauge(fullName, () -> gauge);
   }
 

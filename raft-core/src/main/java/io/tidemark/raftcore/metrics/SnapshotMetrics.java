@@ -8,8 +8,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongSupplier;
 
 /**
- * What a member's store, snapshots and log cost, in its registry. Meters show up with {@code
- * _total} after their names. Thread-safe.
+ * Registers and records the metrics of a member's snapshots, Raft log and store memory. Meters are
+ * exported with the suffix {@code _total}. Thread-safe.
  */
 public final class SnapshotMetrics {
   private final MetricRegistry registry;
@@ -19,7 +19,6 @@ public final class SnapshotMetrics {
   private final AtomicInteger installing = new AtomicInteger();
   private final BucketHistogram seconds = BucketHistogram.exponential(0.001, 2, 14);
 
-  /** Metrics of one member. */
   public SnapshotMetrics(MetricRegistry registry) {
     this.registry = registry;
     this.checkpoints = registry.meter("tidemark_snapshot_checkpoints");
@@ -29,7 +28,7 @@ public final class SnapshotMetrics {
     gauge("etcd_server_snapshot_apply_in_progress_total", installing::get);
   }
 
-  /** Adds what the log says of itself; each is asked for whenever somebody looks. */
+  /** Registers the Raft log gauges, which query {@code logStats} on every scrape. */
   public void registerLogGauges(LogStats logStats) {
     gauge("tidemark_raft_log_bytes", logStats::bytes);
     gauge("etcd_disk_wal_write_bytes_total", logStats::writtenBytes);
@@ -38,28 +37,27 @@ public final class SnapshotMetrics {
     gauge("tidemark_snapshot_index", logStats::snapshotIndex);
   }
 
-  /** Adds the memory that the store takes outside the heap. */
+  /** Registers the gauge for the store's off-heap memory. */
   public void registerStoreGauges(LongSupplier memoryBytes) {
     gauge("tidemark_store_memory_bytes", memoryBytes);
   }
 
-  /** A checkpoint was published as the latest snapshot, so long after it was begun. */
+  /** Records that a checkpoint was published as the latest snapshot, and how long that took. */
   public void recordSaved(Duration took) {
     checkpoints.mark();
     seconds.observe(took.toNanos() / 1e9);
   }
 
-  /** A checkpoint failed. */
   public void recordSaveFailure() {
     failures.mark();
   }
 
-  /** A received snapshot begins to replace the store of the running member. */
+  /** Records that a received snapshot has begun to replace the store of the running member. */
   public void recordInstallStarted() {
     installing.incrementAndGet();
   }
 
-  /** It has. */
+  /** Records that a snapshot installation has finished. */
   public void recordInstallFinished() {
     installing.decrementAndGet();
     installs.mark();
@@ -70,21 +68,21 @@ public final class SnapshotMetrics {
     registry.gauge(name, () -> gauge);
   }
 
-  /** The log of a member. Any thread. */
+  /** Statistics of a member's Raft log. Thread-safe. */
   public interface LogStats {
-    /** Bytes that its files take on disk. */
+    /** Returns the size of the log files on disk, in bytes. */
     long bytes();
 
-    /** Bytes appended since the start, without preallocation. */
+    /** Returns the bytes appended since startup, excluding preallocation. */
     long writtenBytes();
 
-    /** The oldest index in it. */
+    /** Returns the first index in the log. */
     long startIndex();
 
-    /** How many of its entries were applied again at the start. */
+    /** Returns the number of entries replayed at startup. */
     long replayedEntries();
 
-    /** Index of the latest snapshot; -1 = none. */
+    /** Returns the index of the latest snapshot, or -1 if there is none. */
     long snapshotIndex();
   }
 }

@@ -11,12 +11,15 @@ public final class SnapshotTransferMetrics {
 
   SnapshotTransferMetrics() {}
 
-  /** A transfer starts; {@link #recordFinished} must follow. */
+  /** Records the start of a transfer. Must be followed by {@link #recordFinished}. */
   public void recordStarted() {
     inFlight.incrementAndGet();
   }
 
-  /** A transfer has ended after {@code nanos}. As in etcd, only successful ones are timed. */
+  /**
+   * Records the end of a transfer that took {@code nanos}. As in etcd, only successful transfers
+   * are timed.
+   */
   public void recordFinished(boolean success, long nanos) {
     if (success) {
       seconds.observe(nanos / 1e9);

@@ -16,12 +16,12 @@ import org.apache.ratis.metrics.RatisMetricRegistry;
 import org.apache.ratis.util.TimeDuration;
 
 /**
- * The {@link MetricRegistries} service that Ratis loads: every Ratis registry becomes a set of
- * names in the dropwizard registry of the member it speaks of.
+ * The {@link MetricRegistries} service that Ratis loads. Routes each Ratis registry to the
+ * Dropwizard registry of the member that it belongs to.
  *
- * <p>Ratis knows one global instance per JVM; members are told apart by a registry's prefix, which
- * is the peer id or {@code <peer id>@<group>}. Registries of nobody we know go to a registry that
- * nobody reads. No reporter is ever started. Thread-safe.
+ * <p>Ratis has one global instance per JVM, so the member is identified by the registry's prefix,
+ * which is {@code <peer id>} or {@code <peer id>@<group>}. Metrics of unregistered peers go to a
+ * fallback registry that is never read. No reporter is started. Thread-safe.
  */
 public final class TidemarkMetricRegistries extends MetricRegistries {
   private static final Map<String, MetricRegistry> MEMBERS = new ConcurrentHashMap<>();
@@ -34,13 +34,13 @@ public final class TidemarkMetricRegistries extends MetricRegistries {
   /** Called by the service loader. */
   public TidemarkMetricRegistries() {}
 
-  /** From now on Ratis's metrics of that peer go to that registry. */
+  /** Routes the Ratis metrics that are subsequently created for a peer to the given registry. */
   public static void register(String peerId, MetricRegistry registry) {
     PrefixedMetricRegistry.registerHistograms(registry);
     MEMBERS.put(peerId, registry);
   }
 
-  /** Ends {@link #register}. */
+  /** Reverses {@link #register}. */
   public static void unregister(String peerId) {
     MEMBERS.remove(peerId);
   }
@@ -93,17 +93,17 @@ public final class TidemarkMetricRegistries extends MetricRegistries {
   public void addReporterRegistration(
       Consumer<RatisMetricRegistry> reporterRegistration,
       Consumer<RatisMetricRegistry> stopReporter) {
-    // The member's registry has its own readers.
+    // No-op: the member's registry is exported separately.
   }
 
   @Override
   public void enableJmxReporter() {
-    // Never: the metrics page is the one way out.
+    // No-op: metrics are exported only through the metrics endpoint.
   }
 
   @Override
   public void enableConsoleReporter(TimeDuration consoleReportRate) {
-    // Never, as above.
+    // No-op: metrics are exported only through the metrics endpoint.
   }
 
   private MetricRegistry registryOf(String prefix) {

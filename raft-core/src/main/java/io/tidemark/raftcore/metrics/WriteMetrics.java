@@ -4,8 +4,9 @@ import com.codahale.metrics.MetricRegistry;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * What the stages of writes cost on one member. One value an entry, not one a command: entries
- * carry whatever waits, and are what is appended, replicated and applied. Thread-safe.
+ * Records the latency of each stage of the write path on one member. Observations are per entry,
+ * not per command, because entries are the unit that is appended, replicated and applied.
+ * Thread-safe.
  */
 public final class WriteMetrics {
   private static final double NANOS_PER_SECOND = 1e9;
@@ -14,7 +15,9 @@ public final class WriteMetrics {
   private final BucketHistogram commit = newLatencyHistogram();
   private final BucketHistogram apply = newLatencyHistogram();
 
-  /** The same with etcd's bounds, under the name that its alert for slow disks reads. */
+  /**
+   * Apply latency again, with etcd's buckets and under the name that etcd's slow-disk alert uses.
+   */
   private final BucketHistogram backendCommit = BucketHistogram.exponential(0.001, 2, 14);
 
   private final BucketHistogram reply = newLatencyHistogram();
@@ -22,7 +25,7 @@ public final class WriteMetrics {
   private final LongAdder failed = new LongAdder();
   private final LongAdder slowApplies = new LongAdder();
 
-  /** Metrics of one member, in its registry. */
+  /** Registers the histograms in the member's registry. */
   public WriteMetrics(MetricRegistry registry) {
     registry.register("tidemark_write_queue_seconds", queue);
     registry.register("tidemark_write_commit_seconds", commit);
@@ -32,54 +35,59 @@ public final class WriteMetrics {
     registry.register("tidemark_write_entry_commands", commands);
   }
 
-  /** From 100 microseconds to 52 seconds, as etcd's histogram of applying. */
+  /**
+   * Returns a histogram from 100 microseconds to 52 seconds, like etcd's apply duration histogram.
+   */
   private static BucketHistogram newLatencyHistogram() {
     return BucketHistogram.exponential(0.0001, 2, 20);
   }
 
   /**
-   * An entry was handed to a leader for the first time.
+   * Records the first submission of an entry to a leader.
    *
-   * @param commandCount commands in it
-   * @param waitedNanos how long its oldest command had waited
+   * @param waitedNanos how long the entry's oldest command was queued
    */
   public void recordSent(int commandCount, long waitedNanos) {
     commands.observe(commandCount);
     queue.observe(waitedNanos / NANOS_PER_SECOND);
   }
 
-  /** An entry of this member's own got from the leader back to this member's apply. */
+  /**
+   * Records the time from submitting one of this member's entries until its local apply started.
+   */
   public void recordCommitted(long nanos) {
     commit.observe(nanos / NANOS_PER_SECOND);
   }
 
-  /** An entry of anybody was applied. */
+  /** Records the apply time of an entry, regardless of which member proposed it. */
   public void recordApplied(long nanos) {
     apply.observe(nanos / NANOS_PER_SECOND);
     backendCommit.observe(nanos / NANOS_PER_SECOND);
   }
 
-  /** The callers of an entry have been told, so long after it was applied. */
+  /**
+   * Records the time from the end of an entry's apply until its callers' futures were completed.
+   */
   public void recordReplied(long nanos) {
     reply.observe(nanos / NANOS_PER_SECOND);
   }
 
-  /** A command ended without being applied here. */
+  /** Counts a proposal that ended without being applied locally. */
   public void recordFailedProposal() {
     failed.increment();
   }
 
-  /** Applying an entry took longer than is wanted. */
+  /** Counts an entry whose apply time exceeded the slow apply threshold. */
   public void recordSlowApply() {
     slowApplies.increment();
   }
 
-  /** Commands that ended without being applied here, since the start. */
+  /** Returns the number of proposals since startup that ended without being applied locally. */
   public long failedProposals() {
     return failed.sum();
   }
 
-  /** Entries whose applying took longer than is wanted, since the start. */
+  /** Returns the number of entries since startup that exceeded the slow apply threshold. */
   public long slowApplies() {
     return slowApplies.sum();
   }

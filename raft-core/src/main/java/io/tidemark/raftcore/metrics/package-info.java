@@ -1,10 +1,9 @@
 /**
- * What a member measures of its log and its writes, and Ratis's own metrics, in the member's
- * dropwizard registry.
+ * Metrics of the write path, Raft log, snapshots and peers, and the bridge that exports Ratis
+ * metrics to the member's Dropwizard registry.
  *
- * <p>Lives here: the service that Ratis finds by {@code ServiceLoader}, counters without a mind of
- * their own, and how many lines of what they count go to the log. Thread-safe; calls come from any
- * Ratis thread.
+ * <p>Ratis finds the bridge through {@code ServiceLoader}. All classes are thread-safe and may be
+ * called from any Ratis thread.
  */
 @NullMarked
 package io.tidemark.raftcore.metrics;

@@ -12,9 +12,9 @@ import org.slf4j.spi.LoggingEventBuilder;
  * Logs changes of this member's role, term and leader with the messages of etcd's Raft library, and
  * counts leader changes.
  *
- * <p>Ratis reports only some of these changes, so they are sampled: at each report and at each
- * tick. A role that lasts less than a tick may be missing; the vote requests and votes are logged
- * regardless. Thread: timer, except {@link #leaderChanges}.
+ * <p>Ratis reports only some of these changes, so the state is sampled on each Ratis event and each
+ * tick. A role that lasts less than a tick may be missed; vote requests and votes are logged
+ * regardless. Confined to the timer thread, except for {@link #leaderChanges}.
  */
 public final class ElectionLogger {
   private static final Logger LOG = LoggerFactory.getLogger(ElectionLogger.class);
@@ -42,7 +42,7 @@ public final class ElectionLogger {
     boolean campaigning = node.isCandidate();
     String newLeader = campaigning ? null : node.leader();
     if (node.term() != newTerm || !node.isRunning()) {
-      return; // the next sample is consistent
+      return; // inconsistent state; wait for the next sample
     }
     if (self.equals(newLeader)) {
       logRole(Role.LEADER, newTerm);
@@ -57,7 +57,7 @@ public final class ElectionLogger {
     term = newTerm;
   }
 
-  /** Leaders that this member has learned of since it started, including the first. Any thread. */
+  /** Returns the number of leaders seen since startup, including the first. Thread-safe. */
   public long leaderChanges() {
     return leaderChanges.get();
   }

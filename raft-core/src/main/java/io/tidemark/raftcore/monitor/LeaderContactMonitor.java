@@ -6,8 +6,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Says in the log when a member hears nothing of its leader's commit index any more, and when it
- * does again: in between, what it serves from its own store may be old. Thread: timer.
+ * Logs when a member stops receiving the leader's commit index, and when contact resumes. In
+ * between, serializable reads may be stale. Confined to the timer thread.
  */
 public final class LeaderContactMonitor {
   private static final Logger LOG = LoggerFactory.getLogger(LeaderContactMonitor.class);
@@ -17,9 +17,9 @@ public final class LeaderContactMonitor {
   private Duration silentFor = Duration.ZERO;
 
   /**
-   * Nothing is wrong yet.
+   * Creates a monitor.
    *
-   * @param threshold the age of the last news from which on it is worth a warning
+   * @param threshold the time without leader contact after which a warning is logged
    */
   public LeaderContactMonitor(String member, Duration threshold) {
     this.member = member;
@@ -27,11 +27,12 @@ public final class LeaderContactMonitor {
   }
 
   /**
-   * Looks at how old the last news is.
+   * Logs a message if leader contact was lost or has resumed since the last call.
    *
-   * @param index the member's own applied index
-   * @param revision revision of its own store
-   * @return whether there is silence now
+   * @param age the time since the last contact
+   * @param index the local applied index
+   * @param revision the revision of the local store
+   * @return whether contact is currently lost
    */
   public boolean check(Duration age, long index, long revision) {
     boolean silent = age.compareTo(threshold) > 0;

@@ -22,9 +22,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Probes the peer port of every other member, and logs and records which are reachable. Raft alone
- * would not tell: followers send each other nothing. At most one probe per peer is in flight.
- * Thread: timer.
+ * Probes the peer port of every other member, and logs and records which are reachable. Raft
+ * traffic alone does not show this, because followers do not contact each other. At most one probe
+ * per peer is in flight. Confined to the timer thread.
  */
 public final class PeerProber {
   private static final Logger LOG = LoggerFactory.getLogger(PeerProber.class);
@@ -42,7 +42,9 @@ public final class PeerProber {
   private final Map<Long, Probe> probes = new HashMap<>();
 
   /**
-   * @param members the ids of the other members
+   * Creates a prober.
+   *
+   * @param members supplies the IDs of the other members
    */
   public PeerProber(
       RaftMemberConfig config,
@@ -95,7 +97,7 @@ public final class PeerProber {
         @Nullable DescribeClusterResponse response, @Nullable Throwable failure) {
       inFlight = false;
       if (probes.get(id) != this) {
-        return; // removed in the meantime
+        return; // the peer was removed meanwhile
       }
       if (response == null) {
         onFailure(RecoveryAdvice.rootCauseMessage(Objects.requireNonNull(failure)));

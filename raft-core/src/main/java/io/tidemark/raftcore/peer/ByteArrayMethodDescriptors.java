@@ -7,7 +7,7 @@ import java.io.InputStream;
 import java.io.UncheckedIOException;
 import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor;
 
-/** Methods whose messages are plain bytes. */
+/** Creates gRPC method descriptors whose requests and responses are byte arrays. */
 final class ByteArrayMethodDescriptors {
   private static final MethodDescriptor.Marshaller<byte[]> BYTES = new ByteArrayMarshaller();
 
@@ -38,10 +38,12 @@ final class ByteArrayMethodDescriptors {
     @Override
     public byte[] parse(InputStream stream) {
       try {
-        // All of an uncompressed message is there. Reading without a length gathers pieces first.
+        // An uncompressed message is fully available. Reading with a known length avoids
+        // intermediate buffers.
         byte[] bytes = new byte[stream.available()];
         if (stream.readNBytes(bytes, 0, bytes.length) != bytes.length || stream.read() != -1) {
-          throw new EOFException("a message of another length than its transport said");
+          throw new EOFException(
+              "message length differs from the length reported by the transport");
         }
         return bytes;
       } catch (IOException e) {

@@ -11,12 +11,15 @@ import org.apache.ratis.thirdparty.io.grpc.stub.ClientCalls;
 import org.apache.ratis.thirdparty.io.grpc.stub.StreamObserver;
 
 /**
- * The one call that needs no knowledge of the cluster: a member asks for what it is to join, and
- * who is there. Fresh (1), id of the member in question (8, 0 for none); answered by a {@link
- * DescribeClusterResponse}.
+ * Request of the {@code Describe} RPC, which returns a {@link DescribeClusterResponse}. It is the
+ * only peer RPC that does not require the cluster ID, so a joining member uses it to discover the
+ * cluster and its members.
  *
- * @param linearizable whether the answer must show everything that was committed before the
- *     question, as far as that can be had in two seconds
+ * <p>Wire format: linearizable flag (1 byte), member ID (8 bytes).
+ *
+ * @param linearizable whether the response should reflect all entries committed before the request;
+ *     the server waits at most two seconds for that
+ * @param memberId the member whose removal status is requested, or 0 for none
  */
 public record DescribeClusterRequest(boolean linearizable, long memberId) {
   static final String SERVICE = "tidemark.cluster.v1";
@@ -25,7 +28,7 @@ public record DescribeClusterRequest(boolean linearizable, long memberId) {
 
   private static final int BYTES = 1 + Long.BYTES;
 
-  /** Asks; exceptional when there is no answer. Doesn't block. */
+  /** Sends this request without blocking. The future fails if the RPC fails. */
   public CompletableFuture<DescribeClusterResponse> send(Channel channel, long timeoutNanos) {
     return unaryCall(channel, METHOD, encode(), callOptions(timeoutNanos))
         .thenApply(DescribeClusterResponse::decode);
@@ -35,7 +38,7 @@ public record DescribeClusterRequest(boolean linearizable, long memberId) {
     return CallOptions.DEFAULT.withDeadlineAfter(Math.max(1, timeoutNanos), TimeUnit.NANOSECONDS);
   }
 
-  /** A call as a future. */
+  /** Starts a unary call and returns its response as a future. */
   static CompletableFuture<byte[]> unaryCall(
       Channel channel,
       MethodDescriptor<byte[], byte[]> method,
@@ -59,7 +62,9 @@ public record DescribeClusterRequest(boolean linearizable, long memberId) {
           @Override
           public void onCompleted() {
             future.completeExceptionally(
-                Status.INTERNAL.withDescription("no answer").asRuntimeException());
+                Status.INTERNAL
+                    .withDescription("call completed without a response")
+                    .asRuntimeException());
           }
         });
     return future;
@@ -70,13 +75,13 @@ public record DescribeClusterRequest(boolean linearizable, long memberId) {
   }
 
   /**
-   * Reads a question.
+   * Decodes a request.
    *
-   * @throws IllegalArgumentException if it is none
+   * @throws IllegalArgumentException if the length is wrong
    */
   static DescribeClusterRequest decode(byte[] bytes) {
     if (bytes.length != BYTES) {
-      throw new IllegalArgumentException("a question of " + bytes.length + " bytes");
+      throw new IllegalArgumentException("malformed Describe request: " + bytes.length + " bytes");
     }
     ByteBuffer in = ByteBuffer.wrap(bytes);
     return new DescribeClusterRequest(in.get() != 0, in.getLong());

@@ -8,15 +8,14 @@ import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
- * What a member says of itself, of its cluster and of the member that the question names.
+ * Response to a {@link DescribeClusterRequest}.
  *
- * @param clusterId the cluster
- * @param memberId who answers
- * @param removed whether the member asked about was removed
- * @param inConfiguration whether it is in the configuration that the answering member's log has
+ * @param clusterId the cluster ID
+ * @param memberId the ID of the responding member
+ * @param removed whether the member named in the request was removed
+ * @param inConfiguration whether that member is in the responder's Raft configuration
  * @param members the member table
- * @param initialMembers the members that the cluster began with; empty if it was restored from a
- *     backup
+ * @param initialMembers the initial cluster; empty if the cluster was restored from a backup
  */
 public record DescribeClusterResponse(
     long clusterId,
@@ -34,7 +33,10 @@ public record DescribeClusterResponse(
     initialMembers = List.copyOf(initialMembers);
   }
 
-  /** Flags (1), length of the first list (4), members with a header, founders without. */
+  /**
+   * Encodes the flags (1 byte), the length of the first list (4 bytes), the members as a {@code
+   * MemberListResponse} with a header, and the initial members as one without.
+   */
   byte[] encode() {
     byte[] first =
         MemberListResponse.newBuilder()
@@ -54,16 +56,16 @@ public record DescribeClusterResponse(
   }
 
   /**
-   * Reads an answer.
+   * Decodes a response.
    *
-   * @throws IllegalArgumentException if it is none
+   * @throws IllegalArgumentException if it is malformed
    */
   static DescribeClusterResponse decode(byte[] bytes) {
     ByteBuffer in = ByteBuffer.wrap(bytes);
     int flags = bytes.length < HEADER_BYTES ? -1 : in.get();
     int length = flags < 0 ? -1 : in.getInt();
     if (length < 0 || length > in.remaining()) {
-      throw new IllegalArgumentException("no answer about a cluster: " + bytes.length + " bytes");
+      throw new IllegalArgumentException("malformed Describe response: " + bytes.length + " bytes");
     }
     try {
       MemberListResponse first = MemberListResponse.parseFrom(in.slice().limit(length));
@@ -77,7 +79,7 @@ public record DescribeClusterResponse(
           first.getMembersList(),
           second.getMembersList());
     } catch (InvalidProtocolBufferException e) {
-      throw new IllegalArgumentException("no answer about a cluster", e);
+      throw new IllegalArgumentException("malformed Describe response", e);
     }
   }
 }

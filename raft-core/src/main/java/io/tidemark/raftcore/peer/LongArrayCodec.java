@@ -2,7 +2,7 @@ package io.tidemark.raftcore.peer;
 
 import java.nio.ByteBuffer;
 
-/** Numbers as bytes, eight each, big-endian; a rest that is no number is dropped. */
+/** Encodes an array of longs as eight big-endian bytes each. Decoding ignores trailing bytes. */
 final class LongArrayCodec {
   private LongArrayCodec() {}
 

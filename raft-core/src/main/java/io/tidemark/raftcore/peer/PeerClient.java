@@ -21,9 +21,9 @@ import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor;
 import org.apache.ratis.thirdparty.io.grpc.Status;
 
 /**
- * The client side of {@link PeerRpcMethods}: one lazily opened channel per peer. Requests to the
- * leader use its {@link ReverseStreamRegistry} where it has opened them. Thread-safe; calls don't
- * block.
+ * The client side of {@link PeerRpcMethods}, with one lazily opened channel per peer. Requests to
+ * the leader use the streams in {@link ReverseStreamRegistry} if the leader has opened them.
+ * Thread-safe; no method blocks. Unless stated otherwise, a returned future fails if the RPC fails.
  */
 public final class PeerClient implements AutoCloseable {
   private final PeerRpcMethods methods;
@@ -32,17 +32,16 @@ public final class PeerClient implements AutoCloseable {
   private final PeerMetrics metrics;
   private final Map<String, ManagedChannel> channels = new ConcurrentHashMap<>();
 
-  /** Requests to the leader that are in flight on a connection of this member's own. */
+  /** Requests to the leader that are in flight on a connection that this member opened. */
   private final Set<DialedCall> dialed = ConcurrentHashMap.newKeySet();
 
   private record DialedCall(
       String peerId, String method, SendTracer tracer, CompletableFuture<byte[]> response) {}
 
   /**
-   * Channels to the members of a group.
+   * Creates a client for the members of a Raft group.
    *
-   * @param channelFactory makes the channel to a peer id
-   * @param metrics counts what goes and comes
+   * @param channelFactory creates the channel for a peer ID
    */
   public PeerClient(
       UUID group,
@@ -55,7 +54,7 @@ public final class PeerClient implements AutoCloseable {
     this.metrics = metrics;
   }
 
-  /** Hands an entry to the member that is thought to lead. Never completes exceptionally. */
+  /** Forwards a proposal to the presumed leader. The future never completes exceptionally. */
   public CompletableFuture<SubmitResult> forward(String peerId, byte[] entry, long timeoutNanos) {
     SendTracer tracer = new SendTracer();
     return callLeader(peerId, PeerRpcMethods.FORWARD, entry, timeoutNanos, tracer)
@@ -72,7 +71,7 @@ public final class PeerClient implements AutoCloseable {
             });
   }
 
-  /** Asks a member for a confirmed index; exceptional when there is none. */
+  /** Sends a ReadIndex request. The future fails if the peer is not the leader. */
   public CompletableFuture<Long> readIndex(String peerId, long timeoutNanos) {
     return callLeader(
             peerId, PeerRpcMethods.READ_INDEX, new byte[0], timeoutNanos, new SendTracer())
@@ -80,14 +79,17 @@ public final class PeerClient implements AutoCloseable {
             response -> {
               if (response.length != Long.BYTES) {
                 throw Status.FAILED_PRECONDITION
-                    .withDescription(peerId + " doesn't lead")
+                    .withDescription(peerId + " is not the leader")
                     .asRuntimeException();
               }
               return ByteBuffer.wrap(response).getLong();
             });
   }
 
-  /** Has a member renew leases; exceptional when it can't, or doesn't lead. */
+  /**
+   * Sends a lease renewal request. The result has one TTL per lease, or is empty if the peer could
+   * not renew them.
+   */
   public CompletableFuture<long[]> keepAlive(String peerId, long[] ids, long timeoutNanos) {
     return callLeader(
             peerId,
@@ -98,7 +100,10 @@ public final class PeerClient implements AutoCloseable {
         .thenApply(LongArrayCodec::fromBytes);
   }
 
-  /** Asks the leader for the error that forbids a change of members; exceptional without one. */
+  /**
+   * Has the leader validate a membership change. The future holds the rejection, if any, and fails
+   * if the peer is not the leader.
+   */
   public CompletableFuture<Optional<EtcdError>> validateMemberChange(
       String peerId, byte[] change, long timeoutNanos) {
     return callLeader(
@@ -107,21 +112,21 @@ public final class PeerClient implements AutoCloseable {
             response -> {
               if (response.length != 1) {
                 throw Status.FAILED_PRECONDITION
-                    .withDescription(peerId + " doesn't lead")
+                    .withDescription(peerId + " is not the leader")
                     .asRuntimeException();
               }
               return response[0] == 0 ? Optional.empty() : Optional.of(EtcdError.byId(response[0]));
             });
   }
 
-  /** Asks a member for the hash of its data; exceptional when there is no answer. */
+  /** Requests a peer's KV hash. */
   public CompletableFuture<PeerHashKvResponse> hashKv(
       String peerId, PeerHashKvRequest request, long timeoutNanos) {
     return call(peerId, methods.hashKv(), request.encode(), timeoutNanos, new SendTracer())
         .thenApply(PeerHashKvResponse::decode);
   }
 
-  /** Asks a member about itself; exceptional when there is no answer. */
+  /** Requests a peer's status and statistics. */
   public CompletableFuture<MemberFigures> memberStats(String peerId, long timeoutNanos) {
     return call(peerId, methods.memberStats(), new byte[0], timeoutNanos, new SendTracer())
         .thenApply(
@@ -134,7 +139,7 @@ public final class PeerClient implements AutoCloseable {
             });
   }
 
-  /** Asks a member about its cluster; exceptional when there is no answer. */
+  /** Requests a peer's view of the cluster. */
   public CompletableFuture<DescribeClusterResponse> describe(
       String peerId, DescribeClusterRequest request, long timeoutNanos) {
     return call(
@@ -143,15 +148,15 @@ public final class PeerClient implements AutoCloseable {
   }
 
   /**
-   * Enforces the deadlines of reverse streams. Also fails requests that went over this member's own
-   * connection, which may be blocked, once a reverse stream is open: their callers retry there.
-   * Called several times a second.
+   * Enforces the deadlines of reverse streams. Once a reverse stream is open, also fails the
+   * requests in flight on this member's own connection, which may be blocked, so that their callers
+   * retry on the stream. Called several times a second.
    */
   public void tick() {
     reverseStreams.tick();
     for (DialedCall call : dialed) {
       if (reverseStreams.isOpen(call.peerId(), call.method())) {
-        call.tracer().maybeSent = true; // the RPC isn't cancelled, and may still arrive
+        call.tracer().maybeSent = true; // the RPC is not cancelled and may still arrive
         call.response().completeExceptionally(Status.ABORTED.asRuntimeException());
       }
     }
@@ -189,7 +194,7 @@ public final class PeerClient implements AutoCloseable {
       SendTracer tracer) {
     ManagedChannel channel = channel(peerId);
     if (channel.getState(false) == ConnectivityState.TRANSIENT_FAILURE) {
-      // The peer may be back; gRPC's own pause between attempts grows to minutes.
+      // The peer may have recovered, and gRPC's reconnect backoff grows to minutes.
       channel.resetConnectBackoff();
     }
     return recordTraffic(
@@ -220,7 +225,9 @@ public final class PeerClient implements AutoCloseable {
     return Status.fromThrowable(failure).getCode() == Status.Code.UNIMPLEMENTED;
   }
 
-  /** Whether a call got as far as a connection: before that, the peer can't have seen it. */
+  /**
+   * Tracks whether a call reached a connection. If it did not, the peer cannot have received it.
+   */
   private static final class SendTracer extends ClientStreamTracer.Factory {
     private volatile boolean maybeSent;
 

@@ -5,32 +5,48 @@ import io.tidemark.api.tidemarkpb.MemberFigures;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/** What a member does for its peers. Called on gRPC threads. */
+/** Handles the RPCs that a member receives from its peers. Called on gRPC threads. */
 public interface PeerHandler {
-  /** Puts a peer's entry into the log if this member leads. Never completes exceptionally. */
+  /**
+   * Appends a forwarded proposal to the log if this member is the leader. The future never
+   * completes exceptionally.
+   */
   CompletableFuture<SubmitResult> forward(byte[] entry);
 
-  /** An index confirmed by a majority; exceptional when this member doesn't lead. */
+  /**
+   * Returns a read index acknowledged by a quorum. The future fails if this member is not the
+   * leader.
+   */
   CompletableFuture<Long> readIndex();
 
-  /** Renews leases, for the granted TTL of each; exceptional when this member can't. */
+  /**
+   * Renews leases and returns the granted TTL of each. The future fails if this member cannot renew
+   * them.
+   */
   CompletableFuture<long[]> keepAlive(long[] ids);
 
   /**
-   * The error that forbids the change of members inside an entry, or nothing; exceptional when this
-   * member doesn't lead.
+   * Validates the membership change encoded in an entry and returns the rejection, if any. The
+   * future fails if this member is not the leader.
    */
   CompletableFuture<Optional<EtcdError>> validateMemberChange(byte[] entry);
 
-  /** The hash of this member's data, if it has it; exceptional when the store can't be read. */
+  /**
+   * Returns this member's KV hash if it is available. The future fails if the store cannot be read.
+   */
   CompletableFuture<PeerHashKvResponse> hashKv(PeerHashKvRequest request);
 
-  /** What this member says of itself. Never completes exceptionally. */
+  /** Returns this member's status and statistics. The future never completes exceptionally. */
   CompletableFuture<MemberFigures> memberStats();
 
-  /** What this member says of its cluster; exceptional when too many requests are pending. */
+  /**
+   * Returns this member's view of the cluster. The future fails if too many requests are pending.
+   */
   CompletableFuture<DescribeClusterResponse> describe(DescribeClusterRequest request);
 
-  /** Whether a member's Raft messages are refused: it was removed and nobody counts on it. */
+  /**
+   * Returns whether Raft messages from a member are rejected because it was removed and has left
+   * the Raft configuration.
+   */
   boolean rejectsMessagesFrom(long memberId);
 }

@@ -4,11 +4,12 @@ import io.tidemark.mvcc.hash.KvHash;
 import java.util.Optional;
 
 /**
- * One member asks another for the hash of its data. Version of the hash (8), revision (8), compact
- * revision (8).
+ * Requests a peer's KV hash for the corruption check.
  *
- * @param revision what was written up to here counts
- * @param compactRevision the compact revision that the hash has to be made under
+ * <p>Wire format: hash version, revision and compact revision, 8 bytes each.
+ *
+ * @param revision the highest revision to include
+ * @param compactRevision the compact revision that the peer's store must have
  */
 public record PeerHashKvRequest(long revision, long compactRevision) {
   byte[] encode() {
@@ -16,8 +17,8 @@ public record PeerHashKvRequest(long revision, long compactRevision) {
   }
 
   /**
-   * Reads a question; nothing if this version of ours can't answer it: another version hashes the
-   * same to something else.
+   * Decodes a request. Returns empty if it is malformed or names another hash version, whose hashes
+   * would not be comparable.
    */
   static Optional<PeerHashKvRequest> decode(byte[] bytes) {
     long[] numbers = LongArrayCodec.fromBytes(bytes);

@@ -3,10 +3,11 @@ package io.tidemark.raftcore.peer;
 import java.nio.ByteBuffer;
 
 /**
- * What a member answers to a {@link PeerHashKvRequest}: one byte, and four more if it is a hash.
+ * Response to a {@link PeerHashKvRequest}. Encoded as a type byte, followed by four bytes if it is
+ * a hash.
  */
 public sealed interface PeerHashKvResponse {
-  /** One method per kind. */
+  /** Visits each response type. */
   interface Visitor<R> {
     R hash(Hash hash);
 
@@ -15,10 +16,9 @@ public sealed interface PeerHashKvResponse {
     R unavailable(Unavailable unavailable);
   }
 
-  /** Calls the method for this kind. */
   <R> R accept(Visitor<R> visitor);
 
-  /** The hash. */
+  /** The requested hash. */
   record Hash(int hash) implements PeerHashKvResponse {
     @Override
     public <R> R accept(Visitor<R> visitor) {
@@ -27,9 +27,10 @@ public sealed interface PeerHashKvResponse {
   }
 
   /**
-   * Ask again.
+   * The hash is not ready; the caller should retry.
    *
-   * @param hashing whether the member is hashing; if not, it hasn't applied that much yet
+   * @param hashing true if the member is hashing, false if it has not yet applied the requested
+   *     revision or compaction
    */
   record Retry(boolean hashing) implements PeerHashKvResponse {
     @Override
@@ -38,7 +39,7 @@ public sealed interface PeerHashKvResponse {
     }
   }
 
-  /** This member has another compact revision, or doesn't know this question. */
+  /** The member has a later compact revision or does not support the request. */
   record Unavailable() implements PeerHashKvResponse {
     @Override
     public <R> R accept(Visitor<R> visitor) {
@@ -46,7 +47,7 @@ public sealed interface PeerHashKvResponse {
     }
   }
 
-  /** The bytes on the wire. */
+  /** Returns the wire encoding. */
   default byte[] encode() {
     return accept(
         new Visitor<>() {
@@ -67,7 +68,7 @@ public sealed interface PeerHashKvResponse {
         });
   }
 
-  /** Reads an answer; what this version doesn't know is no hash. */
+  /** Decodes a response. An unknown encoding is treated as {@link Unavailable}. */
   static PeerHashKvResponse decode(byte[] bytes) {
     ByteBuffer in = ByteBuffer.wrap(bytes);
     int kind = bytes.length == 0 ? -1 : in.get();

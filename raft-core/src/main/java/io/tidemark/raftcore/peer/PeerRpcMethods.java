@@ -5,27 +5,28 @@ import java.util.UUID;
 import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor;
 
 /**
- * The calls between members, as raw bytes.
+ * Defines the peer RPCs, whose messages are raw bytes.
  *
- * <p>The service's name holds the version and the group, so that a stranger who happens to listen
- * on a peer address answers "unimplemented" and has done nothing.
+ * <p>The service name contains the protocol version and the Raft group, so an unrelated server at a
+ * peer address responds with UNIMPLEMENTED and has no side effects.
  *
  * <ul>
- *   <li>{@code Forward}: an encoded entry; answered by one byte, see {@link SubmitResult#code}.
- *   <li>{@code ReadIndex}: nothing; answered by eight bytes, the index, or by nothing when the
- *       asked member doesn't lead.
- *   <li>{@code KeepAlive}: lease ids, eight bytes each; answered by the granted TTL of each, eight
- *       bytes, 0 for no lease, once the renewals are committed; or by nothing when the asked member
- *       couldn't, and then it may be asked again.
- *   <li>{@code Permit}: an entry with one change of the members, which isn't appended; answered by
- *       one byte, 0 or the number of the error that forbids it, or by nothing when the asked member
- *       doesn't lead.
+ *   <li>{@code Forward}: the request is an encoded entry; the response is one byte, see {@link
+ *       SubmitResult#code}.
+ *   <li>{@code ReadIndex}: the request is empty; the response is the index (8 bytes), or empty if
+ *       the peer is not the leader.
+ *   <li>{@code KeepAlive}: the request holds lease IDs (8 bytes each); the response, sent once the
+ *       renewals are committed, holds the granted TTLs (8 bytes each, 0 for an unknown lease). An
+ *       empty response means that the attempt failed and may be retried.
+ *   <li>{@code Permit}: the request is an entry with one membership change, which is validated but
+ *       not appended; the response is one byte, 0 or the ID of the error, or empty if the peer is
+ *       not the leader.
  *   <li>{@code Digest}: see {@link PeerHashKvRequest} and {@link PeerHashKvResponse}.
- *   <li>{@code Figures}: nothing; answered by an encoded {@code tidemarkpb.MemberFigures}.
+ *   <li>{@code Figures}: the request is empty; the response is a {@code tidemarkpb.MemberFigures}.
  * </ul>
  *
- * <p>The first four go to the leader. They also exist as {@link ReverseStreamRegistry}, under the
- * same method names in a service of their own.
+ * <p>The first four are sent to the leader. They also exist as reverse streams (see {@link
+ * ReverseStreamRegistry}), under the same method names in a separate service.
  */
 final class PeerRpcMethods {
   static final String FORWARD = "Forward";

@@ -18,7 +18,9 @@ import org.jspecify.annotations.Nullable;
 
 /** The server side of {@link PeerRpcMethods}. */
 public final class PeerService {
-  /** The calls that writes and reads wait for, by bare names. Their handlers never wait. */
+  /**
+   * The unqualified names of the methods on the write and read paths, whose handlers never block.
+   */
   public static final Set<String> INLINE_METHODS =
       Set.of(PeerRpcMethods.FORWARD, PeerRpcMethods.READ_INDEX);
 
@@ -26,7 +28,7 @@ public final class PeerService {
 
   private PeerService() {}
 
-  /** The service for the given group, to be added to the peer port. */
+  /** Returns the peer service of a Raft group, to be added to the peer port. */
   public static ServerServiceDefinition define(UUID group, PeerHandler handler) {
     PeerRpcMethods methods = new PeerRpcMethods(group);
     ServerServiceDefinition.Builder service = ServerServiceDefinition.builder(methods.service());
@@ -53,8 +55,8 @@ public final class PeerService {
   }
 
   /**
-   * The methods of {@link PeerRpcMethods#LEADER_METHODS} by name, for unary calls and reverse
-   * streams.
+   * Returns the handlers of {@link PeerRpcMethods#LEADER_METHODS} by name, for unary calls and
+   * reverse streams.
    */
   static Map<String, Function<byte[], CompletableFuture<byte[]>>> leaderHandlers(
       PeerHandler handler) {
@@ -79,7 +81,9 @@ public final class PeerService {
         .orElseGet(() -> CompletableFuture.completedFuture(new PeerHashKvResponse.Unavailable()));
   }
 
-  /** The service that answers whoever asks, member of the group or not. */
+  /**
+   * Returns the {@code Describe} service, which any client may call, whether or not it is a member.
+   */
   public static ServerServiceDefinition defineClusterService(PeerHandler handler) {
     return ServerServiceDefinition.builder(DescribeClusterRequest.SERVICE)
         .addMethod(

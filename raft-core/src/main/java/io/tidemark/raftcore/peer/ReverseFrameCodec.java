@@ -6,9 +6,9 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 
 /**
- * The messages of a reverse stream: a call id of eight bytes, then the request or response of the
- * stream's method. Call id 0 is a ping from the member that dialed, with the text {@code <sender
- * id> <recipient id>}.
+ * Encodes the messages of a reverse stream: an eight-byte call ID followed by the request or
+ * response of the stream's method. Call ID 0 is a ping from the member that opened the stream, with
+ * the payload {@code <sender id> <recipient id>}.
  */
 final class ReverseFrameCodec {
   static final long PING = 0;
@@ -31,7 +31,9 @@ final class ReverseFrameCodec {
     return Arrays.copyOfRange(frame, Long.BYTES, frame.length);
   }
 
-  /** The sender of a ping; empty if the ping is addressed to another member than {@code self}. */
+  /**
+   * Returns the sender of a ping, or an empty string if the ping is not addressed to {@code self}.
+   */
   static String sender(byte[] ping, String self) {
     String[] ids = new String(payload(ping), UTF_8).split(" ", -1);
     return ids.length == 2 && ids[1].equals(self) ? ids[0] : "";

@@ -17,10 +17,11 @@ import org.apache.ratis.thirdparty.io.grpc.Status;
 
 /**
  * Opens the streams of {@link ReverseStreamRegistry} to every other member and serves the requests
- * that arrive on them. Followers open them too, so that they exist when a follower is elected.
+ * that arrive on them. Followers open them too, so that they already exist when a follower is
+ * elected.
  *
- * <p>{@link #maintain} belongs to the timer thread; requests are served on gRPC's threads. Nothing
- * blocks. The streams end with the channels.
+ * <p>{@link #maintain} is confined to the timer thread; requests are served on gRPC threads. No
+ * method blocks. The streams close with their channels.
  */
 public final class ReverseStreamDialer {
   private final PeerRpcMethods methods;
@@ -32,9 +33,9 @@ public final class ReverseStreamDialer {
   private record Key(String peerId, String method) {}
 
   /**
-   * No streams yet.
+   * Creates a dialer with no streams.
    *
-   * @param self this member's peer id
+   * @param self this member's peer ID
    */
   public ReverseStreamDialer(UUID group, String self, PeerClient peerClient, PeerHandler handler) {
     this.methods = new PeerRpcMethods(group);
@@ -44,11 +45,12 @@ public final class ReverseStreamDialer {
   }
 
   /**
-   * Opens missing streams, pings all, and ends those to removed members. To be called twice per
-   * election timeout.
+   * Opens missing streams, pings all streams, and cancels those to removed members. Must be called
+   * twice per election timeout.
    *
    * @param peerIds all other members
-   * @param leader whether this member leads; only then it overrides gRPC's connection backoff
+   * @param leader whether this member is the leader; only the leader overrides gRPC's reconnect
+   *     backoff
    */
   public void maintain(Collection<String> peerIds, boolean leader) {
     streams.forEach(
@@ -82,7 +84,7 @@ public final class ReverseStreamDialer {
     }
   }
 
-  /** The lock is this object; it serializes the use of the call. */
+  /** One reverse stream. Its monitor serializes access to the call. */
   private final class Stream extends ClientCall.Listener<byte[]> {
     private final ClientCall<byte[], byte[]> call;
     private final String method;

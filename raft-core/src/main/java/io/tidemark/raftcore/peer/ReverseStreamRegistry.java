@@ -18,20 +18,21 @@ import org.apache.ratis.thirdparty.io.grpc.stub.StreamObserver;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The streams that other members have opened to this one so that it can send requests to them.
+ * Holds the reverse streams that other members have opened to this member, over which this member
+ * sends requests to them.
  *
- * <p>A leader keeps its quorum over connections that it opens itself, so it may lead although no
- * follower can connect to it. As in etcd, a follower therefore sends its requests over a connection
- * that the leader opened: any follower that receives the log can also reach the leader, without an
- * election. {@link ReverseStreamDialer} is the other end. Each method has its own stream, so a read
- * or a keep-alive never queues behind a large proposal.
+ * <p>A leader keeps its quorum over connections that it opens itself, so it may remain leader
+ * although no follower can connect to it. As in etcd, a follower therefore sends its requests over
+ * a connection that the leader opened: any follower that receives the log can also reach the
+ * leader, without an election. {@link ReverseStreamDialer} is the other end. Each method has its
+ * own stream, so a read or a keep-alive never queues behind a large proposal.
  *
- * <p>Bound: one stream for each known member and method, which holds the requests that their
- * callers have in flight. Policy: it is closed if a request times out while the transport takes no
- * data. Thread-safe; never blocks.
+ * <p>There is at most one stream per known member and method, and it holds only the requests in
+ * flight. A stream is closed if a request times out while the transport is not writable.
+ * Thread-safe; never blocks.
  */
 public final class ReverseStreamRegistry {
-  /** A stream whose pings stop for so many election timeouts is presumed dead. */
+  /** A stream without pings for this many election timeouts is presumed dead. */
   private static final int IDLE_ELECTION_TIMEOUTS = 3;
 
   private final PeerRpcMethods methods;
@@ -45,10 +46,10 @@ public final class ReverseStreamRegistry {
   private record Call(CompletableFuture<byte[]> response, long deadlineNanos) {}
 
   /**
-   * No streams yet.
+   * Creates an empty registry.
    *
-   * @param self this member's peer id
-   * @param isKnownMember whether a peer id may register streams; must not block
+   * @param self this member's peer ID
+   * @param isKnownMember whether a peer ID may register streams; must not block
    */
   public ReverseStreamRegistry(
       UUID group, String self, Predicate<String> isKnownMember, Duration electionTimeout) {
@@ -58,7 +59,7 @@ public final class ReverseStreamRegistry {
     this.idleTimeoutNanos = electionTimeout.multipliedBy(IDLE_ELECTION_TIMEOUTS).toNanos();
   }
 
-  /** The service that accepts the streams, to be added to the peer port. */
+  /** Returns the service that accepts the streams, to be added to the peer port. */
   public ServerServiceDefinition service() {
     ServerServiceDefinition.Builder service =
         ServerServiceDefinition.builder(methods.reverseService());
@@ -75,7 +76,10 @@ public final class ReverseStreamRegistry {
     return streams.containsKey(new Key(peerId, method));
   }
 
-  /** Sends a request; null if there is no stream, and then nothing was sent. */
+  /**
+   * Sends a request over a reverse stream. Returns null, without sending, if there is no such
+   * stream.
+   */
   @Nullable CompletableFuture<byte[]> call(
       String peerId, String method, byte[] request, long timeoutNanos) {
     Stream stream = streams.get(new Key(peerId, method));
@@ -88,7 +92,7 @@ public final class ReverseStreamRegistry {
     streams.values().forEach(stream -> stream.expire(now));
   }
 
-  /** The lock is this object; no future is completed under it. */
+  /** One reverse stream, guarded by its own monitor. Futures are completed outside the lock. */
   private final class Stream implements StreamObserver<byte[]> {
     private final String method;
     private final ServerCallStreamObserver<byte[]> out;
@@ -106,7 +110,8 @@ public final class ReverseStreamRegistry {
     Stream(String method, ServerCallStreamObserver<byte[]> out) {
       this.method = method;
       this.out = out;
-      // With a handler, gRPC drops what is sent on a cancelled stream instead of throwing.
+      // With a cancel handler set, gRPC drops messages sent on a cancelled stream instead of
+      // throwing.
       out.setOnCancelHandler(() -> close(Status.CANCELLED));
     }
 
@@ -142,7 +147,7 @@ public final class ReverseStreamRegistry {
         return;
       }
       if (!isKnownMember.test(sender)) {
-        // A member that was just added tries again until this one has applied the change.
+        // A newly added member retries until this member has applied the membership change.
         close(Status.FAILED_PRECONDITION.withDescription("the sender is not a known member"));
         return;
       }

@@ -1,12 +1,12 @@
 package io.tidemark.raftcore.peer;
 
-/** What is known of an entry after an attempt to get it into the log. */
+/** The outcome of one attempt to append an entry to the leader's log. */
 public enum SubmitResult {
-  /** Applied on the leader. */
+  /** The entry was applied on the leader. */
   APPLIED(0),
-  /** Not appended, and never will be by this attempt. */
+  /** This attempt did not append the entry and never will. */
   REJECTED(1),
-  /** Perhaps appended. */
+  /** The entry may have been appended. */
   UNKNOWN(2);
 
   private static final SubmitResult[] VALUES = values();
@@ -17,7 +17,7 @@ public enum SubmitResult {
     this.code = code;
   }
 
-  /** The byte that stands for it on the wire. */
+  /** Returns the one-byte wire encoding. */
   int code() {
     return code;
   }

@@ -1,7 +1,8 @@
 /**
- * What members tell each other beside Ratis's own messages, on the same peer port.
+ * The RPCs that members exchange in addition to Ratis's own, on the same peer port.
  *
- * <p>Raw-byte gRPC methods on Ratis's shaded gRPC. Handlers run on gRPC threads and must not block.
+ * <p>They are raw-byte methods on Ratis's shaded gRPC. Handlers run on gRPC threads and must not
+ * block.
  */
 @NullMarked
 package io.tidemark.raftcore.peer;

@@ -4,19 +4,19 @@ import io.tidemark.raftcore.config.RaftLimits;
 import io.tidemark.statemachine.ProposalDeduplicator;
 
 /**
- * When the next entry may be formed.
+ * Decides when the proposer may form the next batch.
  *
- * <p>Two may be on their way, and more when many commands wait. Under {@link CongestionDetector} it
- * is one, and when that has ended, the next waits a little for the commands of callers who were
- * just answered.
+ * <p>Normally two batches may be in flight, and more if the queue is deep. While the {@link
+ * CongestionDetector} reports congestion, only one may be, and the next batch lingers briefly to
+ * collect new commands from the clients that just received responses.
  *
  * <p>Guarded by the proposer's lock.
  */
 final class BatchingPolicy {
-  /** Not before another entry has ended, or a command has come. */
+  /** No batch may be formed until a batch in flight finishes or a command arrives. */
   static final long BLOCKED = Long.MAX_VALUE;
 
-  /** With at least so much waiting, more than two entries may be in flight, and none waits. */
+  /** From this queue size on, more than two batches may be in flight and none lingers. */
   private static final int DEEP_QUEUE_BYTES = 128 << 10;
 
   private static final int DEEP_QUEUE_COMMANDS = 64;
@@ -33,18 +33,19 @@ final class BatchingPolicy {
     this.inFlight = inFlight;
   }
 
-  /** That entry was applied at {@code endNanos}. */
+  /** Records that a batch finished applying at {@code endNanos}. */
   void onApplied(ProposalBatch batch, long endNanos) {
     congestion.recordLatency(endNanos - batch.sentNanos);
-    // Who is alone on a slow machine would only lose time.
+    // Do not linger after a single command: a lone client on a slow machine would only lose time.
     long lingerNanos = batch.proposals.size() > 1 ? congestion.lingerNanos() : 0;
     lingerUntilNanos = endNanos + lingerNanos;
   }
 
   /**
-   * Nanoseconds until the next entry may be formed; 0 for now, or {@link #BLOCKED}.
+   * Returns the nanoseconds until the next batch may be formed: 0 for immediately, or {@link
+   * #BLOCKED}.
    *
-   * @param sequence of that entry
+   * @param sequence the sequence number of that batch
    */
   long nanosUntilNextBatch(long sequence) {
     PendingProposal head = queue.peek();
@@ -62,7 +63,7 @@ final class BatchingPolicy {
   private boolean canPipeline(
       ProposalBatch oldest, PendingProposal head, long sequence, boolean deepQueue) {
     if (sequence - oldest.sequence >= ProposalDeduplicator.WINDOW_SIZE) {
-      return false; // the oldest may have to be sent again, and be told apart
+      return false; // a retry of the oldest batch must stay inside the deduplication window
     }
     if (inFlight.bytes() + head.size > limits.inFlightBytes()) {
       return false;

@@ -1,38 +1,45 @@
 package io.tidemark.raftcore.propose;
 
 /**
- * Whether entries take much longer than they could, by comparing them with the quickest of late, as
- * TCP Vegas does with packets.
+ * Detects congestion by comparing the smoothed latency of entries with the recent minimum, as TCP
+ * Vegas does for packets.
  *
- * <p>To the members an entry is the same work with one command as with fifty. When processors are
- * what it waits for, another one beside it makes both late, and one after it that takes more
- * commands along does not. Entries that need long since the members are far apart or their disks
- * slow always do, and aren't congested.
+ * <p>An entry costs the members about the same with one command as with fifty. When the CPU is the
+ * bottleneck, a second concurrent entry delays both, whereas a later, larger entry does not. High
+ * latency from distance or slow disks raises the minimum too, so it does not count as congestion.
  *
  * <p>Guarded by the proposer's lock.
  */
 final class CongestionDetector {
   private static final int CONGESTION_FACTOR = 2;
 
-  /** An entry that takes so many times the usual waits for something else, a leader perhaps. */
+  /**
+   * An entry that takes this multiple of the smoothed latency is stalled for another reason, such
+   * as an election.
+   */
   private static final int STALL_FACTOR = 8;
 
-  /** A change counts in full after about so many entries. */
+  /** The approximate number of entries over which the moving average smooths. */
   private static final int SMOOTHING_WINDOW = 8;
 
-  /** What was the quickest grows by a part of it with each entry: doubled after 11,000. */
+  /**
+   * The minimum grows by the reciprocal of this with each entry, so it doubles after about 11,000
+   * entries.
+   */
   private static final int MIN_LATENCY_DECAY = 16_384;
 
-  /** The pause as a part of what an entry takes. */
+  /** The linger time is the smoothed latency divided by this. */
   private static final int LINGER_DIVISOR = 4;
 
-  /** Entries that waited for a leader took seconds; those after them needn't. */
+  /**
+   * Caps the linger time, since entries that waited for an election inflate the average to seconds.
+   */
   private static final double MAX_LINGER_NANOS = 5e6;
 
   private double minLatency;
   private double smoothedLatency;
 
-  /** An entry was applied so long after it was sent. */
+  /** Records the time from sending an entry until it was applied. */
   void recordLatency(long nanos) {
     if (minLatency == 0) {
       smoothedLatency = nanos;
@@ -42,7 +49,10 @@ final class CongestionDetector {
     minLatency = Math.min(nanos, minLatency + minLatency / MIN_LATENCY_DECAY);
   }
 
-  /** How long the next entry should wait after the last one, for commands to take along. */
+  /**
+   * Returns how long the next batch should wait for more commands after the previous one has
+   * finished.
+   */
   long lingerNanos() {
     return isCongested() ? (long) Math.min(smoothedLatency / LINGER_DIVISOR, MAX_LINGER_NANOS) : 0;
   }
@@ -52,9 +62,9 @@ final class CongestionDetector {
   }
 
   /**
-   * Whether another entry should wait for the one on its way.
+   * Returns whether the next batch should wait for the batch in flight.
    *
-   * @param nanos how long that one has been
+   * @param nanos how long that batch has been in flight
    */
   boolean shouldWaitForInFlight(long nanos) {
     return isCongested() && nanos < STALL_FACTOR * smoothedLatency;

@@ -4,7 +4,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executor;
 
-/** Callers to be told, collected under the lock and told outside it. */
+/**
+ * Collects the futures to complete while the proposer's lock is held, and completes them after it
+ * is released.
+ */
 final class DeferredCompletions {
   private final List<Runnable> actions = new ArrayList<>();
 

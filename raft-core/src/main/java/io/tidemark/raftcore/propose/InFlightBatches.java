@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** The entries on their way, by sequence. Guarded by the proposer's lock. */
+/** The batches in flight, by sequence number. Guarded by the proposer's lock. */
 final class InFlightBatches {
   private final Map<Long, ProposalBatch> bySequence = new LinkedHashMap<>();
   private long bytes;
@@ -22,7 +22,7 @@ final class InFlightBatches {
     }
   }
 
-  /** The one with the lowest sequence. */
+  /** Returns the batch with the lowest sequence number, or null if there is none. */
   @Nullable ProposalBatch oldest() {
     return bySequence.isEmpty() ? null : bySequence.values().iterator().next();
   }
@@ -31,7 +31,7 @@ final class InFlightBatches {
     return bySequence.get(sequence);
   }
 
-  /** A copy, so that batches may end while it is walked. */
+  /** Returns a copy, so that batches may be removed during iteration. */
   Collection<ProposalBatch> all() {
     return List.copyOf(bySequence.values());
   }
@@ -40,7 +40,7 @@ final class InFlightBatches {
     return bySequence.size();
   }
 
-  /** Commands whose callers still wait. */
+  /** Returns the number of commands whose callers are still waiting. */
   int commandCount() {
     int commands = 0;
     for (ProposalBatch batch : bySequence.values()) {

@@ -5,22 +5,25 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
-/** One command on its way. All fields but the future are guarded by the proposer's lock. */
+/**
+ * A proposed command that awaits its result. All fields except the future are guarded by the
+ * proposer's lock.
+ */
 final class PendingProposal {
   final CompletableFuture<ProposalResult> future = new CompletableFuture<>();
   final long deadlineNanos;
   final int size;
 
-  /** Where the future completes when the command was applied. */
+  /** The executor on which the future completes if the command is applied. */
   final Executor callbackExecutor;
 
-  /** Dropped once the command stands in an entry. */
+  /** The encoded command; cleared when its batch is sealed. */
   ByteString encoded;
 
   @Nullable ProposalBatch batch;
   boolean done;
 
-  /** The most commands that an entry with this one may carry; lowered each time it is requeued. */
+  /** The maximum number of commands in a batch with this one; lowered each time it is requeued. */
   int maxBatchCommands = Integer.MAX_VALUE;
 
   PendingProposal(ByteString encoded, long deadlineNanos, Executor callbackExecutor) {

@@ -9,26 +9,26 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** One entry on its way. Guarded by the proposer's lock. */
+/** A batch of proposals that is submitted as one Raft entry. Guarded by the proposer's lock. */
 final class ProposalBatch {
-  /** Where an entry stands. */
+  /** The submission state of a batch. */
   enum State {
-    /** Waits for a leader that takes it. */
+    /** Waiting for a leader to accept it. */
     WAITING_FOR_LEADER,
-    /** Handed to {@link #target}; no answer yet. */
+    /** Sent to {@link #target}; the response is pending. */
     SENDING,
-    /** Applied on the leader; our own apply will come. */
+    /** Applied on the leader; the local apply is pending. */
     APPLIED_ON_LEADER,
-    /** Applied, or nobody waits any more. */
+    /** Applied locally, or abandoned by all callers. */
     FINISHED
   }
 
-  /** The outcome of a command for which its entry had no apply budget left. */
+  /** The result of a command for which its entry had no apply budget left. */
   static final CommandResult OVER_BUDGET = new CommandResult.Rejected(EtcdError.TOO_MANY_REQUESTS);
 
   final long sequence;
 
-  /** Final once {@link #sealed}; until then a command that ends leaves it. */
+  /** Fixed once {@link #sealed}. Until then, abandoned proposals are removed. */
   final List<PendingProposal> proposals;
 
   /** Whether the entry's bytes are fixed. */
@@ -37,16 +37,16 @@ final class ProposalBatch {
   final long bytes;
   State state = State.WAITING_FOR_LEADER;
 
-  /** Whether an earlier attempt may have brought it into a log. */
+  /** Whether an earlier attempt may have appended the entry to a log. */
   boolean maybeAppended;
 
-  /** Commands whose callers still wait. */
+  /** The number of commands whose callers are still waiting. */
   int waiters;
 
-  /** Tells the answer to the last attempt from answers to earlier ones. */
+  /** Identifies the current attempt, so that responses to earlier attempts can be ignored. */
   int attempt;
 
-  /** When it was first handed to a leader; 0 = not yet. On the clock of System.nanoTime. */
+  /** The {@link System#nanoTime} of the first submission, or 0 before it. */
   long sentNanos;
 
   @Nullable String target;
@@ -59,7 +59,7 @@ final class ProposalBatch {
     this.waiters = proposals.size();
   }
 
-  /** Fixes the content, and takes the commands' bytes out of them. */
+  /** Fixes the batch's content and moves the encoded commands out of the proposals. */
   List<ByteString> seal() {
     sealed = true;
     List<ByteString> encoded = new ArrayList<>(proposals.size());
@@ -71,13 +71,13 @@ final class ProposalBatch {
   }
 
   /**
-   * Takes back the commands that were rejected only because those before them had used up the
-   * entry's apply budget ({@code ApplyBudget}). They changed nothing, so they can be proposed
-   * again. The first command of an entry has the whole budget, so each round makes progress; and
-   * each round halves the entries, so that few commands are evaluated in vain.
+   * Removes the commands that were rejected only because earlier commands had used up the entry's
+   * {@code ApplyBudget}. They had no effect, so they can be proposed again. The first command of an
+   * entry has the whole budget, so each round makes progress. Each round also halves the batch
+   * size, so that few commands are evaluated repeatedly.
    *
-   * @param results one for each command, or none if they are unknown
-   * @return the commands, in order and with their bytes, that are no longer part of this batch
+   * @param results one per command, or empty if the results are unknown
+   * @return the removed proposals in order, with their encoded bytes restored
    */
   List<PendingProposal> takeOverBudget(List<CommandResult> results) {
     ByteString encodedEntry = entry;
@@ -99,7 +99,7 @@ final class ProposalBatch {
     return overBudget;
   }
 
-  /** The answer to an attempt; one to an earlier attempt means nothing any more. */
+  /** Handles the response to a submission attempt. Responses to earlier attempts are ignored. */
   void onSubmitResult(int resultAttempt, SubmitResult result) {
     if (state != State.SENDING || attempt != resultAttempt) {
       return;
@@ -111,18 +111,21 @@ final class ProposalBatch {
     }
   }
 
-  /** The last attempt may have come to something or not; another one is needed. */
+  /** Records that the outcome of the last attempt is unknown and that the batch must be resent. */
   void markMaybeAppended() {
     maybeAppended = true;
     state = State.WAITING_FOR_LEADER;
   }
 
-  /** A caller waits no longer; returns how its command ended. */
+  /**
+   * Abandons a proposal and returns its result: {@code NotStarted} if it can never be applied,
+   * otherwise {@code Unknown}.
+   */
   ProposalResult abandon(PendingProposal proposal, EtcdError error) {
     boolean neverAppended =
         !sealed || (state == State.WAITING_FOR_LEADER && !maybeAppended && waiters == 1);
     if (!sealed) {
-      proposals.remove(proposal); // never sent, and now it never will be
+      proposals.remove(proposal); // not sent yet, so it never will be
     }
     waiters--;
     return neverAppended ? new ProposalResult.NotStarted(error) : new ProposalResult.Unknown(error);

@@ -9,7 +9,7 @@ import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 
-/** Completes the callers of entries that were applied, in apply order. Thread-safe. */
+/** Completes the futures of applied proposals, in apply order. Thread-safe. */
 final class ProposalCompleter {
   private final Executor completionExecutor;
   private final WriteMetrics metrics;
@@ -20,9 +20,9 @@ final class ProposalCompleter {
   }
 
   /**
-   * Completes the callers of a batch that is over and was sealed, so that its commands are final.
+   * Completes the proposals of a finished, sealed batch.
    *
-   * @param results one a command; without them, what became of the commands is unknown
+   * @param results one per command, or empty if the results are unknown
    */
   void complete(ProposalBatch batch, List<CommandResult> results, ProposalTimestamps timestamps) {
 
@@ -41,7 +41,10 @@ final class ProposalCompleter {
     }
   }
 
-  /** All callers of one thread in one go: their answers leave by one write to the network. */
+  /**
+   * Completes all proposals of one executor in a single task, so that their responses share one
+   * network write.
+   */
   private void completeOn(
       Executor callbackExecutor,
       List<PendingProposal> proposals,
@@ -50,7 +53,7 @@ final class ProposalCompleter {
     for (int i = 0; i < proposals.size(); i++) {
       PendingProposal proposal = proposals.get(i);
       boolean known = results.size() == proposals.size();
-      // A displaced command was requeued, or had timed out before.
+      // A command that was over budget has been requeued, or had already timed out.
       if (proposal.callbackExecutor.equals(callbackExecutor)
           && !(known && results.get(i).equals(ProposalBatch.OVER_BUDGET))) {
         proposal.future.complete(

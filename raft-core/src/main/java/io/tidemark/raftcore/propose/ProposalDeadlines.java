@@ -9,8 +9,8 @@ import java.util.List;
 import java.util.concurrent.Executor;
 
 /**
- * When each command has to have an answer. All wait equally long, so the order of arrival is the
- * order of the deadlines. Guarded by the proposer's lock.
+ * Tracks the deadlines of proposals. All have the same timeout, so arrival order is deadline order.
+ * Guarded by the proposer's lock.
  */
 final class ProposalDeadlines {
   private final long timeoutNanos;
@@ -20,12 +20,12 @@ final class ProposalDeadlines {
     this.timeoutNanos = timeout.toNanos();
   }
 
-  /** When a command was taken in, on the clock of {@link System#nanoTime}. */
+  /** Returns the {@link System#nanoTime} at which a proposal was registered. */
   long startNanos(PendingProposal proposal) {
     return proposal.deadlineNanos - timeoutNanos;
   }
 
-  /** Takes a command in, whose time runs from now. */
+  /** Creates and tracks a proposal whose timeout starts now. */
   PendingProposal register(ByteString encoded, Executor callbackExecutor) {
     PendingProposal proposal =
         new PendingProposal(encoded, System.nanoTime() + timeoutNanos, callbackExecutor);
@@ -34,9 +34,10 @@ final class ProposalDeadlines {
   }
 
   /**
-   * Takes out those that have no answer and no time left; forgets those that have one.
+   * Removes and returns the timed-out proposals, and drops completed ones from the head of the
+   * queue.
    *
-   * @param nowNanos on the clock of {@link System#nanoTime}
+   * @param nowNanos the current {@link System#nanoTime}
    */
   List<PendingProposal> takeExpired(long nowNanos) {
     List<PendingProposal> expired = new ArrayList<>();
@@ -51,7 +52,7 @@ final class ProposalDeadlines {
     return expired;
   }
 
-  /** Takes out all that have no answer, oldest first. */
+  /** Removes and returns all incomplete proposals, oldest first. */
   List<PendingProposal> takeAll() {
     List<PendingProposal> all = proposals.stream().filter(proposal -> !proposal.done).toList();
     proposals.clear();

@@ -6,7 +6,7 @@ import java.util.Deque;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Commands that stand in no entry yet, in order of arrival. Guarded by the proposer's lock. */
+/** The proposals that are not yet in a batch, in arrival order. Guarded by the proposer's lock. */
 final class ProposalQueue {
   private final Deque<PendingProposal> queue = new ArrayDeque<>();
   private long bytes;
@@ -16,7 +16,7 @@ final class ProposalQueue {
     bytes += proposal.size;
   }
 
-  /** Puts commands back at the head, in the given order. They were admitted before. */
+  /** Puts already admitted proposals back at the head, in the given order. */
   void requeue(List<PendingProposal> commands) {
     for (int i = commands.size() - 1; i >= 0; i--) {
       queue.addFirst(commands.get(i));
@@ -28,13 +28,13 @@ final class ProposalQueue {
     return queue.peek();
   }
 
-  /** Takes out a command that nobody waits for any more. */
+  /** Removes a proposal whose caller is no longer waiting. */
   void remove(PendingProposal proposal) {
-    queue.remove(proposal); // equal waits: it is at the head
+    queue.remove(proposal); // cheap: timeouts are equal, so it is at the head
     bytes -= proposal.size;
   }
 
-  /** Takes out the oldest command, and those behind it as far as they fit. */
+  /** Removes the oldest proposal and as many of the following ones as fit into one batch. */
   List<PendingProposal> take(long maxBytes) {
     List<PendingProposal> taken = new ArrayList<>();
     long takenBytes = 0;
@@ -58,7 +58,7 @@ final class ProposalQueue {
     return queue.size();
   }
 
-  /** Bytes of the commands. */
+  /** Returns the total size of the queued commands. */
   long bytes() {
     return bytes;
   }

@@ -3,9 +3,9 @@ package io.tidemark.raftcore.propose;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.statemachine.command.CommandResult;
 
-/** What became of a proposed command. */
+/** The outcome of a proposal. */
 public sealed interface ProposalResult {
-  /** One method per kind. */
+  /** Visits each result type. */
   interface Visitor<R> {
     R applied(Applied applied);
 
@@ -14,14 +14,13 @@ public sealed interface ProposalResult {
     R unknown(Unknown unknown);
   }
 
-  /** Calls the method for this kind. */
   <R> R accept(Visitor<R> visitor);
 
   /**
    * The command was applied on this member.
    *
-   * @param commandResult possibly a rejection
-   * @param timestamps when its entry got from stage to stage
+   * @param commandResult the state machine's result, which may be a rejection
+   * @param timestamps the times at which the command's entry passed each stage
    */
   record Applied(CommandResult commandResult, ProposalTimestamps timestamps)
       implements ProposalResult {
@@ -31,7 +30,7 @@ public sealed interface ProposalResult {
     }
   }
 
-  /** The command never reached a log and never will; it may be sent again freely. */
+  /** The command was not appended to any log and never will be. Retrying is safe. */
   record NotStarted(EtcdError error) implements ProposalResult {
     @Override
     public <R> R accept(Visitor<R> visitor) {
