@@ -25,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Members whose peer URLs are Unix domain sockets. */
+/** Tests a cluster whose peer URLs are Unix domain sockets. */
 @Timeout(120)
 final class UnixSocketPeersTest {
   private static final List<String> NAMES = List.of("a", "b", "c");
@@ -60,12 +60,12 @@ final class UnixSocketPeersTest {
       assertEquals("first", get(reader));
     }
 
-    // A follower, so that no election interrupts the next put.
+    // Restart a follower, so that no election interrupts the next put.
     int follower = members.get(0).member.isLeader() ? 1 : 0;
     String name = NAMES.get(follower);
     members.remove(follower).close();
     assertFalse(Files.exists(socket(name)));
-    listen(socket(name)).close(); // the JDK leaves the file, as a killed process does
+    listen(socket(name)).close(); // leaves a stale socket file, as a killed process does
     put(members.get(0), "second");
 
     SingleMemberCluster restarted = SingleMemberCluster.start(config(scheme, name, tls));

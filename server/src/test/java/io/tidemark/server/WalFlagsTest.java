@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** {@code --wal-dir} and {@code --unsafe-no-fsync}. */
+/** Tests {@code --wal-dir} and {@code --unsafe-no-fsync}. */
 @Timeout(120)
 final class WalFlagsTest {
   private static final ByteString KEY = ByteString.copyFromUtf8("k");
@@ -89,7 +89,7 @@ final class WalFlagsTest {
             String.valueOf(rejection.getMessage()).contains("is locked by a running member"),
             rejection::toString);
       }
-      // A member with other ids has a subdirectory of its own.
+      // A member with different IDs uses its own subdirectory.
       try (SingleMemberCluster other =
           SingleMemberCluster.start(home.resolve("other"), "--wal-dir=" + wal)) {
         put(other);
@@ -108,14 +108,14 @@ final class WalFlagsTest {
       assertEquals(3, version(server));
     }
 
-    // That drops the log, whose entries are then only in the original's store.
+    // --force-new-cluster discards the log, so its entries then exist only in the original's store.
     start("--wal-dir=" + wal, "--force-new-cluster").close();
     assertRejected("entries between them are missing", "--wal-dir=" + wal, "--data-dir=" + copy);
   }
 
   @Test
   void anExistingRaftLogIsMovedByTheCommandInTheError() throws Exception {
-    wal = data.resolve("wal"); // must not be taken for etcd's
+    wal = data.resolve("wal"); // must not be mistaken for etcd's WAL directory
     try (SingleMemberCluster server = start()) {
       put(server);
     }
@@ -175,7 +175,7 @@ final class WalFlagsTest {
     return message;
   }
 
-  /** Always with the same peer URL, and therefore the same member id. */
+  /** Starts the member with a fixed peer URL, and therefore a fixed member ID. */
   private SingleMemberCluster start(String... flags) throws Exception {
     List<String> all = new ArrayList<>(List.of(flags));
     all.add("--listen-peer-urls=" + peerUrl);
@@ -195,7 +195,7 @@ final class WalFlagsTest {
         .getVersion();
   }
 
-  /** Does not follow symbolic links. */
+  /** Lists the Raft log segments under a directory, without following symbolic links. */
   private static List<Path> segments(Path directory) throws IOException {
     try (Stream<Path> files = Files.walk(directory)) {
       return files.filter(file -> file.getFileName().toString().startsWith("log_")).toList();

@@ -1,4 +1,4 @@
-/** Whole members in this JVM, met over real sockets. */
+/** Tests that run complete members in this JVM and connect to them over real sockets. */
 @NullMarked
 package io.tidemark.server;
 

@@ -40,7 +40,7 @@ final class HttpRouterTest {
     assertEquals("200 all", get(new HttpRouter().add("/", text("all")), "/b"));
   }
 
-  /** With a look at each of them it would take hours. */
+  /** A lookup of every prefix would take quadratic time, which is hours for this input. */
   @Test
   void routesMillionSlashesInLinearTime() {
     HttpRouter nested = new HttpRouter().add("/a/", text("below a")).add("/a/b/", text("below b"));

@@ -1,4 +1,4 @@
-/** Tests of the pages, without a network. */
+/** Tests of HTTP routing that use no network. */
 @NullMarked
 package io.tidemark.server.http;
 

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A log file that grows, by a clock of the test's. */
+/** Tests log rotation and retention with a fixed clock. */
 @Timeout(60)
 class LogRotationPolicyTest {
   private static final String OLDEST = "member-2026-03-01T10-00-00.000.log";
@@ -37,7 +37,10 @@ class LogRotationPolicyTest {
 
   @TempDir Path directory;
 
-  /** A file that is full, two that were put aside earlier, and two that only look like it. */
+  /**
+   * Triggers a rotation in a directory with a full log file, two earlier backups and two files with
+   * similar names, and returns the names of the remaining backups.
+   */
   private List<String> backupsAfterRotation(LogRotationConfig rotation, ZoneId zone)
       throws Exception {
     Files.writeString(file("member.log"), "x".repeat(MEGABYTE - 1) + "\n");

@@ -16,7 +16,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 class LoggingConfiguratorTest {
-  /** Frames hold passwords and tokens. */
+  /** HTTP/2 frames contain passwords and tokens. */
   @ParameterizedTest
   @EnumSource(LoggingConfig.Level.class)
   void noLevelEnablesFrameLogging(LoggingConfig.Level level) {
@@ -35,7 +35,7 @@ class LoggingConfiguratorTest {
 
   @TempDir Path directory;
 
-  /** Nobody would miss the log before it is needed. */
+  /** Must fail at startup; otherwise the missing log would go unnoticed until it is needed. */
   @Test
   void rejectsUnwritableOutput() throws Exception {
     Path file = Files.createFile(directory.resolve("file"));

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.slf4j.Logger;
 
-/** The limits, on a clock that the test advances. */
+/** Tests log rate limiting with a manual clock. */
 class RateLimitingAppenderTest {
   private final LoggerContext context = new LoggerContext();
   private final ListAppender<ILoggingEvent> output = new ListAppender<>();
@@ -45,7 +45,7 @@ class RateLimitingAppenderTest {
     }
   }
 
-  /** The lines written since the last call. */
+  /** Returns the lines written since the last call. */
   private List<String> written() {
     List<String> lines = new ArrayList<>();
     for (ILoggingEvent event : output.list) {

@@ -10,7 +10,7 @@ import java.io.IOException;
 import org.apache.ratis.protocol.exceptions.ServerNotReadyException;
 import org.junit.jupiter.api.Test;
 
-/** An orderly shutdown logs no error, and real errors are kept. */
+/** Tests that the errors of a graceful shutdown are dropped and real errors are kept. */
 final class RatisNotReadyFilterTest {
   private static final String RATIS = "org.apache.ratis.server.RaftServer$Division";
 

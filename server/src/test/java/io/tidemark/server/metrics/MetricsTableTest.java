@@ -29,7 +29,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** {@code docs/metrics.md} against the page of a real member. */
+/** Checks {@code docs/metrics.md} against the {@code /metrics} output of a running member. */
 class MetricsTableTest {
   private static final Path TABLE = Path.of("..", "docs", "metrics.md");
   private static final Pattern ETCD_METRIC = Pattern.compile("(etcd|grpc|process|os)_.*");
@@ -47,7 +47,7 @@ class MetricsTableTest {
     server.close();
   }
 
-  /** A row without the back quotes. */
+  /** One row of the table, with backticks removed. */
   private record Row(String name, String type, Set<String> labels, String support, String note) {
     static Row of(String line) {
       List<String> cells = Arrays.stream(line.split("\\|")).map(String::strip).toList();
@@ -82,7 +82,10 @@ class MetricsTableTest {
     return PrometheusTextParser.read(send(target, "/metrics", ""));
   }
 
-  /** A client may have its answer before its call has been counted. */
+  /**
+   * Scrapes until a sample has the given value, because a client may get its response before the
+   * call is counted.
+   */
   private static PrometheusTextParser scrapeUntil(
       SingleMemberCluster target, String sample, double value) throws Exception {
     long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
@@ -218,7 +221,7 @@ class MetricsTableTest {
     assertEquals(server.member.term(), raft.get("term").getAsLong());
   }
 
-  /** Calls count the same, whichever way they come. */
+  /** gRPC calls and JSON gateway calls are counted in the same metrics. */
   @Test
   void callsAreCounted() throws Exception {
     String put = "{grpc_method=\"Put\",grpc_service=\"etcdserverpb.KV\",grpc_type=\"unary\"}";

@@ -11,8 +11,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads Prometheus's text format (0.0.4) as strictly as its own parser, and a little stricter:
- * every sample stands below the type of its family, and no sample stands there twice.
+ * A strict parser for the Prometheus text format (0.0.4). Beyond Prometheus's own rules, it
+ * requires every sample to follow the TYPE line of its family and to appear only once.
  */
 public final class PrometheusTextParser {
   private static final Pattern TYPE =
@@ -28,16 +28,16 @@ public final class PrometheusTextParser {
   private @Nullable Family current;
 
   /**
-   * A family.
+   * A metric family.
    *
-   * @param labels names of all labels of its samples, but those of buckets and quantiles
+   * @param labels the label names of its samples, except {@code le} and {@code quantile}
    */
   public record Family(String name, String type, Set<String> labels) {}
 
-  /** Reads a page; fails on the first line that is wrong. */
+  /** Parses a scrape, failing on the first invalid line. */
   public static PrometheusTextParser read(String exposition) {
     if (!exposition.endsWith("\n")) {
-      throw new AssertionError("the last line has no end");
+      throw new AssertionError("the last line does not end with a newline");
     }
     PrometheusTextParser text = new PrometheusTextParser();
     exposition.lines().forEach(text::parseLine);
@@ -53,7 +53,7 @@ public final class PrometheusTextParser {
     return samples.containsKey(sample);
   }
 
-  /** The value of a sample as it is spelled, labels included. */
+  /** Returns the value of a sample, given its exact name including labels. */
   public double value(String sample) {
     Double value = samples.get(sample);
     if (value == null) {
@@ -114,7 +114,7 @@ public final class PrometheusTextParser {
     };
   }
 
-  /** Buckets only grow, and the last one holds all. */
+  /** Checks that bucket counts are cumulative and that the last bucket equals the total count. */
   private void checkHistograms() {
     Map<String, Double> before = new TreeMap<>();
     samples.forEach(
@@ -137,7 +137,7 @@ public final class PrometheusTextParser {
 
   private static void check(boolean condition, String line) {
     if (!condition) {
-      throw new AssertionError("not Prometheus's format: " + line);
+      throw new AssertionError("invalid Prometheus text format: " + line);
     }
   }
 }

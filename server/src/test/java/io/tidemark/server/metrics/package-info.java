@@ -1,4 +1,4 @@
-/** What the metrics page says, read as Prometheus reads it. */
+/** Tests that parse the {@code /metrics} output as Prometheus does. */
 @NullMarked
 package io.tidemark.server.metrics;
 

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** A member never bootstraps an empty store beside state that it can't read. */
+/** Tests that a member never bootstraps an empty store next to state that it cannot read. */
 @Timeout(120)
 final class DataDirValidatorTest {
   @TempDir Path data;
@@ -41,7 +41,7 @@ final class DataDirValidatorTest {
   void foreignStateIsRejectedAndUnchanged(String files, String cause) throws Exception {
     create(files.split(" ", -1));
     List<Path> before = tree();
-    // With auto TLS, a start writes certificates before it opens the store.
+    // With --auto-tls, startup writes certificates before it opens the store.
     MemberConfig config = SingleMemberCluster.config(data, List.of(), "--auto-tls");
     IOException rejection = assertThrows(IOException.class, () -> Member.start(config).close());
     assertTrue(String.valueOf(rejection.getMessage()).contains(cause), rejection::getMessage);

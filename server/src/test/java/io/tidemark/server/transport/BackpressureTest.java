@@ -36,7 +36,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** With capacity for one large request and two waiting ones: they wait before any is rejected. */
+/**
+ * Tests that large requests wait before any is rejected. The server has capacity for one large
+ * request and two waiting ones.
+ */
 @Timeout(60)
 final class BackpressureTest {
   private static final int LARGE_BYTES = 1_000_000;
@@ -171,10 +174,13 @@ final class BackpressureTest {
     }
   }
 
-  /** The window is used up at every check, and the transfer outlasts the limit for a stall. */
+  /**
+   * The stream's window is exhausted at every check, and the transfer lasts longer than the stall
+   * timeout.
+   */
   @Test
   void aSlowReaderIsNotDisconnected() throws Exception {
-    // Far beyond this capacity, a stalled client has two seconds.
+    // The response far exceeds this capacity, so the stall timeout is two seconds.
     TransportLimits limits = new TransportLimits(1 << 30, 1 << 30, 1 << 30, 2, 1000, 100);
     try (TestTransportServer tight =
             TestTransportServer.open(limits, TransportConfig.Timeouts.defaults());
@@ -226,7 +232,7 @@ final class BackpressureTest {
   /** The waiting stream alone fills HTTP/2's default connection window. */
   @Test
   void aWaitingHttp2BodyDoesNotBlockTheAdmittedOne() throws Exception {
-    // Too little spare capacity for even one window.
+    // The spare capacity is smaller than one window.
     TransportLimits limits = new TransportLimits(1 << 30, 1 << 30, WINDOW_BYTES, 2, 1 << 30, 100);
     try (TestTransportServer tight =
             TestTransportServer.open(limits, TransportConfig.Timeouts.defaults());
@@ -242,7 +248,7 @@ final class BackpressureTest {
     }
   }
 
-  /** Sends the rest of a body as the stream's window allows, and expects status 200. */
+  /** Sends the remainder of a body as the stream's window allows, and expects status 200. */
   private static void sendBody(Http2FrameClient client, int stream, int bytes) throws Exception {
     int credit = 0;
     for (int left = bytes; left > 0; ) {

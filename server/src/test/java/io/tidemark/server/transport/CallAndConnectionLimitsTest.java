@@ -27,14 +27,14 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What open calls, and connections, may hold. */
+/** Tests the limits on the memory of open calls and on the number of connections. */
 @Timeout(30)
 final class CallAndConnectionLimitsTest {
   private static final int FIELD_BYTES = 6000;
   private static final int MAX_CALLS = 10;
   private static final String STREAM = "/" + TestTransportServer.ECHO_STREAM.getFullMethodName();
 
-  /** A call of {@link #headers}. */
+  /** The bytes charged for one call with {@link #headers}. */
   private static final long CALL_BYTES =
       CallMemoryLimiter.CALL_OVERHEAD_BYTES
           + bytes(":method", "POST")
@@ -102,16 +102,17 @@ final class CallAndConnectionLimitsTest {
                 .add("grpc-status", "8")
                 .add("grpc-message", "etcdserver: too many requests"),
             client.decodeHeaders(rejection));
-        // without it the connection would remember the half that the client leaves open
+        // Without the reset, the connection would keep the stream while the client leaves its side
+        // open.
         Http2FrameClient.Frame reset = client.read(Http2FrameClient.RST_STREAM);
         assertEquals(id, reset.stream());
         assertEquals(ByteString.copyFrom(new byte[4]), reset.payload());
-        // what the client sent before it knew
+        // Simulates DATA that the client sent before it saw the reset.
         client.write(Http2FrameClient.DATA, 0, id, new byte[100]);
       }
       assertEquals(MAX_BYTES, openCallBytes());
       assertEquals(MAX_CALLS, server.streams.size());
-      // one ends, another one fits
+      // Cancelling one stream frees capacity for another.
       client.write(Http2FrameClient.RST_STREAM, 0, 1, new byte[] {0, 0, 0, 8});
       server.streams.take().cancelled.get(10, TimeUnit.SECONDS);
       int next = 6 * MAX_CALLS + 1;
@@ -133,12 +134,12 @@ final class CallAndConnectionLimitsTest {
     }
   }
 
-  /** A client that never ends its half of the call would have its request kept for ever. */
+  /** If a client never half-closes its call, the server retains the request indefinitely. */
   @Test
   void completeRequestsCountUntilCallEnds() throws Exception {
     int messageBytes = 10_000;
     long retainedBytes = messageBytes + 512;
-    // of such small ones three and a half
+    // With the extra 50% for small messages, the budget holds 3.5 of these.
     TransportLimits limits = TestTransportServer.limits(1 << 20, retainedBytes * 7 / 3, 3);
     byte[] message =
         ByteBuffer.allocate(5 + messageBytes).put((byte) 0).putInt(messageBytes).array();
@@ -223,7 +224,8 @@ final class CallAndConnectionLimitsTest {
           firstAndLast(second));
       response.complete(ServerHttpResponse.text(200, "at last"));
       readUntil(first, "at last");
-      // given back behind the answer's last byte, which the client may see first
+      // The bytes are released after the response is written, so the client may see the response
+      // first.
       while (openCallBytes() > 0) {
         Thread.onSpinWait();
       }
@@ -296,7 +298,7 @@ final class CallAndConnectionLimitsTest {
     socket.getOutputStream().write(text.getBytes(StandardCharsets.US_ASCII));
   }
 
-  /** Reads on until that has come. */
+  /** Reads until the given text has arrived. */
   private static void readUntil(Socket socket, String end) throws Exception {
     InputStream in = socket.getInputStream();
     StringBuilder all = new StringBuilder();

@@ -60,8 +60,8 @@ final class GrpcTransportTest {
     server.close();
   }
 
-  /** Patient: the JDK encrypts slowly until its compiler has caught up. */
-  private <Q, A> A call(MethodDescriptor<Q, A> method, Q request) {
+  /** Uses a long deadline, because the JDK's TLS is slow until the JIT has compiled it. */
+  private <ReqT, RespT> RespT call(MethodDescriptor<ReqT, RespT> method, ReqT request) {
     return ClientCalls.blockingUnaryCall(
         channel, method, CallOptions.DEFAULT.withDeadlineAfter(50, TimeUnit.SECONDS), request);
   }
@@ -142,7 +142,10 @@ final class GrpcTransportTest {
     assertEquals(size, call(TestTransportServer.BIG, Int64Value.of(size)).getValue().size());
   }
 
-  /** On a busy machine a call may be over before it has left the client; then another is made. */
+  /**
+   * On a busy machine the deadline may expire before the client has sent the call, so the test
+   * retries.
+   */
   @Test
   void deadlineEndsTheCallOnBothSides() throws Exception {
     Responder responder = null;
@@ -163,10 +166,10 @@ final class GrpcTransportTest {
   }
 
   @Test
-  void clientResetFreesTheCallAtOnce() throws Exception {
+  void clientResetFreesTheCallImmediately() throws Exception {
     ClientCall<BytesValue, BytesValue> call =
         channel.newCall(TestTransportServer.NEVER, CallOptions.DEFAULT);
-    call.start(new Collector(), new Metadata());
+    call.start(new RecordingListener(), new Metadata());
     call.sendMessage(bytes(1));
     call.halfClose();
     Responder responder = server.pendingReplies.take();
@@ -180,7 +183,7 @@ final class GrpcTransportTest {
     for (int i = 0; i < 1000; i++) {
       ClientCall<BytesValue, BytesValue> call =
           channel.newCall(TestTransportServer.NEVER, CallOptions.DEFAULT);
-      call.start(new Collector(), new Metadata());
+      call.start(new RecordingListener(), new Metadata());
       call.sendMessage(bytes(1));
       call.halfClose();
       Responder responder = server.pendingReplies.take();
@@ -195,16 +198,16 @@ final class GrpcTransportTest {
   void halfClosedStreamStaysOpenUntilCanceled() throws Exception {
     ClientCall<BytesValue, BytesValue> call =
         channel.newCall(TestTransportServer.ECHO_STREAM, CallOptions.DEFAULT);
-    Collector collector = new Collector();
-    call.start(collector, new Metadata());
+    RecordingListener listener = new RecordingListener();
+    call.start(listener, new Metadata());
     call.request(10);
     call.sendMessage(bytes(1));
-    assertEquals(bytes(1), collector.messages.take());
+    assertEquals(bytes(1), listener.messages.take());
     call.halfClose();
     TestTransportServer.OpenStream stream = server.streams.take();
     stream.halfClosed.get(5, TimeUnit.SECONDS);
     stream.call.sendMessage(CompositeMessage.of(bytes(7).toByteString()));
-    assertEquals(bytes(7), collector.messages.take());
+    assertEquals(bytes(7), listener.messages.take());
     assertFalse(stream.cancelled.isDone());
     call.cancel("probe", null);
     stream.cancelled.get(5, TimeUnit.SECONDS);
@@ -214,7 +217,7 @@ final class GrpcTransportTest {
   void droppedConnectionCancelsItsStreams() throws Exception {
     ClientCall<BytesValue, BytesValue> call =
         channel.newCall(TestTransportServer.ECHO_STREAM, CallOptions.DEFAULT);
-    call.start(new Collector(), new Metadata());
+    call.start(new RecordingListener(), new Metadata());
     call.sendMessage(bytes(1));
     TestTransportServer.OpenStream stream = server.streams.take();
     channel.shutdownNow();
@@ -239,32 +242,32 @@ final class GrpcTransportTest {
     long heapBefore = heapBytes();
     for (int i = 0; i < count; i++) {
       if (i % 100 == 0) {
-        // a fixed window: an adaptive one would let the client itself take megabytes per stream
+        // Use a fixed window; an adaptive one would let the client buffer megabytes per stream.
         channels.add(server.client().flowControlWindow(64 * 1024).build());
       }
       ClientCall<BytesValue, BytesValue> call =
           channels.get(i / 100).newCall(TestTransportServer.FLOOD, CallOptions.DEFAULT);
-      Collector collector = new Collector();
-      call.start(collector, new Metadata());
+      RecordingListener listener = new RecordingListener();
+      call.start(listener, new Metadata());
       call.sendMessage(bytes(1));
-      // headers only: no message is ever asked for
-      collector.headers.get(20, TimeUnit.SECONDS);
+      // Wait for the headers only; the client never requests a message.
+      listener.headers.get(20, TimeUnit.SECONDS);
       calls.add(call);
     }
     assertEquals(bytes(3), call(TestTransportServer.ECHO, bytes(3)));
-    // per stream: 64 KiB in the client's window, 48 KiB waiting in the server
+    // Expected per stream: 64 KiB in the client's window and 48 KiB queued in the server.
     assertTrue(
         server.floodBytes.get() < count * 200L * 1024, () -> "sent " + server.floodBytes.get());
     long direct = PlatformDependent.usedDirectMemory() - directBefore;
     assertTrue(direct < count * 256L * 1024, () -> "direct bytes " + direct);
-    // client and server together
+    // The heap usage covers both client and server.
     long heap = heapBytes() - heapBefore;
     assertTrue(heap < count * 256L * 1024, () -> "heap bytes " + heap);
     calls.forEach(call -> call.cancel("probe", null));
     channels.forEach(ManagedChannel::shutdownNow);
   }
 
-  /** What is live after a collection. */
+  /** Returns the live heap size after a GC. */
   private static long heapBytes() {
     System.gc();
     return ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed();
@@ -276,8 +279,8 @@ final class GrpcTransportTest {
     done.get(5, TimeUnit.SECONDS);
   }
 
-  /** Keeps what the client receives. */
-  private static final class Collector extends ClientCall.Listener<BytesValue> {
+  /** Records what the client receives. */
+  private static final class RecordingListener extends ClientCall.Listener<BytesValue> {
     final BlockingQueue<BytesValue> messages = new LinkedBlockingQueue<>();
     final CompletableFuture<Metadata> headers = new CompletableFuture<>();
     final CompletableFuture<Status> end = new CompletableFuture<>();

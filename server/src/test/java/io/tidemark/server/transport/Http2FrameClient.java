@@ -15,7 +15,7 @@ import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.TimeUnit;
 
-/** A client that writes HTTP/2 frames by hand. One thread at a time. */
+/** A test client that reads and writes raw HTTP/2 frames. Not thread-safe. */
 final class Http2FrameClient implements AutoCloseable {
   static final int DATA = 0;
   static final int HEADERS = 1;
@@ -53,7 +53,7 @@ final class Http2FrameClient implements AutoCloseable {
     socket.setSoTimeout(READ_TIMEOUT_MILLIS);
   }
 
-  /** Connects and says hello: preface and empty SETTINGS. */
+  /** Connects and sends the connection preface and an empty SETTINGS frame. */
   static Http2FrameClient connect(TestTransportServer server) throws Exception {
     return connect(server.connect("h2"));
   }
@@ -74,7 +74,7 @@ final class Http2FrameClient implements AutoCloseable {
     write(PING, 0, 0, bytes(number));
   }
 
-  /** Several pings in one write. */
+  /** Sends several pings in one write. */
   void pings(int count) throws IOException {
     ByteArrayOutputStream all = new ByteArrayOutputStream();
     for (int i = 0; i < count; i++) {
@@ -83,7 +83,7 @@ final class Http2FrameClient implements AutoCloseable {
     all.writeTo(socket.getOutputStream());
   }
 
-  /** A gRPC call with an empty message on stream 1. */
+  /** Sends a gRPC call with an empty message on stream 1. */
   void call(String path) throws IOException {
     ByteArrayOutputStream block = new ByteArrayOutputStream();
     // :method POST, :scheme http, then :path, :authority, content-type and te as literals
@@ -103,7 +103,7 @@ final class Http2FrameClient implements AutoCloseable {
     write(HEADERS, END_HEADERS, stream, ByteBufUtil.getBytes(block));
   }
 
-  /** The fields of a HEADERS frame; all have to be read, in order. */
+  /** Decodes a HEADERS frame. HPACK is stateful, so every such frame must be decoded, in order. */
   Http2Headers decodeHeaders(Frame frame) throws Exception {
     return decoder.decodeHeaders(
         frame.stream(), Unpooled.wrappedBuffer(frame.payload().toByteArray()));
@@ -119,7 +119,7 @@ final class Http2FrameClient implements AutoCloseable {
     return new Frame(type, flags, stream, ByteString.copyFrom(payload));
   }
 
-  /** Reads on to the first frame of the type. */
+  /** Skips frames until one of the given type arrives. */
   Frame read(int type) throws IOException {
     Frame frame = read();
     while (frame.type() != type) {
@@ -128,7 +128,10 @@ final class Http2FrameClient implements AutoCloseable {
     return frame;
   }
 
-  /** Reads until the time has come, and says whether a GOAWAY was among what came. */
+  /**
+   * Reads frames until the given {@link System#nanoTime} deadline and returns whether a GOAWAY
+   * arrived.
+   */
   boolean receivesGoAwayBefore(long nanoTime) throws IOException {
     try {
       while (true) {

@@ -18,7 +18,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** {@code --host-whitelist} and {@code --cors}, with the answers of etcd 3.4.23 to the same. */
+/**
+ * Tests {@code --host-whitelist} and {@code --cors}. The expected responses are those of etcd
+ * 3.4.23.
+ */
 @Timeout(60)
 class HttpAccessPolicyTest {
   private static final String MISDIRECTED =
@@ -46,7 +49,9 @@ class HttpAccessPolicyTest {
     server.close();
   }
 
-  /** The head in lower case and the body of an answer, with an empty line between them. */
+  /**
+   * Sends a request and returns the raw response, with the status line and headers in lower case.
+   */
   private static String send(String method, String host, String origin) throws IOException {
     try (Socket socket = new Socket("127.0.0.1", server.member.clientPorts().get(0))) {
       String request =

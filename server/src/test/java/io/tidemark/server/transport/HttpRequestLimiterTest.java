@@ -16,7 +16,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What unfinished HTTP requests may hold, and for how long. */
+/** Tests the memory and time limits on partially received HTTP requests. */
 @Timeout(30)
 final class HttpRequestLimiterTest {
   private static final Duration NEVER = Duration.ofHours(1);
@@ -25,7 +25,7 @@ final class HttpRequestLimiterTest {
   private static final String TOO_MANY =
       "HTTP/1.1 429 Too Many Requests\r\netcdserver: too many requests";
 
-  // Opened by each test, with limits of its own.
+  // Each test opens the server with its own limits.
   @SuppressWarnings("NullAway.Init")
   private TestTransportServer server;
 
@@ -67,7 +67,10 @@ final class HttpRequestLimiterTest {
     }
   }
 
-  /** Status line and last line of the answer, behind which the connection ends. */
+  /**
+   * Reads until the connection closes, and returns the status line and the last line of the
+   * response.
+   */
   private static String readResponse(Socket socket) throws Exception {
     List<String> lines =
         new String(socket.getInputStream().readAllBytes(), StandardCharsets.US_ASCII)
@@ -96,7 +99,7 @@ final class HttpRequestLimiterTest {
       try (Socket third = connect(post("Content-Length: 200000"))) {
         assertEquals(TOO_MANY, readResponse(third));
       }
-      // small ones pass, and what is whole makes room
+      // Small requests still pass, and completing a request frees its capacity.
       try (Socket small = connect(post("Connection: close\r\nContent-Length: 1") + "x")) {
         assertEquals("HTTP/1.1 200 OK\r\nhello []", readResponse(small));
       }
@@ -163,7 +166,7 @@ final class HttpRequestLimiterTest {
         assertEquals(late, readResponse(client));
       }
     }
-    // the second of a connection
+    // The timeout also applies to the second request on a connection.
     try (Socket client = connect("GET /hello HTTP/1.1\r\nHost: a\r\n\r\n")) {
       readUntil(client, "hello []");
       send(client, "GET /hel");
@@ -203,7 +206,7 @@ final class HttpRequestLimiterTest {
     open(SOON, SOON);
     try (Socket slow = connect("GET /slow HTTP/1.1\r\nHost: a\r\n\r\n")) {
       var response = server.pendingHttpResponses.take();
-      // others that come later are late meanwhile, more than once
+      // Meanwhile, several later requests time out, which shows that the timeout has elapsed.
       for (int i = 0; i < 3; i++) {
         try (Socket late = connect("GET /hel")) {
           assertEquals("HTTP/1.1 408 Request Timeout\r\n408 Request Timeout", readResponse(late));

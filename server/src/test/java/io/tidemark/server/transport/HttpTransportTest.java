@@ -54,7 +54,7 @@ final class HttpTransportTest {
             HttpRequest.newBuilder(server.uri(path)).build(), HttpResponse.BodyHandlers.ofString());
   }
 
-  /** Sends what is given and reads until the server closes. */
+  /** Sends a raw request and reads until the server closes the connection. */
   private String exchange(String request) throws Exception {
     try (Socket socket = server.connect("http/1.1")) {
       socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
@@ -101,7 +101,7 @@ final class HttpTransportTest {
     assertTrue(response.endsWith("\r\n\r\n" + text), response);
   }
 
-  /** Go's limit, and so etcd's: 1 MiB for the head of a request. */
+  /** Go, and therefore etcd, allows 1 MiB for the request line and headers. */
   @Test
   void acceptsHeadersUpToOneMebibyte() throws Exception {
     String close = "Host: a\r\nConnection: close\r\n";
@@ -133,13 +133,13 @@ final class HttpTransportTest {
     assertTrue(exchange("GET /hello HTTP/1.0\r\n\r\n").startsWith("HTTP/1.1 200 OK\r\n"));
     assertTrue(
         exchange(get + "Host: \r\nConnection: close\r\n\r\n").startsWith("HTTP/1.1 200 OK\r\n"));
-    // in order, even when the second is refused at once
+    // Responses stay in order even if the second request is rejected immediately.
     String both = exchange(get + "Host: [::1]:80\r\n\r\n" + get + "\r\n");
     assertTrue(both.startsWith("HTTP/1.1 200 OK\r\n"), both);
     assertTrue(both.endsWith(missing), both);
   }
 
-  /** A client may close its half right behind its requests; it gets its answers all the same. */
+  /** A client that half-closes right after its requests still gets its responses. */
   @Test
   void halfClosedClientGetsItsResponses() throws Exception {
     String get = "GET /hello HTTP/1.1\r\nHost: a\r\n\r\n";
@@ -155,11 +155,14 @@ final class HttpTransportTest {
     }
   }
 
-  /** The JDK's client asks for an upgrade to h2c and goes on in HTTP/1.1 when it isn't granted. */
+  /**
+   * The JDK's client requests an upgrade to h2c and continues with HTTP/1.1 if the server ignores
+   * it.
+   */
   @Test
   void h2cUpgradeIsIgnored() throws Exception {
     HttpResponse<String> response = get(HttpClient.Version.HTTP_2, "/hello");
-    // inside TLS there is nothing to upgrade: client and server agree at once
+    // With TLS there is no upgrade; ALPN selects HTTP/2 during the handshake.
     assertEquals(
         wire == Wire.PLAIN ? HttpClient.Version.HTTP_1_1 : HttpClient.Version.HTTP_2,
         response.version());
@@ -203,7 +206,7 @@ final class HttpTransportTest {
     }
   }
 
-  /** Prior knowledge of HTTP/2, but no gRPC: a page. */
+  /** A non-gRPC request over HTTP/2 with prior knowledge reaches the HTTP handler. */
   @Test
   void servesHttp2WithPriorKnowledge() throws Exception {
     try (Http2FrameClient client = Http2FrameClient.connect(server)) {

@@ -29,19 +29,20 @@ final class KeepalivePingTest {
   private static void openCall(Http2FrameClient client, TestTransportServer server)
       throws Exception {
     client.call("/" + TestTransportServer.NEVER.getFullMethodName());
-    assertNotNull(server.pendingReplies.poll(10, TimeUnit.SECONDS), "the call came in");
+    assertNotNull(
+        server.pendingReplies.poll(10, TimeUnit.SECONDS), "the call did not reach the server");
   }
 
   private static void assertTooManyPingsGoAway(Frame goAway) {
-    // last stream, code, text
+    // The GOAWAY payload is the last stream ID, the error code and the debug data.
     assertEquals(ENHANCE_YOUR_CALM, goAway.payload().byteAt(7));
     assertEquals(ByteString.copyFromUtf8("too_many_pings"), goAway.payload().substring(8));
   }
 
   /**
-   * With the settings of a member, all connections at a time: a ping every 5 s is answered, beside
-   * a call and without one; one every second ends the connection. (etcd takes the first for granted
-   * and ends at the fourth.)
+   * With the default keepalive settings, a ping every 5 s is acknowledged with or without an open
+   * call, and a ping every second gets a GOAWAY. (etcd does not count the first ping and sends
+   * GOAWAY at the fourth.) All scenarios run concurrently.
    */
   @Test
   void allowsPingEveryFiveSecondsButNotEverySecond() throws Exception {
@@ -64,7 +65,7 @@ final class KeepalivePingTest {
     }
   }
 
-  /** Four pings at a rate of one in five seconds; fails at a GOAWAY. */
+  /** Sends four pings, 5 s apart, and returns the number of acks. Fails on GOAWAY. */
   private static int countAcksOfSteadyPings(TestTransportServer server, boolean withCall)
       throws Exception {
     try (Http2FrameClient client = Http2FrameClient.connect(server)) {
@@ -83,7 +84,7 @@ final class KeepalivePingTest {
     }
   }
 
-  /** One ping a second; gives how many it took. */
+  /** Sends one ping per second and returns how many were sent before the GOAWAY. */
   private static int pingsUntilGoAway(TestTransportServer server) throws Exception {
     try (Http2FrameClient client = Http2FrameClient.connect(server)) {
       long start = System.nanoTime();
@@ -98,7 +99,7 @@ final class KeepalivePingTest {
 
   private static int awaitPingAck(Http2FrameClient client, int number) throws Exception {
     Frame frame = client.read();
-    // the server measures the path by pings of its own
+    // Skip other frames, such as the server's own BDP pings.
     while (!frame.isPingAck()) {
       assertTrue(frame.type() != Http2FrameClient.GOAWAY, "GOAWAY");
       frame = client.read();
@@ -107,13 +108,17 @@ final class KeepalivePingTest {
     return 1;
   }
 
-  /** Twenty pings at the allowed pace: each is acknowledged, no GOAWAY. */
+  /**
+   * Sends twenty pings at the given interval and asserts that each is acknowledged and no GOAWAY
+   * arrives.
+   */
   private static void assertPingsAreAllowed(Http2FrameClient client, Duration pause)
       throws Exception {
     for (int i = 0; i < 20; i++) {
       client.ping(i);
       assertEquals(1, awaitPingAck(client, i));
-      // counted from the answer: the server takes a ping in before it answers, however late
+      // Measure the interval from the ack, because the server has recorded the ping by then,
+      // however delayed it was.
       assertFalse(client.receivesGoAwayBefore(System.nanoTime() + pause.toNanos()), "GOAWAY");
     }
   }
@@ -153,7 +158,7 @@ final class KeepalivePingTest {
     }
   }
 
-  /** Pings far faster than allowed end the connection, as etcd does. */
+  /** As in etcd, pings far above the allowed rate close the connection. */
   @ParameterizedTest
   @EnumSource
   void pingFloodGetsGoAway(Wire wire) throws Exception {

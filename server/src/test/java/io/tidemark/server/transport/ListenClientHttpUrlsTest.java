@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** {@code --listen-client-http-urls}: pages have an address of their own, and calls theirs. */
+/** Tests {@code --listen-client-http-urls}, which serves HTTP and gRPC on separate addresses. */
 @Timeout(60)
 class ListenClientHttpUrlsTest {
   private static final HttpClient HTTP =
@@ -99,7 +99,7 @@ class ListenClientHttpUrlsTest {
             .toStringUtf8());
   }
 
-  /** What comes back is HTTP/2's way of ending a connection, as from etcd. */
+  /** As in etcd, the server responds with HTTP/2 frames that close the connection. */
   @Test
   void httpEndpointsAreNotServedOnGrpcPort() throws Exception {
     for (String path : new String[] {"/health", "/metrics", "/v3/kv/range", "/console/"}) {

@@ -24,9 +24,9 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** Requests that come together, from a client that reads when it likes. */
+/** Tests pipelined HTTP/1.1 requests from a client that is slow to read the responses. */
 final class PipelinedRequestsTest {
-  /** Writes that the client hasn't taken yet. */
+  /** Writes that the client has not read yet. */
   private final Deque<ChannelPromise> unread = new ArrayDeque<>();
 
   private final List<String> handledPaths = new ArrayList<>();

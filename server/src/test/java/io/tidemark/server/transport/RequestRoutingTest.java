@@ -45,7 +45,10 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Routing and readiness depend on the request, whatever its connection has carried before. */
+/**
+ * Tests that routing and readiness checks apply to each request, regardless of earlier requests on
+ * its connection.
+ */
 @Timeout(60)
 final class RequestRoutingTest {
   private static final String RANGE = "/etcdserverpb.KV/Range";
@@ -76,7 +79,7 @@ final class RequestRoutingTest {
           new Request("/v3/watch", JSON, "200", "415", "200"),
           new Request("/console/api/members", JSON, "200", "415", "200"));
 
-  /** What a connection carries before the request under test. */
+  /** The request that is sent on a connection before the request under test. */
   private enum First {
     NOTHING,
     HTTP_REQUEST,

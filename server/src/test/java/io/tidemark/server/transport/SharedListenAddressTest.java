@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** As in etcd, a plaintext URL and a TLS URL may have the same address. */
+/** Tests that, as in etcd, a plaintext URL and a TLS URL may have the same address. */
 @Timeout(60)
 final class SharedListenAddressTest {
   private static final PutRequest PUT =

@@ -12,7 +12,7 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
 import org.jspecify.annotations.Nullable;
 
-/** The key material of the probes. */
+/** Certificates and keys for the transport tests. */
 final class TestTlsFiles {
   private TestTlsFiles() {}
 
@@ -28,7 +28,10 @@ final class TestTlsFiles {
     return new TlsConfig(files("rsa.crt", "rsa-pkcs1.key", null));
   }
 
-  /** A server's files; with an authority, clients must show a certificate that it signed. */
+  /**
+   * Returns a server's TLS files. If {@code ca} is not null, clients must present a certificate
+   * signed by it.
+   */
   static TlsInfo files(String certificate, String key, @Nullable String ca) {
     Path trusted = ca == null ? null : file(ca);
     return new TlsInfo(
@@ -45,7 +48,7 @@ final class TestTlsFiles {
         false);
   }
 
-  /** For clients: trusts the authority that signed the servers' certificates. */
+  /** Returns a client context that trusts the CA of the server certificates. */
   static SSLContext clientContext() throws Exception {
     KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
     store.load(null, null);

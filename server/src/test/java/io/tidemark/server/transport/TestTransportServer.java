@@ -38,7 +38,9 @@ import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
 import org.jspecify.annotations.Nullable;
 
-/** An edge with small services that show what the transport does. */
+/**
+ * A {@link TransportServer} with stub gRPC methods and HTTP handlers, for testing the transport.
+ */
 final class TestTransportServer implements AutoCloseable {
   static final int MAX_MESSAGE_BYTES = 2 * 1024 * 1024;
 
@@ -55,10 +57,10 @@ final class TestTransportServer implements AutoCloseable {
   static final MethodDescriptor<BytesValue, BytesValue> FLOOD =
       method("Flood", MethodType.BIDI_STREAMING, BytesValue.getDefaultInstance());
 
-  /** Least pause between a client's pings, short so that probes take little time. */
+  /** The minimum interval between client pings; short to keep the tests fast. */
   static final Duration MIN_PING_INTERVAL = Duration.ofMillis(50);
 
-  /** What lies between client and server. */
+  /** Whether connections use plaintext or TLS. */
   enum Wire {
     PLAIN,
     TLS
@@ -72,14 +74,14 @@ final class TestTransportServer implements AutoCloseable {
   /** Open ECHO_STREAM calls. */
   final BlockingQueue<OpenStream> streams = new LinkedBlockingQueue<>();
 
-  /** Answers to {@code /slow} that are still to be given. */
+  /** Responses to {@code /slow} requests, for the test to complete. */
   final BlockingQueue<CompletableFuture<ServerHttpResponse>> pendingHttpResponses =
       new LinkedBlockingQueue<>();
 
   final AtomicLong floodBytes = new AtomicLong();
   final TransportServer transport;
 
-  /** One call to ECHO_STREAM, as the server sees it. */
+  /** The server side of one ECHO_STREAM call. */
   static final class OpenStream extends ServerCall.Listener<RawRequest> {
     final ServerCall<RawRequest, CompositeMessage> call;
     final CompletableFuture<Void> halfClosed = new CompletableFuture<>();
@@ -148,12 +150,12 @@ final class TestTransportServer implements AutoCloseable {
         Wire.TLS, config("https://127.0.0.1:0", files, Keepalive.defaults()));
   }
 
-  /** Limits under which nothing waits. */
+  /** Returns limits under which no request or response waits for admission. */
   static TransportLimits limits(long openBytes, long inboundBytes, int connections) {
     return new TransportLimits(openBytes, inboundBytes, 1 << 30, 0, 1 << 30, connections);
   }
 
-  /** Without TLS. */
+  /** Opens a plaintext server with the given limits. */
   static TestTransportServer open(TransportLimits limits, TransportConfig.Timeouts timeouts)
       throws IOException {
     return new TestTransportServer(
@@ -214,9 +216,9 @@ final class TestTransportServer implements AutoCloseable {
   }
 
   /**
-   * A connection for bytes written by hand.
+   * Opens a socket for writing raw bytes.
    *
-   * @param protocol what a TLS client says that it speaks
+   * @param protocol the ALPN protocol to offer over TLS
    */
   Socket connect(String protocol) throws Exception {
     return connect(wire, port(), protocol);
@@ -270,9 +272,9 @@ final class TestTransportServer implements AutoCloseable {
     return BytesValue.of(ByteString.copyFrom(new byte[(int) size.getValue()])).toByteString();
   }
 
-  private static <Q extends MessageLite> MethodDescriptor<Q, BytesValue> method(
-      String name, MethodType type, Q example) {
-    return MethodDescriptor.<Q, BytesValue>newBuilder()
+  private static <ReqT extends MessageLite> MethodDescriptor<ReqT, BytesValue> method(
+      String name, MethodType type, ReqT example) {
+    return MethodDescriptor.<ReqT, BytesValue>newBuilder()
         .setFullMethodName("probe.Probe/" + name)
         .setType(type)
         .setRequestMarshaller(ProtoLiteUtils.marshaller(example))
@@ -280,7 +282,7 @@ final class TestTransportServer implements AutoCloseable {
         .build();
   }
 
-  /** Sends 16 KiB messages for as long as the transport takes them. */
+  /** Sends 16 KiB messages for as long as the call is ready. */
   private final class Flood extends ServerCall.Listener<RawRequest> {
     private final ServerCall<RawRequest, CompositeMessage> call;
     private final CompositeMessage message = CompositeMessage.of(zeros(Int64Value.of(16 * 1024)));

@@ -96,7 +96,9 @@ final class TlsTransportTest {
         .build();
   }
 
-  /** Version and suite that a client gets which can do {@code offered}. */
+  /**
+   * Returns the TLS version and cipher suite negotiated by a client that offers the given versions.
+   */
   private static String negotiate(TestTransportServer server, String... offered) throws Exception {
     try (SSLSocket socket =
         (SSLSocket)

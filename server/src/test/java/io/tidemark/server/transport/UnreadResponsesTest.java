@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Clients that ask and don't read hold up nobody else. */
+/** Tests that clients that do not read their responses do not block other clients. */
 @Timeout(60)
 final class UnreadResponsesTest {
   private static final int LARGE_BYTES = 100 * 1024;
@@ -59,7 +59,7 @@ final class UnreadResponsesTest {
         KVGrpc.getRangeMethod(), RangeRequest.newBuilder().setLimit(limit).build());
   }
 
-  /** Ranges are read on the caller's thread, at first. */
+  /** Registers a Range method whose first attempt runs on the calling thread. */
   private void serve(
       ReadHandler readHandler, BiFunction<ReadView, RangeRequest, ByteString> responder) {
     services.methodRegistry.add(
@@ -123,7 +123,7 @@ final class UnreadResponsesTest {
     assertEquals(0, responses.usedBytes());
   }
 
-  /** Leaves network buffers for one large response. */
+  /** Limits the response capacity to one large response. */
   private ByteSemaphore limitResponses() {
     ByteSemaphore responses = new ByteSemaphore(LARGE_BYTES, 0, 0);
     services.responses =
@@ -159,7 +159,7 @@ final class UnreadResponsesTest {
         .register(services.methodRegistry);
   }
 
-  /** Two of them at once could be more than the heap. */
+  /** Two such responses together could exceed the heap. */
   @Test
   void hugeRangeIsReadOnlyAfterEarlierResponsesAreSent() throws Exception {
     limitResponses();
@@ -198,7 +198,7 @@ final class UnreadResponsesTest {
   @Test
   void unreadRangeStreamTimesOutAndClosesReadView() throws Exception {
     KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(server.channel);
-    for (int key = 10; key < 40; key++) { // the first chunk has 10, the second one 5
+    for (int key = 10; key < 40; key++) { // the first chunk has 10 keys, the second 5
       var put =
           kv.put(
               PutRequest.newBuilder()
@@ -229,7 +229,7 @@ final class UnreadResponsesTest {
     }
   }
 
-  /** Asks for a revision that isn't there, so that nothing is read while it is being closed. */
+  /** Requests a future revision, so that no data is read from a view that is being closed. */
   private static boolean isClosed(ReadView view) {
     try {
       return view.get(ByteString.EMPTY, Long.MAX_VALUE) == null;

@@ -30,7 +30,10 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** What a WebSocket client can make a member hold. The client here never reads. */
+/**
+ * Tests the limits on the memory that a WebSocket client can hold. The client in these tests never
+ * reads.
+ */
 final class WebSocketLimitsTest {
   private static final int MAX_MESSAGE_BYTES = 1000;
 

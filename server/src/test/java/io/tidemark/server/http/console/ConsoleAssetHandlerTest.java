@@ -93,7 +93,9 @@ class ConsoleAssetHandlerTest {
     assertEquals("no-referrer", response.headers().get("referrer-policy"));
   }
 
-  /** No script or style in the page, nothing from elsewhere, and nobody parses markup. */
+  /**
+   * The files contain no inline scripts or styles, no external URLs and no calls that parse markup.
+   */
   @Test
   void filesComplyWithContentSecurityPolicy() throws IOException {
     Pattern banned =
@@ -105,11 +107,11 @@ class ConsoleAssetHandlerTest {
       assertFalse(banned.matcher(text).find(), name);
       assertFalse(
           text.replace("http://www.w3.org/2000/svg", "").contains("://"),
-          name + " leads elsewhere");
+          name + " contains an external URL");
     }
   }
 
-  /** Modules are asked for one after the other, so a name that leads nowhere breaks the page. */
+  /** The browser loads modules at run time, so one unresolved import breaks the whole console. */
   @Test
   void everyImportResolves() throws IOException {
     Set<String> unknown = new TreeSet<>();

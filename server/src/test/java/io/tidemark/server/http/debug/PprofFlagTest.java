@@ -13,7 +13,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** {@code /debug/pprof/} is there when it is asked for, or as in etcd with a log that says all. */
+/**
+ * Tests that {@code /debug/pprof/} is served only with {@code --enable-pprof} or, as in etcd, with
+ * {@code --log-level=debug}.
+ */
 @Timeout(60)
 class PprofFlagTest {
   @ParameterizedTest

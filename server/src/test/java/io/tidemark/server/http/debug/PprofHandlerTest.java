@@ -54,11 +54,11 @@ class PprofHandlerTest {
   }
 
   @Test
-  void threadsAndWhatTheyDo() throws Exception {
+  void goroutineEndpointReturnsThreadDump() throws Exception {
     String text = statusAndBody(get("/debug/pprof/goroutine", Map.of()));
     String own = '"' + Thread.currentThread().getName() + '"';
     assertTrue(text.startsWith("200 ") && text.contains(own), text);
-    assertTrue(text.contains("PprofHandlerTest.threadsAndWhatTheyDo"), text);
+    assertTrue(text.contains("PprofHandlerTest.goroutineEndpointReturnsThreadDump"), text);
   }
 
   @Test
@@ -80,13 +80,15 @@ class PprofHandlerTest {
         405, sendAsync("POST", "/debug/pprof/heap", Map.of()).get(30, TimeUnit.SECONDS).status());
   }
 
-  /** One at a time; and what a recording could tell of the process's secrets isn't in it. */
+  /**
+   * Concurrent requests are rejected, and the recording has no events that could expose secrets.
+   */
   @Test
   void profileContainsOnlySamplingEvents(@TempDir Path directory) throws Exception {
     CompletableFuture<ServerHttpResponse> profile =
         sendAsync("GET", "/debug/pprof/profile", Map.of("seconds", List.of("1")));
     assertEquals(
-        "503 another profile is being made\n",
+        "503 another profile is in progress\n",
         statusAndBody(get("/debug/pprof/goroutine", Map.of())));
     ServerHttpResponse response = profile.get(30, TimeUnit.SECONDS);
     assertEquals(200, response.status());

@@ -36,10 +36,10 @@ class GatewayCallTest {
   private static final int HIGH_WATERMARK_BYTES = 64 * 1024;
 
   private final ScheduledExecutorService loop = Executors.newSingleThreadScheduledExecutor();
-  private final HttpRequestContext caller =
+  private final HttpRequestContext requestContext =
       new HttpRequestContext(Attributes.newBuilder().set(CallAttributes.EVENT_LOOP, loop).build());
 
-  /** Sends chunks whenever it may. */
+  /** A handler that sends messages for as long as the call is ready. */
   private static final class Flood extends ServerCall.Listener<RawRequest> {
     private final ServerCall<RawRequest, CompositeMessage> call;
     private int sent;
@@ -74,7 +74,7 @@ class GatewayCallTest {
     }
   }
 
-  /** A client that reads only when told. */
+  /** A client that reads only when the test calls {@code readAll}. */
   private static final class SlowClient implements StreamingBody.Sink {
     private final List<ByteString> parts = new ArrayList<>();
     private final List<Runnable> unwritten = new ArrayList<>();
@@ -123,7 +123,7 @@ class GatewayCallTest {
         new GatewayCall(
             gatewayRoute,
             method.getMethodDescriptor(),
-            caller,
+            requestContext,
             new JsonRequestReader(gatewayRoute, ByteString.EMPTY, 1000),
             Runnable::run);
     onLoop(
@@ -136,7 +136,7 @@ class GatewayCallTest {
     loop.shutdownNow();
   }
 
-  /** Runs on the loop, and then what that had put there. */
+  /** Runs a task on the event loop, then waits for the tasks that it has queued. */
   private void onLoop(Runnable task) throws Exception {
     loop.submit(task).get(10, TimeUnit.SECONDS);
     loop.submit(() -> {}).get(10, TimeUnit.SECONDS);
@@ -151,7 +151,7 @@ class GatewayCallTest {
     onLoop(() -> Objects.requireNonNull(response.streamingBody()).start(client));
     assertEquals(first, flood.sent);
     assertEquals(first, client.parts.size());
-    // up to the limit, and one message; base64 makes a third more of it
+    // At most the high watermark plus one message, enlarged by a third by base64.
     assertTrue(client.bytes() < HIGH_WATERMARK_BYTES * 3 / 2, () -> "" + client.bytes());
     onLoop(client::readAll);
     assertTrue(flood.sent > first);
@@ -169,18 +169,18 @@ class GatewayCallTest {
         "{\"error\":{\"grpc_code\":14,\"http_code\":503,\"code\":14,\"message\":\"gone\"}}\n",
         client.parts.get(client.parts.size() - 1).toStringUtf8());
     assertFalse(flood.completed);
-    onLoop(caller::markDone);
+    onLoop(requestContext::markDone);
     assertTrue(flood.completed);
     assertFalse(flood.cancelled);
   }
 
   @Test
   void clientDisconnectCancelsCall() throws Exception {
-    onLoop(caller::markDisconnected);
+    onLoop(requestContext::markDisconnected);
     assertTrue(flood.cancelled);
     assertTrue(flood.call.isCancelled());
     assertFalse(flood.call.isReady());
-    onLoop(caller::markDone);
+    onLoop(requestContext::markDone);
     assertFalse(flood.completed);
   }
 }

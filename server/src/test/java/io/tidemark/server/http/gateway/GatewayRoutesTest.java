@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 class GatewayRoutesTest {
   private final GatewayRoutes gatewayRoutes = GatewayRoutes.etcdRoutes();
 
-  /** All of etcd's methods but the one that it does not offer as JSON either. */
+  /** The exception is RangeStream, which etcd's gateway does not expose either. */
   @Test
   void everyMethodHasAPath() {
     Set<String> expected =
@@ -60,7 +60,7 @@ class GatewayRoutesTest {
     assertEquals(expected, routed);
   }
 
-  /** Three calls about leases can be reached under the path of an older release too. */
+  /** Three lease RPCs are also served under their legacy paths. */
   @Test
   void onlyLeasesHaveTwoPaths() {
     Set<String> second =

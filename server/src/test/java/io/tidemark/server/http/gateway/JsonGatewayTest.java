@@ -68,7 +68,7 @@ class JsonGatewayTest {
     return "{\"error\":\"" + text + "\",\"code\":" + code + ",\"message\":\"" + text + "\"}";
   }
 
-  /** Of a stream that failed before its first line. */
+  /** Returns the expected body for a stream that failed before its first message. */
   private static String streamError(int http, int code, String text) {
     return "{\"error\":{\"grpc_code\":%d,\"http_code\":%d,\"code\":%d,\"message\":\"%s\"}}"
         .formatted(code, http, code, text);
@@ -136,7 +136,7 @@ class JsonGatewayTest {
             HttpResponse.BodyHandlers.ofString()));
   }
 
-  /** The same limits, in the same words, as over gRPC. */
+  /** The gateway has the same limits and error messages as gRPC. */
   @Test
   void sizesAreLimited() throws Exception {
     String start = "{\"key\":\"YQ==\",\"value\":\"";
@@ -152,7 +152,7 @@ class JsonGatewayTest {
         413, post("/v3/kv/put", start + base64("x".repeat(5_000_000)) + "\"}").statusCode());
   }
 
-  /** What the reply of the deepest one holds lies deeper than anything in the request. */
+  /** The response to the deepest accepted Txn is nested more deeply than the request. */
   @Test
   void encodesResponseOfEveryAcceptedTxnDepth() throws Exception {
     put("deep", ByteString.EMPTY);
@@ -230,7 +230,7 @@ class JsonGatewayTest {
         response.body().replaceAll("\\{\"cluster_id\"[^}]*}", "{}"));
   }
 
-  /** A caller that goes away must not get a lock that nobody would ever unlock. */
+  /** A client that disconnects while waiting must not acquire a lock that it can never release. */
   @Test
   void closedConnectionRemovesLockWaiter() throws Exception {
     assertLockAcquired(post("/v3/lock/lock", "{\"name\":\"" + base64("l") + "\"}"));
@@ -256,7 +256,8 @@ class JsonGatewayTest {
             .build();
     long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
     while (kv.range(queue).getCount() != expected) {
-      assertTrue(System.nanoTime() < end, () -> "the queue does not come to " + expected);
+      assertTrue(
+          System.nanoTime() < end, () -> "the number of lock keys did not reach " + expected);
     }
   }
 
@@ -273,7 +274,7 @@ class JsonGatewayTest {
                 .getBytes(StandardCharsets.US_ASCII));
   }
 
-  /** As in etcd: who closes its half cancels what it waits for. */
+  /** As in etcd, a half-close cancels the client's pending call. */
   @Test
   void halfCloseCancelsCall() throws Exception {
     try (Socket socket = new Socket("127.0.0.1", server.member.clientPorts().get(0))) {
@@ -291,7 +292,7 @@ class JsonGatewayTest {
     }
   }
 
-  /** An HTTP/1.0 client knows no chunks: the end of the connection ends its body. */
+  /** HTTP/1.0 has no chunked encoding, so closing the connection ends the body. */
   @Test
   void streamForHttp10ClientIsNotChunked() throws Exception {
     try (Socket socket = new Socket("127.0.0.1", server.member.clientPorts().get(0))) {

@@ -116,7 +116,7 @@ class JsonMessageCodecTest {
     assertEquals("invalid value for field " + field, rejection.text());
   }
 
-  /** However it's spoilt, and however deep. */
+  /** Covers invalid escapes, truncated input and excessive nesting. */
   @Test
   void malformedJsonIsBadRequest() {
     TxnRequest txn = TxnRequest.getDefaultInstance();
@@ -134,7 +134,7 @@ class JsonMessageCodecTest {
     }
   }
 
-  /** Working out what such a number is would take from seconds to days. */
+  /** Parsing such numbers would take from seconds to days. */
   @Test
   @Timeout(20)
   void rejectsOverlongNumbersWithoutParsing() throws Exception {

@@ -34,7 +34,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Expected values are etcd 3.7's, except for the differences in docs/compatibility.md. */
+/**
+ * Tests the gateway over WebSockets. Expected values are those of etcd 3.7, except for the
+ * differences in docs/compatibility.md.
+ */
 @Timeout(60)
 final class WebSocketGatewayTest {
   private static final String WATCH = "{\"create_request\":{\"key\":\"YQ==\"}}";
@@ -67,7 +70,7 @@ final class WebSocketGatewayTest {
   }
 
   private static String read(RawWebSocket socket) throws IOException {
-    return withoutHeader(socket.read()).replace("\\u003d", "="); // the same JSON
+    return withoutHeader(socket.read()).replace("\\u003d", "="); // equivalent JSON
   }
 
   private static String withoutHeader(String message) {
@@ -220,7 +223,7 @@ final class WebSocketGatewayTest {
     }
   }
 
-  /** More than the socket buffers hold, so the watcher is blocked and has to catch up. */
+  /** Writes more than the socket buffers hold, so that the watcher blocks and has to catch up. */
   @Test
   void slowReaderLosesNoEvent() throws Exception {
     try (RawWebSocket socket = open("/v3/watch")) {

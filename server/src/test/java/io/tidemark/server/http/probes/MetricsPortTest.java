@@ -24,7 +24,7 @@ class MetricsPortTest {
             BodyHandlers.ofString());
   }
 
-  /** Whoever may look at a member's health from there does not reach its data. */
+  /** Access to the metrics port must not give access to the member's data. */
   @Test
   void showsMetricsAndHealthAndNothingElse(@TempDir Path data) throws Exception {
     int port = TestPortAllocator.take();

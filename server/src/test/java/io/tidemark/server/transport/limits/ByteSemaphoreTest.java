@@ -12,7 +12,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** Fairness and the deadlines for stalled clients, on an event loop with a manual clock. */
+/** Tests fairness and the timeouts for stalled clients, on an event loop with a manual clock. */
 final class ByteSemaphoreTest {
   private final EmbeddedChannel channel = new EmbeddedChannel();
   private ByteSemaphore semaphore = new ByteSemaphore(100, 0, 0);

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 final class InboundBytesLimiterTest {
   private static final int KIB = 1024;
 
-  /** What a piece counts besides its bytes. */
+  /** The overhead charged for each received chunk. */
   private static final int FRAME_OVERHEAD_BYTES = 512;
 
   private final InboundBytesLimiter.Budget budget = new InboundBytesLimiter.Budget(200 * KIB);
@@ -81,9 +81,9 @@ final class InboundBytesLimiterTest {
     assertEquals(0, budget.usedBytes());
     whole.streamClosed(Status.OK);
     assertEquals(0, budget.usedBytes());
-    ServerStreamTracer cutOff = call();
-    cutOff.inboundWireSize(70 * KIB);
-    cutOff.streamClosed(Status.CANCELLED);
+    ServerStreamTracer truncated = call();
+    truncated.inboundWireSize(70 * KIB);
+    truncated.streamClosed(Status.CANCELLED);
     assertEquals(0, budget.usedBytes());
   }
 
