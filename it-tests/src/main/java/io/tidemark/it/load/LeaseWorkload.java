@@ -153,7 +153,7 @@ public final class LeaseWorkload implements AutoCloseable {
       Thread.currentThread().interrupt();
       return -1;
     } finally {
-      call.cancel("enough", null);
+      call.cancel("keep-alive finished", null);
     }
   }
 

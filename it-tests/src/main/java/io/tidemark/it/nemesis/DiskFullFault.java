@@ -68,7 +68,7 @@ final class DiskFullFault implements Fault {
   public String evidence() {
     String output = cluster.member(target).recentOutput();
     return exitCode == 1
-            && output.contains("the disk is full: make room and start the member again")
+            && output.contains("the disk is full: free up space and restart the member")
         ? "exited with a disk-full error"
         : "";
   }

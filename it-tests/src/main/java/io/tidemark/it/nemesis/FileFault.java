@@ -129,7 +129,7 @@ final class FileFault implements Fault {
     }
     String output = cluster.member(target).recentOutput();
     boolean reported =
-        output.contains("nothing was changed") && output.contains("put the very same files");
+        output.contains("nothing was changed") && output.contains("restore the exact same files");
     return exitCode == 1 && reported
         ? "failed to start and reported the remedy: " + description
         : "";

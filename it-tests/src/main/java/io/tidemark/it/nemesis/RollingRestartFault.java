@@ -11,7 +11,10 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** SIGTERM and a start on one member after the other, each serving again before the next. */
+/**
+ * Restarts the members one at a time with SIGTERM, waiting for each to serve requests before
+ * stopping the next.
+ */
 final class RollingRestartFault implements Fault {
   private static final Duration EXIT_TIMEOUT = TimeoutScale.scale(Duration.ofSeconds(20));
 
@@ -47,11 +50,11 @@ final class RollingRestartFault implements Fault {
 
   @Override
   public String evidence() {
-    return exitCodes.stream().allMatch(code -> code == 143) ? "ended with " + exitCodes : "";
+    return exitCodes.stream().allMatch(code -> code == 143) ? "exit codes " + exitCodes : "";
   }
 
   @Override
   public void heal() {
-    // All of them run.
+    // inject() has already restarted every member.
   }
 }

@@ -4,20 +4,20 @@ import java.time.Duration;
 import java.util.Locale;
 
 /**
- * One fault of a schedule.
+ * An entry of a {@link FaultSchedule}.
  *
- * @param number from 1
- * @param kind what
- * @param role on whom, as the cluster stands then
- * @param duration how long it lasts
- * @param seed of everything else that the fault decides
+ * @param number the position in the schedule, starting at 1
+ * @param kind the kind of fault
+ * @param role the Raft role of the target at the time of injection
+ * @param duration how long the fault lasts
+ * @param seed the seed for the fault's remaining random choices
  */
 public record ScheduledFault(int number, FaultKind kind, Role role, Duration duration, long seed) {
-  /** Whom a fault is for. */
+  /** Selects the target of a fault. */
   public enum Role {
-    /** Whoever leads. */
+    /** The current leader. */
     LEADER,
-    /** One of those who don't. */
+    /** A random follower. */
     FOLLOWER
   }
 

@@ -12,11 +12,11 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * A member is down until the others' logs begin after its own end, under puts that hurry them: when
- * it comes back it has to take in a snapshot.
+ * Forces a snapshot install. Kills a member and writes large values until the other members have
+ * purged their Raft logs past its last entry, so that it can catch up only from a snapshot.
  */
 final class SnapshotInstallFault implements Fault {
-  /** All keys of the puts begin with this. */
+  /** The key prefix of the writes. */
   private static final String PREFIX = "bulk/";
 
   private static final int WRITERS = 4;
@@ -24,7 +24,7 @@ final class SnapshotInstallFault implements Fault {
   private static final ByteString VALUE = ByteString.copyFrom(new byte[16 << 10]);
   private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
-  /** Entries beyond the last of the member that is down which the others must have given up. */
+  /** How many entries beyond the target's last index the other members must have purged. */
   private static final int MARGIN_ENTRIES = 20;
 
   private final ProcessCluster cluster;
@@ -54,10 +54,11 @@ final class SnapshotInstallFault implements Fault {
     try {
       for (int other : others) {
         Await.until(
-            "the log of m" + other + " to begin after entry " + lastIndex,
+            "the Raft log of m" + other + " to be purged past index " + lastIndex,
             TIMEOUT,
             () -> {
-              // Asked once: it is 0 whenever a file goes while they are listed.
+              // Keep this result: a second call could return 0 if a segment is deleted during the
+              // scan.
               firstLogIndex = DataDirInspector.of(cluster, other).firstLogIndex();
               return firstLogIndex > lastIndex + MARGIN_ENTRIES;
             });
@@ -88,7 +89,7 @@ final class SnapshotInstallFault implements Fault {
 
   @Override
   public String evidence() {
-    return firstLogIndex > 0 ? "logs of others begin at " + firstLogIndex : "";
+    return firstLogIndex > 0 ? "the other members' logs start at index " + firstLogIndex : "";
   }
 
   @Override

@@ -10,7 +10,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/** strace on one process, which makes its calls to sync files fail or wait. One thread. */
+/**
+ * Attaches strace to a process to make its {@code fsync} and {@code fdatasync} calls fail or stall.
+ * Not thread-safe.
+ */
 final class StraceInjector implements AutoCloseable {
   private static final String SYSCALLS = "fsync,fdatasync";
 
@@ -18,9 +21,10 @@ final class StraceInjector implements AutoCloseable {
   private final Process process;
 
   /**
-   * Attaches.
+   * Attaches to the process.
    *
-   * @param effect as strace's option {@code inject} spells it, such as {@code error=EIO}
+   * @param effect the action in the syntax of strace's {@code inject} option, such as {@code
+   *     error=EIO}
    */
   StraceInjector(long pid, String effect, Path traceFile) {
     this.traceFile = traceFile;
@@ -47,8 +51,8 @@ final class StraceInjector implements AutoCloseable {
   }
 
   /**
-   * Whether strace is installed and may attach to a process that is not its child, which Yama's
-   * {@code ptrace_scope} forbids on many systems.
+   * Returns whether strace is installed and may attach to a process that is not its child, which
+   * Yama's {@code ptrace_scope} forbids on many systems.
    */
   static boolean isAvailable() {
     List<Process> started = new ArrayList<>();
@@ -68,7 +72,7 @@ final class StraceInjector implements AutoCloseable {
     }
   }
 
-  /** How many calls were tampered with so far. */
+  /** Returns the number of calls that have been failed or delayed so far. */
   long injectedCalls() {
     try (var lines = Files.lines(traceFile)) {
       return lines.filter(line -> line.contains("INJECTED") || line.contains("DELAYED")).count();
@@ -77,7 +81,7 @@ final class StraceInjector implements AutoCloseable {
     }
   }
 
-  /** Detaches; the process goes on. */
+  /** Detaches strace, leaving the traced process running. */
   @Override
   public void close() {
     process.destroy();

@@ -1,9 +1,9 @@
 /**
- * Faults: a schedule of them that follows from a seed, and what does them to a cluster of
- * processes.
+ * Fault injection in the style of Jepsen's nemesis: a seeded fault schedule and the faults that it
+ * applies to a cluster of processes.
  *
- * <p>Every fault has to prove that it took effect, and is healed before the next one. One thread
- * drives them. Used by tests and by {@code scripts/chaos}.
+ * <p>Every fault must provide evidence that it took effect, and is healed before the next one. A
+ * single thread drives the nemesis. Used by tests and by {@code scripts/chaos}.
  */
 @NullMarked
 package io.tidemark.it.nemesis;

@@ -8,8 +8,10 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Waits for a condition of another process that cannot tell us by itself: it is polled every 10 ms
- * and the wait ends as soon as it holds. Blocks the calling thread; any thread may call.
+ * Polls a condition every 10 ms until it holds, for state in other processes that offers no
+ * notification. Timeouts are scaled by {@link TimeoutScale}.
+ *
+ * <p>Thread-safe. The methods block the calling thread.
  */
 public final class Await {
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
@@ -17,26 +19,24 @@ public final class Await {
   private Await() {}
 
   /**
-   * Returns once {@code condition} holds.
+   * Blocks until {@code condition} holds.
    *
-   * @throws AssertionError naming {@code description} when it does not hold in time
+   * @throws AssertionError on timeout, with {@code description} in the message
    */
   public static void until(String description, Duration timeout, BooleanSupplier condition) {
     value(description, timeout, () -> condition.getAsBoolean() ? Boolean.TRUE : null);
   }
 
   /**
-   * Returns the first value that is not null.
+   * Polls {@code source} until it returns a non-null value, and returns that value.
    *
-   * @throws AssertionError naming {@code description} when there is none in time
+   * @throws AssertionError on timeout, with {@code description} in the message
    */
   public static <T> T value(String description, Duration timeout, Supplier<@Nullable T> source) {
     return value(description, timeout, POLL_NANOS, source);
   }
 
-  /**
-   * As {@link #until}, for a condition that holds for a moment only: polled fifty times as often.
-   */
+  /** Blocks like {@link #until}, but polls every 0.2 ms to catch a short-lived condition. */
   public static void untilTransient(
       String description, Duration timeout, BooleanSupplier condition) {
     value(
@@ -55,7 +55,7 @@ public final class Await {
         return value;
       }
       if (System.nanoTime() - deadline >= 0) {
-        throw new AssertionError("not within " + timeout + ": " + description);
+        throw new AssertionError("timed out after " + timeout + " waiting for: " + description);
       }
       if (Thread.currentThread().isInterrupted()) {
         throw new AssertionError("interrupted while waiting for: " + description);

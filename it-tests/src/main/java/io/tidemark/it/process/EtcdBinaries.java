@@ -4,10 +4,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * The etcd binaries that {@code scripts/tools} puts into {@code .tools}; nothing is taken from
- * {@code PATH}. etcd 3.7 is the reference. On a machine without Go it cannot be built, and etcd 3.4
- * is used instead. Thread-safe. A lookup throws {@link IllegalStateException} if the binary is
- * missing.
+ * Locates the etcd binaries that {@code scripts/tools} installs in {@code .tools}; {@code PATH} is
+ * not searched. etcd 3.7 is the reference version. It cannot be built on a machine without Go, in
+ * which case etcd 3.4 is used.
+ *
+ * <p>Thread-safe. A lookup throws {@link IllegalStateException} if the binary is missing.
  */
 public final class EtcdBinaries {
   private static final String REFERENCE = "etcd-3.7";
@@ -15,32 +16,32 @@ public final class EtcdBinaries {
 
   private EtcdBinaries() {}
 
-  /** Whether etcd 3.7 is installed. */
+  /** Returns whether etcd 3.7 is installed. */
   public static boolean hasReference() {
     return Files.isExecutable(directory(REFERENCE).resolve("etcd"));
   }
 
-  /** The directory of etcd 3.7 if it is installed, else that of 3.4. */
+  /** Returns the directory of etcd 3.7 if it is installed, otherwise that of 3.4. */
   public static Path directory() {
     return directory(release());
   }
 
-  /** The path of the etcd server. */
+  /** Returns the path of the etcd server binary. */
   static String etcd() {
     return path(release(), "etcd");
   }
 
-  /** etcdctl with the given arguments. */
+  /** Returns an etcdctl command with the given arguments. */
   public static ExternalCommand etcdctl(String... arguments) {
     return binary(release(), "etcdctl").withArgs(arguments);
   }
 
-  /** etcdutl with the given arguments; in 3.4, etcdctl has the offline commands. */
+  /** Returns an etcdutl command. Falls back to etcdctl in 3.4, which has no etcdutl. */
   public static ExternalCommand etcdutl(String... arguments) {
     return binary(release(), hasReference() ? "etcdutl" : "etcdctl").withArgs(arguments);
   }
 
-  /** etcdctl 3.4, as an old client, with the given arguments. */
+  /** Returns an etcdctl 3.4 command, for testing compatibility with old clients. */
   public static ExternalCommand legacyEtcdctl(String... arguments) {
     return binary(LEGACY, "etcdctl").withArgs(arguments);
   }

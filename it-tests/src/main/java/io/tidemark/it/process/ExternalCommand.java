@@ -14,19 +14,19 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A short-lived command of a test: its words, what it reads, and what came of it. Blocks until the
- * command ends or its time is over; then it is killed.
+ * An immutable description of an external command: its arguments, environment, working directory
+ * and standard input. Inherited {@code ETCD*} environment variables are removed.
  */
 public final class ExternalCommand {
-  /** What a command left behind. */
+  /** The exit code, standard output and standard error of a finished command. */
   public record Result(int exitCode, String out, String err) {
-    /** All output, for failure messages. */
+    /** Returns the exit code and all output, for failure messages. */
     public String describe() {
       return "exit code " + exitCode + "\n" + out + err;
     }
   }
 
-  /** The default timeouts of {@code tidemarkctl}, stretched like those of the harness. */
+  /** The default timeouts of {@code tidemarkctl}, scaled by {@link TimeoutScale}. */
   public static final Map<String, String> TIDEMARKCTL_TIMEOUTS =
       Map.of(
           "TIDEMARKCTL_COMMAND_TIMEOUT",
@@ -54,7 +54,7 @@ public final class ExternalCommand {
     return new ExternalCommand(args, Map.of(), null, "");
   }
 
-  /** The same command with more words. */
+  /** Returns a copy with additional arguments. */
   public ExternalCommand withArgs(String... more) {
     List<String> all = new ArrayList<>(args);
     all.addAll(List.of(more));
@@ -75,7 +75,11 @@ public final class ExternalCommand {
     return new ExternalCommand(args, environment, directory, text);
   }
 
-  /** Runs to the end. */
+  /**
+   * Runs the command and blocks until it exits.
+   *
+   * @throws AssertionError on timeout, after killing the process
+   */
   public Result run(Duration timeout) {
     try {
       Path out = Files.createTempFile("it-out", ".txt");
@@ -89,21 +93,24 @@ public final class ExternalCommand {
         Files.delete(err);
       }
     } catch (IOException e) {
-      throw new UncheckedIOException("cannot run " + args, e);
+      throw new UncheckedIOException("failed to run " + args, e);
     }
   }
 
-  /** Starts it and follows its output; the caller ends it. */
+  /**
+   * Starts the command in the background and copies its output to {@code log}. The caller must
+   * close the result.
+   */
   public Running start(Path log) {
     try {
       Process process = builder().redirectErrorStream(true).start();
       return new Running(process, OutputLog.follow(args.get(0), process.getInputStream(), log));
     } catch (IOException e) {
-      throw new UncheckedIOException("cannot run " + args, e);
+      throw new UncheckedIOException("failed to start " + args, e);
     }
   }
 
-  /** A command that goes on. Closing kills it. */
+  /** A command running in the background. {@link #close} kills it. */
   public record Running(Process process, OutputLog output) implements AutoCloseable {
     @Override
     public void close() {
@@ -127,7 +134,7 @@ public final class ExternalCommand {
     try (var stdin = running.getOutputStream()) {
       stdin.write(input.getBytes(StandardCharsets.UTF_8));
     } catch (IOException e) {
-      // A command that doesn't read its input may end first; its exit code tells the rest.
+      // The command may exit without reading its input; the exit code shows whether it failed.
     }
     try {
       boolean exited = running.waitFor(TimeoutScale.scale(timeout).toNanos(), TimeUnit.NANOSECONDS);
@@ -137,7 +144,7 @@ public final class ExternalCommand {
       Result result = new Result(running.exitValue(), Files.readString(out), Files.readString(err));
       if (!exited) {
         throw new AssertionError(
-            args + " not finished within " + timeout + "\n" + result.describe());
+            args + " did not finish within " + timeout + "\n" + result.describe());
       }
       return result;
     } catch (InterruptedException e) {

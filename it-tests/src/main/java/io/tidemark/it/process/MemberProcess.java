@@ -8,8 +8,11 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One member's process over its launches. Signals go to this process alone, by its id. A test
- * thread owns it; the exit hook of the JVM kills what is left.
+ * Manages the OS process of one member across restarts. Signals are sent by PID to this process
+ * only.
+ *
+ * <p>A single test thread controls the process. A JVM shutdown hook kills it if it is still
+ * running.
  */
 public final class MemberProcess implements AutoCloseable {
   /**
@@ -39,14 +42,15 @@ public final class MemberProcess implements AutoCloseable {
     return spec;
   }
 
-  /** Replaces what the next start uses. */
+  /** Sets the spec for the next start. */
   public void setSpec(MemberSpec next) {
     spec = next;
   }
 
   /**
-   * The same memory limits on every machine, since a member derives its bounds from them: those of
-   * a small server, or the least that {@code --max-request-bytes} requires.
+   * Returns fixed JVM memory limits, because a member derives its buffer sizes from them and tests
+   * must behave the same on every machine. The limits are those of a small server, or the minimum
+   * that {@code --max-request-bytes} requires.
    */
   private String memoryFlags() {
     long requestBytes =
@@ -59,10 +63,10 @@ public final class MemberProcess implements AutoCloseable {
         .formatted(Math.max(512 << 20, 128 * requestBytes), Math.max(256 << 20, 96 * requestBytes));
   }
 
-  /** Launches the process; it is not ready yet. */
+  /** Launches the process without waiting for it to become ready. */
   public void start() {
     if (isAlive()) {
-      throw new IllegalStateException(spec.name() + " already runs");
+      throw new IllegalStateException(spec.name() + " is already running");
     }
     ProcessBuilder builder = new ProcessBuilder(spec.commandLine(product));
     builder.redirectErrorStream(true).directory(spec.home().toFile());
@@ -78,16 +82,18 @@ public final class MemberProcess implements AutoCloseable {
       process = launched;
       log = OutputLog.follow(spec.name(), launched.getInputStream(), logFile);
     } catch (IOException e) {
-      throw new UncheckedIOException("cannot start " + spec.name(), e);
+      throw new UncheckedIOException("failed to start " + spec.name(), e);
     }
   }
 
-  /** Blocks until the ready line is printed. */
+  /** Blocks until the member logs that it is ready to serve client requests. */
   public void awaitReadyLine(Duration timeout) {
-    output().awaitLine("ready line of " + spec.name(), line -> line.contains(READY_LINE), timeout);
+    output()
+        .awaitLine(
+            "the ready message of " + spec.name(), line -> line.contains(READY_LINE), timeout);
   }
 
-  /** The output of the newest launch. */
+  /** Returns the output of the most recent launch. */
   public OutputLog output() {
     OutputLog current = log;
     if (current == null) {
@@ -96,7 +102,10 @@ public final class MemberProcess implements AutoCloseable {
     return current;
   }
 
-  /** The newest lines of the newest launch; empty when there was none. */
+  /**
+   * Returns the last lines of output of the most recent launch, or an empty string if the member
+   * was never started.
+   */
   public String recentOutput() {
     OutputLog current = log;
     return current == null ? "" : current.tail();
@@ -111,13 +120,13 @@ public final class MemberProcess implements AutoCloseable {
     return current().pid();
   }
 
-  /** SIGKILL, and waits until the process is gone. */
+  /** Sends SIGKILL and waits for the process to exit. */
   public void kill() {
     current().destroyForcibly();
     awaitExit(Duration.ofSeconds(10));
   }
 
-  /** SIGTERM only. */
+  /** Sends SIGTERM without waiting for the process to exit. */
   public void terminate() {
     signal("TERM");
   }
@@ -137,21 +146,21 @@ public final class MemberProcess implements AutoCloseable {
         () -> threadStates.run(timeout).out().chars().noneMatch(c -> c == 'R' || c == 'S'));
   }
 
-  /** SIGCONT. */
+  /** Sends SIGCONT. */
   public void resume() {
     signal("CONT");
   }
 
   /**
-   * Blocks until the process ends.
+   * Blocks until the process exits and returns its exit code.
    *
-   * @return its exit code
+   * @throws AssertionError on timeout
    */
   public int awaitExit(Duration timeout) {
     Process running = current();
     try {
       if (!running.waitFor(timeout.toNanos(), TimeUnit.NANOSECONDS)) {
-        throw new AssertionError(spec.name() + " still runs after " + timeout);
+        throw new AssertionError(spec.name() + " is still running after " + timeout);
       }
       return running.exitValue();
     } catch (InterruptedException e) {
@@ -189,7 +198,7 @@ public final class MemberProcess implements AutoCloseable {
     try {
       Process kill = new ProcessBuilder("kill", "-" + name, Long.toString(pid())).start();
       if (kill.waitFor() != 0) {
-        throw new AssertionError("cannot send " + name + " to " + spec.name());
+        throw new AssertionError("failed to send SIG" + name + " to " + spec.name());
       }
     } catch (IOException e) {
       throw new UncheckedIOException(e);

@@ -8,16 +8,17 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Everything needed to start one member, again and again.
+ * The immutable launch configuration of one member.
  *
  * @param name the member's name
- * @param clientPort loopback port for clients
- * @param peerPort loopback port for other members
- * @param peerScheme http or https
- * @param home an existing directory of the cluster; data and logs stand here under the name
- * @param initialCluster the flag's value, the same for all members
- * @param flags further flags of this member; they win over those that follow from the rest
- * @param environment variables added to this test's own
+ * @param clientPort the loopback port for client traffic
+ * @param peerPort the loopback port for peer traffic
+ * @param peerScheme {@code http} or {@code https}
+ * @param home the cluster's directory, which must exist; the data directory and log file in it are
+ *     named after the member
+ * @param initialCluster the value of {@code --initial-cluster}
+ * @param flags additional flags, which override those derived from the other components
+ * @param environment variables added to the test's own environment
  */
 public record MemberSpec(
     String name,
@@ -33,7 +34,6 @@ public record MemberSpec(
     environment = Map.copyOf(environment);
   }
 
-  /** The data directory. */
   public Path dataDir() {
     return home.resolve(name);
   }
@@ -46,26 +46,26 @@ public record MemberSpec(
     return URI.create(peerScheme + "://127.0.0.1:" + peerPort);
   }
 
-  /** {@code host:port} for clients. */
+  /** Returns the client endpoint as {@code host:port}. */
   public String endpoint() {
     return "127.0.0.1:" + clientPort;
   }
 
-  /** The same member with other variables added. */
+  /** Returns a copy with additional environment variables. */
   public MemberSpec withEnvironment(Map<String, String> added) {
     Map<String, String> all = new HashMap<>(environment);
     all.putAll(added);
     return new MemberSpec(name, clientPort, peerPort, peerScheme, home, initialCluster, flags, all);
   }
 
-  /** The same member with more flags, which override earlier ones. */
+  /** Returns a copy with additional flags, which override earlier ones. */
   public MemberSpec withFlags(String... added) {
     List<String> all = new ArrayList<>(flags);
     all.addAll(List.of(added));
     return withInitialCluster(initialCluster, all);
   }
 
-  /** What founds the cluster; the commands that restore a member take the same. */
+  /** Returns the bootstrap flags, which {@code snapshot restore} also accepts. */
   public List<String> initialClusterFlags() {
     return List.of(
         "--name=" + name,
@@ -75,7 +75,7 @@ public record MemberSpec(
         "--initial-cluster-token=it-" + home.getFileName());
   }
 
-  /** The same member with another initial cluster and other flags. */
+  /** Returns a copy with the initial cluster and the additional flags replaced. */
   public MemberSpec withInitialCluster(String cluster, List<String> newFlags) {
     return new MemberSpec(
         name, clientPort, peerPort, peerScheme, home, cluster, newFlags, environment);
@@ -87,7 +87,7 @@ public record MemberSpec(
     return args;
   }
 
-  /** All that the member is started with. */
+  /** Returns all flags that the member is started with. */
   public List<String> allFlags() {
     List<String> args = new ArrayList<>(initialClusterFlags());
     args.add("--listen-client-urls=" + clientUrl());

@@ -23,8 +23,10 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Predicate;
 
 /**
- * What one launch of a process prints, line by line: appended to a file, the newest lines kept in
- * memory. The reader thread owns the stream; any thread may ask or wait.
+ * Captures the output of one process launch. Every line is appended to a file, and the last 400 are
+ * kept in memory.
+ *
+ * <p>Thread-safe. A dedicated reader thread consumes the stream.
  */
 public final class OutputLog {
   private static final int MAX_RETAINED_LINES = 400;
@@ -46,7 +48,7 @@ public final class OutputLog {
     this.file = file;
   }
 
-  /** Starts the reader, named after the process. It ends with the stream. */
+  /** Starts a reader thread, named after the process, that runs until the end of the stream. */
   static OutputLog follow(String process, InputStream output, Path file) {
     OutputLog log = new OutputLog(file);
     Thread reader = new Thread(() -> log.pump(output), "it-" + process + "-output");
@@ -56,18 +58,19 @@ public final class OutputLog {
   }
 
   /**
-   * The first line, already printed or yet to come, that is wanted.
+   * Returns the first retained or future line that matches the predicate, waiting if necessary.
    *
-   * @throws AssertionError when the output ended, or the time did, without it
+   * @throws AssertionError if the output ends or the timeout expires first
    */
   public String awaitLine(String description, Predicate<String> predicate, Duration timeout) {
     CompletableFuture<String> found = expect(description, predicate);
     try {
       return found.get(TimeoutScale.scale(timeout).toNanos(), TimeUnit.NANOSECONDS);
     } catch (TimeoutException e) {
-      throw new AssertionError("no line within " + timeout + ": " + description + "\n" + tail(), e);
+      throw new AssertionError(
+          "timed out after " + timeout + " waiting for: " + description + "\n" + tail(), e);
     } catch (ExecutionException e) {
-      throw new AssertionError("output ended without: " + description + "\n" + tail(), e);
+      throw new AssertionError("output ended while waiting for: " + description + "\n" + tail(), e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new AssertionError("interrupted while waiting for: " + description, e);
@@ -84,19 +87,20 @@ public final class OutputLog {
       }
     }
     if (ended) {
-      found.completeExceptionally(new IOException("output ended before: " + description));
+      found.completeExceptionally(
+          new IOException("output ended while waiting for: " + description));
     } else {
       expectations.add(new Expectation(predicate, found));
     }
     return found;
   }
 
-  /** The newest lines, one string. */
+  /** Returns the retained lines as one string. */
   public synchronized String tail() {
     return String.join("\n", recentLines);
   }
 
-  /** The newest lines. */
+  /** Returns the retained lines, oldest first. */
   public synchronized List<String> lines() {
     return List.copyOf(recentLines);
   }

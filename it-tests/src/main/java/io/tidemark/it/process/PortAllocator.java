@@ -16,7 +16,7 @@ import java.util.stream.Stream;
  * until it exits, so test JVMs can run in parallel.
  */
 public final class PortAllocator {
-  // Between the ports that the documentation and scripts/cluster use (12379, 22379).
+  // This range avoids the ports that the documentation and scripts/cluster use (12379, 22379).
   private static final int FIRST_PORT = 13_000;
   private static final int END_PORT = 20_000;
   private static final int SLICE_SIZE = 500;
@@ -29,17 +29,17 @@ public final class PortAllocator {
 
   private PortAllocator() {}
 
-  /** A port that is not in use and that this JVM has not allocated recently. */
+  /** Returns a port that is not in use and that this JVM has not allocated recently. */
   public static int allocate() {
     return allocateBlock(1);
   }
 
-  /** Several distinct ports. */
+  /** Returns {@code count} distinct free ports. */
   public static List<Integer> allocate(int count) {
     return Stream.generate(PortAllocator::allocate).limit(count).toList();
   }
 
-  /** The first of {@code count} adjacent free ports. */
+  /** Allocates {@code count} consecutive free ports and returns the first. */
   public static synchronized int allocateBlock(int count) {
     int slice = RESERVATION.getLocalPort();
     for (int tried = 0; tried < SLICE_SIZE; tried++) {
@@ -62,7 +62,7 @@ public final class PortAllocator {
       try {
         return listen(port);
       } catch (IOException e) {
-        // Another JVM has this slice.
+        // Another JVM has reserved this slice.
       }
     }
     throw new IllegalStateException(

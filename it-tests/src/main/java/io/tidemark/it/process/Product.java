@@ -7,37 +7,42 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a member process runs. Both understand the same flags and print the same ready line; the
- * second checks the rig itself against the original.
+ * The server implementation that a member process runs. Both accept the same flags and log the same
+ * ready message, so the harness itself can be validated against etcd.
  */
 public enum Product {
-  /** Ours, through {@code scripts/tidemark}. */
+  /** Tidemark, launched through {@code scripts/tidemark}. */
   TIDEMARK,
-  /** A real etcd: see {@link EtcdBinaries}. */
+  /** Upstream etcd; see {@link EtcdBinaries}. */
   ETCD;
 
-  /** The one that {@code it.product} names; ours unless told. */
+  /**
+   * Returns the product named by the system property {@code it.product}; the default is Tidemark.
+   */
   public static Product underTest() {
     return valueOf(System.getProperty("it.product", "tidemark").toUpperCase(Locale.ROOT));
   }
 
-  /** The command line's first words. */
+  /** Returns the command that launches the server, without flags. */
   List<String> command() {
     return this == TIDEMARK ? List.of(script("tidemark").toString()) : List.of(EtcdBinaries.etcd());
   }
 
-  /** A script of the checkout that this test runs in. */
+  /** Returns the path of a file in the repository's {@code scripts} directory. */
   public static Path script(String name) {
     return repositoryRoot().resolve("scripts").resolve(name);
   }
 
-  /** The installation that the build assembles, which {@code scripts/tidemark} runs. */
+  /**
+   * Returns the installation directory that the build assembles and {@code scripts/tidemark} runs.
+   */
   public static Path installation() {
     return repositoryRoot().resolve("dist/target/tidemark");
   }
 
   /**
-   * The checkout's top directory: {@code it.home}, else the nearest parent with a scripts folder.
+   * Returns the repository root: the system property {@code it.home} if set, otherwise the nearest
+   * enclosing directory that contains {@code it-tests} and {@code pom.xml}.
    */
   public static Path repositoryRoot() {
     String home = System.getProperty("it.home");

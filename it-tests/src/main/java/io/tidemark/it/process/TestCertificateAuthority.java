@@ -29,11 +29,14 @@ import org.bouncycastle.operator.ContentSigner;
 import org.bouncycastle.operator.OperatorCreationException;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 
-/** Signs certificates for the members and clients of one test, into files of one directory. */
+/**
+ * A CA that issues member and client certificates for a test and writes them to a directory as PEM
+ * files.
+ */
 public final class TestCertificateAuthority {
   private static final Duration VALIDITY = Duration.ofDays(2);
 
-  /** Files of one certificate. */
+  /** The certificate file, private key file and serial number of an issued certificate. */
   public record Identity(Path certificate, Path key, BigInteger serial) {}
 
   private final Path directory;
@@ -41,7 +44,7 @@ public final class TestCertificateAuthority {
   private final KeyPair caKeyPair;
   private int issuedCount;
 
-  /** A new authority. */
+  /** Creates a CA with a new self-signed certificate. */
   public TestCertificateAuthority(Path directory, String name) {
     this.directory = directory;
     this.name = new X500Name("CN=" + name);
@@ -56,12 +59,15 @@ public final class TestCertificateAuthority {
     }
   }
 
-  /** Its own certificate. */
+  /** Returns the path of the CA certificate. */
   public Path certificate() {
     return directory.resolve("ca.crt");
   }
 
-  /** Signs a certificate for a common name at this machine's loopback address. */
+  /**
+   * Issues a certificate with the given common name, valid for {@code 127.0.0.1} and {@code
+   * localhost}.
+   */
   public Identity issue(String commonName) {
     issuedCount++;
     BigInteger serial = BigInteger.valueOf(issuedCount);
@@ -90,7 +96,7 @@ public final class TestCertificateAuthority {
     }
   }
 
-  /** Writes the list of the revoked ones; returns its file. */
+  /** Writes a CRL that revokes the given serial numbers and returns its path. */
   public Path revoke(Set<BigInteger> serials) {
     Date now = Date.from(Instant.now());
     X509v2CRLBuilder crl = new X509v2CRLBuilder(name, now);

@@ -3,15 +3,15 @@ package io.tidemark.it.process;
 import java.time.Duration;
 
 /**
- * Stretches all time limits of the rig by {@code it.timeout.scale} (1 unless told), for machines
- * that are busy with something else. Limits that a test asserts are not stretched.
+ * Multiplies the harness's timeouts by the system property {@code it.timeout.scale} (default 1),
+ * for slow or busy machines. Time bounds that a test asserts are not scaled.
  */
 public final class TimeoutScale {
   private static final int FACTOR = Integer.getInteger("it.timeout.scale", 1);
 
   private TimeoutScale() {}
 
-  /** The limit to wait for instead of {@code timeout}. */
+  /** Returns the scaled timeout. */
   public static Duration scale(Duration timeout) {
     return timeout.multipliedBy(FACTOR);
   }

@@ -1,8 +1,9 @@
 /**
- * Members as real processes: starting, watching their output, stopping them kindly or not.
+ * Runs members and tools as OS processes: starts them, captures their output, and stops, pauses or
+ * kills them.
  *
- * <p>No requests are made here. Used by {@code harness} and by tests. A process value may be used
- * from any thread; each launch has one reader thread for its output.
+ * <p>This package sends no RPCs. Used by {@code harness} and by tests. Process objects may be used
+ * from any thread; each launch has one thread that reads its output.
  */
 @NullMarked
 package io.tidemark.it.process;

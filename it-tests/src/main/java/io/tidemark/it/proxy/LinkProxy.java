@@ -16,15 +16,15 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Listens where one member dials another and passes bytes on, as far as its two gates allow. While
- * a gate is closed at most 64 chunks are held per connection and direction; beyond that the sender
- * feels back pressure, as on a stalled network.
+ * A TCP proxy for the connections that one member opens to another, with a {@link TrafficShaper}
+ * per direction. While a direction is blocked, at most 64 chunks are buffered per connection; after
+ * that the sender experiences backpressure, as on a stalled network.
  */
 final class LinkProxy implements AutoCloseable {
   private static final int CHUNK_BYTES = 64 * 1024;
   private static final int MAX_QUEUED_CHUNKS = 64;
 
-  /** Bytes as read; none end the stream. */
+  /** The bytes of one socket read. An empty chunk marks the end of the stream. */
   private record Chunk(ByteString bytes, long readNanos) {}
 
   private final String name;
@@ -41,7 +41,7 @@ final class LinkProxy implements AutoCloseable {
     try {
       this.listener = new ServerSocket(port, 50, InetAddress.getLoopbackAddress());
     } catch (IOException e) {
-      throw new UncheckedIOException("proxy port " + port, e);
+      throw new UncheckedIOException("failed to listen on proxy port " + port, e);
     }
     startThread("accept", this::acceptAll);
   }
@@ -50,17 +50,17 @@ final class LinkProxy implements AutoCloseable {
     return listener.getLocalPort();
   }
 
-  /** From the member that dials to the member that listens. */
+  /** Returns the shaper for traffic from the dialing member to the listening member. */
   TrafficShaper forward() {
     return forward;
   }
 
-  /** Answers, on connections that the dialing member opened. */
+  /** Returns the shaper for traffic from the listening member back to the dialing member. */
   TrafficShaper backward() {
     return backward;
   }
 
-  /** Opens both ways, without delay or loss. */
+  /** Unblocks both directions and removes any delay or loss. */
   void heal() {
     for (TrafficShaper shaper : new TrafficShaper[] {forward, backward}) {
       shaper.setDelay(Duration.ZERO);
@@ -69,7 +69,7 @@ final class LinkProxy implements AutoCloseable {
     }
   }
 
-  /** Ends every connection there is; new ones may be made. */
+  /** Closes all existing connections. New connections are still accepted. */
   void resetConnections() {
     sockets.forEach(LinkProxy::closeQuietly);
   }
@@ -126,7 +126,7 @@ final class LinkProxy implements AutoCloseable {
           queue.put(new Chunk(ByteString.copyFrom(buffer, 0, n), System.nanoTime()));
         }
       } catch (IOException e) {
-        // Told to the other side below.
+        // Treat a read error as end of stream; the empty chunk below propagates it.
       }
       queue.put(new Chunk(ByteString.EMPTY, System.nanoTime()));
     } catch (InterruptedException e) {
@@ -143,7 +143,7 @@ final class LinkProxy implements AutoCloseable {
       }
       shaper.awaitDelivery(System.nanoTime());
     } catch (IOException | InterruptedException e) {
-      // Both sockets are closed below, which ends the reader as well.
+      // Closing both sockets below also terminates the reader.
     } finally {
       closeBoth(from, to);
       queue.clear();

@@ -9,8 +9,10 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * The network between members: a proxy for every ordered pair. Members are numbered as in their
- * cluster. Switches work on existing and new connections. Any thread.
+ * The simulated network between members, with one proxy for each ordered pair. Members are
+ * identified by their cluster index. Changes apply to both existing and new connections.
+ *
+ * <p>Thread-safe.
  */
 public final class PeerLinks implements AutoCloseable {
   private record Pair(int dialer, int listener) {}
@@ -32,7 +34,10 @@ public final class PeerLinks implements AutoCloseable {
     }
   }
 
-  /** The value of {@code tidemark.peer.routes} for one member. */
+  /**
+   * Returns the value of the system property {@code tidemark.peer.routes} that routes a member's
+   * peer connections through its proxies.
+   */
   public String routesOf(int dialer) {
     List<String> routes = new ArrayList<>();
     proxies.forEach(
@@ -45,56 +50,61 @@ public final class PeerLinks implements AutoCloseable {
     return String.join(",", routes);
   }
 
-  /** Nothing that {@code from} sends reaches {@code to}; the other way stays as it is. */
+  /**
+   * Blocks all traffic from {@code from} to {@code to}, leaving the reverse direction unchanged.
+   */
   public void partitionOneWay(int from, int to) {
     configureOneWay(from, to, shaper -> shaper.setOpen(false));
   }
 
-  /** No byte passes between the two. */
+  /** Blocks all traffic between two members. */
   public void partition(int one, int other) {
     partitionOneWay(one, other);
     partitionOneWay(other, one);
   }
 
-  /** Cuts a member off from all others, both ways. */
+  /** Partitions a member from all others in both directions. */
   public void isolate(int member) {
     forEachOther(member, other -> partition(member, other));
   }
 
-  /** The member hears the others, but they don't hear it. */
+  /** Blocks all traffic that a member sends; it still receives. */
   public void dropOutgoing(int member) {
     forEachOther(member, other -> partitionOneWay(member, other));
   }
 
-  /** The others hear the member, but it doesn't hear them. */
+  /** Blocks all traffic to a member; it can still send. */
   public void dropIncoming(int member) {
     forEachOther(member, other -> partitionOneWay(other, member));
   }
 
-  /** Connections that {@code dialer} opens to {@code listener} carry nothing; the others work. */
+  /**
+   * Blackholes the connections that {@code dialer} opens to {@code listener}. Connections opened in
+   * the other direction still work.
+   */
   public void blockConnections(int dialer, int listener) {
     link(dialer, listener).forward().setOpen(false);
     link(dialer, listener).backward().setOpen(false);
   }
 
-  /** As a firewall rule that drops traffic to the member's peer port. */
+  /** Blackholes connections to the member's peer port, like a firewall DROP rule. */
   public void blockInbound(int member) {
     forEachOther(member, other -> blockConnections(other, member));
   }
 
-  /** As a firewall rule that drops the member's traffic to other peer ports. */
+  /** Blackholes the member's connections to other peer ports, like a firewall DROP rule. */
   public void blockOutbound(int member) {
     forEachOther(member, other -> blockConnections(member, other));
   }
 
-  /** Each chunk from {@code from} to {@code to} arrives this much later. */
+  /** Adds latency to traffic from {@code from} to {@code to}. */
   public void delay(int from, int to, Duration delay) {
     configureOneWay(from, to, shaper -> shaper.setDelay(delay));
   }
 
   /**
-   * Chunks between two members, both ways, are lost with this chance and sent again after that
-   * time: all that a connection shows of lost packets.
+   * Simulates packet loss between two members in both directions. TCP exposes loss only as latency,
+   * so each chunk is delayed by {@code retransmitDelay} with the given probability.
    */
   public void injectLoss(
       int one, int other, double probability, Duration retransmitDelay, long seed) {
@@ -102,19 +112,19 @@ public final class PeerLinks implements AutoCloseable {
     configureOneWay(other, one, shaper -> shaper.setLoss(probability, retransmitDelay, seed + 1));
   }
 
-  /** How many chunks did not pass at once so far, on all links: held back, delayed or lost. */
+  /** Returns the number of chunks blocked, delayed or retransmitted so far on all links. */
   public long affectedChunks() {
     return proxies.values().stream()
         .mapToLong(proxy -> proxy.forward().affectedChunks() + proxy.backward().affectedChunks())
         .sum();
   }
 
-  /** Everything passes again, at once. */
+  /** Removes all partitions, delays and packet loss. */
   public void heal() {
     proxies.values().forEach(LinkProxy::heal);
   }
 
-  /** Ends every connection between members; they may dial again. */
+  /** Closes all connections between members, which may then reconnect. */
   public void resetConnections() {
     proxies.values().forEach(LinkProxy::resetConnections);
   }

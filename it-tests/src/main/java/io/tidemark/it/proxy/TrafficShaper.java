@@ -7,9 +7,11 @@ import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
- * One direction of a link. Closed, it holds bytes back as a network that drops packets does: they
- * arrive after it opens again, in order. Open, each chunk waits for its delay; one that is lost
- * waits for its retransmission, and those behind it with it. Any thread.
+ * Applies blocking, latency and packet loss to one direction of a link. While the direction is
+ * blocked, data is held and later delivered in order, as TCP does after a partition heals. A lost
+ * chunk waits for its retransmission and delays the chunks behind it (head-of-line blocking).
+ *
+ * <p>Thread-safe.
  */
 final class TrafficShaper {
   private final ReentrantLock lock = new ReentrantLock();
@@ -21,7 +23,7 @@ final class TrafficShaper {
   @GuardedBy("lock")
   private long delayNanos;
 
-  /** Chance of a chunk to be lost, and after how long it is sent again. */
+  /** The probability that a chunk is lost and therefore delayed by {@link #retransmitNanos}. */
   @GuardedBy("lock")
   private double lossProbability;
 
@@ -57,7 +59,7 @@ final class TrafficShaper {
     }
   }
 
-  /** From now on chunks are lost by chance; 0 ends it. */
+  /** Sets the probability of losing a chunk; 0 disables loss. */
   void setLoss(double probability, Duration retransmitDelay, long seed) {
     lock.lock();
     try {
@@ -70,7 +72,7 @@ final class TrafficShaper {
     }
   }
 
-  /** How many chunks did not pass at once so far: held back, delayed or lost. */
+  /** Returns the number of chunks blocked, delayed or retransmitted so far. */
   long affectedChunks() {
     lock.lock();
     try {
@@ -90,7 +92,7 @@ final class TrafficShaper {
     }
   }
 
-  /** Blocks until a chunk that was read at {@code readNanos} may go on. */
+  /** Blocks until a chunk that was read at {@code readNanos} may be forwarded. */
   void awaitDelivery(long readNanos) throws InterruptedException {
     lock.lock();
     try {

@@ -1,9 +1,9 @@
 /**
- * TCP proxies that stand between members, one per ordered pair, and can hold back bytes in either
+ * TCP proxies between members, one per ordered pair, that can block or delay traffic in either
  * direction.
  *
- * <p>Knows nothing about what flows through. Used by {@code harness}. Every connection has four
- * threads of its own; switches may be turned from any thread.
+ * <p>The proxies are protocol-agnostic. Each connection uses four threads, and the proxies may be
+ * reconfigured from any thread. Used by {@code harness}.
  */
 @NullMarked
 package io.tidemark.it.proxy;

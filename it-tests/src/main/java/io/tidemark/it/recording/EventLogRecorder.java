@@ -12,8 +12,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tapes everything that happens, as one member tells it: one watch on all keys from revision 1,
- * opened again after its last event whenever it ends. One thread of its own.
+ * Records the complete event log as delivered by one member, using a watch on all keys from
+ * revision 1. Whenever the stream terminates, the recorder resumes the watch after the last event
+ * received. Runs on its own thread.
  */
 public final class EventLogRecorder implements AutoCloseable {
   private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
@@ -31,11 +32,11 @@ public final class EventLogRecorder implements AutoCloseable {
   private EventLogRecorder(int member, Supplier<MemberClient> client) {
     this.member = member;
     this.client = client;
-    this.thread = new Thread(this::run, "it-account-" + member);
+    this.thread = new Thread(this::run, "it-event-log-" + member);
     thread.setDaemon(true);
   }
 
-  /** Starts one; the client is asked for anew with each stream. */
+  /** Starts a recorder. {@code client} is called again for each new stream. */
   public static EventLogRecorder start(int member, Supplier<MemberClient> client) {
     EventLogRecorder recorder = new EventLogRecorder(member, client);
     recorder.thread.start();
@@ -66,7 +67,7 @@ public final class EventLogRecorder implements AutoCloseable {
         LockSupport.parkNanos(RETRY_DELAY.toNanos());
       }
     } catch (InterruptedException e) {
-      // Whoever interrupts wants no more of it.
+      // Interrupted by close(); exit.
     }
   }
 
@@ -82,21 +83,21 @@ public final class EventLogRecorder implements AutoCloseable {
         .build();
   }
 
-  /** The newest revision this member has told of. */
+  /** Returns the latest revision received from the member. */
   public long lastRevision() {
     RecordingWatchStream stream = current;
     return stream == null ? lastRevision : Math.max(lastRevision, stream.lastRevision());
   }
 
-  /** Blocks until the member has told of a revision. */
+  /** Blocks until the member has delivered the given revision. */
   public void awaitRevision(long revision, Duration timeout) {
     Await.until(
-        "member " + member + " to tell of revision " + revision,
+        "member " + member + " to deliver revision " + revision,
         timeout,
         () -> lastRevision() >= revision);
   }
 
-  /** Ends the watch. */
+  /** Stops the recorder and returns the recordings of all its streams. */
   public List<WatchRecording> stop() {
     stopped = true;
     RecordingWatchStream stream = current;

@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** A stream that is being taped. Any thread. */
+/** A watch stream that records every response with its arrival time. Thread-safe. */
 public final class RecordingWatchStream
     implements ClientResponseObserver<WatchRequest, WatchResponse>, AutoCloseable {
   private static final Duration PROGRESS_INTERVAL = Duration.ofMillis(100);
@@ -45,7 +45,7 @@ public final class RecordingWatchStream
     this.requests = List.copyOf(requests);
   }
 
-  /** Opens a stream and creates the watches on it; each must name its id. */
+  /** Opens a stream and creates the watches on it. Each request must specify a watch ID. */
   public static RecordingWatchStream open(
       int member,
       WatchRecording.Purpose purpose,
@@ -59,7 +59,10 @@ public final class RecordingWatchStream
     return recorder;
   }
 
-  /** Asks for progress of the whole stream; nothing comes of it if the stream has ended. */
+  /**
+   * Requests a progress notification for the whole stream. Does nothing if the stream has
+   * terminated.
+   */
   public void requestProgress() {
     ClientCallStreamObserver<WatchRequest> stream = call;
     if (stream != null && !hasEnded()) {
@@ -103,22 +106,22 @@ public final class RecordingWatchStream
     notifyAll();
   }
 
-  /** The newest revision among the events so far. */
+  /** Returns the highest event revision received so far. */
   public long lastRevision() {
     return lastRevision;
   }
 
-  /** The first revision there still was, if a watch was refused for being older; else 0. */
+  /** Returns the compact revision if a watch was canceled because of a compaction, otherwise 0. */
   public long compactRevision() {
     return compactRevision;
   }
 
-  /** Whether the stream, or a watch on it, has ended. */
+  /** Returns whether the stream has terminated or one of its watches was canceled. */
   public synchronized boolean hasEnded() {
     return endStatus != null;
   }
 
-  /** Blocks until the stream ends or the time is over. */
+  /** Blocks until the stream terminates or the timeout expires. */
   public synchronized void awaitEnd(Duration timeout) throws InterruptedException {
     long deadline = System.nanoTime() + timeout.toNanos();
     for (long remainingNanos = timeout.toNanos();
@@ -129,10 +132,11 @@ public final class RecordingWatchStream
   }
 
   /**
-   * Requests progress until every watch has reached a revision, the stream ends or the time is
-   * over. The recording shows which watches did not reach it.
+   * Requests progress notifications until every watch has reached {@code revision}, the stream
+   * terminates, or the timeout expires. {@link WatchRecording#pendingWatches} reports the watches
+   * that did not reach it.
    *
-   * @param revision one that the stream's member has applied
+   * @param revision a revision that the stream's member has applied
    */
   public void awaitCaughtUp(long revision, Duration timeout) throws InterruptedException {
     expectedRevision = revision;
@@ -143,7 +147,7 @@ public final class RecordingWatchStream
     }
   }
 
-  /** What came so far. */
+  /** Returns a snapshot of the recording so far. */
   public synchronized WatchRecording recording() {
     return new WatchRecording(
         member,
@@ -158,7 +162,7 @@ public final class RecordingWatchStream
   public void close() {
     ClientCallStreamObserver<WatchRequest> stream = call;
     if (stream != null) {
-      stream.cancel("enough", null);
+      stream.cancel("recording finished", null);
     }
   }
 }

@@ -5,13 +5,13 @@ import io.tidemark.api.etcdserverpb.WatchResponse;
 import java.util.List;
 
 /**
- * One watch stream from its start to its end.
+ * The immutable history of one watch stream.
  *
- * @param member whose stream
- * @param purpose who watched, and what for
- * @param requests the watches on it; each names its id
- * @param timedResponses everything that came, in order
- * @param endStatus the status that ended it; empty if its client did
+ * @param member the index of the member that served the stream
+ * @param purpose why the stream was opened
+ * @param requests the watches on the stream, each with an explicit watch ID
+ * @param timedResponses all responses, in order
+ * @param endStatus the status that terminated the stream, or empty if the client closed it
  * @param expectedRevision a revision that the member had applied while the stream was open, and
  *     that the client then waited for every watch to reach; 0 if it did not wait
  */
@@ -30,26 +30,26 @@ public record WatchRecording(
     timedResponses = List.copyOf(timedResponses);
   }
 
-  /** Why somebody watches. */
+  /** Why a stream was opened. */
   public enum Purpose {
-    /** The account of everything that happened, part of it. */
+    /** Opened by {@link EventLogRecorder} to record part of the event log. */
     ACCOUNT,
-    /** A client among others. */
+    /** Opened by an ordinary workload client. */
     CLIENT
   }
 
-  /** One answer and when it came, by this JVM's monotonic clock. */
+  /** A response and its arrival time, from {@link System#nanoTime}. */
   public record TimedResponse(long nanos, WatchResponse response) {}
 
-  /** The answers alone. */
+  /** Returns the responses without their arrival times. */
   public List<WatchResponse> responses() {
     return timedResponses.stream().map(TimedResponse::response).toList();
   }
 
   /**
-   * The watches that have not reached {@link #expectedRevision}, by an event or a progress
-   * notification. None if the stream ended by itself, since the client then knows that it must
-   * watch again.
+   * Returns the watches that have not reached {@link #expectedRevision} through an event or a
+   * progress notification. Returns none if the stream terminated, because the client then knows
+   * that it must watch again.
    */
   public List<WatchCreateRequest> pendingWatches() {
     if (expectedRevision == 0 || !endStatus.isEmpty()) {
@@ -60,7 +60,10 @@ public record WatchRecording(
         .toList();
   }
 
-  /** The revision up to which a watch claims to be complete; 0 before it is created. */
+  /**
+   * Returns the revision up to which a watch has been reported complete, or 0 if it was not
+   * created.
+   */
   private long progressRevision(WatchCreateRequest request) {
     boolean created = false;
     long position = 0;
@@ -82,7 +85,7 @@ public record WatchRecording(
     return position;
   }
 
-  /** The newest revision among its events; 0 without any. */
+  /** Returns the revision of the last event, or 0 if there are no events. */
   public long lastRevision() {
     for (int i = timedResponses.size() - 1; i >= 0; i--) {
       WatchResponse response = timedResponses.get(i).response();

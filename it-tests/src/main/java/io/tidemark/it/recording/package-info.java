@@ -1,8 +1,8 @@
 /**
- * Recordings of watch streams: the requests, and every response with its arrival time.
+ * Records watch streams: the requests, and every response with its arrival time.
  *
- * <p>Recording is thread-safe; a tape is immutable. Says nothing about what a right answer is. Used
- * by tests.
+ * <p>The recorders are thread-safe and the recordings are immutable. This package does not check
+ * the responses.
  */
 @NullMarked
 package io.tidemark.it.recording;

@@ -11,20 +11,20 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 
-/** What the faults of each kind cost. */
+/** Computes failover, recovery and write outage times for each fault kind. */
 final class FaultStatistics {
   private FaultStatistics() {}
 
   /**
-   * One kind.
+   * The statistics of one fault kind.
    *
-   * @param detect until another member led
-   * @param recover from healing until all were ready
-   * @param outage the longest time without an acknowledged change while the fault was on
+   * @param detect the time until another member became leader
+   * @param recover the time from healing until all members were ready
+   * @param outage the longest interval without an acknowledged write between injection and recovery
    */
   record Row(FaultKind kind, int count, MedianMax detect, MedianMax recover, MedianMax outage) {}
 
-  /** Milliseconds; -1 where there is none. */
+  /** The median and maximum in milliseconds, or -1 if there are no samples. */
   record MedianMax(long median, long worst) {}
 
   static List<Row> of(RunRecording runRecording) {

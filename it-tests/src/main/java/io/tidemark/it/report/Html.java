@@ -1,6 +1,6 @@
 package io.tidemark.it.report;
 
-/** Text that a browser shows as it is. */
+/** HTML escaping. */
 final class Html {
   private Html() {}
 

@@ -9,7 +9,10 @@ import java.util.List;
 import java.util.Locale;
 import java.util.OptionalLong;
 
-/** One page that shows a run: a drawing over time, what faults cost, and what is wrong. */
+/**
+ * Renders a chaos run as a self-contained HTML page with a timeline chart, fault statistics and the
+ * violations.
+ */
 public final class HtmlReport {
   private static final int MAX_VIOLATIONS = 20;
   private static final int PANE_HEIGHT = 110;
@@ -23,7 +26,7 @@ public final class HtmlReport {
       polyline { fill: none; stroke-width: 1.3 }
       .changed, .p50 { stroke: #1b7f4b } .read { stroke: #2b6cb0 } .unknown { stroke: #c05621 }
       .rejected { stroke: #b83280 } .p99 { stroke: #c53030 } .axis { stroke: #bbb }
-      .fault { fill: #c53030; fill-opacity: .16 } .mending { fill: #dd6b20; fill-opacity: .12 }
+      .fault { fill: #c53030; fill-opacity: .16 } .recovering { fill: #dd6b20; fill-opacity: .12 }
       .idle { fill: #6b46c1; fill-opacity: .4 } .violation { stroke: #e00; stroke-width: 2 }
       .m0 { stroke: #2b6cb0; fill: #2b6cb0 } .m1 { stroke: #1b7f4b; fill: #1b7f4b }
       .m2 { stroke: #c05621; fill: #c05621 } .m3 { stroke: #6b46c1; fill: #6b46c1 }
@@ -47,9 +50,9 @@ public final class HtmlReport {
   }
 
   /**
-   * The page.
+   * Returns the HTML page.
    *
-   * @param summary one line that begins with PASSED or FAILED
+   * @param summary a one-line summary that starts with {@code PASSED} or {@code FAILED}
    */
   public static String of(RunRecording runRecording, List<Violation> violations, String summary) {
     HtmlReport report = new HtmlReport(runRecording, violations);
@@ -103,7 +106,7 @@ public final class HtmlReport {
       String style = fault.isEffective() ? "fault" : "idle";
       svgBuilder.rectangle(start, healed, top, height, style, name + ": " + fault.evidence());
       double ready = fault.readyNanos() == 0 ? 1 : timeline.fraction(fault.readyNanos());
-      svgBuilder.rectangle(healed, ready, top, height, "mending", name + " healed, not all ready");
+      svgBuilder.rectangle(healed, ready, top, height, "recovering", name + " healed, recovering");
       int row = fault.scheduled().number() % 2 == 0 ? 12 : 24;
       svgBuilder.text(SvgBuilder.x(start), row, "name", fault.scheduled().kind().flagName());
     }
@@ -123,7 +126,7 @@ public final class HtmlReport {
     double max = Timeline.max(changed, read, unknown, rejected);
     drawPaneLabels(
         top,
-        "attempts per second: changes (green), reads (blue), unknown (orange), rejected (pink)",
+        "throughput: writes (green), reads (blue), indeterminate (orange), rejected (pink)",
         max,
         "/s");
     svgBuilder
@@ -139,18 +142,15 @@ public final class HtmlReport {
     double[] p50 = timeline.latency(0.5);
     double[] p99 = timeline.latency(0.99);
     double max = Timeline.max(p99);
-    drawPaneLabels(top, "how long an attempt takes: half of them (green), 99 % (red)", max, "ms");
+    drawPaneLabels(top, "latency: p50 (green), p99 (red)", max, "ms");
     svgBuilder.curve(p99, max, top, PANE_HEIGHT, "p99").curve(p50, max, top, PANE_HEIGHT, "p50");
     return top + PANE_HEIGHT + PANE_GAP;
   }
 
-  /** A row for each member; the colour says whom it takes for the leader. */
+  /** Draws one row per member, colored by the leader that the member reports. */
   private int drawLeadership(int top) {
     svgBuilder.text(
-        SvgBuilder.LEFT_MARGIN + 4,
-        top + 12,
-        "title",
-        "whom each member takes for the leader (colour)");
+        SvgBuilder.LEFT_MARGIN + 4, top + 12, "title", "leader as reported by each member (color)");
     int height = (PANE_HEIGHT - 20) / runRecording.members();
     for (int member = 0; member < runRecording.members(); member++) {
       int row = top + 18 + member * height;
@@ -166,7 +166,10 @@ public final class HtmlReport {
     return top + PANE_HEIGHT + PANE_GAP;
   }
 
-  /** Draws from one answer to the first that differs or comes late; gives that one's number. */
+  /**
+   * Draws a run of consecutive samples with the same leader and no gap, and returns the index of
+   * the next sample.
+   */
   private int drawLeaderSpan(List<LeaderPoller.Sample> samples, int from, int row, int height) {
     LeaderPoller.Sample first = samples.get(from);
     int to = from;
@@ -198,7 +201,8 @@ public final class HtmlReport {
       lags[member] = timeline.watchLag(member);
     }
     double max = Timeline.max(lags);
-    drawPaneLabels(top, "from acknowledgement to event on each member, worst", max, "ms");
+    drawPaneLabels(
+        top, "maximum watch lag per member, from write acknowledgement to event", max, "ms");
     for (int member = 0; member < lags.length; member++) {
       svgBuilder.curve(lags[member], max, top, PANE_HEIGHT, "m" + member);
     }
@@ -221,9 +225,11 @@ public final class HtmlReport {
   private String renderFaultStatistics() {
     StringBuilder table = new StringBuilder();
     table.append(
-        "<h2>What faults cost</h2>\n<p>Milliseconds, median / worst: until another member led; from healing"
-            + " until every member served again; the longest time without an acknowledged change.</p>\n"
-            + "<table><tr><th>fault<th>count<th>new leader<th>ready<th>no changes</tr>\n");
+        "<h2>Fault impact</h2>\n<p>Median / maximum in milliseconds. Failover: time until"
+            + " another member became leader. Recovery: time from healing until all members were"
+            + " serving. Write outage: longest interval without an acknowledged"
+            + " write.</p>\n<table><tr><th>fault<th>count<th>failover<th>recovery<th>write"
+            + " outage</tr>\n");
     for (FaultStatistics.Row row : FaultStatistics.of(runRecording)) {
       table.append(
           String.format(
@@ -253,7 +259,7 @@ public final class HtmlReport {
                   (fault.startNanos() - runRecording.startNanos()) / 1e9,
                   fault.scheduled(),
                   fault.members(),
-                  fault.isEffective() ? fault.evidence() : "DID NOTHING")));
+                  fault.isEffective() ? fault.evidence() : "NO EFFECT")));
     }
     return list.append("</pre>\n").toString();
   }

@@ -8,17 +8,17 @@ import io.tidemark.checker.Violation;
 import io.tidemark.it.checker.RunRecording;
 import java.util.List;
 
-/** A run's result for programs. */
+/** Renders the result of a chaos run as JSON. */
 public final class JsonReport {
   private static final Gson GSON = new GsonBuilder().setPrettyPrinting().create();
 
   private JsonReport() {}
 
   /**
-   * The result as JSON: {@code checker} with all counts, {@code costs} by kind of fault in
-   * milliseconds, {@code violations} in full.
+   * Returns the JSON report. Its fields are {@code passed}, {@code verdict} (the summary counts),
+   * {@code costs} (milliseconds per fault kind) and {@code violations}.
    *
-   * @param chaosResult a record of numbers
+   * @param chaosResult the summary counts, serialized by reflection
    */
   public static String of(
       RunRecording runRecording, List<Violation> violations, boolean passed, Record chaosResult) {

@@ -2,7 +2,7 @@ package io.tidemark.it.report;
 
 import java.util.Locale;
 
-/** Pieces of one drawing whose horizontal axis is time. */
+/** Builds an SVG chart whose horizontal axis is time. */
 final class SvgBuilder {
   static final int WIDTH = 1200;
   static final int LEFT_MARGIN = 70;
@@ -31,7 +31,7 @@ final class SvgBuilder {
         x(fraction), x(fraction), top, bottom, style, Html.escape(title));
   }
 
-  /** A value for each slice; the scale goes up to {@code max}. */
+  /** Draws a line with one value per time bucket, scaled so that {@code max} is at the top. */
   SvgBuilder curve(double[] values, double max, int top, int height, String style) {
     StringBuilder points = new StringBuilder();
     for (int i = 0; i < values.length; i++) {

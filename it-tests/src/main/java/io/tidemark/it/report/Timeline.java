@@ -10,12 +10,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/**
- * A recording by slices of time. Slices are numbered from 0; values of slices in which nothing
- * happened are 0.
- */
+/** Aggregates a recording into time buckets, indexed from 0. Empty buckets have the value 0. */
 final class Timeline {
-  /** Slices of at least half a second, and at most so many. */
+  /** The approximate maximum number of buckets. Each is at least half a second wide. */
   private static final int MAX_BUCKETS = 600;
 
   private static final long MIN_BUCKET_NANOS = 500_000_000;
@@ -39,19 +36,19 @@ final class Timeline {
     return bucketNanos / 1e9;
   }
 
-  /** The slice of a moment, within bounds. */
+  /** Returns the bucket that contains a time, clamped to the valid range. */
   int bucketOf(long nanos) {
     long index = (nanos - runRecording.startNanos()) / bucketNanos;
     return (int) Math.max(0, Math.min(bucketCount - 1, index));
   }
 
-  /** A moment as a share of the whole, from 0 to 1. */
+  /** Returns a time as a fraction of the run, from 0 to 1. */
   double fraction(long nanos) {
     double fraction = (double) (nanos - runRecording.startNanos()) / (bucketCount * bucketNanos);
     return Math.max(0, Math.min(1, fraction));
   }
 
-  /** Attempts per second that ended in the given way. */
+  /** Returns, per bucket, the operations per second that completed with the given outcome. */
   double[] rate(Kind kind) {
     double[] rate = new double[bucketCount];
     for (KvOperation kvOperation : runRecording.operations()) {
@@ -62,7 +59,7 @@ final class Timeline {
     return rate;
   }
 
-  /** How attempts end. */
+  /** The outcome of an operation. */
   enum Kind {
     CHANGED,
     READ,
@@ -90,7 +87,7 @@ final class Timeline {
     }
   }
 
-  /** Milliseconds that this share of the attempts of each slice took at most. */
+  /** Returns, per bucket, the given latency quantile in milliseconds. */
   double[] latency(double quantile) {
     List<List<Double>> all = new ArrayList<>();
     for (int i = 0; i < bucketCount; i++) {
@@ -109,7 +106,8 @@ final class Timeline {
   }
 
   /**
-   * Milliseconds from the acknowledgement of a change until a member told of it, worst by slice.
+   * Returns, per bucket, the maximum delay in milliseconds from a write's acknowledgement until the
+   * member delivered its event.
    */
   double[] watchLag(int member) {
     Map<Long, Long> acknowledged = new HashMap<>();

@@ -12,7 +12,7 @@ import java.util.Locale;
 import java.util.OptionalLong;
 import java.util.TreeMap;
 
-/** The few lines of a recording that a violation is about. */
+/** Extracts the operations, events and faults around a violation from a recording. */
 final class ViolationExcerpt {
   private static final int REVISION_WINDOW = 2;
   private static final int MAX_LINES = 30;
@@ -27,7 +27,8 @@ final class ViolationExcerpt {
   }
 
   /**
-   * When something of it happened, by the recording's clock; empty if it isn't about a revision.
+   * Returns the completion time of the last operation at the violation's revision, or empty if
+   * there is none.
    */
   static OptionalLong timestamp(RunRecording runRecording, Violation violation) {
     return runRecording.operations().stream()
@@ -36,7 +37,10 @@ final class ViolationExcerpt {
         .max();
   }
 
-  /** In the order of time; each line begins with seconds since the run began. */
+  /**
+   * Returns the excerpt in chronological order. Each line starts with the seconds since the start
+   * of the run.
+   */
   static List<String> of(RunRecording runRecording, Violation violation) {
     ViolationExcerpt violationExcerpt = new ViolationExcerpt(runRecording, violation);
     violationExcerpt.collect();
@@ -73,8 +77,10 @@ final class ViolationExcerpt {
       for (FaultRecord fault : runRecording.faults()) {
         if (fault.startNanos() <= last
             && Math.max(fault.readyNanos(), fault.healedNanos()) >= first) {
-          add(fault.startNanos(), "fault " + fault.scheduled() + " " + fault.members() + " begins");
-          add(fault.healedNanos(), "fault " + fault.scheduled().number() + " is healed");
+          add(
+              fault.startNanos(),
+              "fault " + fault.scheduled() + " " + fault.members() + " injected");
+          add(fault.healedNanos(), "fault " + fault.scheduled().number() + " healed");
         }
       }
     }
@@ -94,7 +100,7 @@ final class ViolationExcerpt {
                       timedResponse.nanos(),
                       "m"
                           + watchRecording.member()
-                          + " tells of "
+                          + " delivered "
                           + event.getType()
                           + " "
                           + oneLine(event.getKv())));

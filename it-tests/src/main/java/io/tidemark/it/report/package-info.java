@@ -1,8 +1,7 @@
 /**
- * A recording and what is wrong with it, for people (one HTML page that needs nothing else) and for
- * programs (JSON).
+ * Renders a recording and its violations as a self-contained HTML page or as JSON.
  *
- * <p>Pure: text out of values. Used by {@code chaosrun}.
+ * <p>The renderers are pure functions. Used by {@code chaosrun}.
  */
 @NullMarked
 package io.tidemark.it.report;

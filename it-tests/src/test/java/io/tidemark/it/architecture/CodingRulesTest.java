@@ -21,7 +21,9 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.NullMarked;
 
-/** Nullness annotations, and calls that main code must not make. */
+/**
+ * Checks that all packages are {@code @NullMarked} and that production code avoids forbidden APIs.
+ */
 @AnalyzeClasses(packages = "io.tidemark", importOptions = MainClassesImportOption.class)
 final class CodingRulesTest {
   private static final String RATIS = "org.apache.ratis..";
@@ -37,7 +39,7 @@ final class CodingRulesTest {
           .callMethodWhere(target(name("sleep")).and(target(owner(assignableTo(Thread.class)))))
           .orShould()
           .callMethodWhere(target(name("sleep")).and(target(owner(assignableTo(TimeUnit.class)))))
-          .because("code waits for events, not for time to pass");
+          .because("code must wait on a condition instead of sleeping");
 
   @ArchTest
   static final ArchRule ONLY_MAIN_EXITS_THE_JVM =
@@ -54,7 +56,7 @@ final class CodingRulesTest {
           .callMethod(Runtime.class, "addShutdownHook", Thread.class)
           .orShould()
           .callMethod(System.class, "setProperty", String.class, String.class)
-          .because("members live in JVMs of others");
+          .because("members can be embedded in another application's JVM");
 
   @ArchTest
   static final ArchRule NO_UNBOUNDED_QUEUES =
@@ -63,7 +65,7 @@ final class CodingRulesTest {
           .callConstructor(LinkedBlockingQueue.class)
           .orShould()
           .callConstructor(LinkedBlockingDeque.class)
-          .because("every queue has a bound and a policy for when it is full");
+          .because("every queue must have a bound and an overflow policy");
 
   @ArchTest
   static final ArchRule RATIS_READ_INDEX_IS_NOT_USED =
@@ -71,7 +73,9 @@ final class CodingRulesTest {
           .should()
           .callMethodWhere(
               target(name("readIndexAsync")).and(target(owner(resideInAPackage(RATIS)))))
-          .because("it answers stale reads behind a partition; see the read barrier");
+          .because(
+              "it allows stale reads during a partition; use the ReadIndex implementation in"
+                  + " raft-core");
 
   @ArchTest
   static final ArchRule RATIS_LINEARIZABLE_OPTION_IS_NOT_USED =
@@ -79,7 +83,9 @@ final class CodingRulesTest {
           .should()
           .accessFieldWhere(
               target(name("LINEARIZABLE")).and(target(owner(resideInAPackage(RATIS)))))
-          .because("it answers stale reads behind a partition; see the read barrier");
+          .because(
+              "it allows stale reads during a partition; use the ReadIndex implementation in"
+                  + " raft-core");
 
   @ArchTest
   static final ArchRule RATIS_LEADER_LEASE_IS_NOT_USED =
@@ -88,7 +94,7 @@ final class CodingRulesTest {
           .callMethodWhere(
               target(nameMatching("(?i).*leaderlease.*"))
                   .and(target(owner(resideInAPackage(RATIS)))))
-          .because("a partitioned leader keeps it and answers stale reads");
+          .because("a partitioned leader keeps its lease and serves stale reads");
 
   private static ArchCondition<JavaClass> resideInANullMarkedPackage() {
     return new ArchCondition<>("reside in a package whose package-info is @NullMarked") {

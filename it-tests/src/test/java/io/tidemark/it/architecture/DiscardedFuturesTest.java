@@ -14,11 +14,12 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * An exception in a callback of a future is lost if the dependent stage is discarded. Such a chain
- * must end in {@code exceptionally}, {@code Futures} or {@code Responder.failOnException}.
+ * Checks that no future callback can swallow an exception, which happens when the dependent stage
+ * is discarded. Such a chain must end in {@code exceptionally}, {@code Futures} or {@code
+ * Responder.failOnException}.
  */
 final class DiscardedFuturesTest {
-  /** A statement that begins so, up to the next line that is indented no deeper. */
+  /** Matches a {@code var unused = ...} statement, including its continuation lines. */
   private static final Pattern DISCARDED_FUTURE =
       Pattern.compile("^( +)var unused\\w* =.*\\n(?:\\1 .*\\n)*", Pattern.MULTILINE);
 
@@ -42,7 +43,7 @@ final class DiscardedFuturesTest {
         }
       }
     }
-    // Its callback is empty and never runs.
+    // The only allowed case has an empty callback that never runs.
     assertEquals(List.of("AppendReplyExecutor.java"), found);
   }
 }

@@ -23,10 +23,10 @@ import java.util.SortedSet;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Clients choose keys, and can choose them so that their hash codes collide. {@link HashMap} then
- * falls back to a tree only for {@link Comparable} keys such as String and Long, which {@link
- * ByteString}, records and protobuf messages are not. The tables of {@link Map#copyOf} and {@link
- * Set#copyOf} probe linearly for every key type.
+ * Guards against hash flooding: clients choose keys, and can choose ones whose hash codes collide.
+ * {@link HashMap} then falls back to a tree only for {@link Comparable} keys such as String and
+ * Long, which {@link ByteString}, records and protobuf messages are not. The tables of {@link
+ * Map#copyOf} and {@link Set#copyOf} probe linearly for every key type.
  */
 @AnalyzeClasses(packages = "io.tidemark", importOptions = MainClassesImportOption.class)
 final class HashFloodingRulesTest {
@@ -34,7 +34,9 @@ final class HashFloodingRulesTest {
     "io.tidemark.mvcc..", "io.tidemark.statemachine..", "io.tidemark.watch.."
   };
 
-  /** The token tables are keyed by SHA-256 digests of tokens that a member has issued. */
+  /**
+   * The token providers are exempt because their keys are SHA-256 hashes of member-issued tokens.
+   */
   @ArchTest
   static final ArchRule MAPS_KEYED_BY_BYTES_ARE_SORTED =
       noFields()
@@ -51,7 +53,9 @@ final class HashFloodingRulesTest {
                       HashFloodingRulesTest::isUnsortedAndKeyedByBytes)))
           .because("colliding keys make each lookup linear; use a TreeMap with KeyComparator");
 
-  /** Bytecode has no key type for a local variable. The two exceptions hash by identity. */
+  /**
+   * Bytecode does not record a local variable's key type. The two exempt classes hash by identity.
+   */
   @ArchTest
   static final ArchRule HASH_TABLES_ARE_FIELDS =
       noClasses()
@@ -69,7 +73,7 @@ final class HashFloodingRulesTest {
                       call.getOrigin() instanceof JavaMethod
                           && call.getName().equals("<init>")
                           && isHashTable(call.getTargetOwner())))
-          .because("the rule above sees only the key types of fields");
+          .because("MAPS_KEYED_BY_BYTES_ARE_SORTED can check only the key types of fields");
 
   @ArchTest
   static final ArchRule NO_LINEAR_PROBING =

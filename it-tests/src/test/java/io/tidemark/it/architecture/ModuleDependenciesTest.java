@@ -11,7 +11,7 @@ import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 
-/** Who may know whom. Each rule is an arrow, or the absence of one, of ARCHITECTURE.md. */
+/** Enforces the module dependency graph in ARCHITECTURE.md. */
 @AnalyzeClasses(packages = "io.tidemark", importOptions = MainClassesImportOption.class)
 final class ModuleDependenciesTest {
   @ArchTest static final ArchRule API_DEPENDENCIES = dependsOnlyOn("api");
@@ -73,7 +73,7 @@ final class ModuleDependenciesTest {
           .that(not(resideInAnyPackage("io.tidemark.raftcore..", "io.tidemark.server..")))
           .should()
           .dependOnClassesThat(resideInAPackage("com.codahale.."))
-          .because("lower modules count with plain counters or tell a listener")
+          .because("lower-level modules must expose metrics through plain counters or listeners")
           .allowEmptyShould(true);
 
   /** These packages are public only so that the module's other packages can use them. */
@@ -101,7 +101,7 @@ final class ModuleDependenciesTest {
         .should()
         .dependOnClassesThat(
             resideInAPackage("io.tidemark..").and(not(resideInAnyPackage(allowed))))
-        .because("of ours, " + module + " may know only " + String.join(", ", allowed))
+        .because("module " + module + " may depend only on " + String.join(", ", allowed))
         .allowEmptyShould(true);
   }
 
@@ -110,7 +110,7 @@ final class ModuleDependenciesTest {
         .that(not(resideInAPackage("io.tidemark." + module + "..")))
         .should()
         .dependOnClassesThat(resideInAPackage(library))
-        .because(library + " is " + module + "'s secret")
+        .because(library + " is an implementation detail of " + module)
         .allowEmptyShould(true);
   }
 }

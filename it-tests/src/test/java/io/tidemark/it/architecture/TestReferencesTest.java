@@ -17,7 +17,9 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Tests that pages and mutants name exist under that name. */
+/**
+ * Checks that every test referenced by {@code docs/known-bugs-tests.md} or a mutant patch exists.
+ */
 final class TestReferencesTest {
   private static final Path ROOT = Product.repositoryRoot();
   private static final Pattern TEST_REFERENCE =
@@ -25,9 +27,9 @@ final class TestReferencesTest {
 
   @Test
   void testsReferencedByKnownBugsExist() throws IOException {
-    String page = Files.readString(ROOT.resolve("docs/known-bugs-tests.md"));
-    List<String> rows = page.lines().filter(line -> line.startsWith("| ")).toList();
-    assertTrue(rows.size() > 20, "the table");
+    String markdown = Files.readString(ROOT.resolve("docs/known-bugs-tests.md"));
+    List<String> rows = markdown.lines().filter(line -> line.startsWith("| ")).toList();
+    assertTrue(rows.size() > 20, "the known-bugs table has too few rows");
     List<String> tests = new ArrayList<>();
     for (String row : rows) {
       String last = row.substring(row.lastIndexOf('|', row.length() - 2));
@@ -43,10 +45,11 @@ final class TestReferencesTest {
     try (Stream<Path> files = Files.list(ROOT.resolve("it-tests/mutants"))) {
       for (Path file : files.toList()) {
         List<String> lines = Files.readAllLines(file);
-        assertTrue(lines.get(0).startsWith("Breaks: "), file + " says what it breaks");
+        assertTrue(lines.get(0).startsWith("Breaks: "), file + " must start with a Breaks: line");
         Path module = ROOT.resolve(lines.get(1).substring("Module: ".length()));
-        assertTrue(Files.isDirectory(module.resolve("src/test")), file + " names a module");
-        assertTrue(lines.get(2).startsWith("Test: "), file + " names a test");
+        assertTrue(
+            Files.isDirectory(module.resolve("src/test")), file + " must name an existing module");
+        assertTrue(lines.get(2).startsWith("Test: "), file + " must have a Test: line");
         tests.addAll(testReferences(lines.get(2)));
       }
     }
@@ -60,7 +63,7 @@ final class TestReferencesTest {
     while (matcher.find()) {
       names.add(matcher.group());
     }
-    assertTrue(!names.isEmpty() || text.contains("Tests"), "no test in " + text);
+    assertTrue(!names.isEmpty() || text.contains("Tests"), "no test reference in " + text);
     return names;
   }
 

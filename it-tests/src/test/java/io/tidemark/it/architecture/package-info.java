@@ -1,8 +1,8 @@
 /**
- * The rules that keep modules apart, as tests over the compiled classes.
+ * Architecture tests that enforce the module boundaries and coding rules of ARCHITECTURE.md and
+ * CONTRIBUTING.md, mostly with ArchUnit.
  *
- * <p>Lives here: what ARCHITECTURE.md and CONTRIBUTING.md promise and bytecode can show. Must not
- * live here: checks of behaviour. Nothing depends on this package.
+ * <p>Tests of runtime behavior belong elsewhere. Nothing depends on this package.
  */
 @NullMarked
 package io.tidemark.it.architecture;

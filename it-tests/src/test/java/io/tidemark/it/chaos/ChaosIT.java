@@ -23,11 +23,14 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 @ResourceIntensive
 class ChaosIT {
-  /** The gate shares its cores with other tests. */
+  /** A longer think time, because the default test run shares the CPU with other tests. */
   private static final Duration LIGHT_LOAD_THINK_TIME = Duration.ofMillis(80);
 
-  /** Process, network, clock, disk and membership faults. The long tier injects every kind. */
-  private static final List<FaultKind> GATE_FAULTS =
+  /**
+   * A sample of process, network, clock, disk and membership faults. The tests tagged {@code long}
+   * inject every kind.
+   */
+  private static final List<FaultKind> COMMON_FAULTS =
       List.of(
           FaultKind.KILL,
           FaultKind.PAUSE,
@@ -46,7 +49,7 @@ class ChaosIT {
   @Timeout(value = 8, unit = TimeUnit.MINUTES)
   void commonFaultsWithAFixedSeed() throws IOException {
     ChaosTestRunner.run(
-        Long.getLong("it.seed", 1), 3, GATE_FAULTS, LIGHT_LOAD_THINK_TIME, directory);
+        Long.getLong("it.seed", 1), 3, COMMON_FAULTS, LIGHT_LOAD_THINK_TIME, directory);
   }
 
   @ParameterizedTest(name = "{0} members")

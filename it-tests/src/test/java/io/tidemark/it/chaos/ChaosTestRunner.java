@@ -24,9 +24,9 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
 
-/** Runs a list of faults under load, and asserts all that must hold for any chaos run. */
+/** Injects a list of faults under load and asserts the invariants of every chaos run. */
 final class ChaosTestRunner {
-  /** The number of faults ends a run, or else JUnit's timeout does. */
+  /** The run ends after a fixed number of faults, or at JUnit's timeout. */
   private static final Duration NO_TIME_LIMIT = Duration.ofDays(1);
 
   private static final int WRITES_BETWEEN_FAULTS = 150;
@@ -35,20 +35,21 @@ final class ChaosTestRunner {
 
   private ChaosTestRunner() {}
 
-  /** A new seed, unless the system property {@code it.seed} replays one. */
+  /** Returns the system property {@code it.seed} if it is set, otherwise a new seed. */
   static long newSeed() {
     return Long.getLong("it.seed", System.nanoTime());
   }
 
   /**
-   * Injects each fault that this machine supports once, in an order that follows from the seed.
+   * Injects each requested fault that this machine supports once, in an order derived from the
+   * seed.
    *
-   * @param directory for the members' logs and the recorded history
+   * @param directory the directory for the members' logs and the recorded history
    */
   static void run(
       long seed, int members, List<FaultKind> requestedKinds, Duration thinkTime, Path directory)
       throws IOException {
-    assumeTrue(Product.underTest() == Product.TIDEMARK, "etcd has no hook for links");
+    assumeTrue(Product.underTest() == Product.TIDEMARK, "peer proxies are not supported with etcd");
     List<FaultKind> kinds = requestedKinds.stream().filter(FaultKind::isAvailable).toList();
     String replayHint = "-Dit.seed=" + seed + " replays this run; its files are in " + directory;
     System.out.printf(
@@ -60,7 +61,7 @@ final class ChaosTestRunner {
             .map(FaultKind::flagName)
             .toList(),
         replayHint);
-    ChaosConfig plan =
+    ChaosConfig config =
         new ChaosConfig(
             NO_TIME_LIMIT,
             seed,
@@ -71,7 +72,7 @@ final class ChaosTestRunner {
             thinkTime,
             directory);
     try {
-      RunRecording runRecording = new ChaosRunner(plan, System.out::println).run();
+      RunRecording runRecording = new ChaosRunner(config, System.out::println).run();
       Path file = directory.resolve("history.jsonl.gz");
       RecordingFile.write(file, runRecording);
       check(runRecording, kinds.size());
@@ -95,11 +96,11 @@ final class ChaosTestRunner {
       }
     }
 
-    // A rule that had nothing to check proves nothing.
+    // Guard against a vacuous pass: every checker must have had input.
     assertTrue(result.acknowledged() >= (faults + 1) * WRITES_BETWEEN_FAULTS, result::summary);
     assertTrue(result.watches() > 0 && result.holds() > 0, result::summary);
     double succeeded = (double) result.comparisonsSucceeded() / result.comparisons();
-    assertEquals(0.5, succeeded, 0.1, "share of compare-and-swaps that succeeded");
+    assertEquals(0.5, succeeded, 0.1, "fraction of compare-and-swaps that succeeded");
     assertServed(runRecording, "multi-key transaction", kvRequest -> kvRequest.puts().size() > 1);
     assertServed(
         runRecording, "range", a -> a instanceof KvRequest.Read r && !r.range().end().isEmpty());
@@ -109,7 +110,7 @@ final class ChaosTestRunner {
         runRecording.watchRecordings().stream()
             .anyMatch(
                 recording -> recording.expectedRevision() > 0 && recording.endStatus().isEmpty()),
-        "no watch was checked for silence");
+        "no watch was checked for liveness");
     assertFalse(runRecording.leaseStates().isEmpty(), "no lease was compared between members");
   }
 

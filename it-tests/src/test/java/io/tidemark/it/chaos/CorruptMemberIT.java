@@ -25,7 +25,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** A member whose data differs is found and named; members that agree never are. */
+/**
+ * Tests that the corruption check raises a CORRUPT alarm for a member whose data has diverged, and
+ * never for consistent members.
+ */
 @Tag("chaos")
 class CorruptMemberIT {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
@@ -56,7 +59,7 @@ class CorruptMemberIT {
     List<AlarmMember> expectedAlarms =
         List.of(AlarmMember.newBuilder().setMemberID(id).setAlarm(AlarmType.CORRUPT).build());
     for (MemberClient client : cluster.clients()) {
-      Await.until("the alarm", TIMEOUT, () -> !alarms(client).isEmpty());
+      Await.until("the CORRUPT alarm", TIMEOUT, () -> !alarms(client).isEmpty());
       assertEquals(expectedAlarms, alarms(client));
       assertEquals("DATA_LOSS etcdserver: corrupt cluster", client.put("more", "x").describe());
     }
@@ -66,7 +69,7 @@ class CorruptMemberIT {
   private static void assertNoAlarmUnderWritesAndCompactions(ProcessCluster cluster) {
     MemberProcess leader = cluster.member(cluster.awaitLeader());
     Await.until(
-        "comparisons under writes",
+        "hash checks to pass under write load",
         TIMEOUT,
         () -> {
           for (int i = 0; i < 30; i++) {
@@ -84,13 +87,17 @@ class CorruptMemberIT {
     assertTrue(cluster.metrics(0).get("etcd_debugging_mvcc_compact_revision") > 0);
   }
 
-  /** False if the members answered under different compact revisions. */
+  /**
+   * Asserts that the members' KV hashes are equal. Returns false if the hashes are not comparable
+   * because the compact revisions differ.
+   */
   private static boolean compareHashes(ProcessCluster cluster, PutResponse newest) {
     long revision = newest.getHeader().getRevision();
     Set<Long> compacted = new HashSet<>();
     Set<Integer> hashes = new HashSet<>();
     for (MemberClient client : cluster.clients()) {
-      Await.until("no lag", TIMEOUT, () -> ReplicaStates.localRevision(client) >= revision);
+      Await.until(
+          "the member to catch up", TIMEOUT, () -> ReplicaStates.localRevision(client) >= revision);
       CallResult<HashKVResponse> response = client.hashKv(revision);
       compacted.add(
           response.isSuccess() ? response.orThrow().getCompactRevision() : Long.MAX_VALUE);
@@ -112,7 +119,7 @@ class CorruptMemberIT {
         process.recentOutput());
   }
 
-  /** As an administrator does, so that everything is on the disk. */
+  /** Stops the member gracefully, so that its store is flushed to disk. */
   private static void stop(MemberProcess process) {
     process.terminate();
     assertEquals(SIGTERM_EXIT_CODE, process.awaitExit(TIMEOUT));

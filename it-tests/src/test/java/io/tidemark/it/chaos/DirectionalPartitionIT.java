@@ -28,8 +28,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * Partitions by direction of connection, as a firewall rule on one peer port makes them: the
- * connections that one side opens carry nothing, and those that the other side opens work.
+ * Tests partitions that depend on which side opened the connection, as caused by a firewall rule on
+ * one peer port: connections opened by one side are blackholed, while those opened by the other
+ * side work.
  */
 @Tag("chaos")
 @SuppressWarnings("NullAway.Init")
@@ -48,7 +49,7 @@ class DirectionalPartitionIT {
 
   @BeforeAll
   static void start() {
-    assumeTrue(Product.underTest() == Product.TIDEMARK, "etcd has no hook for links");
+    assumeTrue(Product.underTest() == Product.TIDEMARK, "peer proxies are not supported with etcd");
     // Otherwise MemberAdd is rejected during the health interval after connections are reset.
     cluster =
         CLUSTERS.start(ClusterSpec.of(3).withPeerProxies().flags("--strict-reconfig-check=false"));
@@ -72,11 +73,11 @@ class DirectionalPartitionIT {
     cluster.links().blockInbound(leader);
     assertServed(ALL_MEMBERS);
 
-    // Again on new connections, which only the leader can open.
+    // Repeat on new connections, which only the leader can open.
     cluster.links().resetConnections();
     assertServed(ALL_MEMBERS);
 
-    // A change of the members needs the leader's permission.
+    // A follower must still be able to get a membership change validated by the leader.
     MemberClient client = cluster.client(follower);
     URI peerUrl = URI.create("http://127.0.0.1:" + PortAllocator.allocate());
     client.memberRemove(client.memberAdd(peerUrl, true).orThrow().getMember().getID()).orThrow();
@@ -98,12 +99,18 @@ class DirectionalPartitionIT {
     assertServed(ALL_MEMBERS);
   }
 
-  /** The leader can't replicate to it, so it must say so to its clients and disturb nothing. */
+  /**
+   * The leader cannot replicate to the follower, which must report no leader without disrupting the
+   * cluster.
+   */
   @Test
   void followerAcceptsNoConnections() {
     cluster.links().blockInbound(follower);
     MemberClient partitioned = cluster.client(follower);
-    Await.until("no leader", TIMEOUT, () -> partitioned.status().orThrow().getLeader() == 0);
+    Await.until(
+        "the follower to report no leader",
+        TIMEOUT,
+        () -> partitioned.status().orThrow().getLeader() == 0);
     assertServed(cluster.allBut(follower));
     assertEquals(term, term());
   }
@@ -112,7 +119,10 @@ class DirectionalPartitionIT {
     return cluster.client(leader).status().orThrow().getRaftTerm();
   }
 
-  /** A write, a linearizable read and a keep-alive through each member, at the first attempt. */
+  /**
+   * Asserts that a write, a linearizable read and a keep-alive succeed on each member without
+   * retries.
+   */
   private static void assertServed(Set<Integer> members) {
     for (int member : members) {
       MemberClient client = cluster.client(member);

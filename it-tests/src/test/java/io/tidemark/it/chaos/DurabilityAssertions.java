@@ -18,18 +18,21 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Whether every member holds what {@link UniqueKeyWriters} was told is written: page by page, for
- * stores that are too large to compare whole.
+ * Asserts that every member has all the writes acknowledged to {@link UniqueKeyWriters}. Reads are
+ * paginated because the stores can be too large for one response.
  */
 final class DurabilityAssertions {
   private static final Duration CATCH_UP_TIMEOUT = Duration.ofSeconds(120);
 
-  /** What one page of a comparison may carry. */
+  /** The maximum total size of the values in one range response. */
   private static final int PAGE_BYTES = 8 << 20;
 
   private DurabilityAssertions() {}
 
-  /** Equal hashes, equal pairs, and among them each acknowledged one as it was written. */
+  /**
+   * Asserts that all members have the same KV hash and key-value pairs, including every
+   * acknowledged put.
+   */
   static void assertAllMembersContain(
       ProcessCluster cluster, List<UniqueKeyWriters.AcknowledgedPut> acknowledged, int valueBytes) {
     long revision = cluster.client(0).get("health").orThrow().getHeader().getRevision();
@@ -60,7 +63,10 @@ final class DurabilityAssertions {
     }
   }
 
-  /** All pairs of a member; each value is compared with the one written, and left out. */
+  /**
+   * Returns all key-value pairs of a member. Each value is verified and then dropped to save
+   * memory.
+   */
   private static Map<String, KeyValue> readWithoutValues(
       MemberClient member, long revision, int valueBytes) {
     Map<String, KeyValue> all = new HashMap<>();

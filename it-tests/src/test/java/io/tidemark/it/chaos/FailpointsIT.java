@@ -27,7 +27,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * Fault points of a process, driven as gofail's are: a member waits, dies, and has lost nothing.
+ * Tests that members tolerate stalls and panics injected through gofail-compatible failpoints
+ * without losing data.
  */
 @Tag("chaos")
 class FailpointsIT {
@@ -48,7 +49,7 @@ class FailpointsIT {
     return response.statusCode() + " " + response.body();
   }
 
-  /** etcd issue 15247. */
+  /** Covers etcd issue 15247. */
   @Test
   void leaderWhoseDiskStallsIsReplaced() throws Exception {
     assumeTrue(Product.underTest() == Product.TIDEMARK, "etcd is built without gofail");

@@ -17,10 +17,13 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** SIGTERM on the leader under writes: it hands over, ends soon, and nothing is lost. */
+/**
+ * Tests that a leader that receives SIGTERM under write load transfers leadership, exits quickly,
+ * and loses no writes.
+ */
 @Tag("chaos")
 class GracefulStopIT {
-  /** The goal is 2 s; a loaded machine gets more. */
+  /** The target is 2 s; the remainder is slack for a loaded machine. */
   private static final Duration EXIT_TIMEOUT = Duration.ofSeconds(5);
 
   private static final Duration PROGRESS_TIMEOUT = Duration.ofSeconds(30);

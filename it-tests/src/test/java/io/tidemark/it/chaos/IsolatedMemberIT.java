@@ -36,15 +36,15 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * A member whose peer port is cut off while its client port is open: it refuses what needs the
- * others, serves what doesn't, and catches up afterwards.
+ * Tests a member that is partitioned from its peers but reachable by clients. It must reject
+ * requests that need a quorum, serve local requests, and catch up after the partition heals.
  */
 @Tag("chaos")
 @SuppressWarnings("NullAway.Init")
 class IsolatedMemberIT {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
-  /** What the contract allows a member to say that cannot reach a quorum. */
+  /** The errors that a member without a quorum may return. */
   private static final Set<String> NO_QUORUM_ERRORS =
       Set.of(
           "UNAVAILABLE etcdserver: no leader",
@@ -53,7 +53,6 @@ class IsolatedMemberIT {
           "UNAVAILABLE etcdserver: request timed out, possibly due to previous leader failure",
           "UNAVAILABLE etcdserver: leader changed");
 
-  /** A thread per call. */
   private static final Executor THREAD_PER_CALL =
       call -> {
         Thread thread = new Thread(call, "it-isolated-caller");
@@ -72,7 +71,7 @@ class IsolatedMemberIT {
 
   @BeforeAll
   static void start() {
-    assumeTrue(Product.underTest() == Product.TIDEMARK, "etcd has no hook for links");
+    assumeTrue(Product.underTest() == Product.TIDEMARK, "peer proxies are not supported with etcd");
     cluster = CLUSTERS.start(ClusterSpec.of(3).withPeerProxies());
   }
 
@@ -99,7 +98,10 @@ class IsolatedMemberIT {
 
     long warningsBefore = heartbeatWarningCount(member);
     cluster.links().isolate(member);
-    Await.until("a warning", TIMEOUT, () -> heartbeatWarningCount(member) > warningsBefore);
+    Await.until(
+        "a missed-heartbeat warning",
+        TIMEOUT,
+        () -> heartbeatWarningCount(member) > warningsBefore);
     cluster.awaitLeader(cluster.allBut(member));
     for (int i = 0; i < 50; i++) {
       other.put("key", "during " + i).orThrow();
@@ -115,7 +117,7 @@ class IsolatedMemberIT {
     assertReportsLeaderCommitAge(member, before);
     watch.requestProgress();
     watch.await(
-        "progress at its own revision",
+        "a progress notification at the member's local revision",
         r -> r.getWatchId() == -1 && r.getHeader().getRevision() == before);
     assertFalse(watch.hasEnded());
     assertEquals(1, watch.events(0).size());
@@ -123,7 +125,7 @@ class IsolatedMemberIT {
     cluster.links().heal();
     cluster.awaitServing(member);
     Await.until(
-        "fresh news of the leader",
+        "a recent commit index from the leader",
         TIMEOUT,
         () ->
             cluster.metrics(member).get("tidemark_leader_commit_age_milliseconds") < 1_000
@@ -141,7 +143,7 @@ class IsolatedMemberIT {
         .count();
   }
 
-  /** Side by side: each may wait for the whole request timeout. */
+  /** Runs the calls concurrently, because each may take the full request timeout. */
   @SafeVarargs
   private static void assertAllUnavailable(Supplier<CallResult<?>>... calls) {
     List<CompletableFuture<CallResult<?>>> attempts =
@@ -154,7 +156,10 @@ class IsolatedMemberIT {
     }
   }
 
-  /** In its metrics and to {@code tidemarkctl}: an age that grows, beside its own revisions. */
+  /**
+   * Asserts that the metrics and {@code tidemarkctl endpoint status} report the member's local
+   * revisions and a growing age of the leader's commit index.
+   */
   private static void assertReportsLeaderCommitAge(int member, long revision) {
     MemberMetrics first = cluster.metrics(member);
     long age = first.get("tidemark_leader_commit_age_milliseconds");
@@ -175,7 +180,7 @@ class IsolatedMemberIT {
 
   private static void assertReportsNoLeader(MemberClient isolated) {
     Await.until(
-        "the member to say that it has no leader",
+        "the member to report no leader",
         TIMEOUT,
         () -> isolated.status().orThrow().getLeader() == 0);
     StatusResponse status = isolated.status().orThrow();

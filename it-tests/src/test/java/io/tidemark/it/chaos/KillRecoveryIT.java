@@ -21,15 +21,17 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Every member in turn is killed under writes, just before its next snapshot is due, when it has
- * most to replay: it serves again soon, and in the end all that was acknowledged is on every
- * member, and nothing else. The long tier writes at full rate.
+ * Kills each member in rotation under write load, shortly before its next snapshot, when it has the
+ * most log entries to replay. The member must recover quickly, and all members must end up
+ * identical and contain every acknowledged write. The test tagged {@code long} writes at full rate.
  */
 @ResourceIntensive
 class KillRecoveryIT {
   private static final Duration MAX_RECOVERY_TIME = Duration.ofSeconds(5);
 
-  /** The gate runs beside other things: there only a member that hangs is too late. */
+  /**
+   * The default test run shares the CPU with other tests, so this bound only catches a hung member.
+   */
   private static final Duration MAX_RECOVERY_TIME_ON_SHARED_CPU =
       TimeoutScale.scale(Duration.ofSeconds(30));
 
@@ -38,7 +40,7 @@ class KillRecoveryIT {
   @RegisterExtension final ClustersExtension clustersExtension = ClustersExtension.perTest();
 
   @Tag("chaos")
-  @ParameterizedTest(name = "{0} bytes, {1} clients, {2} ms apart, a snapshot each {3} entries")
+  @ParameterizedTest(name = "{0} bytes, {1} clients, {2} ms think time, snapshot every {3} entries")
   @CsvSource({"256, 8, 50, 150", "1048576, 2, 200, 10"})
   void everyMemberRecoversFromKill(
       int valueBytes, int writers, int thinkMillis, int snapshotCount) {
@@ -49,7 +51,7 @@ class KillRecoveryIT {
 
   @Tag("long")
   @Timeout(value = 25, unit = TimeUnit.MINUTES)
-  @ParameterizedTest(name = "{0} rounds, {1} bytes, {2} clients, a snapshot each {3} entries")
+  @ParameterizedTest(name = "{0} rounds, {1} bytes, {2} clients, snapshot every {3} entries")
   @CsvSource({"20, 256, 16, 2000", "20, 1048576, 3, 100"})
   void membersRecoverQuicklyFromRepeatedKills(
       int rounds, int valueBytes, int writers, int snapshotCount) {
@@ -101,7 +103,9 @@ class KillRecoveryIT {
     assertTrue(worst <= maxRecoveryTime.toMillis(), () -> "ready after " + readyMillis);
   }
 
-  /** The member has applied most of the entries after which its next snapshot comes. */
+  /**
+   * Waits until the member has applied at least 60% of the entries that trigger its next snapshot.
+   */
   private static void awaitSnapshotDue(ProcessCluster cluster, int member, int snapshotCount) {
     Await.until(
         "a snapshot nearly due on member " + member,

@@ -35,13 +35,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * Leases under leader kills and pauses: none ends before its time to live has passed since its last
- * answered renewal was sent, and none much later than that.
+ * Tests lease expiry while leaders are killed and paused. A lease must not expire less than one TTL
+ * after its last acknowledged keep-alive was sent, nor much later than that.
  */
 class LeaseExpiryIT {
   private static final long TTL_SECONDS = 4;
 
-  /** The clock's interval in the log, an election, and a second. */
+  /** The lease clock's logging interval (1 s), one election (3 s) and a margin (1 s). */
   private static final Duration MAX_EXPIRY_DELAY =
       TimeoutScale.scale(Duration.ofSeconds(1 + 3 + 1));
 
@@ -66,7 +66,10 @@ class LeaseExpiryIT {
     runRounds(60, 5);
   }
 
-  /** In each round a leader is killed and the next one paused; some holders go silent meanwhile. */
+  /**
+   * Each round kills the leader and pauses its successor, while some holders stop sending
+   * keep-alives.
+   */
   private void runRounds(int leases, int rounds) throws Exception {
     ProcessCluster cluster = clustersExtension.start(ClusterSpec.of(3));
     List<LeaseHolder> holders = new ArrayList<>();
@@ -97,7 +100,8 @@ class LeaseExpiryIT {
       threads.shutdownNow();
     }
     System.out.printf(
-        "ms beyond the time to live, since the last answered renewal: %s; since the last try: %s%n",
+        "expiry delay beyond the TTL in ms, from the last acknowledged keep-alive: %s; from"
+            + " the last attempt: %s%n",
         holders.stream()
             .mapToLong(h -> h.timePastTtl(h.lastAckedSentAtNanos).toMillis())
             .summaryStatistics(),
@@ -107,7 +111,10 @@ class LeaseExpiryIT {
     holders.forEach(LeaseHolder::assertExpiredOnTime);
   }
 
-  /** Leases of the silent end while the next leader is on its way, or the old one comes back. */
+  /**
+   * The leases of {@code stopping} expire during the next election, or as the paused leader
+   * resumes.
+   */
   private static void killThenPauseLeader(
       ProcessCluster cluster, List<LeaseHolder> all, List<LeaseHolder> stopping) {
     int killed = cluster.awaitLeader();
@@ -123,8 +130,8 @@ class LeaseExpiryIT {
   }
 
   /**
-   * Notes when each key is gone, by linearizable reads of all keys at once through one member.
-   * While there is no leader there are neither reads nor expiries.
+   * Records when each key disappears by polling one member with linearizable range reads. The reads
+   * fail while there is no leader, but no lease can expire then either.
    */
   private static void pollKeys(MemberClient anyClient, List<LeaseHolder> holders) {
     MemberClient client = anyClient.withTimeout(RPC_TIMEOUT);
@@ -150,17 +157,17 @@ class LeaseExpiryIT {
     }
   }
 
-  /** Somebody with a lease and a key, who renews through one member after the other. */
+  /** A client with one lease and one key. It moves to the next member when a keep-alive fails. */
   private static final class LeaseHolder {
     final ProcessCluster cluster;
     final long lease;
     private final AtomicLong expiredAtNanos = new AtomicLong();
     private volatile boolean stopped;
 
-    /** When the last renewal that was answered was sent. */
+    /** The time at which the last acknowledged keep-alive was sent. */
     private volatile long lastAckedSentAtNanos;
 
-    /** The last moment at which a try, answered or not, may have renewed the lease. */
+    /** The latest time at which a keep-alive, acknowledged or not, may have renewed the lease. */
     private final AtomicLong lastAttemptAtNanos = new AtomicLong();
 
     private final Set<Integer> membersWithUnackedRenewal = ConcurrentHashMap.newKeySet();
@@ -194,7 +201,7 @@ class LeaseExpiryIT {
       return expiredAtNanos.get() != 0;
     }
 
-    /** The first to see it counts. */
+    /** Records the first time at which the key was observed to be deleted. */
     void markExpired() {
       expiredAtNanos.compareAndSet(0, System.nanoTime());
     }
@@ -203,7 +210,7 @@ class LeaseExpiryIT {
       stopped = true;
     }
 
-    /** A member goes on, perhaps with a renewal that nobody waits for any more. */
+    /** A resumed member may still process a keep-alive that has already timed out on the client. */
     void onMemberResumed(int resumedMember) {
       if (membersWithUnackedRenewal.contains(resumedMember)) {
         lastAttemptAtNanos.accumulateAndGet(System.nanoTime(), Math::max);
@@ -229,7 +236,7 @@ class LeaseExpiryIT {
       }
     }
 
-    /** The answered time to live, or -1 for no answer. */
+    /** Sends one keep-alive and returns the TTL in the response, or -1 if the call failed. */
     private long renew() {
       MemberClient client = cluster.client(member);
       client.resetConnectBackoff();
@@ -247,24 +254,24 @@ class LeaseExpiryIT {
         Thread.currentThread().interrupt();
         return -1;
       } finally {
-        call.cancel("enough", null);
+        call.cancel("keep-alive finished", null);
       }
     }
 
     void awaitExpiry() {
-      Await.until(key() + " is gone", TIMEOUT, this::isExpired);
+      Await.until(key() + " to expire", TIMEOUT, this::isExpired);
     }
 
-    /** How much longer than its time to live it lived from that moment on. */
+    /** Returns how long after {@code nanos} plus the TTL the lease expired. */
     Duration timePastTtl(long nanos) {
       return Duration.ofNanos(expiredAtNanos.get() - nanos).minusSeconds(TTL_SECONDS);
     }
 
     void assertExpiredOnTime() {
       Duration early = timePastTtl(lastAckedSentAtNanos).negated();
-      assertTrue(early.compareTo(Duration.ZERO) <= 0, () -> key() + " ended " + early + " early");
+      assertTrue(early.compareTo(Duration.ZERO) <= 0, () -> key() + " expired " + early + " early");
       Duration late = timePastTtl(lastAttemptAtNanos.get());
-      assertTrue(late.compareTo(MAX_EXPIRY_DELAY) <= 0, () -> key() + " ended " + late + " late");
+      assertTrue(late.compareTo(MAX_EXPIRY_DELAY) <= 0, () -> key() + " expired " + late + " late");
     }
   }
 }

@@ -48,8 +48,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * Many contenders for one lock while leaders are killed: never two holders by the order of
- * revisions, and everybody gets it in the end. And the same for an election.
+ * Tests the Lock and Election services while Raft leaders are killed. The lock must never have two
+ * holders in revision order, and every contender must eventually acquire it.
  */
 class LockAndElectionFailoverIT {
   private static final ByteString NAME = ByteString.copyFromUtf8("contended");
@@ -72,7 +72,10 @@ class LockAndElectionFailoverIT {
     contend(200, 4, Duration.ofMinutes(5));
   }
 
-  /** The observer's member stays; the one that ordered the first election's writes doesn't. */
+  /**
+   * The clients are connected to a follower, and the Raft leader that committed their campaigns is
+   * killed.
+   */
   @Test
   @Tag("chaos")
   void electionObserverAndCandidateSurviveRaftLeaderKill() throws Exception {
@@ -154,10 +157,10 @@ class LockAndElectionFailoverIT {
     assertMutualExclusion(acquisitions, ReplicaStates.assertConsistent(cluster).events());
   }
 
-  /** Who held the lock from when on, as the service said. */
+  /** A lock acquisition: the holder's key and the header revision of the {@code Lock} response. */
   private record Acquisition(ByteString key, long fromRevision) {}
 
-  /** A key's stay in the queue. */
+  /** The revisions during which a key was in the lock's wait queue. */
   private record KeyLifetime(long createRevision, long deleteRevision) {}
 
   private static void assertMutualExclusion(List<Acquisition> acquisitions, List<Event> events) {
@@ -172,13 +175,15 @@ class LockAndElectionFailoverIT {
                           && acquisition.fromRevision < lifetime.deleteRevision)
               .findFirst()
               .orElseThrow(
-                  () -> new AssertionError("not in the queue at its turn: " + acquisition));
+                  () ->
+                      new AssertionError(
+                          "acquired the lock without a key in the wait queue: " + acquisition));
       for (List<KeyLifetime> others : lifetimes.values()) {
         for (KeyLifetime other : others) {
           assertTrue(
               other.createRevision >= own.createRevision
                   || other.deleteRevision <= acquisition.fromRevision,
-              () -> acquisition + " had the lock before " + other + " was gone");
+              () -> acquisition + " acquired the lock before " + other + " was deleted");
         }
       }
       heldUntil.put(acquisition.fromRevision, own.deleteRevision);
@@ -187,7 +192,13 @@ class LockAndElectionFailoverIT {
     for (Map.Entry<Long, Long> held : heldUntil.entrySet()) {
       long from = held.getKey();
       long before = freeFromRevision;
-      assertTrue(from >= freeFromRevision, () -> "held from " + from + " and until " + before);
+      assertTrue(
+          from >= freeFromRevision,
+          () ->
+              "acquired at revision "
+                  + from
+                  + " while the previous holder held it until "
+                  + before);
       freeFromRevision = held.getValue();
     }
   }
@@ -222,7 +233,9 @@ class LockAndElectionFailoverIT {
     return lifetimes;
   }
 
-  /** Somebody with a lease who wants the lock once; goes to the next member when one fails. */
+  /**
+   * A client that acquires and releases the lock once, moving to the next member after a failure.
+   */
   private static final class Contender {
     private final ProcessCluster cluster;
     private final long lease;

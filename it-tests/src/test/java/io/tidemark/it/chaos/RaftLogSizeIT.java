@@ -20,15 +20,15 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * With default settings the log on disk stays below its bound under a steady load, also while a
- * member is down for good; who comes back late takes a snapshot.
+ * Tests that with default settings the Raft log on disk stays bounded under sustained load, even
+ * while a member is down. That member then catches up from a snapshot.
  */
 @Tag("long")
 class RaftLogSizeIT {
   private static final long MAX_LOG_BYTES = 600L << 20;
   private static final Duration TIMEOUT = Duration.ofMinutes(15);
 
-  /** Several times what the log may hold. */
+  /** Several times the log's size bound. */
   private static final long WRITTEN_BYTES = 1_500L << 20;
 
   @RegisterExtension final ClustersExtension clustersExtension = ClustersExtension.perTest();
@@ -68,14 +68,14 @@ class RaftLogSizeIT {
       assertTrue(metrics.get("tidemark_snapshot_checkpoints_total") >= 3);
     }
     assertTrue(maxLogBytes[0] <= MAX_LOG_BYTES, () -> maxLogBytes[0] + " bytes of log");
-    // Its store has gigabytes, which take longer to send and to hash than a start or a call may.
+    // The store is over a gigabyte, so transferring and hashing it exceeds the default timeouts.
     cluster.member(downMember).start();
     cluster.member(downMember).awaitReadyLine(TIMEOUT);
     cluster.awaitServing(downMember);
     assertEquals(1, cluster.metrics(downMember).get("tidemark_snapshot_installs_total"));
     long revision = cluster.client(downMember).get("health").orThrow().getHeader().getRevision();
     Await.until(
-        "the revision on all members",
+        "all members to catch up",
         TIMEOUT,
         () ->
             cluster.clients().stream()

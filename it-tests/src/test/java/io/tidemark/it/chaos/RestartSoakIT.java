@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Restarts under writes through all members: often, and with much data. */
+/** Tests frequent restarts, and restarts with a large store, under write load on all members. */
 @Tag("long")
 @Timeout(value = 30, unit = TimeUnit.MINUTES)
 class RestartSoakIT {
@@ -27,7 +27,7 @@ class RestartSoakIT {
 
   @RegisterExtension final ClustersExtension clustersExtension = ClustersExtension.perTest();
 
-  /** Nothing acknowledged is lost, by whoever was killed a hundred times or by the others. */
+  /** No acknowledged write may be lost, on either the killed member or the others. */
   @Test
   void noAcknowledgedWriteIsLostInHundredKills() {
     ProcessCluster cluster =
@@ -47,7 +47,7 @@ class RestartSoakIT {
     }
   }
 
-  /** What a member misses while it restarts is in the log: no store of 5 GB is sent for it. */
+  /** A restarted member must catch up from the Raft log instead of receiving a 5 GB snapshot. */
   @Test
   void restartWithLargeStoreNeedsNoSnapshotTransfer() {
     ProcessCluster cluster =

@@ -22,8 +22,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * A member that needs a snapshot is killed at each step of taking it in, as its files show the step
- * from outside: it starts again, catches up, and holds the same as the others.
+ * Kills a member in each phase of a snapshot install, as observed from its data directory. The
+ * member must restart, catch up, and end up with the same data as the others.
  */
 @ResourceIntensive
 class SnapshotInstallCrashIT {
@@ -31,33 +31,33 @@ class SnapshotInstallCrashIT {
   private static final int VALUE_BYTES = 32 << 10;
   private static final int WRITERS = 4;
 
-  /** Entries beyond the last of the dead that the others' logs must have given up. */
+  /** How many entries beyond the killed member's last index the other members must have purged. */
   private static final int MARGIN_ENTRIES = 20;
 
-  /** Steps of an install in their order. */
+  /** The phases of a snapshot install, in order. */
   private enum InstallPhase {
-    /** Some files came. */
+    /** Some snapshot files have arrived. */
     RECEIVING("applyBeforeOpenSnapshot") {
       @Override
       boolean isReached(DataDirInspector files, PreInstallState preInstall) {
         return files.isReceivingSnapshot();
       }
     },
-    /** All files came; the snapshot is in its place. */
+    /** All files have arrived and the snapshot is in its final location. */
     RECEIVED("applyBeforeOpenSnapshot") {
       @Override
       boolean isReached(DataDirInspector files, PreInstallState preInstall) {
         return files.latestSnapshotIndex() >= preInstall.lastIndex() + MARGIN_ENTRIES;
       }
     },
-    /** A new store is made out of it. */
+    /** A new store is being created from the snapshot. */
     COPYING("raftBeforeApplySnap") {
       @Override
       boolean isReached(DataDirInspector files, PreInstallState preInstall) {
         return files.highestStoreNumber() > preInstall.storeGeneration();
       }
     },
-    /** The new store is the live one. */
+    /** The new store has become the current store. */
     SWAPPED("raftAfterApplySnap") {
       @Override
       boolean isReached(DataDirInspector files, PreInstallState preInstall) {
@@ -65,7 +65,10 @@ class SnapshotInstallCrashIT {
       }
     };
 
-    /** The next failpoint. The member waits there, so that a late kill does not miss the step. */
+    /**
+     * The next failpoint after this phase. The member blocks there, so that a late kill still hits
+     * the phase.
+     */
     final String failpoint;
 
     InstallPhase(String failpoint) {
@@ -75,7 +78,7 @@ class SnapshotInstallCrashIT {
     abstract boolean isReached(DataDirInspector files, PreInstallState preInstall);
   }
 
-  /** A member's live store and last log index before it installs the snapshot. */
+  /** A member's current store number and last log index before it installs the snapshot. */
   private record PreInstallState(int storeGeneration, long lastIndex) {}
 
   @RegisterExtension final ClustersExtension clustersExtension = ClustersExtension.perTest();
@@ -93,14 +96,15 @@ class SnapshotInstallCrashIT {
   }
 
   private void killInEachPhase(int snapshotCount) {
-    assumeTrue(Product.underTest() == Product.TIDEMARK, "looks at files of ours");
+    assumeTrue(
+        Product.underTest() == Product.TIDEMARK, "depends on Tidemark's data directory layout");
     ProcessCluster cluster =
         clustersExtension.start(ClusterSpec.of(3).flags("--snapshot-count=" + snapshotCount));
     List<UniqueKeyWriters.AcknowledgedPut> acknowledged = new ArrayList<>();
     for (InstallPhase phase : InstallPhase.values()) {
       int victim = cluster.otherThan(cluster.awaitLeader());
-      // The leader keeps its log for the receiver of the last snapshot for 30 s, unless that member
-      // is up to date at a checkpoint. One writer through the victim ensures that it is.
+      // The leader retains its log for 30 s for the receiver of the last snapshot, unless that
+      // member is up to date at a checkpoint. A single writer on the victim ensures that it is.
       try (UniqueKeyWriters load =
           UniqueKeyWriters.start(phase + "-up", List.of(cluster.client(victim)), 1, VALUE_BYTES)) {
         load.awaitAcknowledged(2 * snapshotCount, TIMEOUT);
@@ -123,7 +127,7 @@ class SnapshotInstallCrashIT {
         UniqueKeyWriters.start(phase + "-down", others, WRITERS, VALUE_BYTES)) {
       for (int member : cluster.allBut(victim)) {
         Await.until(
-            "the log of member " + member + " to begin after entry " + lastIndex,
+            "the Raft log of member " + member + " to be purged past index " + lastIndex,
             TIMEOUT,
             () ->
                 DataDirInspector.of(cluster, member).firstLogIndex() > lastIndex + MARGIN_ENTRIES);
@@ -144,11 +148,13 @@ class SnapshotInstallCrashIT {
     process.start();
     process
         .output()
-        .awaitLine("the log to open", line -> line.contains("opened Raft log"), TIMEOUT);
+        .awaitLine("the Raft log to open", line -> line.contains("opened Raft log"), TIMEOUT);
     Await.untilTransient(
         phase + " on member " + victim, TIMEOUT, () -> phase.isReached(files, preInstall));
     cluster.kill(victim);
-    assertFalse(process.recentOutput().contains("ready to serve"), "too late");
+    assertFalse(
+        process.recentOutput().contains("ready to serve"),
+        "the member finished the install before it was killed");
     process.setSpec(originalSpec);
   }
 }

@@ -30,8 +30,8 @@ import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * A leader that no longer leads, and doesn't know it, under linearizable reads while others write:
- * it may refuse, but never answer from the past.
+ * Tests linearizable reads on a deposed leader that has not yet stepped down, while the new leader
+ * commits writes. The reads may fail but must never be stale.
  */
 @Tag("chaos")
 @SuppressWarnings("NullAway.Init")
@@ -43,7 +43,10 @@ class StaleReadIT {
 
   @RegisterExtension static final ClustersExtension CLUSTERS = ClustersExtension.perClass();
 
-  /** Of all tests so far: the checker needs the cause of every event in the shared cluster. */
+  /**
+   * The history of all tests so far, because the checker must explain every event in the shared
+   * cluster.
+   */
   private static final List<KvOperation> CLUSTER_HISTORY = new ArrayList<>();
 
   private static ProcessCluster cluster;
@@ -57,8 +60,8 @@ class StaleReadIT {
 
   @BeforeAll
   static void start() {
-    ClusterSpec plan = ClusterSpec.of(3);
-    cluster = CLUSTERS.start(plan.product() == Product.TIDEMARK ? plan.withPeerProxies() : plan);
+    ClusterSpec spec = ClusterSpec.of(3);
+    cluster = CLUSTERS.start(spec.product() == Product.TIDEMARK ? spec.withPeerProxies() : spec);
   }
 
   @BeforeEach
@@ -70,7 +73,7 @@ class StaleReadIT {
     assertTrue(recordingClient.execute(new KvRequest.Put("key0", name)).success().isPresent());
   }
 
-  /** Cuts the leader's network in some way. */
+  /** Partitions the leader from the other members. */
   private interface Partition {
     void apply(PeerLinks links, int leader);
   }
@@ -86,7 +89,7 @@ class StaleReadIT {
   }
 
   private void readFromPartitionedLeader(Partition partition) {
-    assumeTrue(Product.underTest() == Product.TIDEMARK, "etcd has no hook for links");
+    assumeTrue(Product.underTest() == Product.TIDEMARK, "peer proxies are not supported with etcd");
     MemberClient shortTimeoutClient = cluster.client(leader).withTimeout(Duration.ofSeconds(2));
     try (KvWorkload reads =
         KvWorkload.start("r", Mix.READS, List.of(shortTimeoutClient), 8, KEYS, 1)
@@ -107,7 +110,7 @@ class StaleReadIT {
     checkHistory();
   }
 
-  /** etcd 20418. */
+  /** Covers etcd issue 20418. */
   @Test
   void noStaleReadFromPausedLeader() {
     List<MemberClient> paused = List.of(cluster.client(leader));
@@ -120,7 +123,7 @@ class StaleReadIT {
           KvWorkload during = KvWorkload.start("d", Mix.READS, paused, 16, KEYS, 2)) {
         writes.awaitChanges(150, TIMEOUT);
         Await.until(
-            "three seconds of pause",
+            "the pause to last three seconds",
             TIMEOUT,
             () -> System.nanoTime() - pausedAt >= TimeUnit.SECONDS.toNanos(3));
         cluster.member(leader).resume();
@@ -145,6 +148,6 @@ class StaleReadIT {
     HistoryAssertions.assertHistory(
         new EventLog(ReplicaStates.assertConsistent(cluster).events()), CLUSTER_HISTORY);
     long reads = history.stream().filter(o -> o.result().success().isPresent()).count();
-    assertTrue(reads >= 150, () -> "only " + reads + " answers");
+    assertTrue(reads >= 150, () -> "only " + reads + " successful operations");
   }
 }

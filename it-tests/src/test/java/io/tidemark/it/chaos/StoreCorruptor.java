@@ -15,14 +15,14 @@ import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.WriteOptions;
 
-/** Reaches into the files of a member that is down, behind the back of everything of ours. */
+/** Corrupts the store of a stopped member by writing to RocksDB directly. */
 final class StoreCorruptor {
-  /** Where the newest records are; their values stand last. */
+  /** The column family with each key's latest version. The value is at the end of the row. */
   private static final String CURRENT_COLUMN_FAMILY = "cur";
 
   private StoreCorruptor() {}
 
-  /** Changes one bit of a key's value, as a disk or a bug might, under a right checksum. */
+  /** Flips one bit of a key's value while keeping RocksDB's checksums valid (silent corruption). */
   static void flipBit(Path dataDirectory, String key) throws IOException, RocksDBException {
     Path home = dataDirectory.resolve("member").resolve("kv");
     String store = home.resolve(Files.readString(home.resolve("CURRENT")).trim()).toString();
@@ -54,6 +54,6 @@ final class StoreCorruptor {
         return i;
       }
     }
-    throw new AssertionError("no family " + CURRENT_COLUMN_FAMILY);
+    throw new AssertionError("no column family " + CURRENT_COLUMN_FAMILY);
   }
 }

@@ -18,11 +18,11 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Clients that write a new key with every put, as fast as they are answered. Values follow from
- * their keys. A thread per client; after a failure it pauses, and never uses that key again.
+ * Closed-loop clients that write a new key with every put. Each value is derived from its key.
+ *
+ * <p>Each client has its own thread. After a failure it backs off and moves on to the next key.
  */
 final class UniqueKeyWriters implements AutoCloseable {
-  /** One acknowledged put. */
   record AcknowledgedPut(String key, long revision) {}
 
   private static final Duration STOP_TIMEOUT = Duration.ofSeconds(30);
@@ -40,9 +40,9 @@ final class UniqueKeyWriters implements AutoCloseable {
   }
 
   /**
-   * Starts clients in turn on the given members.
+   * Starts clients, assigned round-robin to the given members.
    *
-   * @param name prefix of all keys; unique within a cluster
+   * @param name the prefix of all keys; must be unique within a cluster
    */
   static UniqueKeyWriters start(
       String name, List<MemberClient> members, int clients, int valueBytes) {
@@ -50,7 +50,7 @@ final class UniqueKeyWriters implements AutoCloseable {
     for (int i = 0; i < clients; i++) {
       MemberClient member = members.get(i % members.size());
       String prefix = name + i + "-";
-      Thread thread = new Thread(() -> keys.run(member, prefix), "it-fresh-" + prefix);
+      Thread thread = new Thread(() -> keys.run(member, prefix), "it-writer-" + prefix);
       thread.setDaemon(true);
       thread.start();
       keys.clients.add(thread);
@@ -58,13 +58,16 @@ final class UniqueKeyWriters implements AutoCloseable {
     return keys;
   }
 
-  /** From now on each client waits this long after an acknowledged put. */
+  /** Sets the pause after each acknowledged put. */
   UniqueKeyWriters withThinkTime(Duration time) {
     thinkNanos = time.toNanos();
     return this;
   }
 
-  /** The value that goes with a key. Nothing can compress it: stores are as large as they look. */
+  /**
+   * Returns the value for a key. It is incompressible, so that the store's size on disk matches the
+   * data written.
+   */
   static ByteString value(String key, int valueBytes) {
     byte[] value = new byte[valueBytes];
     new SplittableRandom(key.hashCode()).nextBytes(value);
@@ -93,18 +96,18 @@ final class UniqueKeyWriters implements AutoCloseable {
     }
   }
 
-  /** Blocks until this many more puts were acknowledged. */
+  /** Blocks until {@code additional} more puts have been acknowledged. */
   void awaitAcknowledged(int additional, Duration timeout) {
     int target = count.get() + additional;
     Await.until(additional + " more puts", timeout, () -> count.get() >= target);
   }
 
-  /** Puts acknowledged so far. */
+  /** Returns the number of puts acknowledged so far. */
   int acknowledgedCount() {
     return count.get();
   }
 
-  /** Stops the clients and waits until their last attempts have ended. */
+  /** Stops the clients, waits for their in-flight requests, and returns the acknowledged puts. */
   List<AcknowledgedPut> stop() {
     stopped = true;
     for (Thread client : clients) {
@@ -115,7 +118,7 @@ final class UniqueKeyWriters implements AutoCloseable {
         throw new AssertionError("interrupted while stopping clients", interrupted);
       }
       if (client.isAlive()) {
-        throw new AssertionError(client.getName() + " does not end");
+        throw new AssertionError(client.getName() + " did not terminate");
       }
     }
     return List.copyOf(acknowledged);

@@ -1,4 +1,6 @@
-/** Killed, paused and cut-off members; histories are judged by the checkers. */
+/**
+ * Fault-injection tests that kill, pause and partition members and check the resulting histories.
+ */
 @NullMarked
 package io.tidemark.it.chaos;
 

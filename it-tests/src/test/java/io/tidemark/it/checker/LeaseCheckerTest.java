@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** When a lease may end, by hand-made lives. Times are seconds. */
+/** Tests {@link LeaseChecker} with handwritten lease histories. Times are in seconds. */
 class LeaseCheckerTest {
   private static final LeaseLifetimeRecord LEASE =
       new LeaseLifetimeRecord("life/1", 4, nanos(10), nanos(11), 0);
@@ -29,7 +29,10 @@ class LeaseCheckerTest {
     return (long) (seconds * TimeUnit.SECONDS.toNanos(1));
   }
 
-  /** The key is put at revision 2 and gone at 3, of which a member told then. */
+  /**
+   * Returns a log in which the key is put at revision 2 and its deletion at revision 3 is observed
+   * at the given time.
+   */
   private static MergedEventLog expiredAt(double seconds) {
     ByteString key = ByteString.copyFromUtf8("life/1");
     Event put =
@@ -77,7 +80,7 @@ class LeaseCheckerTest {
         nanos(startSeconds + 1),
         nanos(recoveredSeconds),
         -1,
-        "it shows");
+        "evidence");
   }
 
   private static List<Violation.Kind> check(

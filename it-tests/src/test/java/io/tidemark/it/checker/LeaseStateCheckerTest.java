@@ -9,7 +9,10 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Two members hold the keys a and b under lease 7, and report their leases in various ways. */
+/**
+ * Tests {@link LeaseStateChecker} with two members that both have the keys a and b attached to
+ * lease 7.
+ */
 class LeaseStateCheckerTest {
   private static final List<MemberState> MEMBERS = List.of(member(0), member(1));
   private static final MemberLeaseState FIRST = lease(0, 7, 600, 500, "a b", 0);

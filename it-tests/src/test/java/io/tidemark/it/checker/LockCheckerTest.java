@@ -12,9 +12,12 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** Who may hold a lock, by hand-made queues. */
+/** Tests {@link LockChecker} with a handwritten wait queue. */
 class LockCheckerTest {
-  /** 1 comes at 2, 2 comes at 3; 1 leaves at 4, 2 at 5; 1 comes again at 6. */
+  /**
+   * Clients 1 and 2 enqueue at revisions 2 and 3 and leave at 4 and 5; client 1 enqueues again at
+   * 6.
+   */
   private static final EventLog QUEUE =
       new EventLog(
           List.of(
@@ -46,7 +49,7 @@ class LockCheckerTest {
     return new LockHoldRecord(client, "lock/" + client, from, 0, 0);
   }
 
-  /** Somebody was told at 40 what happened at 4, and so on. */
+  /** Runs the checker with revision n first observed at time 10n. */
   private static List<Violation> check(String prefix, LockHoldRecord... holds) {
     Map<Long, Long> observedAt = Map.of(2L, 20L, 3L, 30L, 4L, 40L, 5L, 50L, 6L, 60L);
     return LockChecker.check(

@@ -16,7 +16,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A recording is the same after it was a file, and so is its judgement; reports show what is wrong.
+ * Tests that a recording and its violations survive a round trip through a file, and that the
+ * reports show the violations.
  */
 class RecordingFileTest {
   @TempDir Path directory;
@@ -38,7 +39,7 @@ class RecordingFileTest {
   @Test
   void violationsSurviveRoundTrip() throws IOException {
     Path file = directory.resolve("history.jsonl.gz");
-    for (RecordingFixtures.Bad invalid : RecordingFixtures.INVALID) {
+    for (RecordingFixtures.InvalidRecording invalid : RecordingFixtures.INVALID) {
       RecordingFile.write(file, invalid.runRecording());
       assertEquals(
           invalid.kind(),
@@ -56,13 +57,13 @@ class RecordingFileTest {
 
   @Test
   void reportsShowViolationWithContext() {
-    RecordingFixtures.Bad invalid = RecordingFixtures.INVALID.get(0);
+    RecordingFixtures.InvalidRecording invalid = RecordingFixtures.INVALID.get(0);
     List<Violation> violations = RecordingChecker.check(invalid.runRecording());
     ChaosResult result = ChaosResult.of(invalid.runRecording(), violations);
     String html = HtmlReport.of(invalid.runRecording(), violations, result.summary());
     assertTrue(html.contains("<h3 class='failed'>" + invalid.kind() + "</h3>"), html);
     assertTrue(html.contains("class='violation'"), html);
-    assertTrue(html.contains("m0 tells of PUT"), html);
+    assertTrue(html.contains("m0 delivered PUT"), html);
     assertEquals(-1, html.indexOf("http-equiv"));
     String json = JsonReport.of(invalid.runRecording(), violations, result.passed(), result);
     assertTrue(json.contains("\"passed\": false"), json);
@@ -73,10 +74,10 @@ class RecordingFileTest {
   void summaryCountsEverything() {
     ChaosResult result = ChaosResult.of(RecordingFixtures.VALID, List.of());
     assertEquals(
-        "PASSED: seed 7: 1 faults took effect, 0 did nothing, 0 not recovered in time; 7 operations"
-            + " (3 acknowledged changes, 1 unknown), 2 compare-and-swaps (1 succeeded),"
-            + " 1 watch streams, 1 lock holds, 1 leases,"
-            + " 2 changes of members (1 more failed), 1 backups (1 more failed), revision 8; 0 violations",
+        "PASSED: seed 7: 1 faults took effect, 0 had no effect, 0 not recovered in time; 7"
+            + " operations (3 acknowledged writes, 1 indeterminate), 2 compare-and-swaps (1"
+            + " succeeded), 1 watch streams, 1 lock holds, 1 leases, 2 membership changes (1 more"
+            + " failed), 1 backups (1 more failed), revision 8; 0 violations",
         result.summary());
   }
 }

@@ -26,7 +26,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/** A small run by hand, one that is good and several that aren't. Times are milliseconds. */
+/** Small handwritten recordings, both valid and invalid. Times are in milliseconds. */
 final class RecordingFixtures {
   private static final KeyValue FIRST = kv("key1", "a", 2, 2, 1);
   private static final KeyValue SECOND = kv("key1", "b", 2, 3, 2);
@@ -57,11 +57,11 @@ final class RecordingFixtures {
           new MemberLeaseState(1, 5, 600, 580, "", nanos(19_002), nanos(19_003)));
   private static final List<KvOperation> OPERATIONS =
       List.of(
-          op(1, 10, new KvRequest.Put("key1", "a"), done(2, true)),
-          op(11, 20, KvRequest.Txn.compareAndSwap("key1", 2, "b"), done(3, true, FIRST)),
-          op(21, 30, new KvRequest.Read("key1", false), done(3, false, SECOND)),
+          op(1, 10, new KvRequest.Put("key1", "a"), success(2, true)),
+          op(11, 20, KvRequest.Txn.compareAndSwap("key1", 2, "b"), success(3, true, FIRST)),
+          op(21, 30, new KvRequest.Read("key1", false), success(3, false, SECOND)),
           op(31, 40, new KvRequest.Delete("key3"), new KvResult.Unknown("DEADLINE_EXCEEDED null")),
-          op(10_000, 10_010, new KvRequest.Put("key2", "c"), done(8, true)),
+          op(10_000, 10_010, new KvRequest.Put("key2", "c"), success(8, true)),
           op(
               10_020,
               10_030,
@@ -74,63 +74,64 @@ final class RecordingFixtures {
                   Map.of("key1", 2L, "key2", 8L),
                   Map.of("key3", "e", "key4", "f"),
                   List.of(new StringKeyRange("key1", "key3"))),
-              done(8, false, SECOND, LAST)));
+              success(8, false, SECOND, LAST)));
 
   static final RunRecording VALID = recording(OPERATIONS, EVENTS, EVENTS, states("1", "1"));
 
   /**
-   * A member tells of revision 3 after it was compacted there, and has no previous pair any more.
+   * The second member delivers revision 3 without {@code prev_kv}, after a compaction at that
+   * revision.
    */
   static final RunRecording COMPACTED =
       recording(OPERATIONS, EVENTS, replaced(EVENTS, 1, put(SECOND)), states("1", "1"));
 
-  /** Here it is the one that is asked first. */
+  /** Like {@link #COMPACTED}, but the first member is the one that lacks {@code prev_kv}. */
   static final RunRecording COMPACTED_FIRST =
       recording(OPERATIONS, replaced(EVENTS, 1, put(SECOND)), EVENTS, states("1", "1"));
 
-  /** One that breaks a promise. */
-  record Bad(String name, Violation.Kind kind, RunRecording runRecording) {}
+  /** A recording with a violation of the given kind. */
+  record InvalidRecording(String name, Violation.Kind kind, RunRecording runRecording) {}
 
-  static final List<Bad> INVALID =
+  static final List<InvalidRecording> INVALID =
       List.of(
-          new Bad(
-              "a read that shows the past",
+          new InvalidRecording(
+              "read returns an outdated value",
               Violation.Kind.WRONG_READ,
               recording(
-                  with(2, op(21, 30, new KvRequest.Read("key1", false), done(3, false, FIRST))),
+                  with(2, op(21, 30, new KvRequest.Read("key1", false), success(3, false, FIRST))),
                   EVENTS,
                   EVENTS,
                   states("1", "1"))),
-          new Bad(
-              "an acknowledged write that is lost",
+          new InvalidRecording(
+              "acknowledged write is lost",
               Violation.Kind.LOST_WRITE,
               recording(
-                  with(3, op(31, 40, new KvRequest.Put("key3", "x"), done(4, true))),
+                  with(3, op(31, 40, new KvRequest.Put("key3", "x"), success(4, true))),
                   EVENTS,
                   EVENTS,
                   states("1", "1"))),
-          new Bad(
-              "members that tell different things",
+          new InvalidRecording(
+              "members deliver different events",
               Violation.Kind.MEMBERS_DIFFER,
               recording(
                   OPERATIONS,
                   EVENTS,
                   replaced(EVENTS, 6, put(kv("key2", "d", 8, 8, 1))),
                   states("1", "1"))),
-          new Bad(
-              "members whose stores differ",
+          new InvalidRecording(
+              "members have different KV hashes",
               Violation.Kind.MEMBERS_DIFFER,
               recording(OPERATIONS, EVENTS, EVENTS, states("1", "2"))),
-          new Bad(
-              "a previous pair that is missing without a compaction",
+          new InvalidRecording(
+              "prev_kv is missing without a compaction",
               Violation.Kind.MEMBERS_DIFFER,
               recording(
                   OPERATIONS,
                   EVENTS,
                   replaced(EVENTS, 3, EVENTS.get(3).toBuilder().clearPrevKv().build()),
                   states("1", "1"))),
-          new Bad(
-              "a member with another table",
+          new InvalidRecording(
+              "members have different member lists",
               Violation.Kind.MEMBERS_DIFFER,
               with(
                   CHANGES,
@@ -138,8 +139,8 @@ final class RecordingFixtures {
                   List.of(
                       VALID.finalStates().get(0),
                       new MemberState(1, 8, 3, "1", MEMBER_LIST + " learner", kvs())))),
-          new Bad(
-              "a learner that stayed",
+          new InvalidRecording(
+              "removed learner is still a member",
               Violation.Kind.MEMBERS_DIFFER,
               with(
                   CHANGES,
@@ -149,37 +150,37 @@ final class RecordingFixtures {
                           0, 8, 3, "1", MEMBER_LIST + "\nc  [http://h:3] learner", kvs()),
                       new MemberState(
                           1, 8, 3, "1", MEMBER_LIST + "\nc  [http://h:3] learner", kvs())))),
-          new Bad(
-              "a list without an acknowledged learner",
+          new InvalidRecording(
+              "member list lacks an acknowledged learner",
               Violation.Kind.WRONG_MEMBERS,
               with(
                   replaced(
                       CHANGES, 1, change(MemberChangeRecord.LIST, 12, MemberChangeRecord.WRONG)),
                   BACKUPS,
                   VALID.finalStates())),
-          new Bad(
-              "a backup of the past",
+          new InvalidRecording(
+              "backup is stale",
               Violation.Kind.WRONG_BACKUP,
               with(
                   CHANGES,
                   replaced(BACKUPS, 0, backup(4, 3, 5, BackupRecord.COMPLETE)),
                   VALID.finalStates())),
-          new Bad(
-              "a backup of what nobody has",
+          new InvalidRecording(
+              "backup is at a future revision",
               Violation.Kind.WRONG_BACKUP,
               with(
                   CHANGES,
                   replaced(BACKUPS, 0, backup(4, 7, 6, BackupRecord.COMPLETE)),
                   VALID.finalStates())),
-          new Bad(
-              "a backup with another digest",
+          new InvalidRecording(
+              "backup has a checksum mismatch",
               Violation.Kind.WRONG_BACKUP,
               with(
                   CHANGES,
                   replaced(BACKUPS, 0, backup(4, 0, 6, BackupRecord.DAMAGED + ": sha256")),
                   VALID.finalStates())),
-          new Bad(
-              "a watch that falls silent before the last event",
+          new InvalidRecording(
+              "watch stalls before the last event",
               Violation.Kind.SILENT_WATCH,
               with(
                   replaced(
@@ -190,8 +191,8 @@ final class RecordingFixtures {
                   BACKUPS,
                   VALID.finalStates(),
                   LEASES)),
-          new Bad(
-              "a lease that one member lacks",
+          new InvalidRecording(
+              "lease is missing on one member",
               Violation.Kind.LEASES_DIFFER,
               with(
                   VALID.watchRecordings(),
@@ -199,8 +200,8 @@ final class RecordingFixtures {
                   BACKUPS,
                   VALID.finalStates(),
                   without(LEASES, 1))),
-          new Bad(
-              "a revision that nobody told of",
+          new InvalidRecording(
+              "no member delivers a revision",
               Violation.Kind.REVISION_GAP,
               recording(OPERATIONS, without(EVENTS, 3), without(EVENTS, 3), states("1", "1"))));
 
@@ -238,12 +239,12 @@ final class RecordingFixtures {
                 nanos(6_000),
                 nanos(7_000),
                 900,
-                "gone: process [1]")),
+                "killed: process [1]")),
         states,
         LEASES);
   }
 
-  /** The good one with other changes, backups and states. */
+  /** Returns {@link #VALID} with its membership changes, backups and final states replaced. */
   private static RunRecording with(
       List<MemberChangeRecord> changes, List<BackupRecord> backups, List<MemberState> states) {
     return with(VALID.watchRecordings(), changes, backups, states, LEASES);
@@ -292,7 +293,7 @@ final class RecordingFixtures {
         new MemberState(1, 8, 3, other, MEMBER_LIST, kvs));
   }
 
-  /** Events arrive one by one; that of the lease's end late enough. */
+  /** Delivers one event per response, with the lease's delete event delayed until after the TTL. */
   private static WatchRecording watchRecording(
       int member, WatchRecording.Purpose purpose, List<Event> events) {
     List<WatchRecording.TimedResponse> arrivals = new ArrayList<>();
@@ -347,7 +348,7 @@ final class RecordingFixtures {
     return new KvOperation("c1", kvRequest, nanos(startMillis), nanos(endMillis), kvResult);
   }
 
-  private static KvResult done(long revision, boolean changed, KeyValue... found) {
+  private static KvResult success(long revision, boolean changed, KeyValue... found) {
     return new KvResult.Success(1, revision, changed, List.of(found));
   }
 

@@ -8,7 +8,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 
-/** A program that writes files, syncs some of it, says so, and waits for its end. */
+/**
+ * A test program that writes files, fsyncs only some of the writes, prints {@code written}, and
+ * waits to be killed.
+ */
 final class PartialFsyncProgram {
   private PartialFsyncProgram() {}
 

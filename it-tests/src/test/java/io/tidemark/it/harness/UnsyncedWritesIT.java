@@ -13,16 +13,14 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * What a power failure takes from a process that was killed: all it hadn't synced, nothing else.
- */
+/** Tests that a simulated power failure discards all unsynced writes and nothing else. */
 @Tag("chaos")
 class UnsyncedWritesIT {
   @TempDir Path directory;
 
   @Test
   void powerLossDiscardsOnlyUnsyncedWrites() throws Exception {
-    assumeTrue(PowerLossSimulator.isAvailable(), "no gcc");
+    assumeTrue(PowerLossSimulator.isAvailable(), "requires gcc");
     PowerLossSimulator power =
         PowerLossSimulator.of(PowerLossSimulator.library(directory), directory, "m");
     Path data = Files.createDirectory(directory.resolve("m"));
@@ -57,7 +55,8 @@ class UnsyncedWritesIT {
     assertEquals("abc", Files.readString(data.resolve("renamed")));
     assertEquals("one\0\0\0", Files.readString(data.resolve("log_inprogress_0")));
     assertFalse(Files.exists(data.resolve("deleted")));
-    // 6 appended; 7 changed and 4 appended; 3; 3 of the log.
+    // Lost bytes: 6 in "appended", 7 changed and 4 added in "overwritten", 3 in "never", 3 in the
+    // log.
     assertEquals(
         new UnsyncedWrites.Loss(
             6 + 7 + 4 + 3 + 3, Set.of("appended", "overwritten", "never", "log_inprogress_0"), 3),

@@ -23,7 +23,10 @@ import io.tidemark.it.history.KvRequest.Txn;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** A checker that never objects checks nothing: good histories pass, each bad one is named. */
+/**
+ * Tests that {@link HistoryChecker} accepts valid histories and reports the right violation for
+ * each anomaly.
+ */
 class HistoryCheckerTest {
   private static final KeyValue A2 = kv("a", "1", 2, 2, 1);
   private static final KeyValue A3 = kv("a", "2", 2, 3, 2);

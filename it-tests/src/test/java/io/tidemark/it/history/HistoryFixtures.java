@@ -9,7 +9,7 @@ import io.tidemark.checker.EventLog;
 import io.tidemark.it.history.KvResult.Success;
 import java.util.List;
 
-/** Short spellings for hand-made histories. */
+/** Factory methods for handwritten histories. */
 final class HistoryFixtures {
   private static final long MEMBER = 1;
 
@@ -57,7 +57,7 @@ final class HistoryFixtures {
     return new Success(MEMBER, revision, false, List.of(found));
   }
 
-  /** The same response from another member than the one that all others come from. */
+  /** Returns a copy of the result that comes from a second member. */
   static Success fromOtherMember(Success success) {
     return new Success(
         MEMBER + 1, success.revision(), success.changed(), success.kvs(), success.count());

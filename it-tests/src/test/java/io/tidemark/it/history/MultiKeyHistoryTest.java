@@ -25,8 +25,9 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /**
- * The checker's rules for transactions, ranges and reads at a revision. Every history begins with
- * puts of a, b and a again, at revisions 2 to 4, and adds one operation from time 100 to 110.
+ * Tests {@link HistoryChecker} with transactions, range reads and reads at a past revision. Every
+ * history begins with puts of a, b and a again, at revisions 2 to 4, and adds one operation from
+ * time 100 to 110.
  */
 class MultiKeyHistoryTest {
   private static final KeyValue A2 = kv("a", "1", 2, 2, 1);
@@ -36,10 +37,10 @@ class MultiKeyHistoryTest {
   private static final KeyValue C5 = kv("c", "5", 5, 5, 1);
   private static final StringKeyRange ALL = new StringKeyRange("a", "z");
 
-  /** Its comparisons hold at revision 4. */
+  /** A transaction whose comparisons hold at revision 4. */
   private static final Txn TXN = txn(Map.of("a", 4L, "b", 3L, "c", 0L));
 
-  /** One of its comparisons held only until revision 3. */
+  /** A transaction with one comparison that held only until revision 3. */
   private static final Txn STALE_TXN = txn(Map.of("a", 2L, "b", 3L));
 
   private static final Event[] TXN_EVENTS = {put(A5, A4), put(C5), delete("b", 5, B3)};
@@ -140,7 +141,7 @@ class MultiKeyHistoryTest {
     assertViolation(Kind.WRONG_BRANCH, TXN, unchanged(4, A4, B3));
   }
 
-  /** As if it were applied twice, and the client got the second result. */
+  /** Models a transaction that is applied twice, with the client receiving the second result. */
   @Test
   void transactionReportsFailureButWrites() {
     assertViolation(Kind.WRONG_BRANCH, TXN, unchanged(5, A5, C5), TXN_EVENTS);

@@ -14,18 +14,23 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Which watches count as silent when their member has applied revision 5. */
+/**
+ * Tests the detection of stalled watches ({@link WatchRecording#pendingWatches}) on a member that
+ * has applied revision 5.
+ */
 class SilentWatchTest {
-  private static final long DUE_REVISION = 5;
+  private static final long EXPECTED_REVISION = 5;
   private static final WatchCreateRequest FROM_2 = from(2);
 
   private static WatchCreateRequest from(long revision) {
     return WatchCreateRequest.newBuilder().setStartRevision(revision).build();
   }
 
-  /** An event of this revision, under a header of the due one. */
+  /**
+   * Returns a response with one event at {@code revision} and a header at the expected revision.
+   */
   private static WatchResponse event(long revision) {
-    return eventsResponse(DUE_REVISION, put(kv("a", "1", revision, revision, 1)));
+    return eventsResponse(EXPECTED_REVISION, put(kv("a", "1", revision, revision, 1)));
   }
 
   private static List<WatchCreateRequest> silentWatches(
@@ -33,7 +38,7 @@ class SilentWatchTest {
     List<WatchRecording.TimedResponse> arrivals =
         Stream.of(responses).map(r -> new WatchRecording.TimedResponse(0, r)).toList();
     return new WatchRecording(
-            0, WatchRecording.Purpose.CLIENT, List.of(request), arrivals, end, DUE_REVISION)
+            0, WatchRecording.Purpose.CLIENT, List.of(request), arrivals, end, EXPECTED_REVISION)
         .pendingWatches();
   }
 
@@ -46,16 +51,16 @@ class SilentWatchTest {
   }
 
   @Test
-  void acceptsAnEventOrProgressAtTheDueRevision() {
-    assertAccepted(FROM_2, created(1), event(DUE_REVISION));
-    assertAccepted(FROM_2, created(1), event(3), progressNotify(0, DUE_REVISION));
-    assertAccepted(FROM_2, created(1), progressNotify(-1, DUE_REVISION));
+  void acceptsAnEventOrProgressAtTheExpectedRevision() {
+    assertAccepted(FROM_2, created(1), event(EXPECTED_REVISION));
+    assertAccepted(FROM_2, created(1), event(3), progressNotify(0, EXPECTED_REVISION));
+    assertAccepted(FROM_2, created(1), progressNotify(-1, EXPECTED_REVISION));
   }
 
   @Test
   void acceptsAWatchThatStartsLater() {
-    assertAccepted(from(DUE_REVISION + 1), created(1));
-    assertAccepted(from(0), created(DUE_REVISION));
+    assertAccepted(from(EXPECTED_REVISION + 1), created(1));
+    assertAccepted(from(0), created(EXPECTED_REVISION));
   }
 
   @Test
@@ -65,19 +70,19 @@ class SilentWatchTest {
 
   @Test
   void watchIsNeverCreated() {
-    assertViolation(from(DUE_REVISION + 1));
-    assertViolation(FROM_2, progressNotify(-1, DUE_REVISION));
+    assertViolation(from(EXPECTED_REVISION + 1));
+    assertViolation(FROM_2, progressNotify(-1, EXPECTED_REVISION));
   }
 
   @Test
   void watchNeverDelivers() {
-    assertViolation(from(DUE_REVISION), created(DUE_REVISION));
-    assertViolation(from(0), created(DUE_REVISION - 1));
+    assertViolation(from(EXPECTED_REVISION), created(EXPECTED_REVISION));
+    assertViolation(from(0), created(EXPECTED_REVISION - 1));
   }
 
   @Test
   void watchStopsDelivering() {
-    assertViolation(FROM_2, created(1), event(DUE_REVISION - 1));
+    assertViolation(FROM_2, created(1), event(EXPECTED_REVISION - 1));
   }
 
   @Test
@@ -85,12 +90,12 @@ class SilentWatchTest {
     assertViolation(
         FROM_2,
         created(1),
-        progressNotify(-1, DUE_REVISION - 1),
-        progressNotify(-1, DUE_REVISION - 1));
+        progressNotify(-1, EXPECTED_REVISION - 1),
+        progressNotify(-1, EXPECTED_REVISION - 1));
   }
 
   @Test
   void onlyAnotherWatchOfTheStreamProgresses() {
-    assertViolation(FROM_2, created(1), progressNotify(7, DUE_REVISION));
+    assertViolation(FROM_2, created(1), progressNotify(7, EXPECTED_REVISION));
   }
 }

@@ -22,7 +22,10 @@ import io.tidemark.checker.WatchChecker;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Good deliveries pass; each bad one is named. */
+/**
+ * Tests that {@link WatchChecker} accepts valid response sequences and reports the right violation
+ * for each anomaly.
+ */
 class WatchCheckerTest {
   private static final KeyValue A2 = kv("a", "1", 2, 2, 1);
   private static final KeyValue B3 = kv("b", "2", 3, 3, 1);

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** A seed stands for a schedule. */
+/** Tests that {@link FaultSchedule} is deterministic for a seed and covers every fault kind. */
 class FaultScheduleTest {
   private static final List<FaultKind> ALL = List.of(FaultKind.values());
 

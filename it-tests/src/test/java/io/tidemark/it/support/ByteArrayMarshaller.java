@@ -6,7 +6,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 
-/** Messages as the bytes that they travel as. */
+/** A gRPC marshaller that passes serialized messages through unchanged. */
 public enum ByteArrayMarshaller implements MethodDescriptor.Marshaller<byte[]> {
   MARSHALLER;
 

@@ -11,8 +11,8 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.TestExecutionExceptionHandler;
 
 /**
- * Clusters of a test, or of a class, closed at its end whatever happened. A failing test shows the
- * newest output of every member.
+ * A JUnit extension that closes clusters and other resources after a test or test class, and prints
+ * the recent output of every member when a test fails.
  */
 public final class ClustersExtension
     implements AfterEachCallback, AfterAllCallback, TestExecutionExceptionHandler {
@@ -23,22 +23,25 @@ public final class ClustersExtension
     this.shared = shared;
   }
 
-  /** For a static field: closed after the last test of the class. */
+  /**
+   * Returns an extension for a static field, which closes its resources after the last test of the
+   * class.
+   */
   public static ClustersExtension perClass() {
     return new ClustersExtension(true);
   }
 
-  /** For an instance field: closed after each test. */
+  /** Returns an extension for an instance field, which closes its resources after each test. */
   public static ClustersExtension perTest() {
     return new ClustersExtension(false);
   }
 
-  /** Starts a cluster. */
-  public ProcessCluster start(ClusterSpec plan) {
-    return register(plan.start());
+  /** Starts a cluster and registers it for closing. */
+  public ProcessCluster start(ClusterSpec spec) {
+    return register(spec.start());
   }
 
-  /** Anything else that must be closed, before what was opened earlier. */
+  /** Registers a resource for closing. Resources are closed in reverse order of registration. */
   public <T extends AutoCloseable> T register(T resource) {
     resources.push(resource);
     return resource;

@@ -22,7 +22,10 @@ public final class HistoryAssertions {
     assertNoViolations(HistoryChecker.check(log, operations));
   }
 
-  /** Judges one watch of a stream; it must have delivered everything up to a revision. */
+  /**
+   * Asserts that one watch on a stream has no violations and has delivered all events up to
+   * revision {@code until}.
+   */
   public static void assertWatch(
       EventLog log, WatchCreateRequest request, long watchId, WatchProbe probe, long until) {
     assertNoViolations(WatchChecker.check(log, request, watchId, probe.responses(), until));

@@ -27,12 +27,12 @@ public final class NodeScripts {
 
   private NodeScripts() {}
 
-  /** Runs a script to its end. */
+  /** Runs a script and blocks until it exits. */
   public static Result run(String script, String... arguments) {
     try {
       install();
     } catch (IOException e) {
-      throw new UncheckedIOException("cannot install npm packages into " + PACKAGES, e);
+      throw new UncheckedIOException("failed to install npm packages into " + PACKAGES, e);
     }
     return ExternalCommand.of("node", SOURCES.resolve(script).toString())
         .withArgs(arguments)
@@ -44,7 +44,8 @@ public final class NodeScripts {
     Files.createDirectories(PACKAGES);
     try (FileChannel lockFile = FileChannel.open(PACKAGES.resolve("lock"), CREATE, WRITE)) {
       lockFile.lock();
-      // Written last, and deleted by npm ci: an interrupted installation is repeated.
+      // This marker is written last and deleted by npm ci, so an interrupted installation is
+      // repeated.
       Path installed = PACKAGES.resolve("node_modules/.installed");
       if (Files.exists(installed) && Files.mismatch(installed, SOURCES.resolve(LOCKFILE)) < 0) {
         return;

@@ -11,21 +11,26 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** A metrics page as Prometheus's own client library for Python reads it. */
+/**
+ * Parses a member's {@code /metrics} endpoint with the official Prometheus client library for
+ * Python.
+ */
 public final class PrometheusScraper {
   private static final Path SCRIPT =
       Product.repositoryRoot().resolve("it-tests/src/test/python/scrape.py");
 
-  /** Debian's, whatever else is on the path: its package brings the library along. */
+  /**
+   * Debian's interpreter, which has the packaged client library; another one on the PATH may not.
+   */
   private static final String PYTHON = "/usr/bin/python3";
 
   private PrometheusScraper() {}
 
   /**
-   * Reads the page of a member, and fails if anything in it is wrong.
+   * Scrapes a member and fails the test if the output is invalid.
    *
-   * @return type and labels, {@code gauge [a, b]}, by the names of the families, without the {@code
-   *     _total} of counters
+   * @return each metric family's type and labels, such as {@code gauge [a, b]}, keyed by the family
+   *     name without the {@code _total} suffix of counters
    */
   public static Map<String, String> scrape(URI clientUrl) {
     Result result =
@@ -43,7 +48,7 @@ public final class PrometheusScraper {
     return families;
   }
 
-  /** Type and labels as {@link #scrape} tells them. */
+  /** Formats a type and labels in the same way as {@link #scrape}. */
   public static String signature(String type, String labels) {
     return type + " [" + labels + "]";
   }

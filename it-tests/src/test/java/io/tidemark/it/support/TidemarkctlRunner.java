@@ -21,12 +21,12 @@ public record TidemarkctlRunner(List<String> arguments) {
     return new TidemarkctlRunner(List.of(arguments));
   }
 
-  /** The same command with more arguments. */
+  /** Returns a copy with additional arguments. */
   public TidemarkctlRunner with(String... additional) {
     return new TidemarkctlRunner(Stream.concat(arguments.stream(), Stream.of(additional)).toList());
   }
 
-  /** Runs the command in this JVM and blocks until it ends. */
+  /** Runs the command in this JVM and blocks until it finishes. */
   public Result run() {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     ByteArrayOutputStream err = new ByteArrayOutputStream();
@@ -40,7 +40,7 @@ public record TidemarkctlRunner(List<String> arguments) {
     return new Result(code, out.toString(UTF_8), err.toString(UTF_8));
   }
 
-  /** The command as a process, started through {@code scripts/tidemarkctl}. */
+  /** Returns a command that runs {@code scripts/tidemarkctl} as a separate process. */
   public ExternalCommand asProcess() {
     return ExternalCommand.of(Product.script("tidemarkctl").toString())
         .withArgs(arguments.toArray(String[]::new));

@@ -1,6 +1,6 @@
 /**
- * What the test classes share: clusters that are always closed, logs on failure, messages as bare
- * bytes.
+ * Shared support code for the integration tests: JUnit extensions, assertions and runners for
+ * external tools.
  */
 @NullMarked
 package io.tidemark.it.support;
