@@ -1,11 +1,11 @@
 /**
- * The wire contract: what clients and members say to each other.
+ * Defines the wire protocol between clients and members.
  *
- * <p>Lives here: the generated message and service classes (sub-packages named after their proto
- * package), the error catalogue, and the assembly of responses from stored bytes. Must not live
- * here: behaviour of the store, Raft, configuration, transports. Every module may depend on it, so
- * it depends on protobuf and the gRPC stubs only. Everything here is immutable or stateless; any
- * thread may use it.
+ * <p>This module holds the generated message and service classes (in sub-packages named after their
+ * proto package), the error catalogue, and the assembly of responses from stored bytes. It must not
+ * contain store behaviour, Raft, configuration or transports. Every module may depend on it, so it
+ * depends only on protobuf and the gRPC stubs. All classes are immutable or stateless, and
+ * thread-safe.
  */
 @NullMarked
 package io.tidemark.api;

@@ -6,25 +6,29 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 
 /**
- * Configuration that is read while it changes: always a whole state of one revision, never half of
- * a transaction. Thread-safe; listeners run on the client's thread and must not block.
+ * Live configuration backed by a key prefix. Readers always see the complete state at one revision,
+ * never part of a transaction.
+ *
+ * <p>Thread-safe. Listeners run on the jetcd client's thread and must not block.
  */
 public final class DynamicConfig implements AutoCloseable {
   private final CopyOnWriteArrayList<Consumer<Map<String, String>>> listeners =
       new CopyOnWriteArrayList<>();
   private final ListWatchCache cache;
 
-  /** The settings below a prefix, which is read when this returns. */
+  /**
+   * Loads the settings under {@code prefix} and starts watching them. Blocks until they are loaded.
+   */
   public DynamicConfig(Client client, String prefix) {
     this.cache = new ListWatchCache(client, prefix, this::notifyListeners);
   }
 
-  /** All settings, keys with their prefix. */
+  /** Returns a copy of all settings. The keys include the prefix. */
   public Map<String, String> all() {
     return cache.contents();
   }
 
-  /** Tells of the present settings, and of all later ones. */
+  /** Calls the listener with the current settings, and again after later changes. */
   public void addListener(Consumer<Map<String, String>> listener) {
     listeners.add(listener);
     listener.accept(all());

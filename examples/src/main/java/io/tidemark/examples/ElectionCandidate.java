@@ -15,8 +15,8 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Leader election: of all candidates for an office one holds it at a time, until it resigns or is
- * not heard of for its time to live. Thread-safe.
+ * A candidate in a leader election. At most one candidate leads at a time, until it resigns or its
+ * lease expires. Thread-safe.
  */
 public final class ElectionCandidate implements AutoCloseable {
   private static final Executor RETRY_EXECUTOR =
@@ -30,7 +30,7 @@ public final class ElectionCandidate implements AutoCloseable {
   private final CompletableFuture<Void> elected;
   private volatile boolean closed;
 
-  /** Stands for an office; {@link #elected} completes when it is won. */
+  /** Grants a lease and starts campaigning. {@link #elected} completes when the campaign is won. */
   public ElectionCandidate(Client client, String electionName, String name, long ttlSeconds) {
     this.client = client;
     this.electionName = electionName;
@@ -57,12 +57,16 @@ public final class ElectionCandidate implements AutoCloseable {
         .thenCompose(result -> result);
   }
 
-  /** Completes once this candidate holds the office. */
+  /** Returns a future that completes when this candidate becomes the leader. */
   public CompletableFuture<Void> elected() {
     return elected.copy();
   }
 
-  /** The name of whoever holds the office. Fails when nobody does. */
+  /**
+   * Returns the name of the election's current leader.
+   *
+   * @throws IllegalStateException if the election has no leader
+   */
   public static String leader(Client client, String electionName) {
     return text(
         awaitWithRetry(() -> client.getElectionClient().leader(bytes(electionName)))
@@ -70,7 +74,7 @@ public final class ElectionCandidate implements AutoCloseable {
             .getValue());
   }
 
-  /** Gives the office, or the place in the queue, to the next one at once. */
+  /** Resigns, or withdraws from the campaign, so that the next candidate is elected immediately. */
   @Override
   public void close() {
     closed = true;

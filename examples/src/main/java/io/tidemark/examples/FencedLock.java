@@ -17,11 +17,11 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * A distributed lock whose holder can prove that it still holds it. A lock alone is no safeguard: a
- * holder that sleeps through its lease goes on as if nothing had happened. So what the lock guards
- * is written through {@link Handle#put}, which the store refuses once the lock has passed on.
+ * A distributed lock with fencing. A lock alone is not safe: a holder that pauses until its lease
+ * expires continues as if it still held the lock. Guarded keys are therefore written with {@link
+ * Handle#put}, a transaction that succeeds only while the lock is still held.
  *
- * <p>A hold belongs to one thread.
+ * <p>A {@link Handle} is confined to one thread.
  */
 public final class FencedLock {
   private final Client client;
@@ -33,9 +33,9 @@ public final class FencedLock {
   }
 
   /**
-   * Waits for the lock, as long as it takes.
+   * Acquires the lock, blocking without a timeout.
    *
-   * @param ttlSeconds after which a dead holder loses it
+   * @param ttlSeconds the lease TTL, after which a crashed holder loses the lock
    */
   public Handle lock(long ttlSeconds) throws Exception {
     long leaseId = await(client.getLeaseClient().grant(ttlSeconds)).getID();
@@ -63,7 +63,7 @@ public final class FencedLock {
     }
   }
 
-  /** The lock, held. */
+  /** An acquired lock. */
   public static final class Handle implements AutoCloseable {
     private final Client client;
     private final ByteSequence key;
@@ -77,19 +77,25 @@ public final class FencedLock {
       this.keepAlive = keepAlive;
     }
 
-    /** Writes, if the lock is still held; false if it isn't any more, and nothing was written. */
+    /**
+     * Writes a key if the lock is still held.
+     *
+     * @return false if the lock was lost and nothing was written
+     */
     public boolean put(String guardedKey, String value) {
       Cmp stillHeld = new Cmp(key, Cmp.Op.GREATER, CmpTarget.createRevision(0));
       Op write = Op.put(bytes(guardedKey), bytes(value), PutOption.DEFAULT);
       return await(client.getKVClient().txn().If(stillHeld).Then(write).commit()).isSucceeded();
     }
 
-    /** As if the holder slept: it renews no more, and doesn't know. */
+    /**
+     * Stops renewing the lease without releasing the lock, to simulate a paused holder in tests.
+     */
     void stopKeepAlive() {
       keepAlive.close();
     }
 
-    /** Gives the lock to whoever waits. */
+    /** Releases the lock. */
     @Override
     public void close() {
       keepAlive.close();

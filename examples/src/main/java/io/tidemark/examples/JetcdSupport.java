@@ -10,7 +10,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 
-/** Texts as bytes, and answers within ten seconds. */
+/** Helpers for jetcd: UTF-8 conversion, and blocking calls with a 10-second timeout. */
 final class JetcdSupport {
   private static final long TIMEOUT_SECONDS = 10;
 
@@ -24,26 +24,27 @@ final class JetcdSupport {
     return bytes.toString(StandardCharsets.UTF_8);
   }
 
-  /** Ends a lease; one that has run out already is as good. */
+  /** Revokes a lease and ignores any failure. */
   static void revokeQuietly(Client client, long leaseId) {
     try {
       await(client.getLeaseClient().revoke(leaseId));
     } catch (IllegalStateException ignored) {
-      // Or it will be: nobody renews it.
+      // The lease has already expired, or will expire because it is no longer renewed.
     }
   }
 
   /**
-   * Whether a call that waits failed for good. Any other failure is one of the member that it
-   * waited at: waiting again under the same lease keeps the place in the queue.
+   * Returns whether a Lock or Campaign call failed permanently because its lease is gone. Any other
+   * failure is specific to the member that served the call, and a retry with the same lease keeps
+   * the client's position in the queue.
    */
   static boolean isLeaseNotFound(Throwable failure) {
     return failure.toString().contains("requested lease not found");
   }
 
   /**
-   * The answer to a call that may be made again: a member that has just lost its leader says so,
-   * and the next attempt goes to another one.
+   * Runs an idempotent call and retries it for up to 10 seconds. A member that has just lost its
+   * leader fails the call, and the next attempt goes to another member.
    */
   static <T> T awaitWithRetry(Supplier<CompletableFuture<T>> call) {
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
@@ -59,14 +60,18 @@ final class JetcdSupport {
     }
   }
 
-  /** The answer to a call. */
+  /**
+   * Waits up to 10 seconds for the response.
+   *
+   * @throws IllegalStateException if the call fails or times out, or the thread is interrupted
+   */
   static <T> T await(CompletableFuture<T> call) {
     try {
       return call.get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
     } catch (ExecutionException e) {
-      throw new IllegalStateException("the call failed", e.getCause());
+      throw new IllegalStateException("request failed", e.getCause());
     } catch (TimeoutException e) {
-      throw new IllegalStateException("no answer within " + TIMEOUT_SECONDS + " s", e);
+      throw new IllegalStateException("no response within " + TIMEOUT_SECONDS + " s", e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new IllegalStateException("interrupted", e);

@@ -18,12 +18,14 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * A prefix, kept in memory: read once at one revision, then followed from the revision after it, so
- * that no change is missed or seen twice. When the history it needs was compacted away, it reads
- * anew. {@link #onChange} is told that something changed, not what: whoever listens looks at {@link
- * #contents}, and so may hear once of many changes, or twice of one.
+ * An in-memory cache of a key prefix, using the list-then-watch pattern of Kubernetes informers. It
+ * lists the prefix at one revision and watches from the next, so no change is missed or applied
+ * twice. If the history that it needs has been compacted, it lists again.
  *
- * <p>Thread-safe. The listener runs on the client's thread and must not block.
+ * <p>The {@link #onChange} callback signals that something changed, and the listener then reads
+ * {@link #contents}. One callback may cover many changes, and one change may cause two callbacks.
+ *
+ * <p>Thread-safe. The listener runs on the jetcd client's thread and must not block.
  */
 public final class ListWatchCache implements AutoCloseable {
   private final Client client;
@@ -35,7 +37,7 @@ public final class ListWatchCache implements AutoCloseable {
   private int generation;
   private boolean closed;
 
-  /** A cache that is filled when this returns. */
+  /** Creates the cache. Blocks until the initial list has been loaded. */
   public ListWatchCache(Client client, String prefix, Runnable onChange) {
     this.client = client;
     this.prefix = prefix;
@@ -78,7 +80,7 @@ public final class ListWatchCache implements AutoCloseable {
   private void onWatchResponse(int watchGeneration, WatchResponse response) {
     synchronized (this) {
       if (watchGeneration != generation) {
-        return; // what was listed since then is newer
+        return; // stale watch: a later list has superseded it
       }
       for (WatchEvent event : response.getEvents()) {
         KeyValue kv = event.getKeyValue();
@@ -90,7 +92,7 @@ public final class ListWatchCache implements AutoCloseable {
         revision = kv.getModRevision();
       }
       if (response.getEvents().isEmpty()) {
-        revision = Math.max(revision, response.getHeader().getRevision()); // nothing up to there
+        revision = Math.max(revision, response.getHeader().getRevision()); // progress notification
       }
     }
     if (!response.getEvents().isEmpty()) {
@@ -98,7 +100,10 @@ public final class ListWatchCache implements AutoCloseable {
     }
   }
 
-  /** The client mends lost connections by itself; this is for what it can't, as a compaction. */
+  /**
+   * Lists again after an error that jetcd cannot recover from, such as a compacted revision. jetcd
+   * handles lost connections itself.
+   */
   private void onWatchError(int watchGeneration) {
     Thread relistThread = new Thread(() -> relist(watchGeneration), "list-again");
     relistThread.setDaemon(true);
@@ -131,12 +136,12 @@ public final class ListWatchCache implements AutoCloseable {
     }
   }
 
-  /** All keys and values below the prefix, of one moment. */
+  /** Returns a consistent copy of all keys and values under the prefix. */
   public synchronized SortedMap<String, String> contents() {
     return new TreeMap<>(contents);
   }
 
-  /** The revision that {@link #contents} is at least as new as. */
+  /** Returns a lower bound for the revision of {@link #contents}. */
   public synchronized long revision() {
     return revision;
   }

@@ -9,12 +9,12 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Brings what is towards what is wanted: every {@code wanted/X} gets an {@code actual/X} of the
- * same value, and nothing else stays below {@code actual/}.
+ * A controller that reconciles actual state with desired state: every {@code wanted/X} gets an
+ * {@code actual/X} with the same value, and all other keys under {@code actual/} are deleted.
  *
- * <p>It goes by the two states and not by the events between them, so it doesn't matter whether it
- * slept, was restarted or runs twice: each round does what is still missing, and doing it again
- * changes nothing. A round that fails is tried again; there is one now and then without an event.
+ * <p>The controller is level-triggered and idempotent. It compares the two states instead of
+ * processing events, so it tolerates pauses, restarts and concurrent instances. It also resyncs
+ * periodically, which retries a failed pass.
  */
 public final class Reconciler implements AutoCloseable {
   private static final long RESYNC_PERIOD_SECONDS = 1;
@@ -34,7 +34,7 @@ public final class Reconciler implements AutoCloseable {
     loop.start();
   }
 
-  /** Many changes make one round. */
+  /** Schedules a reconciliation pass. Multiple requests are coalesced into one pass. */
   private void requestReconcile() {
     if (changed.availablePermits() == 0) {
       changed.release();
@@ -51,7 +51,7 @@ public final class Reconciler implements AutoCloseable {
       } catch (InterruptedException closed) {
         return;
       } catch (IllegalStateException failure) {
-        // The next round does what this one didn't.
+        // The next pass retries the remaining work.
       }
     }
   }

@@ -12,30 +12,31 @@ import io.grpc.stub.StreamObserver;
 import java.util.List;
 
 /**
- * Service discovery: who offers a service says so under a lease and keeps the lease alive; who dies
- * is gone when it runs out, and who leaves is gone at once. Thread-safe.
+ * Service discovery based on leases. An instance registers its address under a lease and keeps the
+ * lease alive. A crashed instance disappears when its lease expires; an instance that deregisters
+ * disappears immediately. Thread-safe.
  */
 public final class ServiceRegistry implements AutoCloseable {
   private final Client client;
   private final String prefix;
   private final ListWatchCache instances;
 
-  /** The directory of one service. */
+  /** Creates the registry for one service and loads its current instances. */
   public ServiceRegistry(Client client, String service) {
     this.client = client;
     this.prefix = "services/" + service + "/";
     this.instances = new ListWatchCache(client, prefix, () -> {});
   }
 
-  /** Addresses of all that offer the service now, as far as this client has heard. */
+  /** Returns the addresses of the registered instances from the local cache, which may lag. */
   public List<String> addresses() {
     return List.copyOf(instances.contents().values());
   }
 
   /**
-   * Offers the service until closed.
+   * Registers an instance until the returned registration is closed.
    *
-   * @param ttlSeconds how long others believe in an instance that isn't heard of
+   * @param ttlSeconds how long the instance stays registered after its last keep-alive
    */
   public Registration register(String instance, String address, long ttlSeconds) {
     long leaseId = await(client.getLeaseClient().grant(ttlSeconds)).getID();
@@ -55,10 +56,10 @@ public final class ServiceRegistry implements AutoCloseable {
     instances.close();
   }
 
-  /** An instance that others can see. */
+  /** A registered instance. */
   public record Registration(Client client, long leaseId, CloseableClient keepAlive)
       implements AutoCloseable {
-    /** Withdraws it at once. */
+    /** Deregisters the instance immediately. */
     @Override
     public void close() {
       keepAlive.close();
@@ -66,7 +67,7 @@ public final class ServiceRegistry implements AutoCloseable {
     }
   }
 
-  /** The client renews by itself; there is nothing to do about an answer. */
+  /** Ignores keep-alive responses; jetcd renews the lease automatically. */
   private static final class NoOpObserver implements StreamObserver<LeaseKeepAliveResponse> {
     @Override
     public void onNext(LeaseKeepAliveResponse response) {}

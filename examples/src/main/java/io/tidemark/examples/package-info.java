@@ -1,7 +1,8 @@
 /**
- * Five things that people keep in such a store, each as small as it can be and still right: they go
- * on when members die, and do nothing twice that must be done once.
+ * Minimal, correct implementations of five common etcd use cases: service discovery, dynamic
+ * configuration, leader election, a fenced lock and a reconciliation loop. They tolerate member
+ * failures and never repeat an operation that must run only once.
  *
- * <p>Written for jetcd against etcd's API; nothing here knows which product serves it.
+ * <p>The examples use jetcd and etcd's API only; nothing in them is specific to Tidemark.
  */
 package io.tidemark.examples;

@@ -4,7 +4,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/** Waits for what happens by itself. */
+/** Polls a condition until it holds, for at most 30 seconds. */
 final class Eventually {
   private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(30);
 
@@ -14,7 +14,7 @@ final class Eventually {
     long deadline = System.nanoTime() + TIMEOUT_NANOS;
     while (!condition.call()) {
       if (System.nanoTime() - deadline > 0) {
-        throw new AssertionError("waited in vain: " + what);
+        throw new AssertionError("timed out waiting for: " + what);
       }
       LockSupport.parkNanos(10_000_000);
     }

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Each example at work, while the member that leads is killed. */
+/** Runs each example while the Raft leader is killed. */
 @Timeout(120)
 class ExamplesTest {
   @RegisterExtension
@@ -43,7 +43,7 @@ class ExamplesTest {
     cluster.start();
     client = Client.builder().endpoints(cluster.clientEndpoints()).build();
     // jetcd loads Vert.x and connects during its first request. On a busy machine that takes longer
-    // than the timeout that the examples give a request.
+    // than the examples' request timeout.
     client.getKVClient().get(bytes("connected")).get();
   }
 
@@ -67,22 +67,23 @@ class ExamplesTest {
     try (ServiceRegistry registry = new ServiceRegistry(client, "mail");
         ServiceRegistry.Registration one = registry.register("one", "10.0.0.1:25", 60)) {
       ServiceRegistry.Registration two = registry.register("two", "10.0.0.2:25", 60);
-      Eventually.until("both", () -> registry.addresses().size() == 2);
+      Eventually.until("both instances are registered", () -> registry.addresses().size() == 2);
       killTheLeader();
       ServiceRegistry.Registration three = registry.register("three", "10.0.0.3:25", 60);
       two.close();
       Eventually.until(
-          "two has left",
+          "instance two is deregistered",
           () -> List.of("10.0.0.1:25", "10.0.0.3:25").equals(sorted(registry.addresses())));
-      three.keepAlive().close(); // it dies
+      three.keepAlive().close(); // simulates a crash
       one.keepAlive().close();
-      expireLeasesUntil("nobody", () -> registry.addresses().isEmpty());
+      expireLeasesUntil("all instances have expired", () -> registry.addresses().isEmpty());
     }
   }
 
   /**
-   * Lets the minute pass that leases have here, and another one every few seconds: a renewal that
-   * was on its way when its sender stopped may come after the time has jumped, and counts.
+   * Advances the lease clock past the 60-second TTL, and repeats that every few seconds: a
+   * keep-alive that was in flight when its sender stopped may arrive after the jump and renew the
+   * lease.
    */
   private void expireLeasesUntil(String what, Callable<Boolean> condition) throws Exception {
     AtomicInteger polls = new AtomicInteger();
@@ -118,13 +119,15 @@ class ExamplesTest {
                 .Then(write("settings/a", i), write("settings/b", i))
                 .commit());
       }
-      Eventually.until("the last", () -> "20".equals(settings.all().get("settings/b")));
+      Eventually.until(
+          "the last update is visible", () -> "20".equals(settings.all().get("settings/b")));
     }
     int last = 0;
     for (Map<String, String> state : seen) {
-      assertEquals(state.get("settings/a"), state.get("settings/b"), "half a transaction");
+      assertEquals(
+          state.get("settings/a"), state.get("settings/b"), "observed a partial transaction");
       int now = Integer.parseInt(state.get("settings/a"));
-      assertTrue(now >= last, () -> "went back: " + seen);
+      assertTrue(now >= last, () -> "updates out of order: " + seen);
       last = now;
     }
   }
@@ -159,7 +162,7 @@ class ExamplesTest {
     assertTrue(staleHolder.put("guarded", "by the first, again"));
     assertFalse(waiting.isDone());
     staleHolder.stopKeepAlive();
-    expireLeasesUntil("the next", waiting::isDone);
+    expireLeasesUntil("the waiter acquires the lock", waiting::isDone);
     try (FencedLock.Handle next = waiting.get(30, TimeUnit.SECONDS)) {
       assertFalse(staleHolder.put("guarded", "by a sleeper"));
       assertTrue(next.put("guarded", "by the next"));
@@ -190,7 +193,7 @@ class ExamplesTest {
       List<String> expected = new ArrayList<>();
       IntStream.range(0, 20).filter(i -> i != 3).forEach(i -> expected.add("actual/" + i));
       Eventually.until(
-          "the wanted state",
+          "actual state matches desired state",
           () -> actual.contents().keySet().equals(java.util.Set.copyOf(expected)));
       assertEquals("v19", actual.contents().get("actual/19"));
       assertTrue(actual.revision() > 0);

@@ -1,15 +1,15 @@
 package io.tidemark.api.errors;
 
 /**
- * Every error that a client can tell apart, with the status code and the text it is sent with.
+ * The errors that clients can distinguish, each with its gRPC status code and message. Mirrors
+ * etcd's {@code rpctypes} package.
  *
- * <p>Clients match the text letter by letter, and some of them the whole status, so an error is
- * sent with this code, this text and no details. Where the code that is sent differs from the one a
- * client library declares ({@link #MEMBER_NOT_ENOUGH_STARTED}, {@link #TOO_MANY_REQUESTS}), the one
- * that is sent stands here.
+ * <p>Clients match the message exactly, and some compare the whole status, so an error is sent with
+ * this code, this message and no details. Where etcd sends a different code than its client library
+ * declares ({@link #MEMBER_NOT_ENOUGH_STARTED}, {@link #TOO_MANY_REQUESTS}), this enum has the code
+ * that is sent.
  *
- * <p>{@link #id()} is part of the log's format: it never changes and is never given to another
- * error.
+ * <p>{@link #id()} is part of the Raft log format: an ID never changes and is never reused.
  */
 public enum EtcdError {
   EMPTY_KEY(1, Code.INVALID_ARGUMENT, "etcdserver: key is not provided"),
@@ -108,29 +108,29 @@ public enum EtcdError {
     this.message = message;
   }
 
-  /** The number that stands for this error in the log; between 1 and 127. */
+  /** Returns the ID that represents this error in the Raft log, between 1 and 127. */
   public int id() {
     return id;
   }
 
-  /** The numeric gRPC status code, as sent. */
+  /** Returns the numeric gRPC status code that is sent to the client. */
   public int code() {
     return code;
   }
 
-  /** The status text, as sent. */
+  /** Returns the gRPC status message that is sent to the client. */
   public String message() {
     return message;
   }
 
   /**
-   * The error that a number from the log stands for.
+   * Returns the error with the given {@link #id()}.
    *
-   * @throws IllegalArgumentException if no error of this version has that number
+   * @throws IllegalArgumentException if this version defines no error with that ID
    */
   public static EtcdError byId(int id) {
     if (id < 1 || id >= BY_ID.length) {
-      throw new IllegalArgumentException("no error has id " + id);
+      throw new IllegalArgumentException("unknown error ID " + id);
     }
     return BY_ID[id];
   }
@@ -138,14 +138,14 @@ public enum EtcdError {
   private static EtcdError[] index() {
     EtcdError[] values = values();
     EtcdError[] index = new EtcdError[values.length + 1];
-    index[0] = values[0]; // 0 is no id; byId refuses it before it looks here
+    index[0] = values[0]; // placeholder: byId rejects ID 0 before the lookup
     for (EtcdError error : values) {
       index[error.id] = error;
     }
     return index;
   }
 
-  /** The gRPC status codes in use. Written out here so that this package needs no gRPC. */
+  /** The gRPC status codes in use, duplicated so that this package does not depend on gRPC. */
   private static final class Code {
     static final int CANCELED = 1;
     static final int UNKNOWN = 2;

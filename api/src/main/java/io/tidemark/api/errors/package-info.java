@@ -1,8 +1,8 @@
 /**
- * The errors of the contract, as code and text.
+ * Defines etcd's errors as pairs of status code and message.
  *
- * <p>Must not import gRPC, so that {@code statemachine} can name an error without knowing a
- * transport. Every module may depend on it. Immutable; any thread.
+ * <p>This package must not import gRPC, so that {@code statemachine} can return an error without
+ * depending on a transport. Every module may depend on it. All classes are immutable.
  */
 @NullMarked
 package io.tidemark.api.errors;

@@ -5,10 +5,10 @@ import io.tidemark.statemachine.auth.AuthInfo;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who calls, as far as the credentials of the call tell.
+ * The result of checking a call's credentials.
  *
- * @param authInfo nobody in particular without credentials
- * @param rejection what is wrong with the credentials, or null
+ * @param authInfo the authenticated user; anonymous if the call has no valid credentials
+ * @param rejection the reason why the credentials are invalid, or null
  */
 public record AuthenticationResult(AuthInfo authInfo, @Nullable EtcdError rejection) {
   public static final AuthenticationResult ANONYMOUS =

@@ -4,28 +4,31 @@ import io.grpc.Attributes;
 import io.grpc.Metadata;
 import io.tidemark.statemachine.auth.AuthState;
 
-/** Finds out who calls. Any thread; never blocks. */
+/**
+ * Identifies the user of a call from its credentials. Implementations are thread-safe and never
+ * block.
+ */
 public interface Authenticator {
   /**
-   * Who calls, for one state of users and roles.
+   * Authenticates a call against the given users and roles.
    *
-   * @param headers of the call
-   * @param attributes of its connection
+   * @param headers the call's metadata
+   * @param attributes the attributes of the call's connection
    */
   AuthenticationResult authenticate(Metadata headers, Attributes attributes, AuthState state);
 
   /**
-   * What of the headers the other methods look at. A call that stays open keeps no more: the rest
-   * is as large as a client likes.
+   * Returns only the headers that the other methods read. Long-lived streams retain this copy,
+   * because the client controls the size of the full metadata.
    */
   Metadata extractCredentials(Metadata headers);
 
-  /** Whether the call carries a token, valid or not. */
+  /** Returns whether the call carries a token, valid or not. */
   boolean hasToken(Metadata headers);
 
   /**
-   * Whether the credentials are of a login that this member may not have heard of yet. They are to
-   * be looked at again behind a read barrier.
+   * Returns whether the token was issued at a Raft index that this member may not have applied yet.
+   * Such a token must be checked after a read barrier.
    */
   boolean isAheadOfAppliedIndex(Metadata headers);
 }

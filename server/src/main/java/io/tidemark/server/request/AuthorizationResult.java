@@ -7,15 +7,19 @@ import io.tidemark.statemachine.command.Command;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the guard said about a call.
+ * The {@link Authorizer}'s decision about a call.
  *
- * @param state the users and roles it looked at
- * @param rejection why the call may not go on, or null
+ * @param state the users and roles on which the decision is based
+ * @param authInfo the authenticated user, or anonymous
+ * @param rejection the reason to reject the call, or null if it is allowed
  */
 public record AuthorizationResult(
     AuthState state, AuthInfo authInfo, @Nullable EtcdError rejection) {
 
-  /** The command as the caller's, whose rights the log looks at again. */
+  /**
+   * Attaches the user to a command, so that the state machine checks the permissions again on
+   * apply.
+   */
   public Command withAuthInfo(Command command) {
     return authInfo.isAnonymous() ? command : new Command.Authenticated(authInfo, command);
   }

@@ -15,11 +15,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /**
- * Decides whether a call may go on: first its credentials, then its right.
+ * Authenticates a call and then checks its permissions.
  *
- * <p>Reads are decided here, together with their view of the data ({@link
- * ReadHandler#openViewOrFail}). Writes are decided again where they stand in the log. Any thread;
- * nothing blocks.
+ * <p>Reads are authorized only here, consistently with their read view ({@link
+ * ReadHandler#openViewOrFail}). Writes are authorized again when they are applied. Thread-safe; no
+ * method blocks.
  */
 public final class Authorizer {
   private final RequireLeaderCheck requireLeaderCheck;
@@ -35,42 +35,44 @@ public final class Authorizer {
     this.replica = replica;
   }
 
-  /** What is asked before anything else. */
+  /** Returns the require-leader check, which runs before authorization. */
   public RequireLeaderCheck requireLeader() {
     return requireLeaderCheck;
   }
 
-  /** Users and roles as they are now. */
+  /** Returns the current users and roles. */
   public AuthState authState() {
     return authStore.state();
   }
 
-  /** Whether a call must wait for a read barrier before it can be decided about. */
+  /** Returns whether the call's token can be checked only after a read barrier. */
   public boolean needsReadBarrier(Metadata headers) {
     return authStore.state().isEnabled() && authenticator.isAheadOfAppliedIndex(headers);
   }
 
   /**
-   * Whether the call has a token although authentication is disabled here. Either the token is
-   * stale, or this member has yet to apply AuthEnable: a watch that it admitted as anonymous would
-   * then be cancelled a moment later.
+   * Returns whether the call has a token although authentication is disabled on this member. Either
+   * the token is stale, or this member has yet to apply AuthEnable. In the second case, a watch
+   * that is admitted as anonymous would be cancelled a moment later.
    */
   public boolean mayLagBehindAuthEnable(Metadata headers) {
     return !authStore.state().isEnabled() && authenticator.hasToken(headers);
   }
 
-  /** What a call that stays open keeps of its headers, to be asked about again and again. */
+  /**
+   * Returns the subset of the headers that a long-lived stream retains for repeated authorization.
+   */
   public Metadata credentials(Metadata headers) {
     return authenticator.extractCredentials(headers);
   }
 
-  /** Decides under the newest state. */
+  /** Authorizes a call against the current auth state. */
   public AuthorizationResult authorize(
       Metadata headers, Attributes attributes, RequiredPermission required) {
     return authorize(headers, attributes, required, LeaseKeyLookup.NONE);
   }
 
-  /** As above, for a right that is a question of leases. */
+  /** Authorizes a call whose required permission depends on the keys attached to a lease. */
   public AuthorizationResult authorize(
       Metadata headers,
       Attributes attributes,
@@ -91,15 +93,15 @@ public final class Authorizer {
     return new AuthorizationResult(state, authenticationResult.authInfo(), rejection);
   }
 
-  /** As above, for a call with one request. */
+  /** Authorizes a unary call against the current auth state. */
   public AuthorizationResult authorize(Responder responder, RequiredPermission required) {
     return authorize(responder.headers(), responder.attributes(), required);
   }
 
   /**
-   * Whether the log refused a command only because this member hadn't heard that authentication is
-   * on when it admitted the caller, and so didn't ask who he is. Nothing was done: he can be
-   * admitted again.
+   * Returns whether a command was rejected on apply only because this member admitted it as
+   * anonymous before applying AuthEnable. The command had no effect, so it can be authorized and
+   * proposed again.
    */
   public boolean usedStaleAuthState(AuthorizationResult authorization, EtcdError rejection) {
     return rejection == EtcdError.USER_EMPTY
@@ -107,7 +109,7 @@ public final class Authorizer {
         && authStore.state().isEnabled();
   }
 
-  /** Goes on if the caller has the right, else fails the call. */
+  /** Runs {@code next} if the user has the required permission, and fails the call otherwise. */
   public void authorizeThen(
       Responder responder, RequiredPermission required, Consumer<AuthorizationResult> next) {
     if (needsReadBarrier(responder.headers())) {
@@ -118,8 +120,8 @@ public final class Authorizer {
   }
 
   /**
-   * As {@link #authorizeThen}, for a write. This member may not have heard yet of a right that was
-   * given through another one, so it refuses only behind a barrier.
+   * Like {@link #authorizeThen}, but for writes. This member may not have applied a permission that
+   * was granted through another member, so it rejects a call only after a read barrier.
    */
   public void authorizeWriteThen(
       Responder responder, RequiredPermission required, Consumer<AuthorizationResult> next) {
@@ -141,13 +143,21 @@ public final class Authorizer {
     }
   }
 
-  /** Goes on once this member knows what all acknowledged writes did, else fails the call. */
+  /**
+   * Runs {@code action} once this member has applied all acknowledged writes. Fails the call if the
+   * read barrier fails.
+   */
   public void afterReadBarrier(Responder responder, Runnable action) {
     responder.failOnException(
         readBarrier().thenAccept(failure -> failure.ifPresentOrElse(responder::fail, action)));
   }
 
-  /** Empty once this member's data is fresh enough, else why that couldn't be found out. */
+  /**
+   * Starts a read barrier (ReadIndex).
+   *
+   * @return a future that yields empty once this member has applied all acknowledged writes, or the
+   *     error if the barrier fails
+   */
   public CompletableFuture<Optional<EtcdError>> readBarrier() {
     return replica.readBarrier().thenApply(result -> result.accept(TO_ERROR));
   }

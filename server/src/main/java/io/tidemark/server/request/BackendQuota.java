@@ -15,14 +15,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Refuses what would no longer fit, and raises the alarm that then forbids it on every member. Only
- * the member that takes a request looks at its own size; the estimates are etcd's (contract section
- * 4). Any thread; nothing blocks.
+ * Enforces the backend quota, like etcd's {@code BackendQuota}. A request that would exceed the
+ * quota is rejected and raises the NOSPACE alarm, which then blocks such requests on every member.
+ *
+ * <p>Only the member that receives the request checks its own size, using etcd's cost estimates.
+ * Thread-safe; no method blocks.
  */
 public final class BackendQuota {
   private static final Logger LOG = LoggerFactory.getLogger(BackendQuota.class);
 
-  /** What a lease is reckoned to take. */
+  /** The estimated cost of a lease, in bytes. */
   public static final long LEASE_COST = 64;
 
   private static final long KV_OVERHEAD_BYTES = 256;
@@ -33,8 +35,10 @@ public final class BackendQuota {
   private final AtomicBoolean raisingAlarm = new AtomicBoolean();
 
   /**
-   * @param quotaBytes largest size of the store; negative means without limit
-   * @param memberId whose alarm is raised
+   * Creates the quota check of a member.
+   *
+   * @param quotaBytes the maximum size of the store; negative for no limit
+   * @param memberId the member ID to put in the NOSPACE alarm
    */
   public BackendQuota(Replica replica, long quotaBytes, long memberId) {
     this.replica = replica;
@@ -43,9 +47,11 @@ public final class BackendQuota {
   }
 
   /**
-   * Whether so much more fits; nothing always does.
+   * Returns whether a request fits within the quota.
    *
-   * @param onRejected otherwise told why not, once the alarm is raised
+   * @param cost the estimated size in bytes; a cost of 0 always fits
+   * @param onRejected called with NO_SPACE if the request does not fit; if this request raises the
+   *     alarm, called after that proposal completes
    */
   public boolean checkAvailable(long cost, Consumer<EtcdError> onRejected) {
     if (cost == 0 || quotaBytes < 0 || replica.dbSize() + cost < quotaBytes) {
@@ -72,7 +78,7 @@ public final class BackendQuota {
     return KV_OVERHEAD_BYTES + request.getKey().size() + request.getValue().size();
   }
 
-  /** The dearer one of the two branches. */
+  /** Returns the cost in bytes of the more expensive branch. */
   public static long cost(TxnRequest request) {
     return Math.max(cost(request.getSuccessList()), cost(request.getFailureList()));
   }

@@ -13,9 +13,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Ends the streams of clients that want a leader ({@code hasleader}) when this member has known
- * none at three checks in a row, one election time-out apart. Owner of thread {@code
- * tidemark-<member>-leader-check}; any thread may call.
+ * Terminates streams that require a leader ({@code hasleader} metadata) when this member has had no
+ * leader at three consecutive checks, one election timeout apart. Corresponds to etcd's {@code
+ * monitorLeader}.
+ *
+ * <p>Thread-safe. Owns the thread {@code tidemark-<member>-leader-check}.
  */
 public final class LeaderLossMonitor implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(LeaderLossMonitor.class);
@@ -25,7 +27,7 @@ public final class LeaderLossMonitor implements AutoCloseable {
   private final Set<TerminableStream> streams = ConcurrentHashMap.newKeySet();
   private final ScheduledThreadPoolExecutor scheduler;
 
-  /** Thread: clock. */
+  /** Confined to the scheduler thread. */
   private int missedChecks;
 
   public LeaderLossMonitor(
@@ -44,20 +46,20 @@ public final class LeaderLossMonitor implements AutoCloseable {
         scheduler.scheduleWithFixedDelay(this::check, millis, millis, TimeUnit.MILLISECONDS);
   }
 
-  /** A call that stays open. */
+  /** A long-lived stream that the server can terminate. */
   public interface TerminableStream {
-    /** Ends it from this side. Any thread; does not block. */
+    /** Closes the stream with the given status. Called from any thread; must not block. */
     void terminate(Status status);
   }
 
-  /** Notes a stream if its client wants a leader. */
+  /** Starts monitoring a stream if its metadata requires a leader. */
   public void register(TerminableStream terminableStream, Metadata headers) {
     if (RequireLeaderCheck.requiresLeader(headers)) {
       streams.add(terminableStream);
     }
   }
 
-  /** Forgets a stream that is over. */
+  /** Stops monitoring a closed stream. */
   public void unregister(TerminableStream terminableStream) {
     streams.remove(terminableStream);
   }
@@ -75,8 +77,8 @@ public final class LeaderLossMonitor implements AutoCloseable {
         try {
           terminableStream.terminate(noLeader);
         } catch (RuntimeException e) {
-          // An exception would cancel the periodic check without a trace.
-          LOG.error("failed to end a stream that requires a leader", e);
+          // An uncaught exception would silently cancel the periodic check.
+          LOG.error("failed to terminate a stream that requires a leader", e);
         }
       }
     }

@@ -12,10 +12,11 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A learner answers what it can answer alone: serializable ranges, its status and its snapshot
- * (contract section 2.12), whether it lives, and what the console asks.
+ * Rejects the RPCs that a learner does not serve. A learner serves only serializable ranges,
+ * Status, Snapshot, health checks and the console's RPCs. Corresponds to etcd's {@code
+ * isRPCSupportedForLearner}.
  *
- * @param isLearner whether this member has no vote at this moment
+ * @param isLearner whether this member is currently a learner
  */
 public record LearnerCallFilter(BooleanSupplier isLearner) implements CallFilter {
   private static final Set<String> LEARNER_METHODS =

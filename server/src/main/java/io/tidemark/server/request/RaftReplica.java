@@ -22,7 +22,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
-/** The services' port, over a member of a Raft cluster. */
+/** A {@link Replica} that delegates to a {@link RaftMember}. */
 public record RaftReplica(RaftMember member) implements Replica {
   @Override
   public CompletableFuture<ProposalResult> propose(Command command) {

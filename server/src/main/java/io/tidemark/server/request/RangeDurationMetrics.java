@@ -3,7 +3,7 @@ package io.tidemark.server.request;
 import com.codahale.metrics.MetricRegistry;
 import io.tidemark.raftcore.metrics.BucketHistogram;
 
-/** How long reads of the store take, under etcd's name. Thread-safe. */
+/** Records read latency as {@code etcd_server_range_duration_seconds}. Thread-safe. */
 final class RangeDurationMetrics {
   private static final double NANOS_PER_SECOND = 1e9;
 

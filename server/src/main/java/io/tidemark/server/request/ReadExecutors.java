@@ -9,19 +9,22 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * The threads that read from the store. Reads block on disk, so they never run on an event loop.
- * Long ones have a lane of their own, so that short ones don't wait behind them; and so have those
- * that renewals of leases need, which wait behind neither.
+ * The thread pools for reads from the store. Reads block on disk I/O, so they never run on an event
+ * loop. Short reads, scans and the reads for lease keep-alives use separate pools, to avoid
+ * head-of-line blocking.
  *
- * <p>The queues are bounded by count; when one is full the read is refused with {@link
- * RejectedExecutionException}, which callers report as "too many requests". Reads that come at the
- * same moment may exceed the bound by a few.
+ * <p>Each queue is bounded by task count. When a queue is full, the read is rejected with {@link
+ * RejectedExecutionException}, which callers report as "too many requests". Concurrent submissions
+ * may exceed the bound slightly.
  */
 public final class ReadExecutors implements AutoCloseable {
   private static final int MAX_QUEUED_SHORT_READS = 20_000;
   private static final int MAX_QUEUED_SCANS = 2_000;
 
-  /** Places for {@link #reservedScans}, and for reads that come at the same moment. */
+  /**
+   * Extra queue capacity for {@link #reservedScans} and for submissions that race with the size
+   * check.
+   */
   private static final int RESERVED_QUEUE_SLOTS = 64;
 
   private static final long SHUTDOWN_TIMEOUT_SECONDS = 2;
@@ -45,43 +48,48 @@ public final class ReadExecutors implements AutoCloseable {
     @Override
     public void execute(Runnable read) {
       if (pool.getQueue().size() >= maxQueued) {
-        throw new RejectedExecutionException("too many reads wait");
+        throw new RejectedExecutionException("read queue is full");
       }
       pool.execute(read);
     }
   }
 
-  /** For reads of a bounded, small number of keys. */
+  /** Returns the executor for reads of a small, bounded number of keys. */
   public Executor shortReads() {
     return shortReads;
   }
 
-  /** For everything else. */
+  /** Returns the executor for reads that may scan many keys. */
   public Executor scans() {
     return scans;
   }
 
-  /** A single thread, for responses of which two may not fit into the heap. */
+  /**
+   * Returns the single-threaded executor for responses so large that two may not fit in the heap.
+   */
   public Executor oversizeReads() {
     return oversizeReads;
   }
 
-  /** For finding out who may renew a lease. */
+  /** Returns the executor for the reads that authorize lease keep-alives. */
   public Executor leaseRenewals() {
     return leaseRenewals;
   }
 
-  /** For health probes, which client reads must neither delay nor displace. */
+  /** Returns the executor for health probes, which client reads must neither delay nor displace. */
   public Executor healthProbes() {
     return healthProbes;
   }
 
-  /** As {@link #scans}, but never full: for a caller that has no more than a few tasks there. */
+  /**
+   * Returns the pool of {@link #scans} without its queue limit. The caller must keep at most a few
+   * tasks queued.
+   */
   public Executor reservedScans() {
     return scans.pool;
   }
 
-  /** Waits for running reads, two seconds at most for each lane; those that wait are dropped. */
+  /** Drops queued reads and waits up to two seconds per pool for running reads. */
   @Override
   public void close() {
     List<BoundedExecutor> executors =

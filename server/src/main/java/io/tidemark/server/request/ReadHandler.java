@@ -21,12 +21,17 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Runs reads: the barrier first when the read is linearizable, then a view on a read thread. */
+/**
+ * Executes reads. A linearizable read first waits for the read barrier (ReadIndex); every read then
+ * runs against a read view on a read thread.
+ */
 public final class ReadHandler {
-  /** Far longer than an entry with a change of users and roles takes to become readable. */
+  /**
+   * Far longer than an applied change to users and roles takes to become visible in a read view.
+   */
   private static final long CONSISTENT_AUTH_TIMEOUT_NANOS = 200_000_000;
 
-  /** The threads for reads may hold an answer of this size each, beside what is being sent. */
+  /** The largest response that each read thread may hold, in addition to those being sent. */
   private static final long MAX_RESPONSE_BYTES = Runtime.getRuntime().maxMemory() / 32;
 
   private static final long MAX_OVERSIZE_RESPONSE_BYTES = Runtime.getRuntime().maxMemory() / 4;
@@ -38,8 +43,10 @@ public final class ReadHandler {
   private final RangeDurationMetrics rangeMetrics;
 
   /**
-   * @param scanExecutor the lane for long reads
-   * @param oversizeExecutor a single thread for responses of which two may not fit into the heap
+   * Creates the handler.
+   *
+   * @param scanExecutor the executor for long reads
+   * @param oversizeExecutor a single thread for responses so large that two may not fit in the heap
    */
   public ReadHandler(
       Replica replica,
@@ -55,8 +62,8 @@ public final class ReadHandler {
   }
 
   /**
-   * Answers the call with what {@code reader} makes of a view, if the caller has the right. Does
-   * not block.
+   * Authorizes the call, runs {@code reader} against a read view on {@code executor}, and sends the
+   * result. Does not block. {@code reader} may run more than once.
    */
   public void read(
       boolean linearizable,
@@ -71,7 +78,10 @@ public final class ReadHandler {
         () -> readAndSend(required, responder, reader, MAX_RESPONSE_BYTES));
   }
 
-  /** Runs {@code action} on the lane once reads are fresh enough. Does not block. */
+  /**
+   * Runs {@code action} on {@code executor}, after a read barrier if the read is linearizable or
+   * the call's token requires one. Does not block.
+   */
   public void afterReadBarrier(
       boolean linearizable, Executor executor, Responder responder, Runnable action) {
     if (!linearizable && !authorizer.needsReadBarrier(responder.headers())) {
@@ -87,14 +97,16 @@ public final class ReadHandler {
                         responder::fail, () -> submit(executor, responder, action))));
   }
 
-  /** Empty once this member's data is fresh enough, else why that couldn't be found out. */
+  /** Starts a read barrier; see {@link Authorizer#readBarrier}. */
   public CompletableFuture<Optional<EtcdError>> readBarrier() {
     return authorizer.readBarrier();
   }
 
   /**
-   * A snapshot of the newest applied state that the caller may read, to be closed; null when he may
-   * not, and the call is over then.
+   * Authorizes the call and opens a view of the latest applied state.
+   *
+   * @return the view, which the caller must close, or null if the call was rejected and has been
+   *     failed
    */
   public @Nullable ReadView openViewOrFail(RequiredPermission required, Responder responder) {
     AuthorizedView authorized =
@@ -106,14 +118,14 @@ public final class ReadHandler {
   }
 
   /**
-   * Either a snapshot that the caller may read, to be closed, or the reason why not.
+   * Either an authorized read view or the reason for the rejection.
    *
-   * @param view null if there is a reason
-   * @param rejection nothing to look at if there is a view
+   * @param view the view, which the caller must close, or null if the call was rejected
+   * @param rejection the error to report; meaningless if {@code view} is not null
    */
   public record AuthorizedView(@Nullable ReadView view, EtcdError rejection) {}
 
-  /** As {@link #openViewOrFail}, and leaves the call alone. */
+  /** Like {@link #openViewOrFail}, but returns the rejection instead of failing the call. */
   public AuthorizedView openAuthorizedView(
       RequiredPermission required, Metadata callHeaders, Attributes attributes) {
     long startNanos = System.nanoTime();
@@ -122,7 +134,7 @@ public final class ReadHandler {
       ReadView view = replica.view();
       AuthorizationResult authorization =
           authorizer.authorize(callHeaders, attributes, required, LeaseReader.keyLookup(view));
-      // Only then the caller's rights and the data are of one moment.
+      // The permissions and the data must come from the same applied state; otherwise retry.
       boolean consistent =
           authorization.state() == before && view.applied().index() >= before.index();
       EtcdError rejection = authorization.rejection();
@@ -138,12 +150,12 @@ public final class ReadHandler {
     return new AuthorizedView(null, EtcdError.AUTH_OLD_REVISION);
   }
 
-  /** The newest revision of this member. */
+  /** Returns this member's latest applied revision. */
   public long revision() {
     return replica.status().appliedRevision();
   }
 
-  /** The newest compact revision of this member. */
+  /** Returns this member's compact revision. */
   public long compactRevision() {
     return replica.compactRevision();
   }
@@ -166,7 +178,8 @@ public final class ReadHandler {
           () -> readAndSend(required, responder, reader, MAX_OVERSIZE_RESPONSE_BYTES));
       return;
     }
-    // A response that has to wait is dropped and read again: nothing would bound those kept.
+    // Under backpressure the response is dropped and read again later, because nothing would bound
+    // the memory of retained responses.
     Executor executor = maxBytes == MAX_OVERSIZE_RESPONSE_BYTES ? oversizeExecutor : scanExecutor;
     Runnable retry =
         () -> submit(executor, responder, () -> readAndSend(required, responder, reader, maxBytes));
@@ -175,7 +188,7 @@ public final class ReadHandler {
     }
   }
 
-  /** What the caller may read; null if he may not, and the call is over then. */
+  /** Returns the response, or null if the call was not authorized and has been failed. */
   private @Nullable CompositeMessage read(
       RequiredPermission required,
       Responder responder,
@@ -193,7 +206,7 @@ public final class ReadHandler {
       response = reader.apply(view);
     } catch (RuntimeException | Error e) {
       if (!(e instanceof ResponseTooLargeException) || maxBytes == MAX_OVERSIZE_RESPONSE_BYTES) {
-        rangeMetrics.recordFailure(System.nanoTime() - startNanos); // else it is read again
+        rangeMetrics.recordFailure(System.nanoTime() - startNanos); // not retried
       }
       throw e;
     }
@@ -204,7 +217,9 @@ public final class ReadHandler {
     return response;
   }
 
-  /** Runs an action that may throw what reads throw, and reports it to the client. */
+  /**
+   * Runs a read and maps its exceptions to gRPC errors. Does nothing if the call has already ended.
+   */
   public static void runOrFail(Responder responder, Runnable action) {
     if (responder.isDone()) {
       return;
@@ -214,7 +229,8 @@ public final class ReadHandler {
     } catch (RevisionException e) {
       responder.fail(KvReader.toEtcdError(e));
     } catch (OutOfMemoryError | ResponseTooLargeException e) {
-      // Network buffers are bounded apart from the heap; one reply too many is no reason to stop.
+      // Network buffers have their own limit, separate from the heap. A response that does not fit
+      // fails only this call, not the member.
       responder.fail(RpcStatus.RESPONSE_TOO_LARGE);
     } catch (RuntimeException e) {
       responder.failInternal(e);

@@ -21,87 +21,109 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
-/** This member's copy of the data and its way into the log. Any thread; nothing here blocks. */
+/**
+ * The gRPC services' interface to this member's store and Raft log. Thread-safe; no method blocks.
+ */
 public interface Replica {
-  /** Never completes exceptionally; keeps its own deadline. */
+  /**
+   * Proposes a command to Raft. The future never completes exceptionally, and the implementation
+   * enforces the request timeout.
+   */
   CompletableFuture<ProposalResult> propose(Command command);
 
   /**
-   * As above; if the command is applied, the future completes on the thread of {@code
+   * Like {@link #propose(Command)}, but if the command is applied, the future completes on {@code
    * callbackExecutor}.
    */
   CompletableFuture<ProposalResult> propose(Command command, Executor callbackExecutor);
 
-  /** Why the leader forbids a change of the members now, or nothing. Never exceptional. */
+  /**
+   * Has the leader validate a membership change. The future yields the reason for a rejection, or
+   * empty. It never completes exceptionally.
+   */
   CompletableFuture<Optional<EtcdError>> validateMemberChange(MemberChange change);
 
   /**
-   * Whether an applied change of the members came into force: false after the request timeout.
-   * Never completes exceptionally.
+   * Waits for an applied membership change to take effect. The future yields false after the
+   * request timeout and never completes exceptionally.
    */
   CompletableFuture<Boolean> awaitMemberChange(MemberChange change);
 
-  /** When it has passed, {@link #view} shows everything that was acknowledged before the call. */
+  /**
+   * Starts a read barrier (ReadIndex). Once it has passed, {@link #view} reflects every write that
+   * was acknowledged before this call.
+   */
   CompletableFuture<ReadBarrierResult> readBarrier();
 
   /**
-   * Completes when the Raft log's fsync in progress has ended, possibly on the thread that writes
-   * the log; with false after the request timeout.
+   * Returns a future that completes when the Raft log's fsync in progress has ended, possibly on
+   * the log writer thread. It yields false after the request timeout.
    */
   CompletableFuture<Boolean> logFlushed();
 
-  /** Whether this member has no vote. Cheap: asked with every call. */
+  /**
+   * Returns whether this member is a learner. Must be cheap, because it is called for every RPC.
+   */
   boolean isLearner();
 
-  /** Renews a lease, whoever leads. Never completes exceptionally; keeps its own deadline. */
+  /**
+   * Renews a lease through the current leader. The future never completes exceptionally, and the
+   * implementation enforces the request timeout.
+   */
   CompletableFuture<KeepAliveResult> keepAlive(long leaseId);
 
-  /** The lease clock in milliseconds, as far as this member knows it. */
+  /** Returns this member's view of the lease clock, in milliseconds. */
   long leaseClock();
 
-  /** What this member has applied of leases. */
+  /** Returns the metrics of the lease operations that this member has applied. */
   LeaseMetrics leaseMetrics();
 
-  /** Store operations since the start; reads add to them. */
+  /** Returns the counters of store operations since startup. Readers increment them too. */
   KvCounters kvCounters();
 
-  /** The newest applied revision. */
+  /** Returns the latest applied revision. */
   long revision();
 
-  /** A snapshot of the newest applied state; the caller closes it. */
+  /** Opens a view of the latest applied state. The caller must close it. */
   ReadView view();
 
   WatchableStore watchableStore();
 
-  /** What this member knows of users and roles. */
+  /** Returns this member's users and roles. */
   AuthStore authStore();
 
   RaftStatus status();
 
   /**
-   * Every member with what it says of itself now, or without where it doesn't answer in a second.
-   * Never completes exceptionally.
+   * Queries the status of every member. A member that does not respond within a second is listed
+   * without a status. The future never completes exceptionally.
    */
   CompletableFuture<List<MemberView>> clusterStatus();
 
-  /** Bytes that the store has allocated; never 0. */
+  /** Returns the allocated size of the store in bytes, which is never 0. */
   long dbSize();
 
-  /** The alarms that are raised. */
+  /** Returns the active alarms. */
   ActiveAlarms alarms();
 
-  /** Whether the cluster is to go back to an older version, and to which. */
+  /** Returns whether a downgrade is enabled, and its target version. */
   DowngradeInfo downgradeInfo();
 
-  /** Revision up to which this member's history was given up; -1 = none. */
+  /** Returns this member's compact revision, or -1 if the store has never been compacted. */
   long compactRevision();
 
-  /** Completes when nothing that a compaction made superfluous is left on this member's disk. */
+  /**
+   * Returns a future that completes when the history compacted at {@code revision} has been removed
+   * from this member's disk.
+   */
   CompletableFuture<Void> physicalCompaction(long revision);
 
-  /** As {@link #physicalCompaction}, up to the current compact revision. */
+  /** Like {@link #physicalCompaction}, for the current compact revision. */
   CompletableFuture<Void> defragment();
 
-  /** Gives leadership away, if this member has it. Never completes exceptionally. */
+  /**
+   * Transfers leadership to the target if this member is the leader. The future never completes
+   * exceptionally.
+   */
   CompletableFuture<LeadershipTransferResult> transferLeadership(long targetId);
 }

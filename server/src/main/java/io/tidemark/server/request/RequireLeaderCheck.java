@@ -6,11 +6,11 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Rejects calls with {@code hasleader} metadata while this member has no leader. Any thread.
+ * Rejects calls with {@code hasleader} metadata while this member has no leader. Thread-safe.
  *
- * <p>The gap between the two leaders of a leadership transfer does not count. Clients of a stopping
- * leader reopen their streams on other members at exactly that time, and etcd's client ends a watch
- * for good when it is rejected with "no leader".
+ * <p>The leaderless gap during a leadership transfer is ignored. Clients of a stopping leader
+ * reopen their streams on other members at exactly that time, and etcd's client closes a watch
+ * permanently when it is rejected with "no leader".
  */
 public final class RequireLeaderCheck {
   private static final Metadata.Key<String> HAS_LEADER =
@@ -22,17 +22,20 @@ public final class RequireLeaderCheck {
     this.hasLeader = hasLeader;
   }
 
-  /** Whether this member knows a leader, or a leadership transfer is in progress. */
+  /** Returns whether this member has a leader, or a leadership transfer is in progress. */
   public boolean hasLeader() {
     return hasLeader.getAsBoolean();
   }
 
-  /** Why the call is refused, or null when it may go on. */
+  /** Returns the reason to reject the call, or null if it may proceed. */
   public @Nullable EtcdError check(Metadata headers) {
     return requiresLeader(headers) && !hasLeader.getAsBoolean() ? EtcdError.NO_LEADER : null;
   }
 
-  /** Whether the client asked to hear at once when this member knows no leader. */
+  /**
+   * Returns whether the client wants to fail fast when this member has no leader ({@code
+   * clientv3.WithRequireLeader}).
+   */
   public static boolean requiresLeader(Metadata headers) {
     return "true".equals(headers.get(HAS_LEADER));
   }

@@ -6,24 +6,24 @@ import io.tidemark.statemachine.auth.PermissionChecker;
 import io.tidemark.statemachine.command.Command;
 import org.jspecify.annotations.Nullable;
 
-/** What a call needs. */
+/** The permission that a call requires. */
 @FunctionalInterface
 public interface RequiredPermission {
-  /** Only sound credentials, or none. */
+  /** Allows any call whose credentials are valid or absent. */
   RequiredPermission NONE = permissionChecker -> null;
 
-  /** To be some user. */
+  /** Requires an authenticated user. */
   RequiredPermission AUTHENTICATED = PermissionChecker::checkAuthenticated;
 
-  /** The root role. */
+  /** Requires the root role. */
   RequiredPermission ADMIN = PermissionChecker::checkAdmin;
 
-  /** To have this done. The log asks for the same again. */
+  /** Returns the permission to execute a command. The state machine repeats the check on apply. */
   static RequiredPermission forCommand(Command command) {
     return permissionChecker ->
         command.accept(new CommandAuthorizer(permissionChecker)).orElse(null);
   }
 
-  /** Why the caller doesn't have it, or null. */
+  /** Returns the reason to reject the call, or null if the user has the permission. */
   @Nullable EtcdError check(PermissionChecker permissionChecker);
 }

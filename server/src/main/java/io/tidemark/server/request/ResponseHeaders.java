@@ -11,12 +11,12 @@ import java.io.IOException;
 import java.util.function.LongSupplier;
 
 /**
- * Response headers of this member. Every response message has its header in field 1, so a header
- * can be put in front of ready bytes without reading them. Any thread.
+ * Builds this member's {@code ResponseHeader}s. The header is field 1 of every response message, so
+ * it can be prepended to a serialized response without parsing it. Thread-safe.
  */
 public final class ResponseHeaders {
   private static final int HEADER_TAG =
-      (1 << 3) | WireFormat.WIRETYPE_LENGTH_DELIMITED; // the same in all responses
+      (1 << 3) | WireFormat.WIRETYPE_LENGTH_DELIMITED; // field 1 of every response
 
   private final long clusterId;
   private final long memberId;
@@ -24,7 +24,9 @@ public final class ResponseHeaders {
   private final LongSupplier termSupplier;
 
   /**
-   * @param termSupplier the term that this member knows, asked for each response
+   * Creates the header builder of a member.
+   *
+   * @param termSupplier supplies the member's current Raft term; called for each response
    */
   public ResponseHeaders(long clusterId, long memberId, LongSupplier termSupplier) {
     this.clusterId = clusterId;
@@ -42,12 +44,12 @@ public final class ResponseHeaders {
     return memberId;
   }
 
-  /** The term that a header made now names. */
+  /** Returns this member's current Raft term. */
   public long term() {
     return termSupplier.getAsLong();
   }
 
-  /** The header as a message. */
+  /** Returns a header with the given revision. */
   public ResponseHeader build(long revision) {
     return ResponseHeader.newBuilder()
         .setClusterId(clusterId)
@@ -57,7 +59,7 @@ public final class ResponseHeaders {
         .build();
   }
 
-  /** The header as field 1 of a response. */
+  /** Returns a header with the given revision, serialized as field 1 of a response. */
   public ByteString encodeField(long revision) {
     int size =
         revision == 0
@@ -71,14 +73,16 @@ public final class ResponseHeaders {
         out.flush();
       }
     } catch (IOException e) {
-      throw new IllegalStateException("an array of the right size was too small", e);
+      throw new IllegalStateException(
+          "failed to encode the header revision into an exactly sized buffer", e);
     }
     return encodeField(UnsafeByteOperations.unsafeWrap(content));
   }
 
   /**
-   * Completes a response whose header, if it has any, comes first and holds only the revision. The
-   * bytes behind it are not touched.
+   * Adds the cluster ID, member ID and term to a serialized response. If the response has a header,
+   * it must be the first field and contain only the revision. The remaining bytes are not parsed or
+   * copied.
    */
   public CompositeMessage withHeader(ByteString response) {
     if (response.isEmpty() || response.byteAt(0) != HEADER_TAG) {
@@ -90,14 +94,17 @@ public final class ResponseHeaders {
       int length = in.readRawVarint32();
       int start = in.getTotalBytesRead();
       ByteString header = encodeField(response.substring(start, start + length));
-      ByteString rest = response.substring(start + length);
-      return rest.isEmpty() ? CompositeMessage.of(header) : CompositeMessage.of(header, rest);
+      ByteString body = response.substring(start + length);
+      return body.isEmpty() ? CompositeMessage.of(header) : CompositeMessage.of(header, body);
     } catch (IOException e) {
-      throw new IllegalStateException("a response of this member is not readable", e);
+      throw new IllegalStateException(
+          "failed to parse the header of a locally generated response", e);
     }
   }
 
-  /** Field numbers stay in order: ids, what the content holds (the revision), term. */
+  /**
+   * Encodes the header in field number order: the IDs, {@code content} (the revision), the term.
+   */
   private ByteString encodeField(ByteString content) {
     long raftTerm = termSupplier.getAsLong();
     int termSize =
@@ -113,7 +120,8 @@ public final class ResponseHeaders {
       out.writeUInt64(ResponseHeader.RAFT_TERM_FIELD_NUMBER, raftTerm);
       out.flush();
     } catch (IOException e) {
-      throw new IllegalStateException("an array of the right size was too small", e);
+      throw new IllegalStateException(
+          "failed to encode the response header into an exactly sized buffer", e);
     }
     return UnsafeByteOperations.unsafeWrap(field);
   }

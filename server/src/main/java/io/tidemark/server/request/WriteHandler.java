@@ -14,8 +14,8 @@ import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 
 /**
- * Proposes commands and reports what became of them. A cancelled call or a passed deadline only
- * drops the answer: a command that was proposed is never taken back half-way.
+ * Proposes commands to Raft and sends their results to the client. Cancellation or an expired
+ * deadline only discards the response: a proposed command is never withdrawn.
  */
 public final class WriteHandler {
   private final Replica replica;
@@ -28,7 +28,7 @@ public final class WriteHandler {
     this.responseHeaders = responseHeaders;
   }
 
-  /** Answers with the command's own response. Does not block. */
+  /** Authorizes and proposes a command, and sends its response. Does not block. */
   public void propose(Command command, Responder responder) {
     authorizeAndPropose(
         command,
@@ -36,7 +36,10 @@ public final class WriteHandler {
         response -> responder.sendAndClose(responseHeaders.withHeader(response)));
   }
 
-  /** As above, with the command's own response changed into the call's. */
+  /**
+   * Like {@link #propose(Command, Responder)}, but converts the command's response with {@code
+   * mapResponse} before sending it.
+   */
   public void propose(Command command, Responder responder, UnaryOperator<ByteString> mapResponse) {
     authorizeAndPropose(
         command,
@@ -45,7 +48,10 @@ public final class WriteHandler {
             responder.sendAndClose(responseHeaders.withHeader(mapResponse.apply(response))));
   }
 
-  /** As {@link #propose}, but answers only when this member's disk is rid of what was compacted. */
+  /**
+   * Proposes a compaction, and responds only after the compacted history has been removed from this
+   * member's disk.
+   */
   public void compactPhysically(CompactionRequest request, Responder responder) {
     authorizeAndPropose(
         new Command.Compact(request),
@@ -58,8 +64,8 @@ public final class WriteHandler {
   }
 
   /**
-   * As {@link #propose}, once the leader permits it, but answers only when the change is in force:
-   * who is told that a member was removed may stop it.
+   * Proposes a membership change after the leader has validated it. Responds only when the change
+   * has taken effect, because an operator may stop a member as soon as its removal is acknowledged.
    */
   public void changeMembers(MemberChange change, Responder responder) {
     responder.failOnException(
@@ -110,9 +116,9 @@ public final class WriteHandler {
   }
 
   /**
-   * Proposes what needs no right, and answers with its own response.
+   * Proposes a command that requires no permission, and sends its response.
    *
-   * @param onRejected told when the log refuses it
+   * @param onRejected called if the state machine rejects the command
    */
   public void proposeWithoutAuthorization(
       Command command, Responder responder, Consumer<EtcdError> onRejected) {

@@ -1,8 +1,9 @@
 /**
- * The request path that all services share: require-leader, authorization and quota checks,
- * linearizable reads, proposals and response headers.
+ * Implements the request path that all gRPC services share: require-leader, authorization and quota
+ * checks, linearizable reads, proposals and response headers.
  *
- * <p>No service logic and no transport. Used by the service packages; {@code Member} fills it in.
+ * <p>This package contains no service-specific logic and no transport code. {@code Member} creates
+ * its objects and passes them to the services.
  */
 @NullMarked
 package io.tidemark.server.request;

@@ -7,40 +7,49 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 
-/**
- * Where a call's connection lives. Messages that are sent from there leave with few system calls:
- * all of one turn are flushed together.
- */
+/** The keys of the gRPC attributes that the transport sets on each call. */
 public final class CallAttributes {
-  /** Among the attributes of every call. */
+  /**
+   * The event loop of the call's connection; present on every call. Messages sent from it during
+   * one loop iteration are flushed together, which saves system calls.
+   */
   public static final Attributes.Key<ScheduledExecutorService> EVENT_LOOP =
       Attributes.Key.create("tidemark-call-loop");
 
   /**
-   * Ends a call's connection, with all its calls and everything that waits to be written. A call
-   * that ends by itself leaves that in network buffers until its client reads. Thread: the loop.
+   * Closes the call's connection, which aborts all its calls and discards pending writes. Closing
+   * only the call would leave those writes in network buffers until the client reads them. Must run
+   * on the event loop.
    */
   public static final Attributes.Key<Runnable> CLOSE_CONNECTION =
       Attributes.Key.create("tidemark-hang-up");
 
-  /** The connection's account for responses in network buffers; absent if there is no network. */
+  /**
+   * The connection's account for response bytes in network buffers. Absent if the call has no
+   * network connection.
+   */
   public static final Attributes.Key<ByteSemaphore.Account> RESPONSE_ACCOUNT =
       Attributes.Key.create("tidemark-responses");
 
   /**
-   * Given a call's headers, a count of bytes that grows while the client takes that call's
-   * responses, to be read on the loop. Absent if there is no network.
+   * Maps a call's headers to a byte counter that grows while the client consumes the call's
+   * responses. The counter must be read on the event loop. Absent if the call has no network
+   * connection.
    */
   public static final Attributes.Key<Function<Metadata, LongSupplier>> SEND_PROGRESS =
       Attributes.Key.create("tidemark-send-progress");
 
   private CallAttributes() {}
 
-  /** The loop of a call. */
+  /**
+   * Returns the call's event loop.
+   *
+   * @throws IllegalStateException if the transport did not set {@link #EVENT_LOOP}
+   */
   public static ScheduledExecutorService eventLoop(Attributes attributes) {
     ScheduledExecutorService eventLoop = attributes.get(EVENT_LOOP);
     if (eventLoop == null) {
-      throw new IllegalStateException("the transport did not say where the call lives");
+      throw new IllegalStateException("the transport did not set the call's event loop attribute");
     }
     return eventLoop;
   }

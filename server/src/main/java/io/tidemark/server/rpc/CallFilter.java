@@ -4,17 +4,17 @@ import com.google.protobuf.MessageLite;
 import io.tidemark.api.errors.EtcdError;
 import org.jspecify.annotations.Nullable;
 
-/** Which calls this member takes at all just now. Any thread; must not block. */
+/** Decides which RPCs this member currently accepts. Called from any thread; must not block. */
 @FunctionalInterface
 public interface CallFilter {
-  /** Every call. */
+  /** Accepts every call. */
   CallFilter ALLOW_ALL = (method, request) -> null;
 
   /**
-   * Why a call isn't taken, or null.
+   * Returns the reason to reject a call, or null to accept it.
    *
-   * @param method full name
-   * @param request the one request; null for a stream
+   * @param method the full gRPC method name
+   * @param request the request of a unary call; null for a stream
    */
   @Nullable EtcdError check(String method, @Nullable MessageLite request);
 }

@@ -2,25 +2,28 @@ package io.tidemark.server.rpc;
 
 import java.util.Locale;
 
-/** What a unary call spends its time on, as the log of slow calls names it. */
+/** The stages of a unary call, as reported in the slow request log. */
 public enum CallStage {
-  /** Rights, limits, the shape of the request, and whatever a call does that is no stage below. */
+  /** Authorization, limit checks, request validation, and any work not covered by another stage. */
   HANDLING,
-  /** Waiting for an entry, and the way of that entry to this member's apply: not told apart yet. */
+  /**
+   * From proposal to local apply. Once the command is applied, this time is split into {@link
+   * #QUEUE}, {@link #COMMIT} and {@link #APPLY}.
+   */
   LOG,
-  /** Waiting for an entry that takes the command along. */
+  /** Waiting in the proposer's queue to be batched into a Raft entry. */
   QUEUE,
-  /** That entry's way: appended, on the disks of a majority, and known to be. */
+  /** Waiting for the entry to be appended, persisted by a majority, and known to be committed. */
   COMMIT,
-  /** Applying the entry here. */
+  /** Applying the entry on this member. */
   APPLY,
-  /** Finding out how fresh this member's data must be, and waiting until it is. */
+  /** Obtaining the read index (ReadIndex) and waiting for this member to apply it. */
   BARRIER,
-  /** Waiting for a thread that reads. */
+  /** Waiting for a read thread. */
   THREAD,
-  /** Reading. */
+  /** Reading from the store. */
   READ,
-  /** All that comes after. */
+  /** Everything after the read or apply, mainly sending the response. */
   REPLY;
 
   @Override

@@ -3,12 +3,12 @@ package io.tidemark.server.rpc;
 import io.tidemark.raftcore.propose.ProposalTimestamps;
 
 /**
- * Where the time of one unary call goes: the stage it is in, and the longest one that is over. The
- * base of {@link Responder}, so that no call needs a second object for it.
+ * Tracks the current stage and the longest completed stage of one unary call. {@link Responder}
+ * extends this class to save an allocation per call.
  *
- * <p>Told by whichever thread has the call, one after the other, on the clock of {@link
- * System#nanoTime}. When a cancelled call ends while another thread has it, what is read may be a
- * stage old: it goes to the log and nowhere else.
+ * <p>Not synchronized: the threads that process a call update the timer one after another, using
+ * {@link System#nanoTime}. If a call is cancelled while another thread is processing it, the values
+ * read may be one stage out of date. This is harmless because they are only logged.
  */
 public abstract class CallStageTimer {
   private long startNanos;
@@ -18,7 +18,10 @@ public abstract class CallStageTimer {
   private CallStage longestStage = CallStage.HANDLING;
   private boolean readOnlyTxn;
 
-  /** The call is a Txn without writes, which is timed apart from other ones. */
+  /**
+   * Marks the call as a read-only Txn, whose latency is recorded separately from other
+   * transactions.
+   */
   public final void markReadOnlyTxn() {
     readOnlyTxn = true;
   }
@@ -32,12 +35,15 @@ public abstract class CallStageTimer {
     stageStartNanos = startNanos;
   }
 
-  /** The call is over with the stage it was in, and begins this one. */
+  /** Ends the current stage and starts {@code next}. */
   public final void enterStage(CallStage next) {
     enterStage(next, System.nanoTime());
   }
 
-  /** The call's command was applied; its time in {@link CallStage#LOG} can be told apart. */
+  /**
+   * Splits the time spent in {@link CallStage#LOG} into queue, commit and apply time. Called after
+   * the command has been applied.
+   */
   public final void recordWriteStages(ProposalTimestamps timestamps) {
     callStage = CallStage.QUEUE;
     enterStage(CallStage.COMMIT, timestamps.sentNanos());
@@ -59,7 +65,7 @@ public abstract class CallStageTimer {
     return nowNanos - startNanos;
   }
 
-  /** The stage that took longest up to now. */
+  /** Returns the longest stage so far, including the current one. */
   final CallStage longestStage(long nowNanos) {
     return nowNanos - stageStartNanos > longestStageNanos ? callStage : longestStage;
   }

@@ -10,8 +10,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A serialized message in pieces that are written one after the other. The pieces may be shared
- * with other messages; nothing is copied until they reach the transport's buffer.
+ * A serialized protobuf message made of parts that are written in sequence. Parts may be shared
+ * with other messages and are not copied until they are written to the transport's buffer.
  */
 public final class CompositeMessage {
   private final List<ByteString> parts;
@@ -26,7 +26,7 @@ public final class CompositeMessage {
     return of(List.of(parts));
   }
 
-  /** Takes the list as it is: the caller must not change it afterwards. */
+  /** Wraps the list without copying it. The caller must not modify it afterwards. */
   public static CompositeMessage of(List<ByteString> parts) {
     long size = 0;
     for (ByteString part : parts) {
@@ -35,7 +35,7 @@ public final class CompositeMessage {
     return new CompositeMessage(parts, Math.toIntExact(size));
   }
 
-  /** The same message with a piece in front of it. */
+  /** Returns a new message that consists of {@code part} followed by this message. */
   public CompositeMessage prepend(ByteString part) {
     List<ByteString> all = new ArrayList<>(parts.size() + 1);
     all.add(part);
@@ -47,7 +47,7 @@ public final class CompositeMessage {
     return size;
   }
 
-  /** All pieces as one; copies only what is needed. */
+  /** Returns the concatenation of all parts, copying as little as possible. */
   public ByteString toByteString() {
     return ByteString.copyFrom(parts);
   }
@@ -59,7 +59,10 @@ public final class CompositeMessage {
     }
   }
 
-  /** Lets a ByteString write its own array; its public writeTo copies it first. */
+  /**
+   * Lets a ByteString write its backing array directly. {@code ByteString.writeTo} would copy it
+   * first.
+   */
   private static final class StreamOutput extends ByteOutput {
     private final OutputStream out;
 

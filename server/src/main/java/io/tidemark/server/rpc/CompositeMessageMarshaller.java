@@ -12,7 +12,7 @@ import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import org.jspecify.annotations.Nullable;
 
-/** Hands a reply to the transport, which copies it once into its buffers. */
+/** Marshals a {@link CompositeMessage} with a single copy, into the transport's buffers. */
 final class CompositeMessageMarshaller implements MethodDescriptor.Marshaller<CompositeMessage> {
   @Override
   public InputStream stream(CompositeMessage message) {
@@ -28,7 +28,10 @@ final class CompositeMessageMarshaller implements MethodDescriptor.Marshaller<Co
     }
   }
 
-  /** grpc-java drains it; reading byte by byte happens only under compression. */
+  /**
+   * grpc-java normally calls {@code drainTo}. The {@code read} methods are used only with
+   * compression.
+   */
   private static final class MessageInputStream extends InputStream
       implements KnownLength, Drainable {
     private @Nullable CompositeMessage message;

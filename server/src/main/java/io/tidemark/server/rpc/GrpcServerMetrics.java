@@ -13,15 +13,15 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts calls under the names that etcd has from its gRPC library. Everything is there from the
- * start with 0, since dashboards subtract one series from another. Thread-safe.
+ * Records gRPC call metrics under the names that etcd exports ({@code grpc_server_*}). The series
+ * of every method start at 0, because dashboards subtract one series from another. Thread-safe.
  */
 public final class GrpcServerMetrics {
   private static final Metadata.Key<String> CLIENT_VERSION =
       Metadata.Key.of("client-api-version", Metadata.ASCII_STRING_MARSHALLER);
   private static final Pattern VERSION = Pattern.compile("\\d{1,2}\\.\\d{1,3}");
 
-  /** Clients choose this label, so there is an end to it. */
+  /** Bounds the cardinality of the label, whose value comes from the client. */
   private static final int MAX_CLIENT_VERSIONS = 50;
 
   private static final String UNKNOWN = "unknown";
@@ -35,9 +35,9 @@ public final class GrpcServerMetrics {
   private final Map<String, ClientVersionMetrics> byClientVersion = new ConcurrentHashMap<>();
 
   /**
-   * Tallies in that registry.
+   * Creates the metrics in {@code registry}.
    *
-   * @param histogramsEnabled whether to keep histograms of how long calls take
+   * @param histogramsEnabled whether to record handling time histograms
    */
   public GrpcServerMetrics(MetricRegistry registry, boolean histogramsEnabled) {
     this.registry = registry;
@@ -53,7 +53,11 @@ public final class GrpcServerMetrics {
     byMethod.put(method.getFullMethodName(), new MethodMetrics(method));
   }
 
-  /** Counts a call that begins; null when the method isn't served. */
+  /**
+   * Records the start of a call.
+   *
+   * @return the call's metrics, or null if the method is not registered
+   */
   public @Nullable CallMetrics startCall(String methodName, Metadata headers) {
     MethodMetrics methodMetrics = byMethod.get(methodName);
     if (methodMetrics == null) {
@@ -106,7 +110,8 @@ public final class GrpcServerMetrics {
 
     MethodMetrics(MethodDescriptor<?, ?> method) {
       unary = method.getType() == MethodDescriptor.MethodType.UNARY;
-      // In alphabetical order, as Go's client library prints them: scripts match whole lines.
+      // Labels are in alphabetical order, as Go's Prometheus client prints them, because scripts
+      // match whole lines.
       String labels =
           "grpc_method=\""
               + method.getBareMethodName()
@@ -146,7 +151,10 @@ public final class GrpcServerMetrics {
     };
   }
 
-  /** As in Go: {@code OK}, {@code Canceled}, {@code InvalidArgument}. */
+  /**
+   * Returns Go's spelling of a status code, such as {@code OK}, {@code Canceled} or {@code
+   * InvalidArgument}.
+   */
   private static String codeLabel(Status.Code code) {
     if (code == Status.Code.OK) {
       return "OK";
@@ -167,7 +175,7 @@ public final class GrpcServerMetrics {
     return name.toString();
   }
 
-  /** One call. Any thread; each call ends once. */
+  /** Records the metrics of one call. Thread-safe. */
   public final class CallMetrics {
     private final MethodMetrics methodMetrics;
     private final long startNanos = System.nanoTime();
@@ -192,7 +200,7 @@ public final class GrpcServerMetrics {
       sentBytes.inc(bytes);
     }
 
-    /** The last thing that is told of a call. */
+    /** Records the call's final status. Must be called once, as the last event of the call. */
     public void onClosed(Status status) {
       MonotonicCounter monotonicCounter = methodMetrics.handled.get(status.getCode());
       if (monotonicCounter != null) {

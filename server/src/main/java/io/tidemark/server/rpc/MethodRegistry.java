@@ -19,8 +19,10 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The methods that this member serves; every other one is answered UNIMPLEMENTED by the transport.
- * Built once by one thread before the port opens, read by all event loops afterwards.
+ * Maps gRPC method names to their handlers. The transport responds with UNIMPLEMENTED to any other
+ * method.
+ *
+ * <p>Populated by one thread before the port opens, and read by all event loops afterwards.
  */
 public final class MethodRegistry extends HandlerRegistry {
   private final Map<String, ServerMethodDefinition<RawRequest, CompositeMessage>> byName =
@@ -33,7 +35,7 @@ public final class MethodRegistry extends HandlerRegistry {
   private final SlowCallLogger slowCallLogger;
   private final ReadinessGate readiness;
 
-  /** Methods that are always taken, and whose calls nobody asks about. */
+  /** Creates a registry that accepts all calls, exports no metrics and logs no slow requests. */
   public MethodRegistry(int maxMessageBytes) {
     this(
         maxMessageBytes,
@@ -44,11 +46,14 @@ public final class MethodRegistry extends HandlerRegistry {
   }
 
   /**
-   * @param maxMessageBytes larger requests are refused in etcd's words
-   * @param callFilter asked before a call gets to its handler
+   * Creates an empty registry.
+   *
+   * @param maxMessageBytes the request size limit; larger requests are rejected with the same error
+   *     as in etcd
+   * @param callFilter checked before a call reaches its handler
    * @param grpcMetrics counts the calls
-   * @param slowCallLogger hears how long they took
-   * @param readiness no call reaches its handler before this gate is open
+   * @param slowCallLogger receives the duration of each unary call
+   * @param readiness holds back all calls until it opens
    */
   public MethodRegistry(
       int maxMessageBytes,
@@ -64,11 +69,11 @@ public final class MethodRegistry extends HandlerRegistry {
     this.requestMarshaller = new RawRequestMarshaller(maxMessageBytes);
   }
 
-  /** One request, one or more reply messages. */
-  public <Q extends MessageLite> MethodRegistry add(
-      MethodDescriptor<Q, ?> method, Parser<Q> parser, RequestHandler<Q> handler) {
+  /** Registers a unary or server-streaming method. */
+  public <ReqT extends MessageLite> MethodRegistry add(
+      MethodDescriptor<ReqT, ?> method, Parser<ReqT> parser, RequestHandler<ReqT> handler) {
     String name = method.getFullMethodName();
-    RequestHandler<Q> filtered =
+    RequestHandler<ReqT> filtered =
         (request, responder) -> {
           EtcdError rejection = callFilter.check(name, request);
           if (rejection != null) {
@@ -81,7 +86,7 @@ public final class MethodRegistry extends HandlerRegistry {
         method, (call, headers) -> new SingleRequestListener<>(parser, filtered, call, headers));
   }
 
-  /** A stream of requests. */
+  /** Registers a client-streaming or bidirectional method. */
   public MethodRegistry addClientStreaming(
       MethodDescriptor<?, ?> method, ServerCallHandler<RawRequest, CompositeMessage> handler) {
     String name = method.getFullMethodName();
@@ -115,7 +120,7 @@ public final class MethodRegistry extends HandlerRegistry {
     return byName.get(methodName);
   }
 
-  /** The method of this name, for callers that don't come over the wire; null if not served. */
+  /** Looks up a method for an in-process caller. Returns null if the method is not registered. */
   public @Nullable ServerMethodDefinition<RawRequest, CompositeMessage> find(String methodName) {
     return byName.get(methodName);
   }
@@ -128,17 +133,18 @@ public final class MethodRegistry extends HandlerRegistry {
     return grpcMetrics;
   }
 
-  /** Largest request; the handlers refuse what is larger. */
+  /** Returns the maximum request size in bytes. Larger requests are rejected. */
   public int maxMessageBytes() {
     return maxMessageBytes;
   }
 
   /**
-   * Parses a message of a streaming call.
+   * Parses a request message.
    *
-   * @throws InvalidMessageException when it is too large or broken; its status ends the call
+   * @throws InvalidMessageException if the message is too large or malformed; the call should be
+   *     closed with the exception's status
    */
-  public <Q extends MessageLite> Q parse(RawRequest rawRequest, Parser<Q> parser)
+  public <ReqT extends MessageLite> ReqT parse(RawRequest rawRequest, Parser<ReqT> parser)
       throws InvalidMessageException {
     if (rawRequest.isOversize()) {
       throw new InvalidMessageException(
@@ -151,7 +157,7 @@ public final class MethodRegistry extends HandlerRegistry {
     }
   }
 
-  /** A request that can't be read. */
+  /** Thrown when a request message is too large or malformed. */
   public static final class InvalidMessageException extends Exception {
     private static final long serialVersionUID = 1;
     private final transient Status status;
@@ -166,28 +172,29 @@ public final class MethodRegistry extends HandlerRegistry {
     }
   }
 
-  private final class SingleRequestListener<Q extends MessageLite>
+  private final class SingleRequestListener<ReqT extends MessageLite>
       extends ServerCall.Listener<RawRequest> {
-    private final Parser<Q> parser;
-    private final RequestHandler<Q> handler;
+    private final Parser<ReqT> parser;
+    private final RequestHandler<ReqT> handler;
     private final Responder responder;
     private @Nullable RawRequest rawRequest;
 
     SingleRequestListener(
-        Parser<Q> parser,
-        RequestHandler<Q> handler,
+        Parser<ReqT> parser,
+        RequestHandler<ReqT> handler,
         ServerCall<RawRequest, CompositeMessage> call,
         Metadata headers) {
       this.parser = parser;
       this.handler = handler;
       this.responder = new Responder(call, headers, slowCallLogger);
-      // The transport holds the message back until the client has ended its half. It is in the
-      // middle of reading when it finds out that it is too much, so the refusal comes behind that.
+      // The request is retained until the client half-closes, so it counts against the inbound
+      // limit. The transport detects an overrun in the middle of a read, so the rejection is
+      // deferred to a later event loop task.
       InboundBytesLimiter.retainUntilClose(
           () ->
               CallAttributes.eventLoop(call.getAttributes())
                   .execute(() -> responder.fail(EtcdError.TOO_MANY_REQUESTS)));
-      // two, so that a client that sends more than one message is found out
+      // Request two messages, to detect a client that sends more than one.
       call.request(2);
     }
 
@@ -209,7 +216,7 @@ public final class MethodRegistry extends HandlerRegistry {
       }
       rawRequest = new RawRequest(ByteString.EMPTY, 0);
       try {
-        Q message = parse(received, parser);
+        ReqT message = parse(received, parser);
         responder.onRequest(message);
         handler.handle(message, responder);
       } catch (InvalidMessageException e) {

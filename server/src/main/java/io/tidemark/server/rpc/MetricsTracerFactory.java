@@ -4,9 +4,12 @@ import io.grpc.Metadata;
 import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
 
-/** Tells {@link GrpcServerMetrics} about the calls that come over the wire. Thread-safe. */
+/**
+ * Reports the calls that arrive through the gRPC transport to {@link GrpcServerMetrics}.
+ * Thread-safe.
+ */
 public final class MetricsTracerFactory extends ServerStreamTracer.Factory {
-  /** Every error of this member's own making begins so. */
+  /** Distinguishes the errors that this member generates from transport errors. */
   private static final String ETCD_ERROR_PREFIX = "etcdserver: ";
 
   private final GrpcServerMetrics grpcMetrics;
@@ -22,8 +25,8 @@ public final class MetricsTracerFactory extends ServerStreamTracer.Factory {
   }
 
   /**
-   * Whether the client's connection ended first, which the transport reports as if the server had
-   * been unavailable. Watches end like that as a rule, and etcd's alerts would take it for
+   * Returns whether the call ended because the client disconnected, which the transport reports as
+   * UNAVAILABLE. Watches usually end this way, and etcd's alerting rules would count them as
    * failures.
    */
   private static boolean isClientDisconnect(Status status) {

@@ -3,13 +3,13 @@ package io.tidemark.server.rpc;
 import com.google.protobuf.ByteString;
 
 /**
- * A request message as it came.
+ * An unparsed request message.
  *
- * @param bytes the serialized message; empty when it was too large
- * @param oversizeBytes its size when it was over the limit, else 0
+ * @param bytes the serialized message; empty if it exceeded the size limit
+ * @param oversizeBytes the size of the message if it exceeded the limit, otherwise 0
  */
 public record RawRequest(ByteString bytes, int oversizeBytes) {
-  /** A request that did not come over the wire. */
+  /** Wraps a request from an in-process caller and applies the size limit. */
   public static RawRequest of(ByteString bytes, int maxBytes) {
     return bytes.size() > maxBytes
         ? new RawRequest(ByteString.EMPTY, bytes.size())

@@ -11,8 +11,8 @@ import java.io.InputStream;
 import java.io.UncheckedIOException;
 
 /**
- * Takes a request over as bytes. An oversize one becomes a {@link RawRequest} that says so, since
- * an exception thrown here would reach the client as an unknown error.
+ * Reads a request as raw bytes. An oversize request is returned as a flagged {@link RawRequest},
+ * because an exception thrown here would reach the client as UNKNOWN.
  */
 final class RawRequestMarshaller implements MethodDescriptor.Marshaller<RawRequest> {
   private final int maxBytes;
@@ -42,17 +42,19 @@ final class RawRequestMarshaller implements MethodDescriptor.Marshaller<RawReque
     }
   }
 
-  /** {@code readNBytes(size)} would gather pieces of 16 kB first and copy them together. */
+  /**
+   * Avoids {@code readNBytes(size)}, which reads 16 kB chunks and then copies them into one array.
+   */
   private static byte[] readExactly(int size, InputStream stream) throws IOException {
     byte[] bytes = new byte[size];
     if (stream.readNBytes(bytes, 0, size) != size) {
-      throw new EOFException("a message shorter than its transport said");
+      throw new EOFException("request message is shorter than its declared length");
     }
     return bytes;
   }
 
   private static RawRequest wrap(byte[] bytes) {
-    // Nobody else holds the array.
+    // Safe because the array is not shared.
     return new RawRequest(UnsafeByteOperations.unsafeWrap(bytes), 0);
   }
 

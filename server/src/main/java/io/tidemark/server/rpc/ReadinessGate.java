@@ -22,29 +22,33 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Holds client requests back until a member has caught up with a leader after its start.
+ * Holds back client requests after startup until the member has caught up with a leader.
  *
- * <p>The store has no write-ahead log of its own, so after a crash it is older than what the member
- * has served: older data, and older users and roles. The Raft log has the rest, but only a leader
- * can say how much of that is committed. etcd, too, serves its client URLs only once the member has
- * published itself through the log. The gate opens once and stays open when the leader is lost.
+ * <p>The store has no write-ahead log of its own, so after a crash its data, users and roles may be
+ * older than what the member has already served. The Raft log has the missing entries, but only a
+ * leader can determine how many of them are committed. Similarly, etcd serves its client URLs only
+ * after the member has published itself through Raft. The gate opens once and stays open if the
+ * leader is lost.
  *
- * <p>{@link MethodRegistry} puts the gate in front of every method, so it checks each call, whether
- * that came as gRPC, through the JSON gateway or from the console. A call waits for at most 7 s and
- * then fails with UNAVAILABLE; so does at once any call beyond {@link #MAX_WAITING_CALLS}.
+ * <p>{@link MethodRegistry} applies the gate to every method, so it covers calls from gRPC, the
+ * JSON gateway and the console. A call waits for at most 7 s and then fails with UNAVAILABLE. Calls
+ * beyond {@link #MAX_WAITING_CALLS} fail immediately.
  *
- * <p>Thread-safe; nothing blocks.
+ * <p>Thread-safe; no method blocks.
  */
 public final class ReadinessGate implements ServerInterceptor {
   private static final Logger LOG = LoggerFactory.getLogger(ReadinessGate.class);
 
-  /** As long as a write waits for a leader by default. */
+  /** Matches the default time that a write waits for a leader. */
   private static final long TIMEOUT_SECONDS = 7;
 
-  /** Each waiting call may hold a flow-control window of 64 KiB that no other limit counts. */
+  /**
+   * Bounds memory: each waiting call may hold a 64 KiB flow-control window that no other limit
+   * counts.
+   */
   public static final int MAX_WAITING_CALLS = 256;
 
-  /** The error text for a request that has waited for the gate in vain. */
+  /** The error message for a request that is rejected while the gate is closed. */
   public static final String NOT_READY =
       "etcdserver: member is not ready: it has not caught up with a leader since it started";
 
@@ -54,7 +58,7 @@ public final class ReadinessGate implements ServerInterceptor {
   private final Semaphore waitingCalls = new Semaphore(MAX_WAITING_CALLS);
   private volatile boolean open;
 
-  /** Returns a gate that holds nothing back. */
+  /** Returns a gate that is already open. */
   public static ReadinessGate alreadyOpen() {
     ReadinessGate gate = new ReadinessGate();
     gate.open();
@@ -77,9 +81,9 @@ public final class ReadinessGate implements ServerInterceptor {
   }
 
   /**
-   * Runs {@code waiter} once when the gate opens, or at once if it is open.
+   * Runs {@code waiter} once when the gate opens, or immediately if it is open.
    *
-   * @param waiter must not block; adding the same instance again has no effect while it waits
+   * @param waiter must not block; adding the same instance again while it waits has no effect
    */
   public void whenOpen(Runnable waiter) {
     synchronized (this) {
@@ -97,8 +101,8 @@ public final class ReadinessGate implements ServerInterceptor {
   }
 
   @Override
-  public <Q, R> ServerCall.Listener<Q> interceptCall(
-      ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> handler) {
+  public <ReqT, RespT> ServerCall.Listener<ReqT> interceptCall(
+      ServerCall<ReqT, RespT> call, Metadata headers, ServerCallHandler<ReqT, RespT> handler) {
     if (open) {
       return handler.startCall(call, headers);
     }
@@ -113,19 +117,20 @@ public final class ReadinessGate implements ServerInterceptor {
     call.close(Status.UNAVAILABLE.withDescription(NOT_READY), new Metadata());
   }
 
-  /** Starts the handler when the gate opens. Thread: the call's event loop. */
-  private final class WaitingCall<Q> extends ServerCall.Listener<Q> {
+  /** Defers the handler until the gate opens. Confined to the call's event loop. */
+  private final class WaitingCall<ReqT> extends ServerCall.Listener<ReqT> {
     private final CompletableFuture<Boolean> admitted = new CompletableFuture<>();
 
     /**
-     * Events that the handler has yet to see. A handler may receive messages from within {@code
-     * startCall}, before its listener is known. Bounded by the messages that it has requested.
+     * Events not yet delivered to the handler. Messages may arrive during {@code startCall}, before
+     * it has returned the listener. Bounded by the number of messages that the handler has
+     * requested.
      */
-    private final Queue<Consumer<ServerCall.Listener<Q>>> events = new ArrayDeque<>();
+    private final Queue<Consumer<ServerCall.Listener<ReqT>>> events = new ArrayDeque<>();
 
-    private ServerCall.@Nullable Listener<Q> delegate;
+    private ServerCall.@Nullable Listener<ReqT> delegate;
 
-    WaitingCall(ServerCall<Q, ?> call, Supplier<ServerCall.Listener<Q>> handler) {
+    WaitingCall(ServerCall<ReqT, ?> call, Supplier<ServerCall.Listener<ReqT>> handler) {
       Runnable waiter = () -> admitted.complete(true);
       Context context = Context.current();
       whenOpen(waiter);
@@ -154,7 +159,7 @@ public final class ReadinessGate implements ServerInterceptor {
                   });
     }
 
-    private void start(ServerCall.Listener<Q> listener) {
+    private void start(ServerCall.Listener<ReqT> listener) {
       try {
         while (!events.isEmpty()) {
           events.remove().accept(listener);
@@ -164,7 +169,7 @@ public final class ReadinessGate implements ServerInterceptor {
       }
     }
 
-    private void forward(Consumer<ServerCall.Listener<Q>> event) {
+    private void forward(Consumer<ServerCall.Listener<ReqT>> event) {
       if (delegate == null) {
         events.add(event);
       } else {
@@ -173,7 +178,7 @@ public final class ReadinessGate implements ServerInterceptor {
     }
 
     @Override
-    public void onMessage(Q message) {
+    public void onMessage(ReqT message) {
       forward(listener -> listener.onMessage(message));
     }
 

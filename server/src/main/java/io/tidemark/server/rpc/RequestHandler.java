@@ -1,8 +1,11 @@
 package io.tidemark.server.rpc;
 
-/** Answers calls with one request message. Thread: called on an event loop; must not block. */
+/** Handles a unary or server-streaming RPC. Called on an event loop; must not block. */
 @FunctionalInterface
-public interface RequestHandler<Q> {
-  /** Answers now or later, from any thread. An exception ends the call with an unknown error. */
-  void handle(Q request, Responder responder);
+public interface RequestHandler<ReqT> {
+  /**
+   * Handles the request. The response may be sent later, from any thread. If this method throws,
+   * the call fails with UNKNOWN.
+   */
+  void handle(ReqT request, Responder responder);
 }

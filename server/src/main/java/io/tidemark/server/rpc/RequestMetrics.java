@@ -15,8 +15,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * etcd's metrics of unary requests by request type, on the member that the client called.
- * Thread-safe.
+ * Records etcd's metrics for unary requests, by request type, on the member that received the
+ * request. Thread-safe.
  */
 public final class RequestMetrics {
   private static final String AUTH_METHOD_PREFIX = "etcdserverpb.Auth/";
@@ -27,7 +27,7 @@ public final class RequestMetrics {
       new OperationHistograms(() -> BucketHistogram.exponential(0.001, 2, 14));
   private final LongAdder promotions = new LongAdder();
 
-  /** The keys are etcd's error messages or gRPC codes: a fixed set. */
+  /** Keyed by etcd error message or gRPC code, so the cardinality is bounded. */
   private final Map<String, Long> failedPromotions = new ConcurrentHashMap<>();
 
   RequestMetrics() {}
@@ -66,7 +66,7 @@ public final class RequestMetrics {
         .orElse(status.getCode().name());
   }
 
-  /** Adds the samples of this moment. */
+  /** Adds the current samples to {@code out}. */
   public void addTo(MetricFamilies out) {
     out.histograms("etcd_server_request_duration_seconds", "type", "", operationHistograms);
     out.counter("etcd_server_learner_promote_successes", (double) promotions.sum());

@@ -18,17 +18,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The answering side of a call. Any thread may use it; the first answer that ends the call wins and
- * later ones are dropped, so that answer, deadline and cancel may race.
+ * Sends the responses and the final status of a call.
+ *
+ * <p>Thread-safe. The first completion wins and later ones are ignored, so a response may safely
+ * race with the deadline or a cancellation.
  */
 public final class Responder extends CallStageTimer {
-  /** A larger request isn't kept for the log, but only what the log would show of it. */
+  /** For a larger request, only its summary is retained for the slow request log. */
   private static final int MAX_RETAINED_REQUEST_BYTES = 4096;
 
-  /** A response up to this size never waits for capacity. */
+  /** Responses up to this size are exempt from backpressure. */
   private static final int SMALL_RESPONSE_BYTES = 64 * 1024;
 
-  /** A response up to this size is not counted: the limit on open calls bounds those. */
+  /** Responses up to this size are not accounted; the limit on open calls bounds their memory. */
   private static final int UNTRACKED_RESPONSE_BYTES = 8 * 1024;
 
   private static final Logger LOG = LoggerFactory.getLogger(Responder.class);
@@ -44,14 +46,14 @@ public final class Responder extends CallStageTimer {
   @GuardedBy("lock")
   private boolean closed;
 
-  /** Of a unary call that is being timed: the message, or a text in its place. */
+  /** The request message or its summary while a unary call is being timed; otherwise null. */
   @GuardedBy("lock")
   private @Nullable Object request;
 
   @GuardedBy("lock")
   private long sentBytes;
 
-  /** For what this call has in network buffers; null until it needs one. */
+  /** Accounts for this call's bytes in network buffers. Created lazily. */
   @GuardedBy("lock")
   private ByteSemaphore.@Nullable Permit permit;
 
@@ -72,7 +74,7 @@ public final class Responder extends CallStageTimer {
     this.slowCallLogger = slowCallLogger;
   }
 
-  /** The call's time begins to count, if it is one that is to be quick. */
+  /** Starts timing the call if it is unary and does not block by design. */
   void onRequest(MessageLite message) {
     MethodDescriptor<?, ?> method = call.getMethodDescriptor();
     if (method.getType() != MethodDescriptor.MethodType.UNARY
@@ -88,7 +90,12 @@ public final class Responder extends CallStageTimer {
     }
   }
 
-  /** The store was read for this call for so long, and gave so many bytes. */
+  /**
+   * Reports a store read to the slow request log.
+   *
+   * @param nanos the duration of the read
+   * @param bytes the size of the response
+   */
   public void recordRead(long nanos, long bytes) {
     synchronized (lock) {
       if (request != null) {
@@ -97,7 +104,7 @@ public final class Responder extends CallStageTimer {
     }
   }
 
-  /** The metadata that came with the call. */
+  /** Returns the call's request metadata. */
   public Metadata headers() {
     return headers;
   }
@@ -107,11 +114,13 @@ public final class Responder extends CallStageTimer {
   }
 
   /**
-   * Reserves network buffers for the next message. Whatever can be read again should do so before
-   * it sends; messages without a reservation are counted, but never wait.
+   * Reserves network buffer capacity for the next message (backpressure). A caller that can
+   * recompute its response should reserve before it sends. Messages without a reservation are
+   * accounted, but never delayed.
    *
    * @param bytes the expected size of the message
-   * @param onReserved runs on the event loop after a wait; the next attempt then succeeds
+   * @param onReserved runs on the event loop when capacity has become available; the next attempt
+   *     then succeeds
    * @return whether the message may be sent now
    */
   public boolean reserve(long bytes, Runnable onReserved) {
@@ -124,7 +133,7 @@ public final class Responder extends CallStageTimer {
     }
   }
 
-  /** Sends the one message of a unary call and ends it well. */
+  /** Sends the final or only response message and closes the call with OK. */
   public void sendAndClose(CompositeMessage message) {
     synchronized (lock) {
       if (isOpen()) {
@@ -137,12 +146,12 @@ public final class Responder extends CallStageTimer {
     }
   }
 
-  /** Sends one of several messages. */
+  /** Sends one message of a server stream. */
   public void sendMessage(CompositeMessage message) {
     synchronized (lock) {
       if (isOpen()) {
         writeMessage(message);
-        // Only a transport that is not ready tells when it has written the message.
+        // The transport signals onReady after writing the message only if it is not ready now.
         if (message.size() > SMALL_RESPONSE_BYTES && !call.isReady()) {
           trackUnwritten(message);
         }
@@ -163,7 +172,7 @@ public final class Responder extends CallStageTimer {
     }
   }
 
-  /** Ends the call for a reason that is no client's fault; the cause is logged. */
+  /** Logs an internal server error and fails the call with UNKNOWN. */
   public void failInternal(Throwable cause) {
     LOG.atError()
         .addKeyValue("method", call.getMethodDescriptor().getFullMethodName())
@@ -173,8 +182,8 @@ public final class Responder extends CallStageTimer {
   }
 
   /**
-   * Ends the call by {@link #failInternal} if the stage fails, so that the client does not wait in
-   * vain.
+   * Calls {@link #failInternal} if the stage completes exceptionally, so that the call does not
+   * hang.
    */
   public void failOnException(CompletionStage<?> stage) {
     var unused =
@@ -185,24 +194,25 @@ public final class Responder extends CallStageTimer {
             });
   }
 
-  /** Nobody waits for the answer any more: cancelled, past its deadline, or answered. */
+  /** Returns whether the call has completed, been cancelled or exceeded its deadline. */
   public boolean isDone() {
     return done || call.isCancelled();
   }
 
-  /** The transport takes more messages without buffering beyond its threshold. */
+  /** Returns whether the transport can accept more messages without excessive buffering. */
   public boolean isReady() {
     return call.isReady();
   }
 
-  /** Runs on the event loop each time {@link #isReady} turns true. */
+  /** Sets the action to run on the event loop each time {@link #isReady} becomes true. */
   public void setOnReadyHandler(Runnable action) {
     readyCallback = action;
   }
 
   /**
-   * Runs exactly once when the call is over, however it ended: all was written, or nobody waits any
-   * more. On the event loop, or at once when it is over already. One action a call.
+   * Sets the action to run exactly once when the call has been fully written or cancelled. The
+   * action runs on the event loop, or immediately if the call has already ended. A call has only
+   * one such action.
    */
   public void setOnDoneHandler(Runnable action) {
     doneCallback.set(action);
@@ -241,7 +251,7 @@ public final class Responder extends CallStageTimer {
     }
   }
 
-  /** Null if the call is over, or if its responses go to no network. */
+  /** Returns the call's permit, or null if the call has ended or has no network connection. */
   @GuardedBy("lock")
   private ByteSemaphore.@Nullable Permit permit() {
     if (done || closed) {

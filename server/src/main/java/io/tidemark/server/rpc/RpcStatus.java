@@ -4,9 +4,11 @@ import io.grpc.Status;
 import io.tidemark.api.errors.EtcdError;
 import java.util.Locale;
 
-/** Errors as the status that clients match: code and text, no details. */
+/**
+ * Converts errors to the gRPC statuses that etcd clients match: code and message, without details.
+ */
 public final class RpcStatus {
-  /** An answer would take more memory than one may. */
+  /** The status for a response that would exceed the memory limit for a single response. */
   public static final Status RESPONSE_TOO_LARGE =
       Status.RESOURCE_EXHAUSTED.withDescription("etcdserver: response is too large");
 
@@ -16,7 +18,10 @@ public final class RpcStatus {
     return Status.fromCodeValue(error.code()).withDescription(error.message());
   }
 
-  /** An error as Go prints a status, which is how watches name the reason of a refusal. */
+  /**
+   * Formats an error as grpc-go prints a status. Watch responses use this format in {@code
+   * cancel_reason}.
+   */
   public static String toGoErrorString(EtcdError error) {
     StringBuilder code = new StringBuilder();
     for (String word : Status.fromCodeValue(error.code()).getCode().name().split("_", -1)) {

@@ -14,17 +14,17 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.spi.LoggingEventBuilder;
 
 /**
- * Logs slow calls and reads with etcd's messages and the stage that took longest. Values and
+ * Logs slow calls and reads with etcd's messages, adding the stage that took longest. Values and
  * passwords are never logged. Thread-safe.
  */
 public final class SlowCallLogger {
-  /** Nobody is told of anything. */
+  /** A logger that never logs. */
   public static final SlowCallLogger DISABLED =
       new SlowCallLogger(Duration.ofNanos(Long.MAX_VALUE), Duration.ofNanos(Long.MAX_VALUE));
 
   private static final Logger LOG = LoggerFactory.getLogger(SlowCallLogger.class);
 
-  /** These wait for other clients, for as long as it takes. */
+  /** These RPCs wait for other clients indefinitely by design. */
   private static final Set<String> BLOCKING_METHODS =
       Set.of("v3lockpb.Lock/Lock", "v3electionpb.Election/Campaign");
 
@@ -34,30 +34,33 @@ public final class SlowCallLogger {
   private final RequestMetrics requestMetrics = new RequestMetrics();
 
   /**
-   * @param callThreshold unary calls that take longer are logged
-   * @param readThreshold reading for longer is logged, whatever else a call waits for
+   * Creates the logger.
+   *
+   * @param callThreshold unary calls that take longer than this are logged
+   * @param readThreshold store reads that take longer than this are logged; excludes the call's
+   *     other stages
    */
   public SlowCallLogger(Duration callThreshold, Duration readThreshold) {
     this.callThresholdNanos = callThreshold.toNanos();
     this.readThresholdNanos = readThreshold.toNanos();
   }
 
-  /** Whether calls of this method are looked at. */
+  /** Returns whether calls of this method are timed. */
   static boolean isTimed(String method) {
     return !BLOCKING_METHODS.contains(method);
   }
 
-  /** Reads that took longer than is wanted, since the start. */
+  /** Returns the number of reads since startup that exceeded the read threshold. */
   public long slowReads() {
     return slowReads.sum();
   }
 
-  /** Metrics of all timed calls, slow or not. */
+  /** Returns the metrics of all timed calls, slow or not. */
   public RequestMetrics requestMetrics() {
     return requestMetrics;
   }
 
-  /** A call is over. */
+  /** Records a completed call and logs it if it was slow. */
   void onCallCompleted(
       Responder responder,
       String method,
@@ -83,7 +86,7 @@ public final class SlowCallLogger {
         .log("request stats");
   }
 
-  /** The store was read for a call. */
+  /** Counts and logs a store read if it was slow. */
   void onRead(long nanos, @Nullable Object request, long responseBytes) {
     if (nanos <= readThresholdNanos) {
       return;

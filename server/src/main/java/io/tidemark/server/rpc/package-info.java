@@ -1,9 +1,9 @@
 /**
- * gRPC calls on serialized messages: the method registry, marshallers, responses, status codes, and
- * call metrics.
+ * Provides the gRPC layer for serialized messages: the method registry, marshallers, responders,
+ * status codes and call metrics.
  *
- * <p>No service logic. Used by the service packages. Callbacks run on event loops unless said
- * otherwise.
+ * <p>The service packages build on it; it contains no service logic. Callbacks run on event loops
+ * unless documented otherwise.
  */
 @NullMarked
 package io.tidemark.server.rpc;

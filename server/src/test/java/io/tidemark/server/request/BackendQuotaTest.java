@@ -44,7 +44,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A store that is full, and the other calls of an operator, over a socket. */
+/** Tests the backend quota, alarms and other Maintenance RPCs over gRPC. */
 final class BackendQuotaTest {
   private static final String NO_SPACE = "etcdserver: mvcc: database space exceeded";
 
@@ -104,7 +104,7 @@ final class BackendQuotaTest {
             LockGrpc.newBlockingStub(server.channel)
                 .lock(LockRequest.newBuilder().setName(bytes("l")).setLease(1).build()));
     long revision = status().getHeader().getRevision();
-    assertEquals(5, revision, "nothing was changed");
+    assertEquals(5, revision, "rejected writes must not change the revision");
     RangeRequest range = RangeRequest.newBuilder().setKey(bytes("k")).build();
     assertEquals(1, kv.range(range).getCount());
     RequestOp read = RequestOp.newBuilder().setRequestRange(range).build();
@@ -124,7 +124,7 @@ final class BackendQuotaTest {
   }
 
   @Test
-  void aCampaignThatNoLongerFitsRaisesTheAlarm() {
+  void campaignOverQuotaRaisesNoSpaceAlarm() {
     put("k", 120_000);
     CampaignRequest.Builder campaign =
         CampaignRequest.newBuilder()
@@ -189,7 +189,7 @@ final class BackendQuotaTest {
         Status.Code.FAILED_PRECONDITION,
         "etcdserver: cluster has a downgrade job in progress",
         () -> downgrade(DowngradeAction.ENABLE, "3.6"));
-    for (int twice = 0; twice < 2; twice++) {
+    for (int attempt = 0; attempt < 2; attempt++) {
       assertEquals("3.7", downgrade(DowngradeAction.CANCEL, "").getVersion());
       assertEquals(false, status().getDowngradeInfo().getEnabled());
     }

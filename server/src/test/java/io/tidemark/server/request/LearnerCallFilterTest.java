@@ -37,7 +37,10 @@ import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A learner serves what etcd's learners serve, whether it lives, and the console; nothing else. */
+/**
+ * Verifies that a learner serves only the RPCs that etcd's learners serve, health checks and the
+ * console.
+ */
 @Timeout(60)
 final class LearnerCallFilterTest {
   private static final Set<String> SERVED =
@@ -139,7 +142,7 @@ final class LearnerCallFilterTest {
       last = parts.next();
       bytes += last.getBlob().size();
     }
-    assertEquals(32, last.getBlob().size()); // the digest of all before it
+    assertEquals(32, last.getBlob().size()); // the SHA-256 of the preceding chunks
     assertEquals(32, bytes % 512);
   }
 }

@@ -40,7 +40,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A member that has served and then lost its quorum: what it still serves, and what it rejects. */
+/** Tests which requests a member serves and which it rejects after losing quorum. */
 @Timeout(60)
 final class NoLeaderTest {
   private static Member member;
@@ -111,7 +111,7 @@ final class NoLeaderTest {
     assertNoLeader(end.get(10, TimeUnit.SECONDS));
   }
 
-  /** The write may not be called failed: it waits for its time-out. */
+  /** The write's outcome is unknown, so it must time out instead of being reported as failed. */
   @Test
   void writeWithoutLeaderTimesOut() {
     StatusRuntimeException e =

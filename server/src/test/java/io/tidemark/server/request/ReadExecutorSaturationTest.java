@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What goes on, however much the member has to read. */
+/** Tests the operations that must make progress while the read executors are saturated. */
 @Timeout(60)
 public final class ReadExecutorSaturationTest {
   @TempDir Path data;
@@ -88,7 +88,7 @@ public final class ReadExecutorSaturationTest {
     }
   }
 
-  /** Takes every thread and every place in the queue. */
+  /** Occupies every thread and queue slot of the executor until {@code unblock} is released. */
   public static void saturate(Executor executor, CountDownLatch unblock) {
     assertThrows(
         RejectedExecutionException.class,

@@ -33,7 +33,7 @@ final class ResponseHeadersTest {
             .setPrevKv(KeyValue.newBuilder().setKey(ByteString.copyFromUtf8("k")))
             .build();
     PutResponse expected = partial.toBuilder().setHeader(header(1L << 40)).build();
-    // byte for byte: one header, fields in order
+    // Compare the bytes, to verify that there is one header and that its fields are in order.
     assertEquals(
         expected.toByteString(), responseHeaders.withHeader(partial.toByteString()).toByteString());
   }

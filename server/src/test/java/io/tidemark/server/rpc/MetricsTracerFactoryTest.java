@@ -30,7 +30,7 @@ final class MetricsTracerFactoryTest {
         .streamClosed(status);
   }
 
-  /** As in etcd: its alerts leave out what clients cancel, and count what isn't available. */
+  /** Matches etcd, whose alerting rules ignore Canceled but count Unavailable as a failure. */
   @Test
   void countsClientDisconnectAsCanceled() {
     metrics.register(WatchGrpc.getWatchMethod());

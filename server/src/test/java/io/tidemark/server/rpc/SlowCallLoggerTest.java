@@ -33,7 +33,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
-/** What the log says of calls that take longer than is wanted, on a real member. */
+/** Tests the slow request log of a real member. */
 @Timeout(60)
 class SlowCallLoggerTest {
   private static final String SECRET = "s3cret";
@@ -79,11 +79,11 @@ class SlowCallLoggerTest {
                       .collect(Collectors.toMap(p -> p.key, p -> String.valueOf(p.value)))));
     }
 
-    /** The next such line; others are passed over. */
+    /** Returns the next log line that matches, skipping the others. */
     Line next(Predicate<Line> filter) throws InterruptedException {
       while (true) {
         Line line = all.poll(20, TimeUnit.SECONDS);
-        assertNotNull(line, "no such line");
+        assertNotNull(line, "no matching log line within 20 s");
         assertFalse(line.toString().contains(SECRET), line.toString());
         if (filter.test(line)) {
           return line;
@@ -141,7 +141,7 @@ class SlowCallLoggerTest {
     }
   }
 
-  /** Waiting for others is what a lock is for; what fails counts like what doesn't. */
+  /** Lock blocks by design and is not logged. A failed request is logged like a successful one. */
   @Test
   void skipsLocksButLogsRejectedRequests(@TempDir Path data) throws Exception {
     try (SingleMemberCluster server =
@@ -156,11 +156,11 @@ class SlowCallLoggerTest {
         assertEquals("INVALID_ARGUMENT", line.field("status"));
         return;
       }
-      throw new AssertionError("an empty key was taken");
+      throw new AssertionError("put with an empty key was accepted");
     }
   }
 
-  /** How fast this machine is just now is no question here, so the limits are far away. */
+  /** Uses very high thresholds, so that the result does not depend on the speed of the machine. */
   @Test
   void doesNotLogFastRequests(@TempDir Path data) throws Exception {
     try (SingleMemberCluster server =

@@ -1,4 +1,4 @@
-/** Tests of what all services share. */
+/** Tests of the gRPC layer that all services share. */
 @NullMarked
 package io.tidemark.server.rpc;
 

@@ -222,7 +222,9 @@ final class UnreadResponsesTest {
     second.action().run();
     Status status = call.closed.join();
     assertEquals(Status.Code.ABORTED, status.getCode());
-    assertEquals("etcdserver: range not taken for five minutes", status.getDescription());
+    assertEquals(
+        "etcdserver: range stream aborted: client has not read for five minutes",
+        status.getDescription());
     ReadView view = services.views.take();
     while (!isClosed(view)) {
       Thread.onSpinWait();

@@ -49,9 +49,9 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Function;
 
 /**
- * {@code etcdserverpb.Auth}. Changes go through the log; questions are answered from this member's
- * state behind a read barrier. A password is hashed before it goes anywhere, and only for callers
- * who may set one.
+ * Implements {@code etcdserverpb.Auth}. Changes are proposed to Raft; queries are served from this
+ * member's state after a read barrier. A password is hashed before it is proposed, and only after
+ * the client has been authorized to set it.
  */
 public final class AuthService {
   private static final Permission ROOT_PERMISSION =
@@ -68,7 +68,9 @@ public final class AuthService {
   private final AuthenticationManager authManager;
 
   /**
-   * @param authManager what the configuration chose for passwords and tokens
+   * Creates the service.
+   *
+   * @param authManager provides the configured password hasher and token provider
    */
   public AuthService(
       Authorizer authorizer,
@@ -146,7 +148,7 @@ public final class AuthService {
             changeHandler(AuthChange.RoleRevokePermission::new));
   }
 
-  private <Q> RequestHandler<Q> changeHandler(Function<Q, AuthChange> change) {
+  private <ReqT> RequestHandler<ReqT> changeHandler(Function<ReqT, AuthChange> change) {
     return (request, responder) -> {
       if (!rejectIfNoLeader(responder)) {
         writeHandler.propose(new Command.Auth(change.apply(request)), responder);
@@ -180,7 +182,10 @@ public final class AuthService {
                 withoutPassword.toBuilder().setHashedPassword(hash).build()));
   }
 
-  /** Proposes a change with the hash of a password, in base 64. */
+  /**
+   * Hashes a password and proposes the change that {@code change} builds from the Base64-encoded
+   * hash.
+   */
   private void proposeWithPasswordHash(
       String password, Responder responder, Function<String, AuthChange> change) {
     if (rejectIfNoLeader(responder)) {
@@ -204,7 +209,7 @@ public final class AuthService {
         });
   }
 
-  /** Thread: passwords. */
+  /** Runs on a password hashing thread. */
   private void hashAndPropose(
       String password, Responder responder, Function<String, AuthChange> change) {
     if (!PasswordHasher.isWithinLengthLimit(password)) {
@@ -297,7 +302,7 @@ public final class AuthService {
                         .build())));
   }
 
-  /** Answers from one state: the one that allows the question also holds the answer. */
+  /** Runs a linearizable query against the same auth state that authorized it. */
   private void query(Responder responder, RequiredPermission required, AuthQuery query) {
     if (rejectIfNoLeader(responder)) {
       return;

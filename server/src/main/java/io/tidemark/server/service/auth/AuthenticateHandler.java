@@ -15,8 +15,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Authenticate: behind a read barrier the password is checked on a thread for that, and then a
- * token is issued for the revision of users and roles that it was checked under.
+ * Handles the Authenticate RPC. After a read barrier, it verifies the password on a password
+ * hashing thread, and then issues a token for the auth revision at which the password was verified.
  */
 final class AuthenticateHandler {
   private static final Logger LOG = LoggerFactory.getLogger(AuthenticateHandler.class);
@@ -47,7 +47,7 @@ final class AuthenticateHandler {
         true, passwordHasher.executor(), responder, () -> checkPassword(request, responder));
   }
 
-  /** Thread: passwords. */
+  /** Runs on a password hashing thread. */
   private void checkPassword(AuthenticateRequest request, Responder responder) {
     AuthState state = authorizer.authState();
     if (!state.isEnabled()) {
@@ -85,8 +85,8 @@ final class AuthenticateHandler {
   }
 
   /**
-   * Users or roles changed since the password was checked. It needs no second check unless it is
-   * another one by now.
+   * Retries after the auth revision has changed. The password is verified again only if the user's
+   * stored hash has changed or authentication has been disabled.
    */
   private void retry(AuthenticateRequest request, ByteString verifiedHash, Responder responder) {
     AuthState state = authorizer.authState();
@@ -104,13 +104,13 @@ final class AuthenticateHandler {
     }
   }
 
-  /** Makes tokens of one kind. */
+  /** Issues tokens of one type, simple or JWT. */
   interface TokenIssuer {
     /**
-     * Answers the call with a token. Any thread; doesn't block.
+     * Responds to the call with a new token. May be called from any thread; does not block.
      *
-     * @param authRevision under which the password was checked
-     * @param onStaleRevision run in place of an answer when that revision is over
+     * @param authRevision the auth revision at which the password was verified
+     * @param onStaleRevision runs instead of a response if that revision is no longer current
      */
     void issue(String user, long authRevision, Responder responder, Runnable onStaleRevision);
   }

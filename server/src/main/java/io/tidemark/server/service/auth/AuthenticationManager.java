@@ -13,8 +13,8 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How users show who they are: passwords, tokens, certificates, as the configuration has it.
- * Thread-safe.
+ * Creates and owns the configured authentication mechanisms: passwords, tokens and client
+ * certificates. Thread-safe.
  */
 public final class AuthenticationManager implements AutoCloseable {
   private static final String TOKEN_ALPHABET =
@@ -28,12 +28,12 @@ public final class AuthenticationManager implements AutoCloseable {
   private final SecureRandom random = new SecureRandom();
 
   /**
-   * What the configuration says.
+   * The authentication settings.
    *
-   * @param token {@code simple}, or {@code jwt} and its options
-   * @param tokenTtl time to live of a simple token
-   * @param bcryptCost work factor of new hashes
-   * @param clientCertAuth whether a client certificate's common name is a user's name
+   * @param token {@code simple}, or {@code jwt} followed by its options
+   * @param tokenTtl the TTL of a simple token
+   * @param bcryptCost the bcrypt cost of new password hashes
+   * @param clientCertAuth whether a client certificate's common name is used as the user name
    */
   public record Config(String token, Duration tokenTtl, int bcryptCost, boolean clientCertAuth) {}
 
@@ -48,7 +48,7 @@ public final class AuthenticationManager implements AutoCloseable {
     this.replica = replica;
   }
 
-  /** Fails as {@link #open} would, but needs no replica. */
+  /** Validates the configuration without a replica. Throws the same exceptions as {@link #open}. */
   public static void validate(Config config) throws IOException {
     if (JwtTokenProvider.isSelected(config.token())) {
       var unused = JwtTokenProvider.open(config.token());
@@ -56,10 +56,10 @@ public final class AuthenticationManager implements AutoCloseable {
   }
 
   /**
-   * Reads key files and starts listening to the logins of the log.
+   * Loads the JWT keys or, for simple tokens, subscribes to the tokens issued through the Raft log.
    *
-   * @throws IOException when a key file can't be read
-   * @throws IllegalArgumentException when the choice makes no sense
+   * @throws IOException if a key file cannot be read or its key is unusable
+   * @throws IllegalArgumentException if the token options are invalid
    */
   public static AuthenticationManager open(String member, Config config, Replica replica)
       throws IOException {
@@ -82,7 +82,6 @@ public final class AuthenticationManager implements AutoCloseable {
         replica);
   }
 
-  /** Who calls. */
   public Authenticator authenticator() {
     return authenticator;
   }

@@ -17,8 +17,9 @@ import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who a call comes from: its token, or else the common name of its client certificate where those
- * are asked for. Without authentication nobody looks. Any thread.
+ * Authenticates a call by its token or, if it has none and client certificate authentication is on,
+ * by the common name of its certificate. Credentials are not checked while authentication is
+ * disabled. Thread-safe.
  */
 final class CredentialsAuthenticator implements Authenticator {
   private static final Metadata.Key<String> TOKEN =
@@ -26,7 +27,10 @@ final class CredentialsAuthenticator implements Authenticator {
   private static final Metadata.Key<String> AUTHORIZATION =
       Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
 
-  /** Set by proxies that speak for other people with a certificate of their own. */
+  /**
+   * Set by gateways that forward other users' requests. A gateway's own certificate must not
+   * authenticate those requests.
+   */
   private static final Metadata.Key<String> GATEWAY_ACCEPT =
       Metadata.Key.of("grpcgateway-accept", Metadata.ASCII_STRING_MARSHALLER);
 
@@ -36,7 +40,10 @@ final class CredentialsAuthenticator implements Authenticator {
   private final boolean clientCertAuth;
 
   /**
-   * @param clientCertAuth whether the common name of a verified client certificate is a user's name
+   * Creates the authenticator.
+   *
+   * @param clientCertAuth whether the common name of a verified client certificate is used as the
+   *     user name
    */
   CredentialsAuthenticator(TokenProvider tokenProvider, boolean clientCertAuth) {
     this.tokenProvider = tokenProvider;

@@ -13,7 +13,10 @@ import java.security.PublicKey;
 import java.security.Signature;
 import java.util.Set;
 
-/** EdDSA with the JDK's own implementation; the library would want another one for it. */
+/**
+ * Signs and verifies EdDSA tokens with the JDK's implementation, for which the Nimbus JOSE library
+ * would need an extra dependency.
+ */
 final class EdDsa {
   private static final String ALGORITHM = "EdDSA";
 

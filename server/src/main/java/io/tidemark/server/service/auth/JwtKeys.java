@@ -39,10 +39,10 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The keys of JSON web tokens. Each algorithm takes its own kind of key and no other, so that a
- * token can't choose how it is judged.
+ * The signing and verification keys for JWTs. Each algorithm accepts only its own key type, which
+ * prevents algorithm confusion attacks.
  *
- * @param signer null when tokens are only recognised here
+ * @param signer null if this member only verifies tokens
  */
 record JwtKeys(@Nullable JWSSigner signer, JWSVerifier verifier) {
   private static final Pattern PUBLIC_KEY_PEM =
@@ -56,21 +56,21 @@ record JwtKeys(@Nullable JWSSigner signer, JWSVerifier verifier) {
         || algorithm.equals(JWSAlgorithm.EdDSA);
   }
 
-  /** Blocks on the files. */
+  /** Loads the key files. Blocks on file I/O. */
   static JwtKeys read(JwtOptions options) throws IOException {
     try {
       return JWSAlgorithm.Family.HMAC_SHA.contains(options.algorithm())
           ? fromSecret(options)
           : fromKeyPair(options);
     } catch (GeneralSecurityException | JOSEException e) {
-      throw new IOException("keys of --auth-token: " + e.getMessage(), e);
+      throw new IOException("--auth-token: invalid key: " + e.getMessage(), e);
     }
   }
 
   private static JwtKeys fromSecret(JwtOptions options) throws IOException, JOSEException {
     Path file = options.privateKey() == null ? options.publicKey() : options.privateKey();
     if (file == null) {
-      throw new IOException("keys of --auth-token: no file with the secret");
+      throw new IOException("--auth-token: no file with the HMAC secret; set priv-key");
     }
     byte[] secret = Files.readAllBytes(file);
     return new JwtKeys(new MACSigner(secret), new MACVerifier(secret));
@@ -94,18 +94,19 @@ record JwtKeys(@Nullable JWSSigner signer, JWSVerifier verifier) {
       JWSSigner signer = privateKey instanceof EdECPrivateKey key ? new EdDsa.Signer(key) : null;
       return requireMatching(new JwtKeys(signer, new EdDsa.Verifier(ed)), privateKey, publicKey);
     }
-    throw new InvalidKeySpecException("the key doesn't fit sign-method " + algorithm);
+    throw new InvalidKeySpecException("key type does not match sign-method " + algorithm);
   }
 
   private static JwtKeys requireMatching(
       JwtKeys keys, @Nullable PrivateKey privateKey, PublicKey publicKey)
       throws GeneralSecurityException {
     if (privateKey != null && keys.signer() == null) {
-      throw new InvalidKeySpecException("the private key is of another kind than the public one");
+      throw new InvalidKeySpecException("private key and public key are of different types");
     }
-    // Else whoever signs in would be refused afterwards, and nobody could switch that off.
+    // With mismatched keys, every issued token would be rejected, including the token needed to
+    // disable authentication.
     if (privateKey != null && !KeyPairValidator.matches(privateKey, publicKey)) {
-      throw new InvalidKeySpecException("the private key doesn't belong to the public one");
+      throw new InvalidKeySpecException("private key does not match public key");
     }
     return keys;
   }
@@ -125,7 +126,7 @@ record JwtKeys(@Nullable JWSSigner signer, JWSVerifier verifier) {
       return KeyFactory.getInstance("RSA")
           .generatePublic(new RSAPublicKeySpec(rsa.getModulus(), rsa.getPublicExponent()));
     }
-    throw new InvalidKeySpecException("sign-method " + options.algorithm() + " needs pub-key");
+    throw new InvalidKeySpecException("sign-method " + options.algorithm() + " requires pub-key");
   }
 
   private static PublicKey read(Path file) throws IOException, GeneralSecurityException {
@@ -145,9 +146,9 @@ record JwtKeys(@Nullable JWSSigner signer, JWSVerifier verifier) {
       try {
         return KeyFactory.getInstance(algorithm).generatePublic(spec);
       } catch (InvalidKeySpecException notOfThisKind) {
-        // the next algorithm may fit
+        // Try the next key algorithm.
       }
     }
-    throw new InvalidKeySpecException("public key of an unknown kind in " + file);
+    throw new InvalidKeySpecException("unsupported public key type in " + file);
   }
 }

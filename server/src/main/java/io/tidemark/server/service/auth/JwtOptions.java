@@ -9,14 +9,14 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The options behind {@code --auth-token jwt,}.
+ * The options of {@code --auth-token jwt,...}.
  *
- * @param algorithm the only one that is accepted and used
- * @param publicKey PEM, to recognise tokens; may be missing for HMAC, and for RSA if there is a
+ * @param algorithm the only signing algorithm that is used and accepted
+ * @param publicKey the PEM file for verifying tokens; optional for HMAC, and for RSA if there is a
  *     private key
- * @param privateKey PEM, to issue tokens; for HMAC any file with the secret. Without it this member
- *     only recognises them
- * @param ttl time to live of an issued token
+ * @param privateKey the PEM file for signing tokens, or for HMAC a file with the secret; without
+ *     it, this member only verifies tokens
+ * @param ttl the TTL of issued tokens
  */
 record JwtOptions(
     JWSAlgorithm algorithm, @Nullable Path publicKey, @Nullable Path privateKey, Duration ttl) {
@@ -29,22 +29,23 @@ record JwtOptions(
       if (equals > 0) {
         options.put(option.substring(0, equals), option.substring(equals + 1));
       } else if (!option.equals(JwtTokenProvider.TOKEN_TYPE)) {
-        throw new IllegalArgumentException("--auth-token: not an option of jwt: " + option);
+        throw new IllegalArgumentException(
+            "--auth-token: jwt option is not of the form key=value: " + option);
       }
     }
     String method = options.remove("sign-method");
     if (method == null) {
-      throw new IllegalArgumentException("--auth-token: jwt needs sign-method");
+      throw new IllegalArgumentException("--auth-token: jwt requires sign-method");
     }
     Path publicKey = parsePath(options.remove("pub-key"));
     Path privateKey = parsePath(options.remove("priv-key"));
     String ttl = options.remove("ttl");
     if (!options.isEmpty()) {
       throw new IllegalArgumentException(
-          "--auth-token: unknown options of jwt: " + String.join(", ", options.keySet()));
+          "--auth-token: unknown jwt options: " + String.join(", ", options.keySet()));
     }
     if (publicKey == null && privateKey == null) {
-      throw new IllegalArgumentException("--auth-token: jwt needs pub-key or priv-key");
+      throw new IllegalArgumentException("--auth-token: jwt requires pub-key or priv-key");
     }
     JWSAlgorithm algorithm = JWSAlgorithm.parse(method);
     if (!JwtKeys.isSupported(algorithm)) {
@@ -62,6 +63,8 @@ record JwtOptions(
     return GoDuration.parse(text)
         .filter(ttl -> !ttl.isNegative() && !ttl.isZero())
         .orElseThrow(
-            () -> new IllegalArgumentException("--auth-token: ttl is no duration: " + text));
+            () ->
+                new IllegalArgumentException(
+                    "--auth-token: ttl is not a positive duration: " + text));
   }
 }

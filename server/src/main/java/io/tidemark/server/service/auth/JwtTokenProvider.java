@@ -28,12 +28,13 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * JSON web tokens with etcd's claims {@code username}, {@code revision} and {@code exp}. Every
- * member with the public key recognises them; the log never sees them. A token holds for the
- * revision of users and roles that it names: any change ends its rights.
+ * Issues and verifies JSON Web Tokens with etcd's claims {@code username}, {@code revision} and
+ * {@code exp}. Any member with the public key can verify a token, so tokens are not replicated
+ * through Raft. A token is valid only for its auth revision: any change to users or roles
+ * invalidates it.
  *
- * <p>A checked signature is remembered, because checking one costs as much as a small read. Bound:
- * {@value #MAX_CACHED_TOKENS} tokens; when full, all are forgotten. Thread-safe.
+ * <p>Verified tokens are cached, because verifying a signature costs as much as a small read. The
+ * cache holds at most {@value #MAX_CACHED_TOKENS} tokens and is cleared when full. Thread-safe.
  */
 final class JwtTokenProvider implements TokenProvider {
   static final String TOKEN_TYPE = "jwt";
@@ -49,10 +50,10 @@ final class JwtTokenProvider implements TokenProvider {
       new ConcurrentHashMap<>();
 
   /**
-   * What a good signature stands under.
+   * The claims of a token whose signature has been verified.
    *
-   * @param notBefore null for long ago
-   * @param expiresAt null for never
+   * @param notBefore null if the token has no {@code nbf} claim
+   * @param expiresAt null if the token never expires
    */
   private record VerifiedToken(
       AuthInfo principal, @Nullable Instant notBefore, @Nullable Instant expiresAt) {
@@ -71,7 +72,11 @@ final class JwtTokenProvider implements TokenProvider {
     this.clock = clock;
   }
 
-  /** Whether the flag asks for this kind; anything else has to be {@code simple}. */
+  /**
+   * Returns whether {@code --auth-token} selects JWT.
+   *
+   * @throws IllegalArgumentException if the token type is neither {@code jwt} nor {@code simple}
+   */
   static boolean isSelected(String flag) {
     if (flag.equals("simple") || flag.startsWith("simple,") || flag.isEmpty()) {
       return false;
@@ -79,7 +84,7 @@ final class JwtTokenProvider implements TokenProvider {
     if (flag.equals(TOKEN_TYPE) || flag.startsWith(TOKEN_TYPE + ",")) {
       return true;
     }
-    throw new IllegalArgumentException("--auth-token: unknown kind of token: " + tokenType(flag));
+    throw new IllegalArgumentException("--auth-token: unknown token type: " + tokenType(flag));
   }
 
   static JwtTokenProvider open(String flag) throws IOException {
@@ -145,7 +150,7 @@ final class JwtTokenProvider implements TokenProvider {
     try {
       token.sign(signer);
     } catch (JOSEException e) {
-      throw new IllegalStateException("a token can't be signed", e);
+      throw new IllegalStateException("failed to sign token", e);
     }
     return token.serialize();
   }
@@ -187,7 +192,7 @@ final class JwtTokenProvider implements TokenProvider {
       return UnsafeByteOperations.unsafeWrap(
           MessageDigest.getInstance("SHA-256").digest(token.getBytes(StandardCharsets.UTF_8)));
     } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every Java has SHA-256", e);
+      throw new IllegalStateException("SHA-256 is not available", e);
     }
   }
 }

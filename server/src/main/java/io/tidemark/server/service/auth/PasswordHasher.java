@@ -14,15 +14,15 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Hashes and checks passwords with bcrypt, which takes tens of milliseconds of CPU on purpose: only
- * on the threads of {@link #executor}. Half of the processors at most work on it, so that logins
- * don't starve the rest.
+ * Hashes and verifies passwords with bcrypt. bcrypt takes tens of milliseconds of CPU by design, so
+ * it must run only on {@link #executor}. That pool uses at most half of the processors, so that
+ * logins do not starve other work.
  *
- * <p>Queue bound: count; full policy: {@link java.util.concurrent.RejectedExecutionException},
- * which callers report as "too many requests".
+ * <p>The queue is bounded by task count. When it is full, the executor throws {@link
+ * java.util.concurrent.RejectedExecutionException}, which callers report as "too many requests".
  */
 final class PasswordHasher implements AutoCloseable {
-  /** bcrypt looks no further. */
+  /** bcrypt ignores input beyond this length. */
   private static final int MAX_PASSWORD_BYTES = 72;
 
   private static final int SALT_AND_HASH_LENGTH = 53;
@@ -38,7 +38,9 @@ final class PasswordHasher implements AutoCloseable {
   private final byte[] dummyHash;
 
   /**
-   * @param cost binary logarithm of the work for a new hash, 4 to 31
+   * Creates the hasher.
+   *
+   * @param cost the bcrypt cost of new hashes (log2 of the number of rounds), from 4 to 31
    */
   PasswordHasher(String member, int cost) {
     this.cost = cost;
@@ -57,23 +59,26 @@ final class PasswordHasher implements AutoCloseable {
               thread.setDaemon(true);
               return thread;
             });
-    // Salt and hash of zeros: nobody's password, and as much work as anybody's.
+    // An all-zero salt and hash matches no password, but costs as much to verify as a real hash.
     this.dummyHash =
         String.format(Locale.ROOT, "$2a$%02d$%s", cost, ".".repeat(SALT_AND_HASH_LENGTH))
             .getBytes(StandardCharsets.US_ASCII);
   }
 
-  /** The threads for this work. */
+  /** Returns the executor on which {@link #hash} and {@link #matches} must run. */
   Executor executor() {
     return executor;
   }
 
-  /** Whether bcrypt looks at all of it. */
+  /** Returns whether the password fits within bcrypt's 72-byte limit. */
   static boolean isWithinLengthLimit(String password) {
     return password.getBytes(StandardCharsets.UTF_8).length <= MAX_PASSWORD_BYTES;
   }
 
-  /** A new hash of a password that is short enough, in the text form that etcd stores. */
+  /**
+   * Returns a new salted hash in the text format that etcd stores. The password must be within the
+   * length limit.
+   */
   ByteString hash(String password) {
     byte[] bytes = password.getBytes(StandardCharsets.UTF_8);
     try {
@@ -84,10 +89,10 @@ final class PasswordHasher implements AutoCloseable {
   }
 
   /**
-   * Whether the password is the hashed one. Takes its time also for nobody, so that an answer
-   * doesn't tell whether there is such a user.
+   * Returns whether the password matches the hash. For an unknown user it verifies a dummy hash, so
+   * that the response time does not reveal whether the user exists.
    *
-   * @param hash null for nobody
+   * @param hash null if the user does not exist
    */
   boolean matches(String password, @Nullable ByteString hash) {
     byte[] bytes = password.getBytes(StandardCharsets.UTF_8);

@@ -16,12 +16,14 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
 
 /**
- * The simple tokens that this member has heard of: random letters, a dot, and the index of the log
- * entry that issued them. A token ends when it wasn't used for its time to live, with its user's
- * deletion or change of password, and when authentication is disabled.
+ * Holds the simple tokens that this member has applied, like etcd's {@code tokenSimple}. A token
+ * consists of random letters, a dot, and the index of the Raft entry that issued it. It is
+ * invalidated when it has been unused for its TTL, when its user is deleted or changes password,
+ * and when authentication is disabled.
  *
- * <p>Kept under their digests: what a look-up takes tells nothing about a token, and memory holds
- * none. Bound: {@value #MAX_TOKENS} tokens; when full, old ones go and then any. Thread-safe.
+ * <p>Tokens are stored as SHA-256 hashes, so that neither lookup timing nor a memory dump reveals
+ * them. Holds at most {@value #MAX_TOKENS} tokens; when full, it evicts expired tokens first and
+ * then arbitrary ones. Thread-safe.
  */
 final class SimpleTokenProvider implements TokenProvider, TokenListener {
   private static final int MAX_TOKENS = 200_000;
@@ -32,7 +34,7 @@ final class SimpleTokenProvider implements TokenProvider, TokenListener {
   private final LongSupplier appliedIndex;
   private final ConcurrentHashMap<ByteString, Session> sessions = new ConcurrentHashMap<>();
 
-  /** Thread: apply. */
+  /** Confined to the apply thread. */
   private int issuedSinceEviction;
 
   private static final class Session {
@@ -46,8 +48,10 @@ final class SimpleTokenProvider implements TokenProvider, TokenListener {
   }
 
   /**
-   * @param clockNanos as {@link System#nanoTime}
-   * @param appliedIndex up to which this member has applied the log
+   * Creates an empty provider.
+   *
+   * @param clockNanos a monotonic clock such as {@link System#nanoTime}
+   * @param appliedIndex supplies this member's applied index
    */
   SimpleTokenProvider(Duration ttl, LongSupplier clockNanos, LongSupplier appliedIndex) {
     this.ttlNanos = ttl.toNanos();
@@ -103,7 +107,7 @@ final class SimpleTokenProvider implements TokenProvider, TokenListener {
     sessions.clear();
   }
 
-  /** For tests. */
+  /** Visible for testing. */
   int size() {
     return sessions.size();
   }
@@ -124,7 +128,7 @@ final class SimpleTokenProvider implements TokenProvider, TokenListener {
       return UnsafeByteOperations.unsafeWrap(
           MessageDigest.getInstance("SHA-256").digest(token.getBytes(StandardCharsets.UTF_8)));
     } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every Java has SHA-256", e);
+      throw new IllegalStateException("SHA-256 is not available", e);
     }
   }
 }

@@ -3,11 +3,14 @@ package io.tidemark.server.service.auth;
 import io.tidemark.server.request.AuthenticationResult;
 import io.tidemark.statemachine.auth.AuthState;
 
-/** Recognises tokens of one kind. Any thread; never blocks. */
+/** Validates tokens of one type. Implementations are thread-safe and never block. */
 interface TokenProvider {
-  /** Whom the token stands for, or why it stands for nobody. */
+  /** Returns the token's user, or the reason why the token is invalid. */
   AuthenticationResult authenticate(String token, AuthState state);
 
-  /** Whether the token may come from a login that this member has not applied yet. */
+  /**
+   * Returns whether the token may have been issued by a Raft entry that this member has not applied
+   * yet.
+   */
   boolean isAheadOfAppliedIndex(String token);
 }

@@ -1,10 +1,10 @@
 /**
- * The {@code etcdserverpb.Auth} service, and authentication by password, token or client
+ * Implements the {@code etcdserverpb.Auth} service, and authentication by password, token or client
  * certificate.
  *
- * <p>Passwords are hashed and checked on threads of their own, never on an event loop or the apply
- * thread. Rights are no business of this package: {@code request} asks the state machine for them.
- * Used by {@code Member}'s wiring only.
+ * <p>Passwords are hashed and verified on dedicated threads, never on an event loop or the apply
+ * thread. Permission checks belong to the {@code request} package, which delegates them to the
+ * state machine. Used only by {@code Member}'s wiring.
  */
 @NullMarked
 package io.tidemark.server.service.auth;

@@ -30,8 +30,8 @@ import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 
 /**
- * {@code etcdserverpb.Cluster}: the member list and its changes. Its headers carry no revision, as
- * in etcd.
+ * Implements {@code etcdserverpb.Cluster}: the member list and membership changes. As in etcd, its
+ * response headers carry no revision.
  */
 public final class ClusterService {
   private final Authorizer authorizer;
@@ -42,11 +42,11 @@ public final class ClusterService {
   private final Config config;
 
   /**
-   * What this member's flags say about changes.
+   * The settings for membership changes.
    *
-   * @param clusterToken the cluster token, part of new members' ids
-   * @param strictReconfigCheck refuse changes that could lose the quorum
-   * @param maxLearners non-voting members at a time
+   * @param clusterToken the cluster token, an input to the IDs of new members
+   * @param strictReconfigCheck whether to reject changes that could cause a loss of quorum
+   * @param maxLearners the maximum number of learners in the cluster
    */
   public record Config(String clusterToken, boolean strictReconfigCheck, int maxLearners) {}
 
@@ -133,7 +133,7 @@ public final class ClusterService {
         responder);
   }
 
-  /** Root's calls look at the caller first. */
+  /** Checks for the root role before the leader validates the change. */
   private void changeMembers(MemberChange change, Responder responder) {
     EtcdError rejection = authorizer.requireLeader().check(responder.headers());
     if (rejection != null) {

@@ -1,8 +1,9 @@
 /**
- * The {@code etcdserverpb.Cluster} service: lists, adds, updates, promotes and removes members.
+ * Implements the {@code etcdserverpb.Cluster} service, which lists, adds, updates, promotes and
+ * removes members.
  *
- * <p>Decides nothing that members have to agree on. {@code Member} is the only user. Callbacks run
- * on event loops and don't block.
+ * <p>Decisions that all members must agree on are made in the state machine, not here. Used only by
+ * {@code Member}. Callbacks run on event loops and do not block.
  */
 @NullMarked
 package io.tidemark.server.service.cluster;

@@ -4,7 +4,10 @@ import io.grpc.Status;
 import io.tidemark.server.rpc.Responder;
 import java.util.concurrent.CompletionException;
 
-/** Ends a call of these services. Whatever went wrong, the code is UNKNOWN and the text says it. */
+/**
+ * Fails a Lock or Election call. The status code is always UNKNOWN, and the message gives the
+ * cause.
+ */
 final class CallRejectedException extends RuntimeException {
   private static final long serialVersionUID = 1;
 
@@ -12,7 +15,10 @@ final class CallRejectedException extends RuntimeException {
     super(message, null, false, false);
   }
 
-  /** Tells the client why its call failed. */
+  /**
+   * Fails the call with the exception's message, or with an internal error if the exception is of
+   * another type.
+   */
   static void report(Responder responder, Throwable failure) {
     Throwable cause =
         failure instanceof CompletionException && failure.getCause() != null

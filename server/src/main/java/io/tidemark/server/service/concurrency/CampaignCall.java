@@ -11,7 +11,10 @@ import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.rpc.Responder;
 import java.util.concurrent.CompletableFuture;
 
-/** One call of Campaign: stands in the queue with a value, and answers as the leader. */
+/**
+ * One Campaign call. Enqueues the candidate's key and value, and responds once the candidate is the
+ * leader.
+ */
 final class CampaignCall extends WaiterCall {
   private final CampaignRequest request;
 

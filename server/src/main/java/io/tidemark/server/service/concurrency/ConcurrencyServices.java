@@ -12,13 +12,13 @@ import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.service.lease.LeaseGrantFactory;
 import io.tidemark.statemachine.request.AdmissionValidator;
 
-/** Builds the lock and the election service of a member. */
+/** Creates and owns a member's Lock and Election services. */
 public final class ConcurrencyServices implements AutoCloseable {
   private final LockService lock;
   private final ElectionService election;
   private final WaiterRegistry waiters = new WaiterRegistry();
 
-  /** The parts of a member that stand in for a client's calls. */
+  /** The member components that these services use to issue requests on a client's behalf. */
   public record Dependencies(
       Authorizer authorizer,
       BackendQuota quota,
@@ -46,7 +46,7 @@ public final class ConcurrencyServices implements AutoCloseable {
     election.register(methodRegistry);
   }
 
-  /** Ends the calls that wait for their turn. To be closed before the replica. */
+  /** Fails all waiting Lock and Campaign calls. Must be called before the replica is closed. */
   @Override
   public void close() {
     waiters.close();

@@ -23,7 +23,7 @@ import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.rpc.Responder;
 import java.util.concurrent.CompletableFuture;
 
-/** {@code v3electionpb.Election}. */
+/** Implements {@code v3electionpb.Election}. */
 final class ElectionService {
   static final String NOT_LEADER = "election: not leader";
   private static final String NO_LEADER = "election: no leader";
@@ -122,7 +122,10 @@ final class ElectionService {
                         .build()));
   }
 
-  /** Sets the value of a key that is still the one that was put into the queue. */
+  /**
+   * Updates a candidate's value if its key still has the original create revision. The future fails
+   * with "election: not leader" otherwise.
+   */
   static CompletableFuture<TxnResponse> proclaim(
       LocalKvClient client, LeaderKey leader, long lease, ByteString value) {
     TxnRequest request =

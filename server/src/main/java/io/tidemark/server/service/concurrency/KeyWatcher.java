@@ -13,8 +13,9 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One watch at a time on keys of a queue. What comes is handed over on a read thread, one message
- * after the other; after {@link #stop} nothing comes any more. Any thread may call.
+ * Runs at most one watch at a time on the keys of a wait queue. Messages are delivered to the
+ * listener sequentially on a read thread, and no further message is polled after {@link #stop}.
+ * Thread-safe.
  */
 final class KeyWatcher implements AutoCloseable {
   private final LocalKvClient client;
@@ -23,7 +24,7 @@ final class KeyWatcher implements AutoCloseable {
   private final BooleanSupplier isReady;
   private final AtomicBoolean pollScheduled = new AtomicBoolean();
 
-  /** Held while messages are handed over. */
+  /** Serializes the delivery of messages to the listener. */
   private final Object deliveryLock = new Object();
 
   @GuardedBy("this")
@@ -33,11 +34,11 @@ final class KeyWatcher implements AutoCloseable {
   private boolean closed;
 
   /**
-   * A watch on nothing yet.
+   * Creates a watcher with no active watch.
    *
-   * @param authorizer a watch that it cancels is reported as lost
-   * @param isReady whether another message may be handed over; when it may again, call {@link
-   *     #resume}
+   * @param authorizer authorizes the watch; a watch that it cancels is reported as lost
+   * @param isReady whether the listener can accept another message (backpressure); call {@link
+   *     #resume} when it becomes true again
    */
   KeyWatcher(
       LocalKvClient client,
@@ -50,19 +51,22 @@ final class KeyWatcher implements AutoCloseable {
     this.isReady = isReady;
   }
 
-  /** Thread: a read thread. */
+  /** Receives the watch's messages on a read thread. */
   interface Listener {
-    /** Something happened to the keys. The watch goes on until it is stopped. */
+    /** Called when watched keys have changed. The watch continues until it is stopped. */
     void onEvents(List<EncodedEvent> events);
 
-    /** The watch has lost its place: read the keys again and watch from there. */
+    /**
+     * Called when the watch was compacted or has failed. The listener must read the keys again and
+     * start a new watch.
+     */
     void onWatchLost();
 
-    /** The member has too many watches. */
+    /** Called when the watch was rejected because the member has too many watches. */
     void onRejected(CallRejectedException cause);
   }
 
-  /** Watches from a revision on, in place of what was watched before. */
+  /** Replaces the active watch with one that starts at {@code fromRevision}. */
   synchronized void start(KeyRange range, long fromRevision, boolean deletesOnly) {
     stop();
     if (closed) {
@@ -74,7 +78,7 @@ final class KeyWatcher implements AutoCloseable {
     opened.create(new WatchSpec(range, fromRevision, 0, false, deletesOnly, false, false, false));
   }
 
-  /** Ends the present watch, if there is one. */
+  /** Cancels the active watch, if any. */
   synchronized void stop() {
     if (stream != null) {
       stream.close();
@@ -82,14 +86,14 @@ final class KeyWatcher implements AutoCloseable {
     }
   }
 
-  /** Ends it for good. */
+  /** Cancels the active watch and prevents new ones. */
   @Override
   public synchronized void close() {
     closed = true;
     stop();
   }
 
-  /** Hands over what waits. */
+  /** Resumes the delivery of queued messages. */
   void resume() {
     schedulePoll();
   }

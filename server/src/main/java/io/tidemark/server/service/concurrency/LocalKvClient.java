@@ -29,11 +29,16 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a client of the member would do, without the client, and with no other rights than his who
- * called. Futures fail with {@link CallRejectedException}. Any thread; nothing here blocks.
+ * An in-process KV and lease client that acts with the permissions of the user who made the Lock or
+ * Election call. Comparable to etcd's {@code v3client}.
+ *
+ * <p>Futures fail with {@link CallRejectedException}. Thread-safe; only {@link #serializableRange}
+ * blocks.
  */
 final class LocalKvClient {
-  /** For callers without a lease: theirs lives so long, and nobody renews it. */
+  /**
+   * The TTL of the lease that is granted for a request without one. That lease is never renewed.
+   */
   private static final long DEFAULT_SESSION_TTL_SECONDS = 60;
 
   private final ConcurrencyServices.Dependencies dependencies;
@@ -42,12 +47,15 @@ final class LocalKvClient {
   private final ReadHandler readHandler;
   private final @Nullable Responder call;
 
-  /** Who was last let through; null before the first step that writes. */
+  /** The user of the last authorized write; null before the first write. */
   private volatile @Nullable AuthInfo lastAuthInfo;
 
   /**
-   * @param executor where queues are read; refuses nothing
-   * @param call whose caller takes the steps; null before anybody calls
+   * Creates a client.
+   *
+   * @param executor runs the reads; must not reject tasks
+   * @param call the call whose credentials are used; null for the template on which {@link
+   *     #forCall} is invoked
    */
   LocalKvClient(
       ConcurrencyServices.Dependencies dependencies, Executor executor, @Nullable Responder call) {
@@ -58,12 +66,12 @@ final class LocalKvClient {
     this.call = call;
   }
 
-  /** The steps of one call. */
+  /** Returns a client that uses the credentials of the given call. */
   LocalKvClient forCall(Responder responder) {
     return new LocalKvClient(dependencies, executor, responder);
   }
 
-  /** The lease itself, or a new one for none. */
+  /** Returns {@code lease}, or grants a new lease if it is 0. */
   CompletableFuture<Long> leaseOrGrant(long lease) {
     if (lease != 0) {
       return CompletableFuture.completedFuture(lease);
@@ -86,12 +94,15 @@ final class LocalKvClient {
               try {
                 return TxnResponse.parseFrom(success.response());
               } catch (InvalidProtocolBufferException e) {
-                throw new IllegalStateException("a response of our own making is unreadable", e);
+                throw new IllegalStateException("failed to parse locally generated TxnResponse", e);
               }
             });
   }
 
-  /** The revision of the delete, or the present one if there was nothing to delete. */
+  /**
+   * Deletes a key. The future yields the revision of the deletion, or the current revision if the
+   * key did not exist.
+   */
   CompletableFuture<Long> delete(ByteString key) {
     DeleteRangeRequest request = WaitQueueKeys.delete(key);
     return execute(
@@ -102,9 +113,9 @@ final class LocalKvClient {
   }
 
   /**
-   * Gives up what an earlier step took. It isn't asked again who calls: the credentials may have
-   * run out since, and whoever waits behind would wait for the lease's end. Completes with the
-   * log's first answer; it may take more than one.
+   * Proposes a transaction that deletes a waiter's key, and retries it if necessary. The call is
+   * not authenticated again: its credentials may have expired, and later waiters would then be
+   * blocked until the lease expires. The future completes after the first attempt.
    */
   CompletableFuture<Void> cleanUp(TxnRequest request) {
     Command command = new Command.Txn(request);
@@ -113,7 +124,10 @@ final class LocalKvClient {
         .start();
   }
 
-  /** Under the users and roles of now, which the log looks at. */
+  /**
+   * Attaches the last authorized user with the current auth revision, which the state machine
+   * checks on apply.
+   */
   private Command withLastAuthInfo(Command command) {
     AuthInfo authInfo = lastAuthInfo;
     return authInfo == null || authInfo.isAnonymous()
@@ -123,7 +137,7 @@ final class LocalKvClient {
             command);
   }
 
-  /** A linearizable range. */
+  /** Performs a linearizable range read. */
   CompletableFuture<RangeResponse> range(RangeRequest request) {
     CompletableFuture<RangeResponse> response = new CompletableFuture<>();
     Futures.logFailure(
@@ -148,7 +162,10 @@ final class LocalKvClient {
         });
   }
 
-  /** A range of this member's newest state. Thread: a read thread; blocks on disk. */
+  /**
+   * Reads a range from this member's latest applied state. Blocks on disk I/O, so it must run on a
+   * read thread.
+   */
   RangeResponse serializableRange(RangeRequest request) {
     RequiredPermission required = permissionChecker -> permissionChecker.checkRange(request);
     ReadHandler.AuthorizedView authorized =
@@ -161,17 +178,17 @@ final class LocalKvClient {
     try (ReadView view = allowed) {
       return RangeResponse.parseFrom(KvReader.rangeResponse(view, request));
     } catch (InvalidProtocolBufferException e) {
-      throw new IllegalStateException("a response of our own making is unreadable", e);
+      throw new IllegalStateException("failed to parse locally generated RangeResponse", e);
     }
   }
 
-  /** Authorizes watches whose events are sent to the client. */
+  /** Returns the authorizer for watches whose events are sent to the client. */
   StreamAuthorizer streamAuthorizer() {
     return new StreamAuthorizer(
         dependencies.authorizer(), requireCall().headers(), requireCall().attributes());
   }
 
-  /** Where queues are read. */
+  /** Returns the executor for wait queue reads. */
   Executor executor() {
     return executor;
   }
@@ -181,10 +198,10 @@ final class LocalKvClient {
   }
 
   /**
-   * What became of a command that passes by the same checks as a client's own.
+   * Proposes a command after the same quota, validation and permission checks as a client request.
    *
-   * @param cost what it may add to the store
-   * @param validationError what is wrong with the request, or null
+   * @param cost the estimated quota cost in bytes
+   * @param validationError the error from request validation, or null
    */
   private CompletableFuture<CommandResult.Success> execute(
       Command command, long cost, @Nullable EtcdError validationError) {
@@ -199,7 +216,10 @@ final class LocalKvClient {
         : authorizeAndPropose(command);
   }
 
-  /** Only behind a barrier is a right known to be missing. */
+  /**
+   * Rejects a command only after a read barrier, because this member may not have applied a
+   * recently granted permission.
+   */
   private CompletableFuture<CommandResult.Success> authorizeAndPropose(Command command) {
     RequiredPermission required = RequiredPermission.forCommand(command);
     AuthorizationResult authorization =
@@ -242,7 +262,7 @@ final class LocalKvClient {
 
   private Responder requireCall() {
     if (call == null) {
-      throw new IllegalStateException("steps without a caller");
+      throw new IllegalStateException("client is not bound to a call; use forCall()");
     }
     return call;
   }
@@ -253,7 +273,7 @@ final class LocalKvClient {
 
   private static final ResultExtractor RESULT_EXTRACTOR = new ResultExtractor();
 
-  /** Gives what was done, or throws what keeps it from being done. */
+  /** Returns the result of a successful proposal, or throws {@link CallRejectedException}. */
   private static final class ResultExtractor
       implements ProposalResult.Visitor<CommandResult.Success>,
           CommandResult.Visitor<CommandResult.Success> {

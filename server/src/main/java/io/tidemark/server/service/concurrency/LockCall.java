@@ -9,7 +9,7 @@ import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.rpc.Responder;
 import java.util.concurrent.CompletableFuture;
 
-/** One call of Lock: stands in the queue, and answers as the owner. */
+/** One Lock call. Enqueues the waiter's key, and responds once the waiter owns the lock. */
 final class LockCall extends WaiterCall {
   private final LockRequest request;
 

@@ -11,7 +11,7 @@ import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.rpc.Responder;
 
-/** {@code v3lockpb.Lock}. */
+/** Implements {@code v3lockpb.Lock}. */
 final class LockService {
   private final RequireLeaderCheck requireLeader;
   private final LocalKvClient client;

@@ -16,12 +16,12 @@ import io.tidemark.watch.model.EncodedEvent;
 import java.util.List;
 
 /**
- * One call of Observe: tells the leader's value and each new one, then those of its successor,
- * until the client goes away.
+ * One Observe call. Streams the values of the election's leader and its successors until the client
+ * disconnects.
  *
- * <p>While nobody leads it watches the whole queue for the first key, else only the leader's. Every
- * step runs on a read thread, one after the other. A client that reads slowly holds up nothing but
- * its own watch, which waits while the transport has no room.
+ * <p>While there is no leader, the call watches the whole prefix for the first key; otherwise it
+ * watches only the leader's key. All steps run sequentially on read threads. Backpressure from a
+ * slow client pauses only this call's watch.
  */
 final class ObserveCall implements KeyWatcher.Listener, LeaderLossMonitor.TerminableStream {
   private final LocalKvClient client;
@@ -133,7 +133,7 @@ final class ObserveCall implements KeyWatcher.Listener, LeaderLossMonitor.Termin
     try {
       return Event.parseFrom(encoded.bytes());
     } catch (InvalidProtocolBufferException e) {
-      throw new IllegalStateException("an event of our own making is unreadable", e);
+      throw new IllegalStateException("failed to parse locally generated watch event", e);
     }
   }
 }

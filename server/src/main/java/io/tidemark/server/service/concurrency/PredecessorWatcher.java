@@ -9,11 +9,12 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A place in a queue. Watches the one key that stands before it, and looks again when that is gone:
- * so whoever leaves the queue wakes one other, however many wait.
+ * Waits until a waiter's key is the oldest in its queue, like etcd's {@code waitDeletes}. It
+ * watches only the immediate predecessor and checks again when that key is deleted, so each
+ * deletion wakes one waiter and there is no thundering herd.
  *
- * <p>This member's own state is enough: it holds the key that waits, so also every older one, and
- * shows nothing deleted that isn't.
+ * <p>Serializable reads are sufficient. This member has applied the waiter's key and therefore all
+ * older keys, and a stale read never shows a live key as deleted.
  */
 final class PredecessorWatcher implements KeyWatcher.Listener, AutoCloseable {
   private final LocalKvClient client;
@@ -31,9 +32,10 @@ final class PredecessorWatcher implements KeyWatcher.Listener, AutoCloseable {
   }
 
   /**
-   * Takes a place.
+   * Starts waiting.
    *
-   * @param createRevision the create revision of the key that waits; this member has applied it
+   * @param createRevision the create revision of the waiter's key, which this member must have
+   *     applied
    */
   static PredecessorWatcher start(LocalKvClient client, ByteString prefix, long createRevision) {
     PredecessorWatcher watcher = new PredecessorWatcher(client, prefix, createRevision);
@@ -41,7 +43,10 @@ final class PredecessorWatcher implements KeyWatcher.Listener, AutoCloseable {
     return watcher;
   }
 
-  /** Completes when no older key is left, or fails with {@link CallRejectedException}. */
+  /**
+   * Returns a future that completes when no older key remains, or fails with {@link
+   * CallRejectedException}.
+   */
   CompletableFuture<Void> whenFirst() {
     return noPredecessor;
   }
@@ -62,7 +67,7 @@ final class PredecessorWatcher implements KeyWatcher.Listener, AutoCloseable {
     noPredecessor.completeExceptionally(cause);
   }
 
-  /** Gives the place up. */
+  /** Stops waiting. Does not delete the waiter's key. */
   @Override
   public void close() {
     keyWatcher.close();

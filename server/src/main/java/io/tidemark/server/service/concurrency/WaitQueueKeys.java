@@ -9,21 +9,24 @@ import io.tidemark.api.etcdserverpb.RequestOp;
 import io.tidemark.api.etcdserverpb.TxnRequest;
 import io.tidemark.api.etcdserverpb.TxnResponse;
 
-/** How the keys of a queue are called, and the requests about them. */
+/**
+ * Builds the keys and requests of a lock or election wait queue. A waiter's key is {@code
+ * name/<lease ID in hex>}, and waiters are ordered by create revision.
+ */
 final class WaitQueueKeys {
   private WaitQueueKeys() {}
 
-  /** Where the keys of a queue begin. */
+  /** Returns the key prefix of a queue. */
   static ByteString prefix(ByteString name) {
     return name.concat(ByteString.copyFromUtf8("/"));
   }
 
-  /** The key of a lease in a queue; a negative id has a minus sign, as Go prints it. */
+  /** Returns a lease's key in a queue. A negative lease ID has a minus sign, as in Go. */
   static ByteString key(ByteString name, long lease) {
     return prefix(name).concat(ByteString.copyFromUtf8(Long.toString(lease, 16)));
   }
 
-  /** The key of the longest waiting. */
+  /** Returns a request for the oldest key under the prefix. */
   static RangeRequest firstCreate(ByteString prefix) {
     return prefixRange(prefix)
         .setLimit(1)
@@ -32,7 +35,7 @@ final class WaitQueueKeys {
         .build();
   }
 
-  /** The youngest key that is older than a revision. */
+  /** Returns a request for the newest key that was created before {@code revision}. */
   static RangeRequest lastCreateBefore(ByteString prefix, long revision) {
     return prefixRange(prefix)
         .setLimit(1)
@@ -42,7 +45,6 @@ final class WaitQueueKeys {
         .build();
   }
 
-  /** One key. */
   static RangeRequest get(ByteString key) {
     return RangeRequest.newBuilder().setKey(key).build();
   }
@@ -51,7 +53,7 @@ final class WaitQueueKeys {
     return DeleteRangeRequest.newBuilder().setKey(key).build();
   }
 
-  /** The end of the range of keys with a prefix, which ends in a slash. */
+  /** Returns the range end for a prefix that ends in a slash. */
   static ByteString prefixEnd(ByteString prefix) {
     int last = prefix.size() - 1;
     return prefix
@@ -60,10 +62,10 @@ final class WaitQueueKeys {
   }
 
   /**
-   * Stands at the end of the queue, unless the key of the lease stands there already: then gets it,
-   * and writes it again as it is. So whoever joined with this lease before can tell that the place
-   * isn't his to give up any more, however late he wakes. In both cases gets the queue's oldest key
-   * as well, without its value.
+   * Returns the transaction that appends the lease's key to the queue. If the key already exists,
+   * the transaction reads it and rewrites it unchanged. The new mod revision prevents a delayed
+   * cleanup by an earlier call with the same lease from deleting the key. Both branches also read
+   * the queue's oldest key, without its value.
    */
   static TxnRequest enqueueTxn(ByteString name, ByteString value, long lease) {
     ByteString key = key(name, lease);
@@ -84,12 +86,15 @@ final class WaitQueueKeys {
         .build();
   }
 
-  /** Whether the key of a create revision was the oldest of the queue when it joined. */
+  /**
+   * Returns whether the key created at {@code revision} was the oldest in the queue when it was
+   * enqueued.
+   */
   static boolean isFirst(TxnResponse enqueued, long revision) {
     return enqueued.getResponses(1).getResponseRange().getKvs(0).getCreateRevision() == revision;
   }
 
-  /** Holds if the key was created at a revision; 0 for a key that isn't there. */
+  /** Returns a comparison of the key's create revision, which is 0 for a missing key. */
   static Compare createRevisionEquals(ByteString key, long revision) {
     return Compare.newBuilder()
         .setTarget(Compare.CompareTarget.CREATE)
@@ -99,7 +104,9 @@ final class WaitQueueKeys {
         .build();
   }
 
-  /** Deletes a key, unless it was written after that revision. */
+  /**
+   * Returns a transaction that deletes the key only if its mod revision is still {@code revision}.
+   */
   static TxnRequest deleteIfUnmodifiedTxn(ByteString key, long revision) {
     return TxnRequest.newBuilder()
         .addCompare(

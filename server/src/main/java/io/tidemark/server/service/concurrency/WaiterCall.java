@@ -11,13 +11,13 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A call that stands in a queue until its turn comes. When the call ends before that, whoever ended
- * it, its place is given up and its key is deleted.
+ * Base class for Lock and Campaign calls, which wait in a queue until their key is the oldest. If
+ * the call ends earlier for any reason, its key is deleted.
  *
- * <p>All calls with one lease have one key. So a call that ends before it has begun to wait leaves
- * the key of a client's lease alone: the client may hold the lock by it, or wait in another call.
- * Only the call that wrote the key last gives it up; if that one ended early, the key stays until
- * its lease ends.
+ * <p>All calls with the same lease share one key. A call that uses a client's lease and ends before
+ * it starts waiting therefore leaves the key in place: the client may hold the lock with that key,
+ * or be waiting in another call. Only the call that last wrote the key can delete it; if that call
+ * ended early, the key remains until the lease expires.
  */
 abstract class WaiterCall {
   final LocalKvClient client;
@@ -25,17 +25,20 @@ abstract class WaiterCall {
   final Responder responder;
   final ByteString name;
 
-  /** Whether the lease is the client's, and not made for this call alone. */
+  /** Whether the client supplied the lease, so that other calls may use the same key. */
   private final boolean sharesKey;
 
-  /** What ends the stay in the queue; null before it began and after it ended well. */
+  /**
+   * The state needed to leave the queue; null before the key is enqueued and after the call has
+   * succeeded or been dequeued.
+   */
   @GuardedBy("this")
   private @Nullable QueueEntry entry;
 
   /**
-   * Doesn't stand anywhere yet.
+   * Creates a call that is not yet enqueued.
    *
-   * @param lease the one that the client names; 0 for none
+   * @param lease the lease ID from the request, or 0 for none
    */
   WaiterCall(
       LocalKvClient client,
@@ -51,9 +54,10 @@ abstract class WaiterCall {
   }
 
   /**
-   * Where the key stands.
+   * The call's entry in the queue.
    *
-   * @param predecessorWatcher null while nothing is waited for
+   * @param cleanupTxn deletes the call's key
+   * @param predecessorWatcher null until the call starts waiting
    */
   private record QueueEntry(
       TxnRequest cleanupTxn, @Nullable PredecessorWatcher predecessorWatcher) {}
@@ -61,7 +65,7 @@ abstract class WaiterCall {
   abstract CompletableFuture<Void> run();
 
   /**
-   * Takes a place in the queue and waits there.
+   * Enqueues the call and starts waiting.
    *
    * @param onDone called once the call has ended
    */
@@ -82,19 +86,19 @@ abstract class WaiterCall {
   }
 
   /**
-   * Notes that the key stands in the queue.
+   * Records that the key is in the queue.
    *
-   * @param modRevision the revision at which this call wrote it
+   * @param modRevision the revision at which this call wrote the key
    */
   final synchronized void markEnqueued(ByteString key, long modRevision) {
     entry = new QueueEntry(WaitQueueKeys.deleteIfUnmodifiedTxn(key, modRevision), null);
   }
 
   /**
-   * Waits until no older key is left, and gets the key then.
+   * Waits until no older key remains, then reads the call's own key.
    *
-   * @param keyDeletedMessage why the call fails if its lease has ended meanwhile, and the key with
-   *     it
+   * @param keyDeletedMessage the error message if the key has been deleted meanwhile, for example
+   *     by lease expiry
    */
   final CompletableFuture<RangeResponse> awaitPredecessors(
       ByteString key, long revision, String keyDeletedMessage) {
@@ -123,7 +127,11 @@ abstract class WaiterCall {
     return found;
   }
 
-  /** The key stays: the call ends well. False if nobody waits for the answer any more. */
+  /**
+   * Cancels the cleanup of the key, because the call is about to succeed.
+   *
+   * @return false if the call has already ended or been dequeued
+   */
   final boolean tryKeepKey() {
     if (responder.isDone()) {
       var unused = dequeue();
@@ -136,7 +144,10 @@ abstract class WaiterCall {
     }
   }
 
-  /** Gives the place up, if there is one. Completes when the log has heard of it. */
+  /**
+   * Leaves the queue if the call is in it. The future completes after the first attempt to delete
+   * the key.
+   */
   final CompletableFuture<Void> dequeue() {
     QueueEntry removed;
     synchronized (this) {

@@ -7,15 +7,16 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * What calls that stand in queues have to read. However many are woken together, they take few
- * places on the threads for long reads, and none is refused: it would lose its place in the queue.
- * Holds one task at most for each open call, and those are bounded, and for each place that is
- * being given up. Any thread.
+ * Runs the reads of Lock and Election calls on a few scan threads, however many waiters wake at the
+ * same time. It never rejects a task, because the waiter would lose its position in the queue.
+ *
+ * <p>The task queue holds at most one task per open call, whose number is bounded, and one per
+ * pending key cleanup. Thread-safe.
  */
 final class WaiterExecutor implements Executor {
   private static final int MAX_WORKERS = 2;
 
-  /** Then others get the thread. */
+  /** After this many tasks, a worker yields its thread to other scans. */
   private static final int MAX_TASKS_PER_DRAIN = 64;
 
   private final Executor delegate;
@@ -23,7 +24,9 @@ final class WaiterExecutor implements Executor {
   private final AtomicInteger activeWorkers = new AtomicInteger();
 
   /**
-   * @param delegate refuses nothing until the member stops
+   * Creates the executor.
+   *
+   * @param delegate must not reject tasks until the member stops
    */
   WaiterExecutor(Executor delegate) {
     this.delegate = delegate;
@@ -56,7 +59,8 @@ final class WaiterExecutor implements Executor {
       }
     } finally {
       activeWorkers.decrementAndGet();
-      // Also for those that came after the last look, when no further turn was to be had.
+      // This also covers tasks that were added after the last poll, while all worker slots were
+      // taken.
       if (!queue.isEmpty()) {
         scheduleDrain();
       }

@@ -10,14 +10,14 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Gives up a place in a queue, and doesn't rest until the log has decided about that: a key that
- * stayed there because nobody led for a moment would stop all behind it for as long as its lease is
- * renewed. The command may come to the log late, and more than once, so it has to name the revision
- * at which the key was written.
+ * Deletes a waiter's key, retrying until the command has a definite result. A key left behind
+ * during a brief loss of the leader would block all later waiters for as long as its lease is
+ * renewed. The command may be applied late or more than once, so it must compare the key's mod
+ * revision.
  *
- * @param proposer proposes a command, and never fails
- * @param retryExecutor where it is proposed again, after a while
- * @param command made anew each time
+ * @param proposer proposes a command; its future never completes exceptionally
+ * @param retryExecutor runs retries after a delay
+ * @param command builds the command for each attempt
  */
 record WaiterKeyCleanup(
     Function<Command, CompletableFuture<ProposalResult>> proposer,
@@ -32,7 +32,7 @@ record WaiterKeyCleanup(
     RETRY_LATER
   }
 
-  /** Completes with the log's first answer, whatever that is. */
+  /** Proposes the command. The future completes after the first attempt, whatever its result. */
   CompletableFuture<Void> start() {
     return proposer.apply(command.get()).thenAccept(result -> proceed(result.accept(this)));
   }
@@ -64,7 +64,7 @@ record WaiterKeyCleanup(
     return retryUnlessStopped(unknown.error());
   }
 
-  /** A member that stops lets the place be: its lease ends without it. */
+  /** A stopping member abandons the cleanup; the key is deleted when its lease expires. */
   private RetryDecision retryUnlessStopped(EtcdError error) {
     return error == EtcdError.STOPPED ? RetryDecision.STOP : RetryDecision.RETRY_LATER;
   }
@@ -74,7 +74,10 @@ record WaiterKeyCleanup(
     return RetryDecision.STOP;
   }
 
-  /** Users and roles may have changed on the way, and the entry may have been too full. */
+  /**
+   * Retries if the auth revision changed while the command was in flight, or if its Raft entry
+   * exceeded the apply budget.
+   */
   @Override
   public RetryDecision rejected(CommandResult.Rejected rejected) {
     EtcdError error = rejected.error();

@@ -7,8 +7,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The calls of this member that stand in queues. Their keys may live on without the member, and
- * would stop all behind them until their leases end. Any thread.
+ * Tracks this member's waiting Lock and Campaign calls, so that their keys can be deleted on
+ * shutdown. The keys would otherwise outlive the member and block later waiters until their leases
+ * expire. Thread-safe.
  */
 final class WaiterRegistry implements AutoCloseable {
   private static final long CLEANUP_TIMEOUT_MILLIS = 300;
@@ -26,8 +27,8 @@ final class WaiterRegistry implements AutoCloseable {
   }
 
   /**
-   * Gives up the places of all that wait, and then sends their clients to another member. Blocks
-   * until the log has decided, for a moment at most.
+   * Deletes the keys of all waiting calls, then fails the calls with "server stopped" so that their
+   * clients retry on another member. Blocks for at most {@value #CLEANUP_TIMEOUT_MILLIS} ms.
    */
   @Override
   public void close() {

@@ -1,9 +1,9 @@
 /**
- * The {@code v3lockpb.Lock} and {@code v3electionpb.Election} services, built from keys attached to
- * leases like etcd's client-side concurrency package.
+ * Implements the {@code v3lockpb.Lock} and {@code v3electionpb.Election} services with keys
+ * attached to leases, like etcd's client-side {@code concurrency} package.
  *
- * <p>Over the member's own reads, writes and watches; knows nothing that a client could not do. A
- * caller that waits takes no thread: the watch dispatcher and the read threads move it on.
+ * <p>The services use only reads, writes and watches that a client could also issue. A waiting call
+ * does not occupy a thread; the watch dispatcher and the read threads drive it.
  */
 @NullMarked
 package io.tidemark.server.service.concurrency;

@@ -27,14 +27,14 @@ import io.tidemark.server.rpc.Responder;
 import java.util.List;
 
 /**
- * {@code tidemarkpb.Console}. Reads are this member's own, never behind a barrier: whoever looks at
- * a member wants to see that member.
+ * Implements {@code tidemarkpb.Console}. Reads are serializable by design, because the console
+ * shows the state of the member that it is connected to.
  */
 public final class ConsoleService {
   private static final int MAX_VERSIONS = 100;
   private static final int DEFAULT_VERSIONS = 20;
 
-  /** Versions of a key may be large; an answer stays near this size. */
+  /** A soft limit on the size of a History response, because values may be large. */
   private static final int MAX_HISTORY_BYTES = 4 << 20;
 
   private static final ByteString FIRST_KEY = ByteString.copyFrom(new byte[] {0});
@@ -65,7 +65,7 @@ public final class ConsoleService {
         .add(ConsoleGrpc.getHistoryMethod(), HistoryRequest.parser(), this::history);
   }
 
-  /** Some user sees figures; only root sees which keys are watched. */
+  /** Any authenticated user may see the metrics, but only root may see which keys are watched. */
   private void members(MembersRequest request, Responder responder) {
     authorizer.authorizeThen(
         responder,
@@ -100,8 +100,9 @@ public final class ConsoleService {
       return;
     }
     if (!request.getAfter().isEmpty() && !request.getAfter().startsWith(request.getPrefix())) {
-      // It would go on among keys that nobody asked the caller's right for.
-      responder.fail(Status.INVALID_ARGUMENT.withDescription("console: after is not below prefix"));
+      // Otherwise the scan would start outside the range for which the permission is checked.
+      responder.fail(
+          Status.INVALID_ARGUMENT.withDescription("console: after does not start with prefix"));
       return;
     }
     KeyRange range = KeyRange.prefix(request.getPrefix());
@@ -158,7 +159,9 @@ public final class ConsoleService {
     return response.build();
   }
 
-  /** A wish within bounds; 0 and what looks negative stand for the default. */
+  /**
+   * Returns the requested limit capped at {@code maxLimit}, or the default if it is 0 or negative.
+   */
   static int clampLimit(int requested, int defaultLimit, int maxLimit) {
     return requested <= 0 ? defaultLimit : Math.min(requested, maxLimit);
   }

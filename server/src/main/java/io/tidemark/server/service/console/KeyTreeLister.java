@@ -10,9 +10,9 @@ import io.tidemark.mvcc.model.KeyRange;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One level of a key space that knows no levels: keys that go on behind a separator stand for a
- * folder. Folders are skipped by seeking, so that the cost follows what is shown, not what is
- * stored. One thread.
+ * Lists one level of the flat key space as a directory tree. Keys that contain the separator after
+ * the prefix are grouped into a folder. The lister seeks past each folder, so the cost depends on
+ * the size of the result, not of the store. Not thread-safe.
  */
 final class KeyTreeLister {
   private static final int MAX_CHILDREN = 1000;
@@ -25,7 +25,7 @@ final class KeyTreeLister {
   private final int limit;
   private final ChildrenResponse.Builder response = ChildrenResponse.newBuilder();
 
-  /** Where to go on; null when there is nothing left. */
+  /** The key at which the scan resumes; null when the scan is complete. */
   private @Nullable ByteString nextKey;
 
   private KeyTreeLister(ReadView view, ChildrenRequest request) {
@@ -39,10 +39,11 @@ final class KeyTreeLister {
   }
 
   /**
-   * What the request asks for, without a header. Its {@code after} must be below its prefix, if
-   * there is one: reading goes on behind it.
+   * Returns the response without a header. If the request has {@code after}, it must start with the
+   * prefix, and the listing resumes after it.
    *
-   * @throws io.tidemark.mvcc.model.RevisionException if its revision is compacted or in the future
+   * @throws io.tidemark.mvcc.model.RevisionException if the requested revision is compacted or in
+   *     the future
    */
   static ChildrenResponse.Builder list(ReadView view, ChildrenRequest request) {
     KeyTreeLister lister = new KeyTreeLister(view, request);
@@ -90,7 +91,7 @@ final class KeyTreeLister {
     return false;
   }
 
-  /** The smallest key that can belong to the next child. */
+  /** Returns the smallest key that can belong to the next child, or null if there is none. */
   private static @Nullable ByteString keyAfter(ByteString child, boolean folder) {
     if (!folder) {
       return child.concat(ZERO);
@@ -99,7 +100,7 @@ final class KeyTreeLister {
     return inside.isUnbounded() ? null : inside.rangeEnd();
   }
 
-  /** Where the first separator behind the prefix begins, or -1. */
+  /** Returns the index of the first separator after the prefix, or -1. */
   private int indexOfSeparator(ByteString key) {
     ByteString separator = request.getSeparator();
     for (int i = request.getPrefix().size(); i + separator.size() <= key.size(); i++) {

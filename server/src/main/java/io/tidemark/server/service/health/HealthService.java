@@ -10,7 +10,9 @@ import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.rpc.Responder;
 import java.util.function.Consumer;
 
-/** {@code grpc.health.v1.Health}; only the empty service name is known, as in etcd. */
+/**
+ * Implements {@code grpc.health.v1.Health}. As in etcd, only the empty service name is supported.
+ */
 public final class HealthService {
   private final ServingState servingState;
 

@@ -5,7 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** Whether this member serves, and who wants to hear about it. Any thread. */
+/** Holds this member's gRPC health status and notifies listeners of changes. Thread-safe. */
 public final class ServingState {
   @GuardedBy("this")
   private final List<Consumer<Boolean>> listeners = new ArrayList<>();
@@ -17,7 +17,7 @@ public final class ServingState {
     return serving;
   }
 
-  /** Tells all listeners when the state is another one. */
+  /** Sets the status. If it changed, notifies all listeners on the calling thread. */
   public void setServing(boolean value) {
     List<Consumer<Boolean>> snapshot;
     synchronized (this) {

@@ -1,8 +1,8 @@
 /**
- * The standard {@code grpc.health.v1.Health} service.
+ * Implements the standard {@code grpc.health.v1.Health} service.
  *
- * <p>Decides nothing that members have to agree on. {@code Member} is the only user. Callbacks run
- * on event loops and don't block.
+ * <p>The status is local to the member and is not replicated. Used only by {@code Member}.
+ * Callbacks run on event loops and do not block.
  */
 @NullMarked
 package io.tidemark.server.service.health;

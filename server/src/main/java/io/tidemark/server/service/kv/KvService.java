@@ -27,9 +27,12 @@ import io.tidemark.statemachine.request.AdmissionValidator;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
-/** {@code etcdserverpb.KV}. A call is first gated, then checked, then read or proposed. */
+/**
+ * Implements {@code etcdserverpb.KV}. Each call passes the require-leader check and request
+ * validation, and is then either read from the store or proposed to Raft.
+ */
 public final class KvService {
-  /** Ranges of more keys than this are long reads. */
+  /** Ranges with a higher limit than this run on the scan executor. */
   private static final long MAX_SHORT_READ_KEYS = 500;
 
   private final Authorizer authorizer;
@@ -43,7 +46,9 @@ public final class KvService {
   private final int streamChunkBytes;
 
   /**
-   * @param streamChunkBytes size that the chunks of a streamed range aim at
+   * Creates the service.
+   *
+   * @param streamChunkBytes the target size of a RangeStream chunk
    */
   public KvService(
       Authorizer authorizer,
@@ -89,12 +94,12 @@ public final class KvService {
   }
 
   private CompositeMessage rangeResponse(ReadView view, RangeRequest request) {
-    RangeResult page = KvReader.range(view, request);
+    RangeResult result = KvReader.range(view, request);
     counters.countRange();
     return CompositeMessage.of(
         responseHeaders.encodeField(view.revision()),
-        page.kvs(),
-        RangeResponseSuffix.encode(page.more(), page.count()));
+        result.kvs(),
+        RangeResponseSuffix.encode(result.more(), result.count()));
   }
 
   private void rangeStream(RangeRequest request, Responder responder) {
@@ -154,7 +159,7 @@ public final class KvService {
     if (rejectIfNoLeaderOrInvalid(responder, null)) {
       return;
     }
-    // Root's calls look at the caller first.
+    // Compact requires the root role, which is checked before the request is validated.
     authorizer.authorizeThen(
         responder,
         RequiredPermission.ADMIN,
@@ -170,14 +175,19 @@ public final class KvService {
         });
   }
 
-  /** The gate comes first, whatever is wrong with the request. */
+  /**
+   * Fails the call if either check failed. "No leader" takes precedence over a validation error.
+   */
   private boolean rejectIfNoLeaderOrInvalid(
       Responder responder, @Nullable EtcdError validationError) {
     EtcdError noLeader = authorizer.requireLeader().check(responder.headers());
     return failIfError(responder, noLeader != null ? noLeader : validationError);
   }
 
-  /** As above for what adds to the store: whether it fits comes before what is wrong with it. */
+  /**
+   * Returns whether the require-leader and quota checks pass, and fails the call otherwise. Both
+   * take precedence over validation errors.
+   */
   private boolean checkLeaderAndQuota(Responder responder, long cost) {
     return !rejectIfNoLeaderOrInvalid(responder, null)
         && quota.checkAvailable(cost, responder::fail);

@@ -3,7 +3,9 @@ package io.tidemark.server.service.kv;
 import com.google.protobuf.ByteString;
 import io.tidemark.api.etcdserverpb.RangeResponse;
 
-/** The fields of a RangeResponse behind its pairs. */
+/**
+ * Encodes {@code more} and {@code count}, the fields that follow {@code kvs} in a RangeResponse.
+ */
 final class RangeResponseSuffix {
   private RangeResponseSuffix() {}
 

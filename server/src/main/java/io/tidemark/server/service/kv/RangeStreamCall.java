@@ -24,12 +24,13 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One streamed range. Chunks are read one at a time on a scan thread, and only while the client
- * takes them, so that a call never holds more than one chunk and what the transport has buffered.
+ * One RangeStream call. Chunks are read one at a time on a scan thread, and only while the
+ * transport is ready (backpressure). A call therefore holds at most one chunk in addition to what
+ * the transport has buffered.
  *
- * <p>The view is pinned from the first chunk to the end of the call. A compaction that passes its
- * revision ends the call at the next chunk, as in etcd. A client that takes nothing for five
- * minutes is let go, since what it pins can't be reclaimed.
+ * <p>The read view is pinned from the first chunk until the call ends. As in etcd, a compaction
+ * past the call's revision fails the call at the next chunk. The call is aborted if the client
+ * reads nothing for five minutes, because the data that it pins cannot be reclaimed.
  */
 final class RangeStreamCall {
   private static final long STALL_TIMEOUT_MINUTES = 5;
@@ -47,7 +48,7 @@ final class RangeStreamCall {
   @GuardedBy("this")
   private @Nullable RangeChunkIterator chunks;
 
-  /** Lets the client go; null while it takes what comes. */
+  /** Aborts the call if the client stalls; null while the client keeps up. */
   @GuardedBy("this")
   private @Nullable ScheduledFuture<?> stallTimer;
 
@@ -71,7 +72,10 @@ final class RangeStreamCall {
     responder.setOnDoneHandler(this::onCallDone);
   }
 
-  /** Thread: scan. The member's data is fresh enough now. */
+  /**
+   * Opens the read view and sends the first chunk. Runs on a scan thread, after the read barrier if
+   * there is one.
+   */
   void start() {
     synchronized (this) {
       if (released) {
@@ -89,7 +93,10 @@ final class RangeStreamCall {
     sendNextChunk();
   }
 
-  /** Sends one chunk and comes back for the next one, so that scans share their threads. */
+  /**
+   * Sends one chunk and resubmits itself for the next, so that concurrent scans share the threads
+   * fairly.
+   */
   private synchronized void sendNextChunk() {
     RangeChunkIterator source = chunks;
     ReadView pinned = view;
@@ -136,11 +143,15 @@ final class RangeStreamCall {
     }
   }
 
-  /** Thread: event loop. The status may never get to the client, so the call may never be over. */
+  /**
+   * Runs on the event loop. Releases the view explicitly, because a stalled client may never read
+   * the status, so the call may never complete.
+   */
   private void onStallTimeout() {
     if (!responder.isReady()) {
       responder.fail(
-          Status.ABORTED.withDescription("etcdserver: range not taken for five minutes"));
+          Status.ABORTED.withDescription(
+              "etcdserver: range stream aborted: client has not read for five minutes"));
       onCallDone();
     }
   }
@@ -153,7 +164,10 @@ final class RangeStreamCall {
     }
   }
 
-  /** Thread: event loop. A chunk may be being read: closing the view waits on a scan thread. */
+  /**
+   * Runs on the event loop. Closes the view on a scan thread, because that may have to wait for a
+   * chunk read in progress.
+   */
   private void onCallDone() {
     try {
       executor.execute(this::release);
@@ -172,7 +186,9 @@ final class RangeStreamCall {
     }
   }
 
-  /** As field {@code range_response} of the stream's message. */
+  /**
+   * Wraps a serialized RangeResponse as the {@code range_response} field of a RangeStreamResponse.
+   */
   private static CompositeMessage wrapInStreamResponse(CompositeMessage response) {
     int size = response.size();
     byte[] tag = new byte[1 + CodedOutputStream.computeUInt32SizeNoTag(size)];
@@ -183,7 +199,8 @@ final class RangeStreamCall {
       out.writeUInt32NoTag(size);
       out.flush();
     } catch (IOException e) {
-      throw new IllegalStateException("an array of the right size was too small", e);
+      throw new IllegalStateException(
+          "failed to encode the field tag into an exactly sized buffer", e);
     }
     return response.prepend(UnsafeByteOperations.unsafeWrap(tag));
   }

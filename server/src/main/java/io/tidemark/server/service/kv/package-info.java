@@ -1,9 +1,9 @@
 /**
- * The {@code etcdserverpb.KV} service: reads are served from a snapshot of the store, and writes
- * are proposed to Raft.
+ * Implements the {@code etcdserverpb.KV} service. Reads are served from a snapshot of the store,
+ * and writes are proposed to Raft.
  *
- * <p>Decides nothing that members have to agree on. {@code Member} is the only user. Callbacks run
- * on event loops and don't block.
+ * <p>Decisions that all members must agree on are made in the state machine, not here. Used only by
+ * {@code Member}. Callbacks run on event loops and do not block.
  */
 @NullMarked
 package io.tidemark.server.service.kv;

@@ -18,8 +18,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Renewals for the client of one stream: only of leases whose keys he may write. Finding those keys
- * out needs the disk, so it runs on a read thread. Any thread.
+ * Renews leases for one keep-alive stream, after checking that the user may write all keys attached
+ * to the lease. The check reads from disk, so it runs on a read thread. Thread-safe.
  */
 final class AuthorizingLeaseRenewer {
   private static final Logger LOG = LoggerFactory.getLogger(AuthorizingLeaseRenewer.class);
@@ -43,12 +43,12 @@ final class AuthorizingLeaseRenewer {
     this.attributes = attributes;
   }
 
-  /** The newest revision of this member. */
+  /** Returns this member's latest applied revision. */
   long revision() {
     return replica.revision();
   }
 
-  /** Never completes exceptionally. */
+  /** Authorizes and renews a lease. The future never completes exceptionally. */
   CompletableFuture<KeepAliveResult> renew(long id) {
     if (!authorizer.authState().isEnabled()) {
       return replica.keepAlive(id);

@@ -25,11 +25,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One call of LeaseKeepAlive. Requests are answered in their order; each goes to the replica at
- * once, so that those of one stream share an entry. When the client closes its side, the call ends
- * after the last answer.
+ * One LeaseKeepAlive stream. Each request is passed to the replica immediately, so that pipelined
+ * renewals share a Raft entry, and responses are sent in request order. After the client
+ * half-closes, the call ends with the last response.
  *
- * <p>Bound: unanswered requests; policy: no more are read. Thread: the connection's event loop.
+ * <p>At most {@value #MAX_PENDING_RENEWALS} renewals are pending; at that limit the call stops
+ * reading requests (backpressure). Confined to the connection's event loop.
  */
 final class KeepAliveCall extends ServerCall.Listener<RawRequest>
     implements LeaderLossMonitor.TerminableStream {
@@ -75,7 +76,8 @@ final class KeepAliveCall extends ServerCall.Listener<RawRequest>
     }
     try {
       long id = methodRegistry.parse(message, LeaseKeepAliveRequest.parser()).getID();
-      // Read before the renewal: whoever sees the revision later knows the lease lived then.
+      // Read the revision before the renewal, so that the response proves that the lease was alive
+      // at that revision.
       long revision = renewer.revision();
       PendingRenewal renewal = new PendingRenewal(id, revision, renewer.renew(id));
       pending.add(renewal);
@@ -113,7 +115,7 @@ final class KeepAliveCall extends ServerCall.Listener<RawRequest>
     execute(() -> end(status));
   }
 
-  /** Any thread. */
+  /** May be called from any thread. */
   private void scheduleFlush() {
     if (flushScheduled.compareAndSet(false, true)) {
       execute(

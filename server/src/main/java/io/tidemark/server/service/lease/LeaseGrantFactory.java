@@ -5,16 +5,19 @@ import io.tidemark.statemachine.command.Command;
 import java.time.Duration;
 import java.util.concurrent.ThreadLocalRandom;
 
-/** Makes the command of a grant: the id if the client has no wish, and the least time to live. */
+/**
+ * Builds LeaseGrant commands. Assigns a random lease ID if the client did not choose one, and
+ * enforces the minimum TTL.
+ */
 public final class LeaseGrantFactory {
   private final long minTtlSeconds;
 
-  /** The least time to live is one and a half election time-outs, in whole seconds. */
+  /** Creates a factory whose minimum TTL is 1.5 election timeouts, rounded up to whole seconds. */
   public LeaseGrantFactory(Duration electionTimeout) {
     this.minTtlSeconds = (electionTimeout.toMillis() * 3 / 2 + 999) / 1000;
   }
 
-  /** The command for a request of a client. */
+  /** Returns the command for a client's request. */
   public Command.LeaseGrant create(LeaseGrantRequest request) {
     long id =
         request.getID() != 0

@@ -41,8 +41,8 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * {@code etcdserverpb.Lease}. Any member serves all of it; what is left of a lease is told from the
- * clock that this member hears from the log.
+ * Implements {@code etcdserverpb.Lease}. Every member serves all lease RPCs; the remaining TTL is
+ * computed from the lease clock that is replicated through the Raft log.
  */
 public final class LeaseService implements AutoCloseable {
   private static final long TTL_NOT_FOUND = -1;
@@ -58,7 +58,7 @@ public final class LeaseService implements AutoCloseable {
   private final LeaseGrantFactory grantFactory;
   private final Set<KeepAliveCall> openStreams = ConcurrentHashMap.newKeySet();
 
-  /** The parts of a member that every service uses, in one. */
+  /** The shared member components that the service uses. */
   public record Dependencies(
       Authorizer authorizer,
       LeaderLossMonitor leaderLossMonitor,
@@ -93,14 +93,17 @@ public final class LeaseService implements AutoCloseable {
             (call, metadata) -> keepAlive(methodRegistry, call, metadata));
   }
 
-  /** Sends the clients of open streams to another member. */
+  /**
+   * Closes open keep-alive streams with "server stopped", so that their clients reconnect to
+   * another member.
+   */
   @Override
   public void close() {
     Status stopped = RpcStatus.of(EtcdError.STOPPED);
     openStreams.forEach(call -> call.terminate(stopped));
   }
 
-  /** Its TTL is judged when it is applied, after the alarms, as etcd does. */
+  /** As in etcd, the maximum TTL is checked on apply, after the alarms. */
   private void grant(LeaseGrantRequest request, Responder responder) {
     if (!rejectIfNoLeader(responder)
         && quota.checkAvailable(BackendQuota.LEASE_COST, responder::fail)) {

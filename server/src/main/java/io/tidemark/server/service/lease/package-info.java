@@ -1,8 +1,10 @@
 /**
- * The {@code etcdserverpb.Lease} service: grant, revoke, time to live and keep-alive streams.
+ * Implements the {@code etcdserverpb.Lease} service: grant, revoke, time to live and keep-alive
+ * streams.
  *
- * <p>Decides nothing about leases but their ids and the least time to live, which both go into the
- * command. Event loops and the replica's completion thread run it; nothing here blocks.
+ * <p>This package only chooses lease IDs and enforces the minimum TTL, and both values are part of
+ * the proposed command. Its code runs on event loops and on the replica's completion thread, and
+ * does not block.
  */
 @NullMarked
 package io.tidemark.server.service.lease;

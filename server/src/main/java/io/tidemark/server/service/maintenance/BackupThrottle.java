@@ -3,21 +3,27 @@ package io.tidemark.server.service.maintenance;
 import java.util.concurrent.TimeUnit;
 
 /**
- * How much of a core a backup takes. While clients write, it works a millisecond at a time, since
- * each write waits for a dozen threads to get their turn, and rests much longer than it has worked.
+ * Limits the CPU usage of a backup. While clients are writing, the backup works in 1 ms slices and
+ * pauses several times as long, because each write needs about a dozen threads to be scheduled.
  *
- * <p>What a backup shows can't be reclaimed until it is over. So the rests get shorter with the
- * minutes: a small store is gone through gently, a large one in about three times the work. While
- * nobody writes there are none. One thread.
+ * <p>The data that a backup pins cannot be reclaimed until it ends, so the pauses shrink over a few
+ * minutes. A small store is backed up with little impact, and a large one takes about three times
+ * its working time. There are no pauses while the store is idle. Not thread-safe.
  */
 final class BackupThrottle {
   private static final long WORK_SLICE_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
   private static final long MAX_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
-  /** Who writes less often than this isn't disturbed by much. */
+  /**
+   * The store counts as idle after this long without a write; such infrequent writes are barely
+   * affected.
+   */
   private static final long IDLE_THRESHOLD_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-  /** Rest for each piece of work, at first and in the end; one less after each step of time. */
+  /**
+   * The ratio of pause to work starts at this value and drops by one every {@link
+   * #RATIO_STEP_NANOS}, down to {@link #MIN_PAUSE_RATIO}.
+   */
   private static final long INITIAL_PAUSE_RATIO = 9;
 
   private static final long MIN_PAUSE_RATIO = 2;
@@ -28,7 +34,11 @@ final class BackupThrottle {
   private long revision;
   private long lastWriteNanos;
 
-  /** A pace that begins to work now, at the newest revision. */
+  /**
+   * Starts the first work slice.
+   *
+   * @param revision the store's current revision
+   */
   BackupThrottle(long nowNanos, long revision) {
     this.startNanos = nowNanos;
     this.sliceStartNanos = nowNanos;
@@ -36,7 +46,7 @@ final class BackupThrottle {
     this.lastWriteNanos = nowNanos - IDLE_THRESHOLD_NANOS;
   }
 
-  /** How long to rest before working on, in nanoseconds; mostly 0. */
+  /** Returns how long to pause before continuing, in nanoseconds; usually 0. */
   long pauseNanos(long nowNanos, long newestRevision) {
     if (newestRevision != revision) {
       revision = newestRevision;

@@ -21,8 +21,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * {@code Maintenance.Downgrade}: checks, notes and forgets the wish to go back one minor version.
- * The wish is kept and shown; the format on disk doesn't depend on it.
+ * Handles {@code Maintenance.Downgrade}: validates, enables or cancels a downgrade by one minor
+ * version. The downgrade is recorded and reported, but does not affect the on-disk format.
  */
 public final class DowngradeRpcHandler {
   private static final Pattern VERSION =
@@ -37,7 +37,9 @@ public final class DowngradeRpcHandler {
   private final Matcher clusterVersionParts;
 
   /**
-   * @param clusterVersion {@code x.y.z}
+   * Creates the handler.
+   *
+   * @param clusterVersion the cluster version in the form {@code x.y.z}
    */
   public DowngradeRpcHandler(
       Authorizer authorizer,
@@ -51,7 +53,7 @@ public final class DowngradeRpcHandler {
     this.responseHeaders = responseHeaders;
     this.clusterVersionParts = VERSION.matcher(clusterVersion);
     if (!clusterVersionParts.matches()) {
-      throw new IllegalArgumentException("no version: " + clusterVersion);
+      throw new IllegalArgumentException("invalid cluster version: " + clusterVersion);
     }
   }
 

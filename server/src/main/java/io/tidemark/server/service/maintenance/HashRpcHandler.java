@@ -27,16 +27,16 @@ import java.util.function.BiFunction;
 import java.util.function.Function;
 
 /**
- * {@code Maintenance.Hash} and {@code HashKV}. Each reads the whole store, which may take minutes,
- * so they have a thread of their own, one after the other. A hash that nobody waits for any more
- * isn't finished.
+ * Handles {@code Maintenance.Hash} and {@code HashKV}. Each call scans the whole store, which may
+ * take minutes, so calls run one at a time on a dedicated thread. The scan stops if its call is
+ * cancelled.
  *
  * <p>{@code Hash} covers the keys and their history. {@code HashKV} covers the keys visible at the
  * requested revision, because clients expect the same value before and after that revision is
  * compacted.
  *
- * <p>Bounds: a few calls wait, further ones are refused with "too many requests". One view is
- * pinned. Any thread.
+ * <p>At most {@value #MAX_QUEUED} calls are queued; further calls are rejected with "too many
+ * requests". At most one read view is pinned. Thread-safe.
  */
 public final class HashRpcHandler implements AutoCloseable {
   private static final int MAX_QUEUED = 16;
@@ -119,7 +119,7 @@ public final class HashRpcHandler implements AutoCloseable {
                 () -> seconds.time(() -> computeHash(responder, openCursor, toResponse))));
   }
 
-  /** Thread: the one that hashes. */
+  /** Runs on the hash thread. */
   private void computeHash(
       Responder responder,
       Function<ReadView, KvHashCursor> openCursor,
@@ -132,7 +132,7 @@ public final class HashRpcHandler implements AutoCloseable {
         KvHashCursor cursor = openCursor.apply(view)) {
       while (!cursor.advance(ROWS_PER_BATCH)) {
         if (executor.isShutdown() || responder.isDone()) {
-          // Says nothing to a call that is over.
+          // This is a no-op if the call has already ended.
           responder.fail(EtcdError.STOPPED);
           return;
         }
@@ -156,7 +156,7 @@ public final class HashRpcHandler implements AutoCloseable {
         .build();
   }
 
-  /** Waits until the store isn't read any more, two seconds at most. */
+  /** Stops hashing and waits up to two seconds for the thread to stop reading the store. */
   @Override
   public void close() {
     executor.shutdownNow();

@@ -38,13 +38,16 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** {@code etcdserverpb.Maintenance}, but for backups, hashes and downgrades. */
+/**
+ * Implements Status, Alarm, Defragment and MoveLeader of {@code etcdserverpb.Maintenance}.
+ * Snapshot, Hash, HashKV and Downgrade have their own handlers.
+ */
 public final class MaintenanceService {
   private static final Logger LOG = LoggerFactory.getLogger(MaintenanceService.class);
 
   private static final String NO_LEADER = EtcdError.NO_LEADER.message();
 
-  /** etcd gives this one no code. */
+  /** etcd maps this error to no gRPC code, so it is sent as UNKNOWN. */
   private static final Status TRANSFER_TIMED_OUT =
       Status.UNKNOWN.withDescription(
           "etcdserver: request timed out, leader transfer took too long");
@@ -60,11 +63,11 @@ public final class MaintenanceService {
   private final Counter defragsInFlight;
 
   /**
-   * What a member says about itself.
+   * The static information in a Status response.
    *
-   * @param version the server's version, {@code x.y.z}
-   * @param storageVersion {@code x.y.0}
-   * @param quotaBytes largest size of the data; never 0
+   * @param version the server version, {@code x.y.z}
+   * @param storageVersion the storage version, {@code x.y.0}
+   * @param quotaBytes the backend quota; never 0
    */
   public record ServerInfo(String version, String storageVersion, long quotaBytes) {}
 
@@ -183,8 +186,9 @@ public final class MaintenanceService {
   }
 
   /**
-   * There is nothing to defragment. What compaction has left behind is waited for, so that the size
-   * has fallen when this answers; reads and writes go on meanwhile.
+   * RocksDB needs no defragmentation. This RPC waits until the space of compacted history has been
+   * reclaimed, so that the database size has dropped when it returns. Reads and writes are not
+   * blocked.
    */
   private void defragment(Responder responder) {
     LOG.info("starting defragment");

@@ -19,16 +19,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One backup on its way to a client. The view is pinned from the begin to the end of the call,
- * however it ends; a client that takes nothing for five minutes is let go, since what it pins can't
- * be reclaimed.
+ * Streams one backup to a client. The read view is pinned for the whole call and released however
+ * the call ends. The call is aborted if the client reads nothing for five minutes, because the data
+ * that it pins cannot be reclaimed.
  *
- * <p>Thread: the backup's own, but {@link #stop} and the signals of the transport.
+ * <p>Runs on its own backup thread. Only {@link #stop} and the transport's callbacks are called
+ * from other threads.
  */
 final class SnapshotCall {
   private static final Logger LOG = LoggerFactory.getLogger(SnapshotCall.class);
 
-  /** etcd's size of a piece. */
+  /** The same chunk size as in etcd. */
   private static final int CHUNK_BYTES = 32 * 1024;
 
   private static final Duration STALL_TIMEOUT = Duration.ofMinutes(5);
@@ -71,7 +72,7 @@ final class SnapshotCall {
           .addKeyValue("took", GoDuration.formatMillis(System.nanoTime() - startNanos))
           .log("successfully sent database snapshot to client");
     } catch (CallEndedException callEndedException) {
-      // The client went away, or was told why by whoever ended it.
+      // The client has disconnected, or the code that ended the call has already sent the status.
       LOG.atWarn()
           .addKeyValue("remaining-bytes", remainingBytes)
           .log("stopped sending database snapshot to client");
@@ -80,7 +81,7 @@ final class SnapshotCall {
     }
   }
 
-  /** Ends the call. Any thread. */
+  /** Fails the call with "server stopped". May be called from any thread. */
   void stop() {
     responder.fail(EtcdError.STOPPED);
     synchronized (this) {
@@ -153,7 +154,8 @@ final class SnapshotCall {
       long timeLeft = Duration.ofNanos(deadline - System.nanoTime()).toMillis();
       if (timeLeft <= 0) {
         responder.fail(
-            Status.ABORTED.withDescription("etcdserver: snapshot not taken for five minutes"));
+            Status.ABORTED.withDescription(
+                "etcdserver: snapshot stream aborted: client has not read for five minutes"));
         throw new CallEndedException();
       }
       try {
@@ -166,7 +168,7 @@ final class SnapshotCall {
     }
   }
 
-  /** Nobody waits for the rest. */
+  /** Unwinds the backup when the call has ended early. */
   private static final class CallEndedException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 

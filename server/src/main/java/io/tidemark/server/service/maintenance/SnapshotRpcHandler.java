@@ -16,11 +16,11 @@ import java.util.HashSet;
 import java.util.Set;
 
 /**
- * {@code Maintenance.Snapshot}: runs the backups that clients ask for, each on a thread of its own,
- * since one blocks on the disk and on its client for as long as it takes.
+ * Handles {@code Maintenance.Snapshot}. Each backup runs on its own thread, because it blocks on
+ * disk I/O and on the client.
  *
- * <p>Bounds: two at a time; a further one is refused with "too many requests". Each has a pinned
- * view and a chunk. Any thread.
+ * <p>At most two backups run concurrently; further calls are rejected with "too many requests".
+ * Each holds a pinned read view and one chunk. Thread-safe.
  */
 public final class SnapshotRpcHandler implements AutoCloseable {
   private static final int MAX_CONCURRENT_SNAPSHOTS = 2;
@@ -39,9 +39,9 @@ public final class SnapshotRpcHandler implements AutoCloseable {
   private boolean closed;
 
   /**
-   * Backups of a member's store.
+   * Creates the handler.
    *
-   * @param registry gets a histogram of how long they take
+   * @param registry receives the histogram of snapshot durations
    */
   public SnapshotRpcHandler(
       String member,
@@ -73,7 +73,7 @@ public final class SnapshotRpcHandler implements AutoCloseable {
         responder, RequiredPermission.ADMIN, authorization -> startSnapshot(responder));
   }
 
-  /** Answers with a backup of the newest applied state. Doesn't block. */
+  /** Starts streaming a backup of the latest applied state. Does not block. */
   private void startSnapshot(Responder responder) {
     SnapshotCall call = new SnapshotCall(responder, storageVersion);
     synchronized (this) {
@@ -105,7 +105,7 @@ public final class SnapshotRpcHandler implements AutoCloseable {
     }
   }
 
-  /** Ends all calls and waits until they have let go of the store, two seconds at most. */
+  /** Fails all calls and waits up to two seconds for them to release their read views. */
   @Override
   public synchronized void close() {
     closed = true;

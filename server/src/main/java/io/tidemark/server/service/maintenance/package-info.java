@@ -1,10 +1,10 @@
 /**
- * The {@code etcdserverpb.Maintenance} service: status, alarms, defragmentation, hashes, snapshots,
- * leadership transfer and downgrade.
+ * Implements the {@code etcdserverpb.Maintenance} service: status, alarms, defragmentation, hashes,
+ * snapshots, leadership transfer and downgrade.
  *
- * <p>Decides nothing that members have to agree on. {@code Member} is the only user. Callbacks run
- * on event loops and don't block; each backup has a thread {@code tidemark-<member>-backup}, and
- * hashes share {@code tidemark-<member>-hash}.
+ * <p>Decisions that all members must agree on are made in the state machine, not here. Used only by
+ * {@code Member}. Callbacks run on event loops and do not block. Each backup has a thread {@code
+ * tidemark-<member>-backup}, and hashes share the thread {@code tidemark-<member>-hash}.
  */
 @NullMarked
 package io.tidemark.server.service.maintenance;

@@ -25,11 +25,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One call of Watch. Messages are taken from the stream only while the transport has room, so what
- * waits here is what the transport buffers, and {@link WatchSendBudget} bounds that over all calls.
- * A client that closes its side goes on getting events; one that cancels is forgotten at once.
+ * One gRPC Watch stream, comparable to etcd's {@code serverWatchStream}. It polls the store's watch
+ * stream only while the transport is ready (backpressure), so it buffers nothing beyond the
+ * transport's buffers, which {@link WatchSendBudget} bounds across all calls. A client that
+ * half-closes keeps receiving events; a cancelled call is released immediately.
  *
- * <p>Thread: the connection's event loop, but for {@link #scheduleSend}.
+ * <p>Confined to the connection's event loop, except for {@link #scheduleSend}, {@link
+ * #startOnEventLoop} and {@link #terminate}.
  */
 final class WatchCall extends ServerCall.Listener<RawRequest>
     implements LeaderLossMonitor.TerminableStream {
@@ -38,8 +40,9 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
   private static final long RECHECK_INTERVAL_MILLIS = 10;
 
   /**
-   * Sent by etcd's Go client, which reassembles fragments whether or not it asked for them. Another
-   * client might take a fragment for a whole revision, and lose events when it resumes after it.
+   * Sent by etcd's Go client, which reassembles fragments whether or not it requested them. Another
+   * client might mistake a fragment for a whole revision, and lose events when it resumes after
+   * that revision.
    */
   private static final Metadata.Key<String> CLIENT_API_VERSION =
       Metadata.Key.of("client-api-version", Metadata.ASCII_STRING_MARSHALLER);
@@ -54,10 +57,15 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
   private final AtomicBoolean sendScheduled = new AtomicBoolean();
   private boolean requestsPaused;
 
-  /** A timer stands, whether or not requests are held by the time it fires: one is enough. */
+  /**
+   * Whether a recheck timer is pending. One timer is enough, even if requests are resumed and
+   * paused again before it fires.
+   */
   private boolean recheckScheduled;
 
-  /** The transport ended the last turn, and more was queued. */
+  /**
+   * Whether the last send stopped because the transport was not ready, with events still queued.
+   */
   private boolean hasBacklog;
 
   private boolean closed;
@@ -89,7 +97,7 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
     call.request(1);
   }
 
-  /** Any thread. */
+  /** Starts the call from any thread. */
   void startOnEventLoop() {
     try {
       eventLoop.execute(
@@ -134,7 +142,10 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
     budgetAccount.onWritten();
   }
 
-  /** Any thread; doesn't block. */
+  /**
+   * Queues this call in the scheduler unless it is already queued. May be called from any thread;
+   * does not block.
+   */
   private void scheduleSend() {
     if (sendScheduled.compareAndSet(false, true)) {
       scheduler.enqueue(this);
@@ -142,14 +153,20 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
   }
 
   /**
-   * Asks for no turn until it gets one, which the caller owes it; false if it has asked already, or
-   * has more to send.
+   * Suppresses scheduling of this call, so that its events are batched. If this returns true, the
+   * caller must enqueue the call later.
+   *
+   * @return false if the call is already scheduled or has a backlog
    */
   boolean tryDefer() {
     return !hasBacklog && sendScheduled.compareAndSet(false, true);
   }
 
-  /** Sends what the transport takes; says how many bytes. A failure ends this call alone. */
+  /**
+   * Sends as many responses as the transport accepts. A failure closes only this call.
+   *
+   * @return the number of bytes sent
+   */
   long runSend() {
     sendScheduled.set(false);
     try {
@@ -184,7 +201,8 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
       lastSize = response.size();
       sent += lastSize;
     }
-    // The gateway makes more bytes of a message, later: a turn may find it so with nothing sent.
+    // The JSON gateway expands messages asynchronously, so the transport may be not ready although
+    // this run sent nothing.
     boolean notReady = !closed && !call.isReady();
     if (notReady) {
       budgetAccount.onNotReady(lastSize);
@@ -197,7 +215,9 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
     return sent;
   }
 
-  /** The bound on requests and their answers: none is read while too many are unanswered. */
+  /**
+   * Applies backpressure to requests: stops reading them while too many are awaiting a response.
+   */
   private void requestNextMessage() {
     requestsPaused = !closed && !stream.acceptsRequests();
     if (closed) {
@@ -210,7 +230,10 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
     }
   }
 
-  /** Requests without an answer free their place silently. */
+  /**
+   * Polls for capacity, because a request that produces no response frees its slot without a
+   * notification.
+   */
   private void scheduleRecheck() {
     recheckScheduled = true;
     var unused =
@@ -234,7 +257,10 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
     }
   }
 
-  /** The end is asked about as the client sent it: no end needs a right without end. */
+  /**
+   * Creates a watcher. Authorization uses the range end as the client sent it, so an open-ended
+   * range requires an open-ended permission.
+   */
   private void create(WatchCreateRequest request) {
     ByteString key = request.getKey().isEmpty() ? FIRST_KEY : request.getKey();
     WatchSpec spec = toSpec(key, request);
@@ -265,13 +291,16 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
     }
   }
 
-  /** The client goes on elsewhere from where it was. */
+  /**
+   * Closes the call with "server stopped", so that the client resumes its watches on another
+   * member.
+   */
   private void abort() {
     try {
       end(RpcStatus.of(EtcdError.STOPPED));
     } catch (RuntimeException | Error alreadyClosed) {
-      // After an Error the transport has closed the call already, and says so.
-      LOG.trace("watch call not closed", alreadyClosed);
+      // After an Error the transport has already closed the call, and closing it again throws.
+      LOG.trace("failed to close watch call", alreadyClosed);
     }
   }
 

@@ -7,10 +7,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The replies of one event loop. Streams that get the same events one after the other, which is
- * what many watchers of one range do, share one reply: its bytes are put together once.
+ * Caches the last encoded watch response of one event loop. Streams that receive the same events in
+ * succession, as the watchers of one range do, share a response whose bytes are assembled once.
  *
- * <p>Thread: that event loop. Keeps the last list of events until the calls of a turn are through.
+ * <p>Confined to that event loop. Retains the last event batch until the scheduler has served all
+ * ready calls.
  */
 final class WatchResponseCache {
   private final WatchResponseEncoder encoder;
@@ -29,7 +30,7 @@ final class WatchResponseCache {
         : encoder.encode(message);
   }
 
-  /** Nobody is left to share the last reply with. */
+  /** Drops the cached response, once no ready call is left to share it. */
   void clear() {
     lastEvents = null;
     lastResponse = null;
@@ -51,7 +52,7 @@ final class WatchResponseCache {
     return response;
   }
 
-  /** Events are the same when they are the same objects: each is encoded once. */
+  /** Compares events by identity, which suffices because each event is encoded only once. */
   private static boolean isSame(WatchMessage.Events a, WatchMessage.Events b) {
     return a.watchId() == b.watchId()
         && a.revision() == b.revision()

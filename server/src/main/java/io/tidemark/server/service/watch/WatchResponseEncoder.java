@@ -14,8 +14,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Turns the messages of a watch stream into WatchResponses. Events were encoded once for all
- * watchers; here they only get a tag and a length in front.
+ * Encodes the messages of a watch stream as WatchResponses. Events are already serialized once for
+ * all watchers, so this class only prepends a field tag and a length to each.
  */
 final class WatchResponseEncoder implements WatchMessage.Visitor<CompositeMessage> {
   private static final long INVALID_WATCH_ID = -1;
@@ -26,7 +26,7 @@ final class WatchResponseEncoder implements WatchMessage.Visitor<CompositeMessag
     this.responseHeaders = responseHeaders;
   }
 
-  /** The term that a reply made now names. */
+  /** Returns the Raft term that a response encoded now would carry. */
   long term() {
     return responseHeaders.term();
   }
@@ -117,7 +117,8 @@ final class WatchResponseEncoder implements WatchMessage.Visitor<CompositeMessag
       out.writeUInt32NoTag(size);
       out.flush();
     } catch (IOException e) {
-      throw new IllegalStateException("an array of the right size was too small", e);
+      throw new IllegalStateException(
+          "failed to encode the field tag into an exactly sized buffer", e);
     }
     return UnsafeByteOperations.unsafeWrap(bytes);
   }

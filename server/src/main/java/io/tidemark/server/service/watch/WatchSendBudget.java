@@ -18,26 +18,36 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Bounds the bytes of events that were sent and lie in network buffers, over all watch calls: the
- * transport takes a list from each call, however slowly its client reads.
+ * Bounds the bytes of watch responses in network buffers across all watch calls (backpressure).
+ * gRPC flow control alone is not enough, because the transport accepts one response from every
+ * call, however slowly its client reads.
  *
- * <p>Full policy: a large list stays in its stream's queue, and its call stands in line. None
- * passes another one, so that a large list gets its room some time, but for those whose own
- * connection has its share: a client that doesn't read holds up itself, unless its streams fill all
- * queues. Small lists go at once, unless those of calls that are <i>clogged</i>, whose transport
- * takes no more, hold as much as the bound: then all but tiny ones count as large. Who leaves a
- * list unread for long while others wait for room loses the connection.
+ * <p>When the budget is exhausted, a large response stays in its stream's queue and its call waits.
+ * Waiters are served in FIFO order, so that a large response is never starved. Waiters whose
+ * connection has used up its share are skipped, so a client that does not read delays only itself,
+ * unless its streams fill all the queues.
+ *
+ * <p>Small responses are sent immediately, unless <i>blocked</i> calls, whose transport is not
+ * ready, together hold as many bytes as the limit. In that case all but tiny responses are treated
+ * as large. If a client leaves a response unread for too long while other calls wait for capacity,
+ * its connection is closed.
  *
  * <p>Thread-safe.
  */
 final class WatchSendBudget {
-  /** A transport takes lists while it has less than this of a call; nobody counts those. */
+  /**
+   * The transport is ready while it buffers less than this for a call. These bytes are not counted
+   * against the budget.
+   */
   static final int READY_THRESHOLD_BYTES = 8 * 1024;
 
   private static final Logger LOG = LoggerFactory.getLogger(WatchSendBudget.class);
   private static final int SMALL_RESPONSE_BYTES = 64 * 1024;
 
-  /** Time to read a list, and a second more for each so many of its bytes. */
+  /**
+   * A client has this long to read a response, plus one second per {@link #MIN_BYTES_PER_SECOND}
+   * bytes.
+   */
   private static final int READ_TIMEOUT_SECONDS = 30;
 
   private static final int MIN_BYTES_PER_SECOND = 256 * 1024;
@@ -47,14 +57,14 @@ final class WatchSendBudget {
   private final BooleanSupplier queuesFull;
   private final AtomicLong blockedBytes = new AtomicLong();
 
-  /** Bytes in buffers by connection, of those that have any. */
+  /** The buffered bytes of each connection that has any. */
   @GuardedBy("this")
   private final Map<Attributes, Long> bytesByConnection = new IdentityHashMap<>();
 
   @GuardedBy("this")
   private final Set<Account> waiters = new LinkedHashSet<>();
 
-  /** Those in line whose lists are small. */
+  /** The subset of {@link #waiters} whose responses are small. */
   @GuardedBy("this")
   private final Set<Account> smallWaiters = new LinkedHashSet<>();
 
@@ -62,12 +72,12 @@ final class WatchSendBudget {
   private long usedBytes;
 
   /**
-   * A budget.
+   * Creates a budget.
    *
-   * @param maxBytes bytes of large lists in buffers, a quarter of it for one connection; a single
-   *     larger list goes alone
-   * @param queuesFull whether somebody waits for room in the streams' queues, where the lists of
-   *     those in line are
+   * @param maxBytes the limit on buffered bytes of large responses, of which one connection may use
+   *     a quarter; a response above the limit is sent when nothing else is buffered
+   * @param queuesFull whether the watch streams' queues, which hold the waiters' responses, have
+   *     exhausted their own budget
    */
   WatchSendBudget(long maxBytes, BooleanSupplier queuesFull) {
     this.queuesFull = queuesFull;
@@ -76,11 +86,11 @@ final class WatchSendBudget {
   }
 
   /**
-   * The part of one call, with nothing in it yet.
+   * Creates the empty account of one call.
    *
-   * @param connection the attributes that all calls of its connection have
-   * @param onCapacity has the call send again; any thread, doesn't block
-   * @param hasQueued whether its stream has events queued
+   * @param connection the attributes object that all calls of the connection share
+   * @param onCapacity makes the call try to send again; called from any thread, and must not block
+   * @param hasQueued whether the call's stream has queued events
    */
   Account newAccount(Attributes connection, Runnable onCapacity, BooleanSupplier hasQueued) {
     return new Account(connection, onCapacity, hasQueued);
@@ -129,14 +139,17 @@ final class WatchSendBudget {
     return blockedBytes.get() >= maxBytes;
   }
 
-  /** Somebody in line who can go now; leaving it, that call wakes the next. */
+  /**
+   * Returns a waiter that can proceed now, or null. When that call stops waiting, it wakes the next
+   * one.
+   */
   private synchronized @Nullable Account nextToWake() {
     return smallWaiters.isEmpty() || mustSmallResponsesWait()
         ? nextGrantable()
         : smallWaiters.iterator().next();
   }
 
-  /** The first in line whose connection may have more, if there is room for its list. */
+  /** Returns the first eligible waiter if its response fits in the budget, otherwise null. */
   @GuardedBy("this")
   private @Nullable Account nextGrantable() {
     Account first = firstEligible();
@@ -145,7 +158,7 @@ final class WatchSendBudget {
         : null;
   }
 
-  /** The first in line whose connection may have more. */
+  /** Returns the first waiter whose response fits in its connection's share, or null. */
   @GuardedBy("this")
   private @Nullable Account firstEligible() {
     for (Account account : waiters) {
@@ -157,7 +170,7 @@ final class WatchSendBudget {
     return null;
   }
 
-  /** Whether somebody waits for what others have. */
+  /** Returns whether a waiter is held up by capacity that other calls are using. */
   private synchronized boolean isExhausted() {
     return firstEligible() != null && nextGrantable() == null;
   }
@@ -169,7 +182,7 @@ final class WatchSendBudget {
   }
 
   /**
-   * What one call has of the budget. Thread: the call's event loop, but for {@link
+   * One call's share of the budget. Confined to the call's event loop, except for {@link
    * #requestedBytes}.
    */
   final class Account implements LongPredicate {
@@ -177,18 +190,18 @@ final class WatchSendBudget {
     private final Runnable onCapacity;
     private final BooleanSupplier hasQueued;
 
-    /** Size of the list that waits; guarded by the budget. */
+    /** The size of the waiting response. Guarded by the budget's lock. */
     private long requestedBytes;
 
     private long unwrittenBytes;
 
-    /** This call's part of {@link #blockedBytes}. */
+    /** This call's contribution to {@link #blockedBytes}. */
     private long blockingBytes;
 
-    /** Runs while something is unwritten or clogging. */
+    /** The read timeout, which is pending while the call has unwritten or blocking bytes. */
     private @Nullable Future<?> deadline;
 
-    /** This call may stand in line. */
+    /** Whether this account may be among the budget's waiters. */
     private boolean queued;
 
     private boolean denied;
@@ -199,12 +212,15 @@ final class WatchSendBudget {
       this.hasQueued = hasQueued;
     }
 
-    /** Takes room for a list; if there is none, the call is woken when there may be. */
+    /**
+     * Tries to acquire capacity for a response of {@code size} bytes. On failure, the call is woken
+     * when capacity may be available.
+     */
     @Override
     public boolean test(long size) {
       if (size <= WatchLimits.SMALL_BATCH_BYTES
           || (size <= SMALL_RESPONSE_BYTES && !mustSmallResponsesWait())) {
-        denied = false; // it may have asked for more just before
+        denied = false; // a larger request may just have been denied
         return true;
       }
       queued = true;
@@ -216,7 +232,7 @@ final class WatchSendBudget {
       return !denied;
     }
 
-    /** The transport takes no more since a message of so many bytes. */
+    /** Records that the transport stopped being ready after a message of {@code size} bytes. */
     void onNotReady(long size) {
       if (unwrittenBytes == 0 && blockingBytes == 0) {
         blockingBytes = READY_THRESHOLD_BYTES + size;
@@ -238,7 +254,7 @@ final class WatchSendBudget {
       deadline = null;
       Runnable closeConnection = connection.get(CallAttributes.CLOSE_CONNECTION);
       boolean blocksOthers = isExhausted() && (unwrittenBytes > 0 || mustSmallResponsesWait());
-      // With a large list it holds up the queues of its connection's other calls, too.
+      // An unread large response also stalls the queues of the connection's other calls.
       blocksOthers |= queuesFull.getAsBoolean() && (unwrittenBytes > 0 || hasQueued.getAsBoolean());
       if (closeConnection != null && blocksOthers) {
         LOG.info("closed the connection of a client that does not read its watch responses");
@@ -248,7 +264,10 @@ final class WatchSendBudget {
       }
     }
 
-    /** The transport has nothing left of what it got. */
+    /**
+     * Releases this account's bytes. Called when the transport has drained the call's buffered
+     * responses.
+     */
     void onWritten() {
       if (deadline != null) {
         deadline.cancel(false);
@@ -268,7 +287,10 @@ final class WatchSendBudget {
       }
     }
 
-    /** The call sends no more for now. It keeps its place if that is for want of room. */
+    /**
+     * Signals that the call has stopped sending for now. It keeps its position among the waiters
+     * only if it stopped for lack of capacity.
+     */
     void pause() {
       if (queued) {
         queued = denied;

@@ -9,21 +9,24 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * The calls of one event loop that have something to send. However many become ready together, the
- * loop is woken once and sends for all of them in one turn, or in a few when it is much. Holds each
- * call at most once.
+ * Schedules the watch calls of one event loop that have responses to send. However many calls
+ * become ready together, the loop is woken once and serves them in a single task, or in several if
+ * there is a lot of data. Each call is queued at most once.
  */
 final class WatchSendScheduler {
-  /** Nothing of a turn leaves the network buffers before its end. */
+  /** Limits one run, because nothing that it sends leaves the network buffers before it ends. */
   static final long MAX_BYTES_PER_RUN = 4 << 20;
 
-  /** So many calls in one turn are a crowd, if they had few bytes each. */
+  /**
+   * A run with at least this many small sends is a large fan-out, and the next sends of those calls
+   * are delayed for batching.
+   */
   static final int FAN_OUT_THRESHOLD_CALLS = 64;
 
-  /** With as many bytes, what a message costs by itself doesn't count any more. */
+  /** From this size on, the per-message overhead is negligible, so batching gains nothing. */
   private static final long SMALL_SEND_BYTES = 32 << 10;
 
-  /** A crowd rests so many times as long as it took to serve. */
+  /** The batching delay, as a multiple of the time that it took to serve the fan-out. */
   private static final int BATCH_DELAY_FACTOR = 10;
 
   private static final long MAX_BATCH_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(25);
@@ -38,12 +41,15 @@ final class WatchSendScheduler {
     this.responseCache = new WatchResponseCache(encoder);
   }
 
-  /** Thread: the event loop. */
+  /** Must be called on the event loop. */
   WatchResponseCache responseCache() {
     return responseCache;
   }
 
-  /** Any thread. The caller sees to it that the call isn't waiting here already. */
+  /**
+   * Queues a call for sending. May be called from any thread. The caller must ensure that the call
+   * is not already queued.
+   */
   void enqueue(WatchCall call) {
     readyCalls.add(call);
     scheduleRun();
@@ -71,7 +77,7 @@ final class WatchSendScheduler {
       }
       sent += bytes;
       if (sent >= MAX_BYTES_PER_RUN) {
-        scheduleRun(); // behind the tasks that write what was sent
+        scheduleRun(); // continue after the queued write tasks
         return;
       }
     }
@@ -82,13 +88,14 @@ final class WatchSendScheduler {
   }
 
   /**
-   * A message costs ten times what an event in it does. Served at each revision, a crowd would have
-   * the loop to itself, and writers would wait behind it; after a rest it gets all that came
-   * meanwhile in one message each. Other calls are served as ever.
+   * Delays the next send of the calls in a large fan-out. A message costs ten times as much as an
+   * event in it, so sending one message per call and revision would monopolize the event loop and
+   * delay writes. After the delay, each call gets the accumulated events in one message. Other
+   * calls are not affected.
    */
   private void delayForBatching(List<WatchCall> calls, long startNanos) {
     calls.removeIf(call -> !call.tryDefer());
-    // Behind the tasks that write what was sent, which are most of the work.
+    // Measure the time after the queued write tasks have run, because they are most of the work.
     eventLoop.execute(
         () -> {
           long nanos =

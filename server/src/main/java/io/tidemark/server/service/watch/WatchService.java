@@ -27,8 +27,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledExecutorService;
 
 /**
- * {@code etcdserverpb.Watch}. Watches are served from this member's own copy, whoever leads. {@link
- * LeaderLossMonitor} ends the streams of clients that want a leader.
+ * Implements {@code etcdserverpb.Watch}. Watches are served from this member's store, whether or
+ * not it is the leader. {@link LeaderLossMonitor} terminates the streams of clients that require a
+ * leader.
  */
 public final class WatchService implements AutoCloseable {
   private final Replica replica;
@@ -42,10 +43,10 @@ public final class WatchService implements AutoCloseable {
       new ConcurrentHashMap<>();
 
   /**
-   * Not served before it is registered.
+   * Creates the service, which accepts calls only after {@link #register}.
    *
-   * @param maxUnwrittenBytes bytes of large lists of events in network buffers, over all calls;
-   *     small ones may have as much again
+   * @param maxUnwrittenBytes the limit on large watch responses in network buffers, across all
+   *     calls; small responses may use the same amount again
    */
   public WatchService(
       Replica replica,
@@ -68,7 +69,9 @@ public final class WatchService implements AutoCloseable {
     methodRegistry.addClientStreaming(WatchGrpc.getWatchMethod(), this::start);
   }
 
-  /** Sends every client to another member. */
+  /**
+   * Closes all streams with "server stopped", so that their clients reconnect to another member.
+   */
   @Override
   public void close() {
     Status stopped = RpcStatus.of(EtcdError.STOPPED);
@@ -89,7 +92,8 @@ public final class WatchService implements AutoCloseable {
         () -> watch.terminate(RpcStatus.of(EtcdError.TOO_MANY_REQUESTS)));
     leaderLossMonitor.register(watch, headers);
     if (authorizer.needsReadBarrier(headers) || authorizer.mayLagBehindAuthEnable(headers)) {
-      // A login that this member hasn't heard of: requests wait in the transport until it has.
+      // This member may not have applied the client's login or AuthEnable yet. Requests wait in the
+      // transport until the read barrier completes.
       Futures.whenComplete(authorizer.readBarrier(), (passed, failed) -> watch.startOnEventLoop());
     } else {
       watch.start();
@@ -97,7 +101,7 @@ public final class WatchService implements AutoCloseable {
     return watch;
   }
 
-  /** A stream in the name of whoever is at the other end of the connection. */
+  /** Opens a watch stream on the store, labelled with the client's remote address. */
   WatchStream openStream(Attributes attributes, StreamAuthorizer authorizer, Runnable onOutbound) {
     return replica
         .watchableStore()

@@ -1,9 +1,9 @@
 /**
- * The {@code etcdserverpb.Watch} service: connects each gRPC stream to a watch stream of the store
- * and applies backpressure to its responses.
+ * Implements the {@code etcdserverpb.Watch} service: connects each gRPC stream to a watch stream of
+ * the store and applies backpressure to its responses.
  *
- * <p>Decides nothing that members have to agree on. {@code Member} is the only user. Callbacks run
- * on event loops and don't block.
+ * <p>All state in this package is local to the member. Used only by {@code Member}. Callbacks run
+ * on event loops and do not block.
  */
 @NullMarked
 package io.tidemark.server.service.watch;

@@ -30,9 +30,9 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A member that hasn't heard yet that authentication is on doesn't ask who calls; the log then
- * refuses his writes, as nobody's. Clients only log in again when they hear that their token is
- * bad.
+ * Tests requests that race with AuthEnable. A member that has not applied AuthEnable admits a write
+ * as anonymous, and the state machine then rejects it. The client must receive "invalid auth
+ * token", because only that error makes it authenticate again.
  */
 @Timeout(60)
 final class AuthEnableLagTest {
@@ -69,7 +69,7 @@ final class AuthEnableLagTest {
       var enabling =
           AuthGrpc.newFutureStub(server.channel).authEnable(AuthEnableRequest.getDefaultInstance());
       while (!send(failpoints, "GET", FAILPOINT + "/count", "").equals("1")) {
-        Thread.onSpinWait(); // it is in the log, and not applied yet
+        Thread.onSpinWait(); // until AuthEnable is in the log but not yet applied
       }
       ByteString key = ByteString.copyFromUtf8("k");
       PutRequest put = PutRequest.newBuilder().setKey(key).build();

@@ -33,7 +33,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
-/** JSON web tokens and client certificates, through the port of a member. */
+/** Tests JWT and client certificate authentication through a member's client port. */
 final class JwtAndCertificateAuthTest {
   @TempDir Path data;
 
@@ -152,7 +152,7 @@ final class JwtAndCertificateAuthTest {
         setUp(channel, "client");
         put(channel, "k");
         assertRejected(EtcdError.PERMISSION_DENIED, () -> put(channel, "x"));
-        // A token goes before the certificate; a gateway speaks for others.
+        // A token takes precedence over the certificate, and a gateway's certificate is ignored.
         put(login(channel, "root"), "x");
         assertRejected(
             EtcdError.INVALID_AUTH_TOKEN, () -> put(withHeader(channel, "token", "a.1"), "k"));
@@ -165,7 +165,7 @@ final class JwtAndCertificateAuthTest {
   }
 
   @Test
-  void aUserWithoutPasswordCannotLogIn() throws Exception {
+  void userWithoutPasswordCannotLogIn() throws Exception {
     try (SingleMemberCluster server = SingleMemberCluster.start(data, "--bcrypt-cost=4")) {
       AuthGrpc.AuthBlockingStub auth = AuthGrpc.newBlockingStub(server.channel);
       var added =

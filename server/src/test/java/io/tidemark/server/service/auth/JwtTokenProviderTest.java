@@ -99,7 +99,7 @@ final class JwtTokenProviderTest {
     String token = sign(tokens, options, 42);
     AuthenticationResult ann = AuthenticationResult.of(new AuthInfo("ann", 42));
     assertEquals(ann, authenticate(tokens, token));
-    assertEquals(ann, authenticate(tokens, token), "remembered");
+    assertEquals(ann, authenticate(tokens, token), "cached");
     assertEquals(
         ann, authenticate(tokensAt(NOW.plus(options.ttl()).minusMillis(1), options), token));
     assertEquals(INVALID, authenticate(tokensAt(NOW.plus(options.ttl()), options), token));
@@ -108,12 +108,12 @@ final class JwtTokenProviderTest {
     String changed = token.substring(0, dot - 1) + (last == 'A' ? 'B' : 'A') + token.substring(dot);
     assertEquals(INVALID, authenticate(tokens, changed));
     assertEquals(INVALID, authenticate(tokens, token.substring(0, dot + 1)));
-    for (String none : new String[] {"", "a.7", "a.b.c", "...", token + ".x"}) {
-      assertEquals(INVALID, authenticate(tokens, none));
+    for (String malformed : new String[] {"", "a.7", "a.b.c", "...", token + ".x"}) {
+      assertEquals(INVALID, authenticate(tokens, malformed));
     }
   }
 
-  /** Else whoever signs in would be refused afterwards. */
+  /** With mismatched keys, every issued token would be rejected. */
   @ParameterizedTest
   @CsvSource({"ES256,EC,secp256r1", "EdDSA,Ed25519,-"})
   void rejectsMismatchedKeyPair(String method, String kind, String curve) throws Exception {
@@ -121,11 +121,11 @@ final class JwtTokenProviderTest {
     Path old = directory.resolve("old");
     Files.copy(Objects.requireNonNull(options.publicKey()), old);
     JwtOptions renewed = options(method, kind, curve);
-    JwtOptions crossed =
+    JwtOptions mismatched =
         new JwtOptions(renewed.algorithm(), old, renewed.privateKey(), renewed.ttl());
     assertEquals(
-        "keys of --auth-token: the private key doesn't belong to the public one",
-        assertThrows(IOException.class, () -> JwtKeys.read(crossed)).getMessage());
+        "--auth-token: invalid key: private key does not match public key",
+        assertThrows(IOException.class, () -> JwtKeys.read(mismatched)).getMessage());
   }
 
   @Test
@@ -137,12 +137,15 @@ final class JwtTokenProviderTest {
     assertEquals(INVALID, authenticate(tokens, new PlainJWT(claims).serialize()));
     SignedJWT forged = new SignedJWT(new JWSHeader(JWSAlgorithm.HS256), claims);
     forged.sign(new MACSigner(Files.readAllBytes(Objects.requireNonNull(options.publicKey()))));
-    assertEquals(INVALID, authenticate(tokens, forged.serialize()), "the public key as a secret");
+    assertEquals(
+        INVALID, authenticate(tokens, forged.serialize()), "public key used as HMAC secret");
     JwtOptions other =
         new JwtOptions(
             JWSAlgorithm.RS512, options.publicKey(), options.privateKey(), Duration.ofMinutes(1));
     assertEquals(
-        INVALID, authenticate(tokens, sign(tokensAt(NOW, other), other, 42)), "another method");
+        INVALID,
+        authenticate(tokens, sign(tokensAt(NOW, other), other, 42)),
+        "different sign-method");
   }
 
   @Test
@@ -167,24 +170,24 @@ final class JwtTokenProviderTest {
   @Test
   void honorsNotBeforeAndExpiration() throws Exception {
     JwtOptions options = options("HS256", "secret", "-");
-    Instant begins = NOW.plusSeconds(10);
-    Instant ends = NOW.plusSeconds(20);
+    Instant notBefore = NOW.plusSeconds(10);
+    Instant expiresAt = NOW.plusSeconds(20);
     SignedJWT token =
         new SignedJWT(
             new JWSHeader(JWSAlgorithm.HS256),
             new JWTClaimsSet.Builder()
                 .claim("username", "ann")
                 .claim("revision", 42)
-                .notBeforeTime(Date.from(begins))
-                .expirationTime(Date.from(ends))
+                .notBeforeTime(Date.from(notBefore))
+                .expirationTime(Date.from(expiresAt))
                 .build());
     token.sign(new MACSigner(new byte[64]));
     AuthenticationResult ann = AuthenticationResult.of(new AuthInfo("ann", 42));
     assertEquals(
-        INVALID, authenticate(tokensAt(begins.minusMillis(1), options), token.serialize()));
-    assertEquals(ann, authenticate(tokensAt(begins, options), token.serialize()));
-    assertEquals(ann, authenticate(tokensAt(ends.minusMillis(1), options), token.serialize()));
-    assertEquals(INVALID, authenticate(tokensAt(ends, options), token.serialize()));
+        INVALID, authenticate(tokensAt(notBefore.minusMillis(1), options), token.serialize()));
+    assertEquals(ann, authenticate(tokensAt(notBefore, options), token.serialize()));
+    assertEquals(ann, authenticate(tokensAt(expiresAt.minusMillis(1), options), token.serialize()));
+    assertEquals(INVALID, authenticate(tokensAt(expiresAt, options), token.serialize()));
   }
 
   @Test
@@ -220,7 +223,7 @@ final class JwtTokenProviderTest {
     JwtOptions mixed =
         new JwtOptions(JWSAlgorithm.ES256, rsa.publicKey(), null, Duration.ofMinutes(1));
     assertEquals(
-        "keys of --auth-token: the key doesn't fit sign-method ES256",
+        "--auth-token: invalid key: key type does not match sign-method ES256",
         assertThrows(IOException.class, () -> JwtKeys.read(mixed)).getMessage());
   }
 }

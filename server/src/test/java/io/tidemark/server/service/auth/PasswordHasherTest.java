@@ -27,7 +27,7 @@ final class PasswordHasherTest {
     }
   }
 
-  /** Made by Go's bcrypt, as it comes in a backup of etcd: password "rootpw". */
+  /** Uses a hash of the password "rootpw" from Go's bcrypt, as found in an etcd backup. */
   @Test
   void matchesEtcdHashes() {
     ByteString hash = ByteString.copyFromUtf8(ETCD_HASH);
@@ -37,8 +37,8 @@ final class PasswordHasherTest {
 
   @Test
   void missingHashNeverMatches() {
-    assertFalse(passwordHasher.matches("nobody's password", null));
-    assertFalse(passwordHasher.matches("nobody's password", ByteString.EMPTY));
+    assertFalse(passwordHasher.matches("any password", null));
+    assertFalse(passwordHasher.matches("any password", ByteString.EMPTY));
     assertFalse(passwordHasher.matches("", ByteString.EMPTY));
   }
 

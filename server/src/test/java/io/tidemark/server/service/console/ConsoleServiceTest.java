@@ -177,7 +177,7 @@ class ConsoleServiceTest {
     put("b/c", "foreign");
     for (String foreign : List.of("\0", "!", "a", "a.", "a0", "b/", "\u00ff")) {
       assertEquals(
-          "console: after is not below prefix",
+          "console: after does not start with prefix",
           rejectionMessage(childrenOf("a/").setAfter(bytes(foreign)).build()));
     }
     assertEquals(
