@@ -36,7 +36,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Opening, closing, flushing, copying, and views beside a writer. */
+/** Tests opening, closing, flushing and checkpoints, and views concurrent with a writer. */
 class MvccLifecycleTest {
   private static final int SLOW_PUTS = 8;
   private static final int MIB = 1 << 20;
@@ -67,7 +67,9 @@ class MvccLifecycleTest {
             .toList());
   }
 
-  /** What isn't closed keeps files or threads, since all hangs together in the engine. */
+  /**
+   * Any leaked RocksDB object keeps the whole instance alive, which shows as open files or threads.
+   */
   @Test
   void reopeningLeaksNoFilesOrThreads() throws IOException {
     assertReopeningDoesNotLeak(20);
@@ -81,20 +83,23 @@ class MvccLifecycleTest {
 
   private void assertReopeningDoesNotLeak(int openings) throws IOException {
     Path descriptors = Path.of("/proc/self/fd");
-    assumeTrue(Files.isDirectory(descriptors), "no /proc here");
+    assumeTrue(Files.isDirectory(descriptors), "requires /proc");
     openUseAndClose(0);
     int files = countFiles(descriptors);
     int threads = countFiles(Path.of("/proc/self/task"));
     for (int i = 1; i <= openings; i++) {
       openUseAndClose(i);
     }
-    // A thread or a file more may be the runtime's own; a store that stays takes more than ten.
-    assertTrue(countFiles(descriptors) <= files + 5, () -> "files of " + files);
+    // The JVM may add a few threads or files of its own; a leaked store adds more than ten.
     assertTrue(
-        countFiles(Path.of("/proc/self/task")) <= threads + 5, () -> "threads of " + threads);
+        countFiles(descriptors) <= files + 5,
+        () -> "file descriptors leaked; initial count: " + files);
+    assertTrue(
+        countFiles(Path.of("/proc/self/task")) <= threads + 5,
+        () -> "threads leaked; initial count: " + threads);
   }
 
-  /** The engine's pace is for those who are served meanwhile. A member that stops serves nobody. */
+  /** The rate limit protects request latency, and a member that is stopping serves no requests. */
   @Test
   @Timeout(30)
   void closeIgnoresTheRateLimit() throws Exception {
@@ -107,7 +112,7 @@ class MvccLifecycleTest {
     }
   }
 
-  /** An exit waits for the engine's threads, whatever else was left open. */
+  /** The process exit waits for RocksDB's background threads, even if the store is not closed. */
   @Test
   @Timeout(30)
   void cancelBackgroundWorkEndsASlowFlush() throws Exception {
@@ -120,8 +125,9 @@ class MvccLifecycleTest {
   }
 
   /**
-   * The engine stops writes when six memtables wait for being flushed. Its pace, which follows what
-   * was needed lately, would take more than an hour for these. Nothing interrupts a stopped write.
+   * RocksDB stalls writes when six memtables are waiting for a flush, and the configured rate limit
+   * would make that flush very slow. A stalled write cannot be interrupted, so the timeout uses a
+   * separate thread.
    */
   @Test
   @Timeout(value = 30, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
@@ -134,11 +140,10 @@ class MvccLifecycleTest {
     }
   }
 
-  /** A start leaves the files as they are, however many; they are merged once somebody says so. */
   @Test
   @Timeout(30)
   void autoCompactionStartsOnlyOnceEnabled() throws Exception {
-    int flushes = 12; // three times as many as the engine lets stand
+    int flushes = 12; // Three times the L0 compaction trigger.
     Path db = directory.resolve("db");
     try (MvccStore store =
         MvccStore.openWithoutAutoCompaction(
@@ -155,7 +160,7 @@ class MvccLifecycleTest {
     }
   }
 
-  /** Flushing it takes more than a minute. */
+  /** Returns a store that takes more than a minute to flush at its rate limit. */
   private MvccStore storeWithASlowFlush() {
     MvccLimits limits = MvccLimits.defaults().withBackgroundBytesPerSecond(100 << 10);
     MvccStore store = MvccStore.open(directory.resolve("db"), limits, "test");
@@ -163,7 +168,7 @@ class MvccLifecycleTest {
     return store;
   }
 
-  /** Values of a megabyte that can't be compressed. */
+  /** Puts incompressible values of 1 MiB. */
   private static void putLarge(MvccStore store, int puts) {
     byte[] value = new byte[MIB];
     Random random = new Random(1);
@@ -177,7 +182,7 @@ class MvccLifecycleTest {
     try (MvccStore store = open();
         ReadView outlives = store.view()) {
       long before = store.revision();
-      if (number % 20 == 0) { // each write is a file at the end
+      if (number % 20 == 0) { // Write rarely, because each write becomes an SST file on close.
         put(store, number + 1, "k");
         store.checkpoint(directory.resolve("copy" + number));
       }

@@ -25,7 +25,10 @@ import net.jqwik.api.ShrinkingMode;
 import net.jqwik.api.Tag;
 import net.jqwik.api.Tuple;
 
-/** The store against the reference, over random entries, compactions, restarts and crashes. */
+/**
+ * Compares the store with the reference model over random entries, compactions, restarts and
+ * crashes.
+ */
 class MvccModelTest {
   private static final List<ByteString> KEYS =
       Stream.of("", "\0", "a", "a\0", "a\0\0b", "a\u0001", "ab", "b", "b\u007f", "c")
@@ -33,7 +36,7 @@ class MvccModelTest {
           .toList();
   private static final ByteString HIGH = ByteString.copyFrom(new byte[] {(byte) 0xff, 0, 1});
 
-  // Slices of three rows and a memory of nothing: every path of compaction is walked.
+  // Batches of three rows and a reclaim threshold of one byte exercise every compaction path.
   private static final MvccLimits LIMITS = MvccLimits.defaults().withCompactionThresholds(3, 1);
 
   @Property(tries = 30, seed = "1", shrinking = ShrinkingMode.BOUNDED)

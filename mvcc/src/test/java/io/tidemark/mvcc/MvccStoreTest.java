@@ -35,7 +35,7 @@ import java.util.function.Predicate;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Entries, tables and the directory of a store. */
+/** Tests write transactions, history filters, system tables and the store's directory. */
 class MvccStoreTest {
   @TempDir Path directory;
 
@@ -160,7 +160,10 @@ class MvccStoreTest {
     }
   }
 
-  /** A replay looks at the first bytes of a row, as a rule, to tell whose it is. */
+  /**
+   * The cursor normally reads only a prefix of each row to find its key; these keys exceed that
+   * prefix.
+   */
   @Test
   void historyDistinguishesLongKeys() {
     String same = "k".repeat(1_000);
@@ -195,7 +198,10 @@ class MvccStoreTest {
     };
   }
 
-  /** What was replaced counts before it is read; the revisions around are there. */
+  /**
+   * Previous values count toward the limit before they are read. The adjacent revisions are still
+   * loaded.
+   */
   @Test
   void oversizedRevisionIsReturnedWithoutChanges() {
     try (MvccStore store = open()) {
@@ -215,7 +221,7 @@ class MvccStoreTest {
     }
   }
 
-  /** The number of changes by revision, -1 for one that isn't held. */
+  /** Returns the number of changes in each revision, or -1 for a revision that is not loaded. */
   private static List<Integer> changes(ReadView view, EventFilter filter) {
     List<Integer> changes = new ArrayList<>();
     try (HistoryCursor cursor = view.history(2, filter, 20_000)) {

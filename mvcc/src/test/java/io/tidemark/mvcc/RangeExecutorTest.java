@@ -26,13 +26,18 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Order, limit, filters and count, each in the plainest case. The model test has the rest. */
+/**
+ * Tests sort order, limit, filters and count with one simple case each. The model test covers their
+ * combinations.
+ */
 class RangeExecutorTest {
   @TempDir Path directory;
   private MvccStore store;
   private ReadView view;
 
-  /** Versions: a 1, b 3, c 2; mod revisions: a 2, b 7, c 6; create: a 2, b 3, c 5. */
+  /**
+   * Writes a, b and c with versions 1, 3, 2, mod revisions 2, 7, 6 and create revisions 2, 3, 5.
+   */
   @BeforeEach
   void fill() {
     store = MvccStore.open(directory, MvccLimits.defaults());
@@ -65,7 +70,7 @@ class RangeExecutorTest {
     assertEquals(3, whole.count());
   }
 
-  /** In whatever order; keys alone take no more than they are. */
+  /** The limit applies in every sort order, and a keys-only query is not charged for the values. */
   @Test
   void enforcesResponseSizeLimit() {
     ByteString value = ByteString.copyFromUtf8("x".repeat(700_000));
@@ -116,7 +121,7 @@ class RangeExecutorTest {
   @Test
   void sortOrderNoneAppliesLimitBeforeSorting() {
     RangeResult result = range(1, SortOrder.NONE, SortTarget.VERSION, RevisionBounds.NONE);
-    // Of a and b, which is limit + 1, the one with the smaller version.
+    // Only the first limit + 1 keys, a and b, are sorted, and a has the lower version.
     assertEquals(List.of("a"), keys(result));
     RangeResult two =
         view.range(

@@ -19,11 +19,11 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** The contract in its plainest form: every version ever made, in a sorted map. */
+/** The reference model of the MVCC store, which keeps every version in a sorted map. */
 final class ReferenceMvccStore {
   static final Comparator<ByteString> ORDER = ByteString.unsignedLexicographicalComparator();
 
-  /** {@code kv} of a deletion holds the key and its revision only. */
+  /** A put or delete. For a delete, {@code kv} holds only the key and the revision. */
   record Mutation(boolean deletion, KeyValue kv) {}
 
   record Result(List<KeyValue> kvs, long count, boolean more) {}
@@ -107,7 +107,7 @@ final class ReferenceMvccStore {
     return out;
   }
 
-  /** Null when the revision can't be read. */
+  /** Executes a query, or returns null if its revision is compacted or in the future. */
   @Nullable Result range(RangeQuery query) {
     long at = query.revision();
     if (at > revision || (at > 0 && at < compactRevision)) {
@@ -139,7 +139,7 @@ final class ReferenceMvccStore {
     return new Result(List.copyOf(rows), count, more);
   }
 
-  /** What a replay from {@code from} on must show. */
+  /** Returns the batches expected from a history replay that starts at {@code from}. */
   List<RevisionBatch> history(long from, boolean withPrevKv) {
     List<RevisionBatch> out = new ArrayList<>();
     for (int i = 0; i < history.size(); i++) {
@@ -152,7 +152,7 @@ final class ReferenceMvccStore {
     return out;
   }
 
-  /** What a commit must report for the revisions above {@code after}. */
+  /** Returns the batches expected from a commit, for the revisions above {@code after}. */
   List<RevisionBatch> committedBatches(long after) {
     List<RevisionBatch> out = new ArrayList<>();
     for (long main = after + 1; main <= revision; main++) {
@@ -166,7 +166,7 @@ final class ReferenceMvccStore {
     try {
       List<KeyValue> kvs = RangeResponse.parseFrom(result.kvs()).getKvsList();
       if (kvs.size() != result.size()) {
-        throw new AssertionError(kvs.size() + " pairs, but size says " + result.size());
+        throw new AssertionError(kvs.size() + " kvs, but the reported size is " + result.size());
       }
       return kvs;
     } catch (com.google.protobuf.InvalidProtocolBufferException e) {
@@ -200,7 +200,7 @@ final class ReferenceMvccStore {
     return (min == 0 || value >= min) && (max == 0 || value <= max);
   }
 
-  // A stable sort of rows that come in key order: equal rows stay in key order.
+  // The sort is stable and its input is in key order, so ties stay in key order.
   private static Comparator<KeyValue> comparatorFor(SortTarget target) {
     return switch (target) {
       case KEY -> Comparator.comparing(KeyValue::getKey, ORDER);

@@ -16,8 +16,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The stored bytes themselves, as docs/format.md describes them. A change here is a change of the
- * format: it needs a new format number and a way to read the old one.
+ * Golden-byte tests for the storage format in docs/format.md. Changing these bytes changes the
+ * format, which needs a new format version and an upgrade path.
  */
 class StorageFormatTest {
   private static final String KEY_C_AT_3 = "63 0001 fffffffffffffffc";
@@ -128,7 +128,10 @@ class StorageFormatTest {
     }
   }
 
-  /** Two keys in one revision, others later, one of them removed again: all in one run. */
+  /**
+   * Creates two keys in one revision, then creates and deletes a third, all within one level 1
+   * rollup.
+   */
   @Test
   void encodesRollupRows() throws Exception {
     try (MvccStore store = MvccStore.open(directory, MvccLimits.defaults())) {

@@ -9,7 +9,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.function.BiConsumer;
 
-/** Looks at the stored rows themselves. */
+/** Reads the raw RocksDB rows of a store, for tests. */
 public final class StoreInspector {
   private StoreInspector() {}
 
@@ -22,7 +22,7 @@ public final class StoreInspector {
     }
   }
 
-  /** Each row as {@code key=value} in hex. */
+  /** Returns each row as {@code key=value} in hex. */
   public static List<String> hexRows(MvccStore store, ColumnFamily family) {
     HexFormat hex = HexFormat.of();
     List<String> rows = new ArrayList<>();
@@ -30,7 +30,7 @@ public final class StoreInspector {
     return rows;
   }
 
-  /** Size of the rows that the store accounts for. */
+  /** Returns the total size of the rows that count toward the logical database size. */
   public static long accountedBytes(MvccStore store) {
     long[] sum = {0};
     for (ColumnFamily family :

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import com.google.protobuf.ByteString;
 import io.tidemark.api.mvccpb.KeyValue;
 
-/** Entries of one command each, and what reads give, in few words. */
+/** Test helpers for single-command entries and simple reads. */
 public final class StoreTestUtils {
   private StoreTestUtils() {}
 

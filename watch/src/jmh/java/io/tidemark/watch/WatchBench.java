@@ -27,8 +27,9 @@ import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * Watches on a real store, with dispatcher and cursor stepped by the measuring thread. Always
- * there: a thousand streams on one prefix, 100,000 idle watchers, and a history on the disk.
+ * Benchmarks watches on a real store, with the dispatcher and the catch-up worker stepped by the
+ * benchmark thread. Every benchmark runs with 1,000 streams on one prefix, 100,000 idle watchers
+ * and a history on disk.
  */
 @State(Scope.Benchmark)
 @BenchmarkMode(Mode.AverageTime)
@@ -79,7 +80,7 @@ public class WatchBench {
     store.close();
   }
 
-  /** For one event at one stream. */
+  /** Measures the time per event and stream. */
   @Benchmark
   @OperationsPerInvocation(STREAMS)
   public void fanOut() {
@@ -87,7 +88,7 @@ public class WatchBench {
     expect(STREAMS, deliver(streams));
   }
 
-  /** For one put, with what the store does for it. */
+  /** Measures the time per put, including the store's write. */
   @Benchmark
   @OperationsPerInvocation(COMMANDS)
   public void putWithoutWatchers() {
@@ -95,7 +96,7 @@ public class WatchBench {
     expect(0, deliver(List.of()));
   }
 
-  /** For one revision that is passed, one in a hundred wanted. */
+  /** Measures the time per scanned revision, of which 1% match. */
   @Benchmark
   @OperationsPerInvocation(HISTORY_REVISIONS)
   public void replay() {
@@ -115,7 +116,7 @@ public class WatchBench {
     }
   }
 
-  /** Runs until nothing is left to do; returns how many events the readers got. */
+  /** Runs until idle and returns the number of events that the readers received. */
   private int deliver(List<WatchStream> readers) {
     int events = 0;
     while (watch.dispatcher().doWork() + catchUpWorker.doWork() > 0) {

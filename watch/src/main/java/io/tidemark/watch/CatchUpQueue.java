@@ -5,11 +5,11 @@ import java.util.concurrent.ArrayBlockingQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Carries catch-up jobs from the dispatcher to the cursor threads and back. There are never more
- * jobs than cursor threads, so both queues always have room.
+ * Passes catch-up tasks from the dispatcher to the catch-up threads and back. The dispatcher never
+ * has more tasks in flight than there are catch-up threads, so neither queue can overflow.
  *
- * <p>Thread: {@link #submit} and {@link #pollCompleted} dispatcher, {@link #pollSubmitted} and
- * {@link #completed} cursor.
+ * <p>Thread-safe. The dispatcher calls {@link #submit} and {@link #pollCompleted}; the catch-up
+ * threads call {@link #pollSubmitted} and {@link #complete}.
  */
 final class CatchUpQueue {
   private final int maxTasks;

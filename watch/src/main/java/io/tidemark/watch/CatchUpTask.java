@@ -21,16 +21,17 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a stretch of the past once for a group of watchers with near cursors: from the ring if it
- * reaches back far enough, else from one snapshot of the store, held for this stretch only.
+ * One history scan for a group of unsynced watchers with similar {@code minRev}; the reading part
+ * of etcd's {@code syncWatchers}. It reads from the revision ring if the ring has the first
+ * revision, and otherwise from a store snapshot that is held only for this scan.
  *
- * <p>The stretch ends at a revision border when any watcher's list is full, when enough was read,
- * or at the newest revision. It is then covered for all watchers of the group alike.
+ * <p>The scan ends at a revision boundary: when any watcher's event batch is full, when the scan
+ * limits are reached, or at the current revision. It covers the same last revision for all its
+ * watchers. A task for a {@linkplain Watcher#isStreaming() streaming} watcher reads one fragment
+ * instead.
  *
- * <p>A task for a {@linkplain Watcher#isStreaming() streaming} watcher reads one fragment instead.
- *
- * <p>Thread: made and read by the dispatcher; {@link #run()} by whoever it is handed to. Touches no
- * watcher.
+ * <p>The dispatcher creates the task and reads its result. {@link #run()} executes on a catch-up
+ * thread and modifies no watcher.
  */
 final class CatchUpTask {
   private static final int MAX_SCAN_REVISIONS = 16_384;
@@ -68,37 +69,42 @@ final class CatchUpTask {
     return watchers;
   }
 
-  /** Everything up to here is in the lists. */
+  /** Returns the last revision that the scan covered. */
   long lastRevision() {
     return lastRevision;
   }
 
-  /** After a fragment: the value for {@link Watcher#nextSub}. */
+  /** Returns the new value of {@link Watcher#nextSub} after a fragment was read. */
   int nextSub() {
     return nextSub;
   }
 
-  /** Watchers with a cursor below this revision came too late; 0 when there is none. */
+  /**
+   * Returns the compact revision if some watcher's {@code minRev} was below it, and otherwise 0.
+   */
   long compactRevision() {
     return compactRevision;
   }
 
-  /** The revision of which the watchers together want too much; 0 when there is none. */
+  /**
+   * Returns the revision whose matches for all watchers together exceed the limits, or 0 if there
+   * is none.
+   */
   long oversizedRevision() {
     return oversizedRevision;
   }
 
   /**
-   * Whether the watcher, even without those of other ranges, matches more of its next revision than
-   * the member can hold.
+   * Returns whether the watcher's own matches in the oversized revision exceed the memory limit,
+   * which is known only if the task has a single {@link WatcherSet}.
    */
   boolean exceedsMemoryLimit(int watcherIndex) {
     return eventBatchBySet.size() == 1 && minRevs[watcherIndex] <= oversizedRevision;
   }
 
   /**
-   * When the watchers together want too much of a revision: those of half the interests, which may
-   * read on without the others. Else nobody.
+   * Returns the watchers of half of the {@link WatcherSet}s if the scan hit an oversized revision,
+   * so that they can retry in a smaller task. Otherwise returns an empty list.
    */
   List<Watcher> watchersToSplitOff() {
     Set<EventBatch> selectedBatches = new HashSet<>();
@@ -118,12 +124,18 @@ final class CatchUpTask {
     return failure;
   }
 
-  /** What one watcher gets; its cursor must be where it was. */
+  /**
+   * Returns the events for one watcher, starting at the {@code minRev} it had when the task was
+   * created.
+   */
   List<EncodedEvent> events(int watcherIndex) {
     return eventBatches.get(watcherIndex).eventsFrom(minRevs[watcherIndex]);
   }
 
-  /** Reads. A failure is kept for the dispatcher. */
+  /**
+   * Runs the scan, which may block on disk I/O. An exception is stored for the dispatcher to
+   * rethrow.
+   */
   void run() {
     try {
       long from = prepare();
@@ -137,12 +149,15 @@ final class CatchUpTask {
     }
   }
 
-  /** Reads without blocking: nothing, if the ring has lost the first revision meanwhile. */
+  /**
+   * Runs the scan from the ring only, without blocking. Reads nothing if the first revision was
+   * evicted in the meantime.
+   */
   void runFromRing() {
     readRing(prepare());
   }
 
-  /** The lowest cursor. */
+  /** Groups the watchers into sets and returns their lowest {@code minRev}. */
   private long prepare() {
     long from = Long.MAX_VALUE;
     for (int i = 0; i < minRevs.length; i++) {
@@ -160,7 +175,7 @@ final class CatchUpTask {
   private void readRing(long from) {
     long compactRevision = watchHistory.compactRevision();
     RevisionBatch batch = ring.get(from);
-    // As on disk and in etcd: what the compact revision replaced is compacted.
+    // As on disk and in etcd, events at the compact revision have no prev_kv.
     while (batch != null
         && tryAddRevision(batch.revision() > compactRevision ? batch : batch.withoutPrevKv())) {
       lastRevision = batch.revision();
@@ -168,7 +183,10 @@ final class CatchUpTask {
     }
   }
 
-  /** The order matters: the compact revision is that of the snapshot that is read. */
+  /**
+   * Scans the store. The compact revision is read from the snapshot, so that a concurrent
+   * compaction cannot invalidate the check.
+   */
   private void readStore(long from) {
     try (WatchHistory.Snapshot snapshot = watchHistory.openSnapshot()) {
       long first = from;
@@ -214,7 +232,10 @@ final class CatchUpTask {
     return lowest;
   }
 
-  /** Adds a whole revision to the lists, or nothing when the stretch ends before it. */
+  /**
+   * Adds a whole revision to the event batches, or adds nothing and returns false if the scan must
+   * end before it.
+   */
   private boolean tryAddRevision(RevisionBatch batch) {
     if (scannedRevisions > 0
         && (scannedRevisions >= MAX_SCAN_REVISIONS
@@ -248,7 +269,10 @@ final class CatchUpTask {
     return fits;
   }
 
-  /** Null when the revision has more matches than are left for this stretch. */
+  /**
+   * Returns the sets that match the revision, or null if it has more matches than the scan has
+   * left.
+   */
   private @Nullable List<WatcherSet<Watcher>> match(RevisionBatch batch) {
     if (batch.changes().isEmpty()) {
       return List.of();

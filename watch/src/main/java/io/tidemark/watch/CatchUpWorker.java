@@ -2,7 +2,10 @@ package io.tidemark.watch;
 
 import io.tidemark.watch.runtime.WorkerLoop;
 
-/** Reads the past for watchers that are behind, one stretch per turn. Thread: cursor. */
+/**
+ * Runs {@link CatchUpTask}s for unsynced watchers, one per loop iteration. Confined to one catch-up
+ * thread.
+ */
 final class CatchUpWorker implements WorkerLoop.Worker {
   private final CatchUpQueue catchUpQueue;
   private final Runnable onTaskCompleted;

@@ -7,7 +7,10 @@ import io.tidemark.watch.runtime.WatchInvariants;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Hands lists of events to streams. Thread: dispatcher. */
+/**
+ * Queues event batches on the send queues of their streams, splitting them into fragments if
+ * requested. Confined to the dispatcher thread.
+ */
 final class EventSender {
   private final long fragmentBytes;
   private final WatchCounters counters;
@@ -18,15 +21,18 @@ final class EventSender {
   }
 
   /**
-   * Queues one list for a watcher, whose cursor the caller moves.
+   * Queues one event batch for a watcher. The caller must then advance the watcher's {@code
+   * minRev}.
    *
-   * @param headerRevision last revision that the list covers
-   * @return false when the stream's queue is full; then nothing was queued
+   * @param headerRevision the last revision that the batch covers
+   * @return false if the send queue is full, in which case nothing was queued
    */
   boolean trySend(Watcher watcher, List<EncodedEvent> events, long headerRevision) {
     EncodedEvent last = events.get(events.size() - 1);
-    WatchInvariants.checkAtLeast(events.get(0).revision(), watcher.minRev(), "I2: event too old");
-    WatchInvariants.checkAtLeast(headerRevision, last.revision(), "I6: header behind its events");
+    WatchInvariants.checkAtLeast(
+        events.get(0).revision(), watcher.minRev(), "event revision is below the watcher's minRev");
+    WatchInvariants.checkAtLeast(
+        headerRevision, last.revision(), "header revision is below the last event's revision");
     return offer(watcher, toFragments(watcher, events, headerRevision), events.size());
   }
 
@@ -34,7 +40,7 @@ final class EventSender {
    * Queues one fragment of the revision that the watcher is streaming.
    *
    * @param more whether another fragment follows
-   * @return false when the stream's queue is full; then nothing was queued
+   * @return false if the send queue is full, in which case nothing was queued
    */
   boolean trySendFragment(Watcher watcher, List<EncodedEvent> events, boolean more) {
     WatchMessage.Events fragment =
@@ -51,7 +57,10 @@ final class EventSender {
     return true;
   }
 
-  /** Each piece is a list of its own, so that those sent don't stay for the sake of the others. */
+  /**
+   * Splits a batch into fragments. Each fragment copies its part of the list, so that a queued
+   * fragment does not pin events that were already sent.
+   */
   private List<WatchMessage.Events> toFragments(
       Watcher watcher, List<EncodedEvent> events, long headerRevision) {
     if (!watcher.spec.fragment() || events.size() == 1 || totalBytes(events) < fragmentBytes) {
@@ -70,8 +79,8 @@ final class EventSender {
       }
       bytes += size;
     }
-    List<EncodedEvent> rest = List.copyOf(events.subList(first, events.size()));
-    fragments.add(new WatchMessage.Events(watcher.id, headerRevision, rest, false));
+    List<EncodedEvent> lastFragment = List.copyOf(events.subList(first, events.size()));
+    fragments.add(new WatchMessage.Events(watcher.id, headerRevision, lastFragment, false));
     return fragments;
   }
 

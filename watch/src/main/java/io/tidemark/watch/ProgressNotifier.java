@@ -5,17 +5,18 @@ import java.util.SplittableRandom;
 import java.util.TreeSet;
 
 /**
- * Tells idle watchers that asked for it how far they are, once per interval and stream. A stream's
- * interval is longer by up to a tenth, so that streams opened together don't tick together.
+ * Sends periodic progress notifications to idle, synced watchers that set {@code progress_notify}.
+ * Each stream has its own timer. As in etcd, the interval has up to 10% jitter, so that streams
+ * opened together are not notified together.
  *
- * <p>Thread: dispatcher.
+ * <p>Confined to the dispatcher thread.
  */
 final class ProgressNotifier {
   private static final int JITTER_DIVISOR = 10;
 
   private final TreeSet<Tick> ticks =
       new TreeSet<>(
-          // Differences, as nanosecond clocks may overflow.
+          // Compare by difference, because nanoTime values can overflow.
           Comparator.<Tick, Tick>comparing(
                   tick -> tick, (a, b) -> Long.signum(a.deadlineNanos - b.deadlineNanos))
               .thenComparingLong(tick -> tick.sequence));
@@ -31,7 +32,7 @@ final class ProgressNotifier {
     this.random = new SplittableRandom(seed);
   }
 
-  /** One stream's next tick. */
+  /** The next progress notification deadline of one stream. */
   static final class Tick {
     private final WatchStream stream;
     private final long sequence;
@@ -58,7 +59,9 @@ final class ProgressNotifier {
     }
   }
 
-  /** Nanoseconds until the next tick. */
+  /**
+   * Returns the nanoseconds until the next deadline, or {@code Long.MAX_VALUE} if there is none.
+   */
   long idleNanos(long nowNanos) {
     return ticks.isEmpty() ? Long.MAX_VALUE : Math.max(0, ticks.first().deadlineNanos - nowNanos);
   }

@@ -3,13 +3,14 @@ package io.tidemark.watch;
 import io.tidemark.mvcc.model.KeyRange;
 
 /**
- * A watcher that is behind, as it was at one moment.
+ * A snapshot of an unsynced or victim watcher, for diagnostics.
  *
- * @param watchId its id on its stream
- * @param owner whom the stream belongs to, as told by whoever opened it
- * @param range the keys it watches
- * @param victim whether its stream is full, so that it waits for its client; else it reads the past
- * @param minRev the next revision it wants to see
+ * @param watchId the watch ID within its stream
+ * @param owner the client name given when the stream was opened
+ * @param range the watched keys
+ * @param victim true if the watcher is blocked by backpressure, false if it is unsynced and
+ *     catching up
+ * @param minRev the next revision that the watcher needs
  */
 public record SlowWatcherInfo(
     long watchId, String owner, KeyRange range, boolean victim, long minRev) {

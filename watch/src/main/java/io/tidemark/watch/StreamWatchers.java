@@ -6,9 +6,15 @@ import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** The watchers of one stream. Thread: dispatcher. */
+/**
+ * The watchers of one stream, with the counts that progress requests need. Confined to the
+ * dispatcher thread.
+ */
 final class StreamWatchers {
-  /** Never handed out: it is the id of failures and of progress for the whole stream. */
+  /**
+   * Never assigned to a watcher, because rejected create requests and stream-wide progress
+   * notifications use this ID.
+   */
   private static final long RESERVED_ID = -1;
 
   private final WatcherIdMap byId;
@@ -20,23 +26,28 @@ final class StreamWatchers {
   private int activeCount;
   private int syncedCount;
 
-  /** Highest revision a created message of this stream named. */
+  /** The highest header revision of any created response on this stream. */
   private long createdRevision;
 
   /**
-   * Upper bound of the watchers' ready revisions; exact unless {@link #minProgressRevisionStale}.
+   * An upper bound of the active watchers' {@code minProgressRevision}; exact unless {@link
+   * #minProgressRevisionStale} is set.
    */
   private long minProgressRevision;
 
   private boolean minProgressRevisionStale;
   private long nextPerWatcherProgressNanos = Long.MIN_VALUE;
 
-  /** Without watchers; {@code hashSeed} is the table's. */
+  /**
+   * Creates an empty collection.
+   *
+   * @param hashSeed the seed of the {@link WatcherIdMap}
+   */
   StreamWatchers(long hashSeed) {
     this.byId = new WatcherIdMap(hashSeed);
   }
 
-  /** An unused id for a client that didn't choose one. */
+  /** Returns an unused watch ID, for a create request that specifies none. */
   long allocateId() {
     while (byId.contains(nextId) || nextId == RESERVED_ID) {
       nextId++;
@@ -58,7 +69,7 @@ final class StreamWatchers {
     updateMinProgressRevision(watcher);
   }
 
-  /** Remembers the revision of a created message, which no progress may undercut. */
+  /** Records the revision of a created response. No later progress notification may be below it. */
   void recordCreatedRevision(long revision) {
     createdRevision = Math.max(createdRevision, revision);
   }
@@ -73,7 +84,7 @@ final class StreamWatchers {
     minProgressRevision = Math.max(minProgressRevision, watcher.minProgressRevision());
   }
 
-  /** Keeps the counts while a watcher changes its state. */
+  /** Updates the counts and sets for a watcher's state transition. */
   void onStateChange(Watcher watcher, WatcherState from, WatcherState to) {
     activeCount += toInt(to != WatcherState.ENDED) - toInt(from != WatcherState.ENDED);
     syncedCount += toInt(to == WatcherState.SYNCED) - toInt(from == WatcherState.SYNCED);
@@ -89,7 +100,10 @@ final class StreamWatchers {
     }
   }
 
-  /** The stream is closed: says what its watchers took, once. */
+  /**
+   * Returns the heap bytes charged for the watchers and resets them to 0. Called when the stream
+   * closes.
+   */
   long releaseBytes() {
     long released = bytes;
     bytes = 0;
@@ -100,7 +114,10 @@ final class StreamWatchers {
     return activeCount;
   }
 
-  /** Whether one answer can speak for every watcher of the stream. */
+  /**
+   * Returns whether a stream-wide progress notification at {@code notifiedRevision} is valid for
+   * every watcher.
+   */
   boolean canReportProgress(long notifiedRevision) {
     if (syncedCount != activeCount || notifiedRevision < createdRevision) {
       return false;
@@ -119,7 +136,7 @@ final class StreamWatchers {
   }
 
   /**
-   * Takes the turn for answers by single watchers, which come at most once per {@code
+   * Rate-limits per-watcher responses to progress requests: returns true at most once per {@code
    * intervalNanos}.
    */
   boolean tryAcquirePerWatcherProgress(long now, long intervalNanos) {
@@ -134,12 +151,12 @@ final class StreamWatchers {
     byId.forEach(visitor);
   }
 
-  /** Watchers that asked for progress notifications. */
+  /** Returns the watchers that requested periodic progress notifications. */
   Set<Watcher> progressNotifyWatchers() {
     return progressNotifyWatchers;
   }
 
-  /** A copy, as the caller changes their state. */
+  /** Returns a copy of the victims, so that the caller can change their state while iterating. */
   List<Watcher> victims() {
     return List.copyOf(victims);
   }

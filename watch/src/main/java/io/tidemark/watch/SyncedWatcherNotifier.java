@@ -12,12 +12,13 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Hands new revisions to the synced watchers, in order. What arrived since the last turn is matched
- * first and then handed over as one list for each watcher, so that under load a watcher costs one
- * message per turn and not one per revision; when nothing waits, a turn is one revision. A revision
- * that is too large for the ring, or has too many matches for a turn, is left to catching up.
+ * Delivers new revisions to the synced watchers in order; the counterpart of etcd's {@code notify}.
+ * It first matches the revisions that arrived since the last iteration and then queues one event
+ * batch per watcher. Under load, a watcher thus costs one response per iteration instead of one per
+ * revision. If a revision is too large for the ring or has too many matches for one iteration, the
+ * affected watchers become unsynced.
  *
- * <p>Thread: dispatcher.
+ * <p>Confined to the dispatcher thread.
  */
 final class SyncedWatcherNotifier {
   private static final int MAX_REVISIONS_PER_ITERATION = 64;
@@ -42,12 +43,13 @@ final class SyncedWatcherNotifier {
     this.limits = limits;
   }
 
-  /** One bounded turn; says how many revisions were dispatched. */
+  /** Runs one bounded iteration and returns the number of revisions processed. */
   int notifySynced() {
     long from = registry.notifiedRevision() + 1;
     long newest = ring.newestRevision();
     permissionChecker
-        .checkIfRequested(); // also without new revisions: an idle watcher is cancelled at once
+        // Check even without new revisions, so that idle watchers are canceled immediately.
+        .checkIfRequested();
     if (from > newest) {
       return 0;
     }
@@ -55,7 +57,8 @@ final class SyncedWatcherNotifier {
     if (lastRevision < from) {
       KeyRange changedKeys = ring.keyRangeOf(from);
       if (changedKeys == null) {
-        // Evicted before it was read, or a snapshot brought it: the store has it.
+        // The revision was evicted or came with a snapshot, so the watchers must read it from the
+        // store.
         registry.markUnsynced(newest, KeyRange.ALL);
       } else {
         registry.markUnsynced(from, changedKeys);
@@ -71,7 +74,7 @@ final class SyncedWatcherNotifier {
     return (int) (lastRevision - from + 1);
   }
 
-  /** Matches what fits into one turn; the last revision of it. */
+  /** Matches as many revisions as fit into one iteration and returns the last of them. */
   private long matchRevisions(long from, long newest) {
     int maxRevisions = Math.min(MAX_REVISIONS_PER_ITERATION, limits.maxBatchRevisions());
     long last = Math.min(newest, from + maxRevisions - 1);
@@ -118,7 +121,7 @@ final class SyncedWatcherNotifier {
     if (eventBatch == null) {
       return;
     }
-    // Backwards, as a member that leaves is replaced by the last one.
+    // Iterate backwards, because a watcher that leaves the set is replaced by the last one.
     for (int i = set.size() - 1; i >= 0; i--) {
       Watcher watcher = set.get(i);
       List<EncodedEvent> events = eventBatch.eventsFrom(watcher.minRev());
@@ -128,7 +131,7 @@ final class SyncedWatcherNotifier {
       if (sender.trySend(watcher, events, lastRevision)) {
         watcher.advanceMinRev(lastRevision + 1);
       } else {
-        // Nothing before the first of them is wanted.
+        // The victim can resume at its first undelivered event.
         registry.markVictim(watcher, events.get(0).revision());
       }
     }

@@ -10,11 +10,12 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Watchers behind the dispatcher, ordered by cursor, so that a compaction finds those it ends
- * without visiting the others. Those ready to be read for also stand in line, first come first
- * served.
+ * The unsynced and victim watchers, ordered by {@code minRev}, so that a compaction finds the
+ * watchers it cancels without visiting the others. Unsynced watchers that are ready for a catch-up
+ * task are also kept in a FIFO queue.
  *
- * <p>Thread: dispatcher. A watcher's cursor must not move while it is in here.
+ * <p>Confined to the dispatcher thread. A watcher's {@code minRev} must not change while it is in
+ * this group.
  */
 final class UnsyncedWatcherGroup {
   private static final Comparator<Watcher> BY_MIN_REV =
@@ -29,7 +30,7 @@ final class UnsyncedWatcherGroup {
     if (ready) {
       readyQueue.add(watcher);
     }
-    // A streaming watcher is in the middle of a revision, so it shares a task with no other.
+    // A streaming watcher is in the middle of a revision, so it cannot share a task.
     if (ready && !watcher.isStreaming()) {
       readyByMinRev
           .computeIfAbsent(watcher.minRev(), minRev -> new LinkedHashSet<>(2))
@@ -44,7 +45,7 @@ final class UnsyncedWatcherGroup {
     }
   }
 
-  /** Watchers that still need a revision below this one. */
+  /** Returns the watchers whose {@code minRev} is below {@code revision}. */
   List<Watcher> watchersBelow(long revision) {
     List<Watcher> found = new ArrayList<>();
     for (Watcher watcher : all) {
@@ -56,22 +57,28 @@ final class UnsyncedWatcherGroup {
     return found;
   }
 
-  /** Those with the oldest cursors, oldest first. */
+  /** Returns at most {@code max} watchers with the lowest {@code minRev}, in ascending order. */
   List<SlowWatcherInfo> slowest(int max) {
     return all.stream().limit(max).map(SlowWatcherInfo::of).toList();
   }
 
-  /** The watcher that waits longest, or null when none is ready. */
+  /** Returns the ready watcher that has waited longest, or null if none is ready. */
   @Nullable Watcher peekReady() {
     return readyQueue.isEmpty() ? null : readyQueue.iterator().next();
   }
 
-  /** The cursor nearest to the present among the ready ones; 0 when none is ready. */
+  /**
+   * Returns the highest {@code minRev} of the ready watchers that are not streaming, or 0 if there
+   * are none.
+   */
   long highestReadyMinRev() {
     return readyByMinRev.isEmpty() ? 0 : readyByMinRev.lastKey();
   }
 
-  /** Takes ready watchers out of the line, with cursors between the two, lowest first. */
+  /**
+   * Dequeues at most {@code max} ready watchers with {@code minRev} in {@code [lowest, highest]},
+   * lowest first.
+   */
   List<Watcher> choose(long lowest, long highest, int max) {
     List<Watcher> chosen = new ArrayList<>();
     for (Set<Watcher> sameMinRev : readyByMinRev.subMap(lowest, true, highest, true).values()) {
@@ -88,7 +95,7 @@ final class UnsyncedWatcherGroup {
     return chosen;
   }
 
-  /** Takes the watcher that {@link #peekReady} returned, which is streaming, out of the queue. */
+  /** Dequeues the streaming watcher that {@link #peekReady} returned. */
   List<Watcher> chooseStreaming(Watcher watcher) {
     readyQueue.remove(watcher);
     return List.of(watcher);

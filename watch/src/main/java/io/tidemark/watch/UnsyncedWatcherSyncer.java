@@ -7,22 +7,22 @@ import io.tidemark.watch.model.WatchLimits;
 import java.util.List;
 
 /**
- * Brings lagging watchers back to the present. Those within {@link #MAX_INLINE_LAG_REVISIONS} of it
- * are read for inside the dispatcher's turn, so that they go live with nothing missed and nothing
- * repeated; the others by the cursor threads, stretch by stretch, in the order in which they got in
- * line.
+ * Catches up the unsynced watchers; the counterpart of etcd's {@code syncWatchers}. Watchers at
+ * most {@link #MAX_INLINE_LAG_REVISIONS} behind are served inline from the ring, so that they
+ * become synced without missing or repeating an event. The others are served in FIFO order by the
+ * catch-up threads, one bounded scan at a time.
  *
- * <p>Thread: dispatcher.
+ * <p>Confined to the dispatcher thread.
  */
 final class UnsyncedWatcherSyncer {
   private static final long MAX_INLINE_LAG_REVISIONS = 256;
 
-  /** Watchers this far around the first in line are read for together. */
+  /** Watchers within this many revisions of the first queued watcher share its task. */
   private static final long TASK_REVISION_WINDOW = 4_096;
 
   private static final int MAX_WATCHERS_PER_SYNC = 8_192;
 
-  /** What catching up works with. */
+  /** The collaborators that catch-up tasks need. */
   record Dependencies(
       RevisionRing ring, WatchHistory watchHistory, WatchLimits limits, WatchCounters counters) {}
 
@@ -34,7 +34,10 @@ final class UnsyncedWatcherSyncer {
   private final Runnable onTaskSubmitted;
   private int tasksInFlight;
 
-  /** The newest revision that had to be read in portions, which takes the cursor threads. */
+  /**
+   * The latest oversized revision. Only the catch-up threads can read it, so inline catch-up starts
+   * after it.
+   */
   private long oversizedRevision;
 
   UnsyncedWatcherSyncer(
@@ -52,7 +55,10 @@ final class UnsyncedWatcherSyncer {
     this.onTaskSubmitted = onTaskSubmitted;
   }
 
-  /** Starts what can be started now. */
+  /**
+   * Runs an inline catch-up and submits background tasks, as far as possible. Returns the number of
+   * tasks started.
+   */
   int syncWatchers() {
     UnsyncedWatcherGroup unsynced = registry.unsynced();
     if (unsynced.peekReady() == null) {
@@ -67,7 +73,7 @@ final class UnsyncedWatcherSyncer {
             dependencies.ring().loadedFromRevision(),
             registry.notifiedRevision() + 1 - MAX_INLINE_LAG_REVISIONS);
     inlineFrom = Math.max(inlineFrom, oversizedRevision + 1);
-    // Only as far back as the ring still reaches: the dispatcher never reads the disk.
+    // Start no earlier than the ring reaches, because the dispatcher must never read from disk.
     while (inlineFrom <= registry.notifiedRevision()
         && dependencies.ring().get(inlineFrom) == null) {
       inlineFrom++;
@@ -107,7 +113,10 @@ final class UnsyncedWatcherSyncer {
     onTaskSubmitted.run();
   }
 
-  /** Takes in what the cursor threads finished. */
+  /**
+   * Delivers the results of the tasks that the catch-up threads have completed, and returns their
+   * number.
+   */
   int processCompletedTasks() {
     int finished = 0;
     for (CatchUpTask task = catchUpQueue.pollCompleted();
@@ -139,13 +148,15 @@ final class UnsyncedWatcherSyncer {
     List<Watcher> half =
         task.watchersToSplitOff().stream().filter(watcher -> watcher.catchUpTask == task).toList();
     if (!half.isEmpty() && tasksInFlight < catchUpQueue.maxTasks()) {
-      submit(newTask(half)); // at once: in line they would meet the others again
+      // Submit directly; in the ready queue these watchers would be grouped with the other half
+      // again.
+      submit(newTask(half));
     }
     List<Watcher> watchers = task.watchers();
     for (int i = 0; i < watchers.size(); i++) {
       Watcher watcher = watchers.get(i);
       if (watcher.catchUpTask != task) {
-        continue; // it ended meanwhile, or reads on
+        continue; // The watcher was canceled or moved to another task.
       }
       if (watcher.isStreaming()) {
         completeFragment(watcher, task.events(i), task.nextSub());
@@ -157,14 +168,17 @@ final class UnsyncedWatcherSyncer {
     }
   }
 
-  /** A revision that does not fit into memory is read and sent one fragment at a time. */
+  /**
+   * Starts streaming a revision that does not fit into memory, one fragment at a time. Cancels the
+   * watcher if its client does not accept fragments.
+   */
   private void startStreaming(Watcher watcher, long revision) {
     if (!watcher.spec.fragment() && !watcher.stream.unrequestedFragmentsAllowed) {
       registry.cancelWithReason(watcher, WatcherRegistry.RESPONSE_TOO_LARGE);
       return;
     }
-    // A watcher that is ahead of the notifier becomes synced, and returns when the notifier
-    // arrives.
+    // A watcher that is ahead of the notifier becomes synced, and becomes unsynced again when the
+    // notifier reaches this revision.
     if (revision <= registry.notifiedRevision()) {
       watcher.nextSub = 0;
     }

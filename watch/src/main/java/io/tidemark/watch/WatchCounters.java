@@ -5,10 +5,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * Counts for {@link WatchStats}. A watcher is counted under its state and nowhere else, so that no
- * gauge can drift.
- *
- * <p>Thread: any.
+ * The counters and gauges behind {@link WatchStats}. A watcher is counted only under its current
+ * state, so that the gauges cannot drift. Thread-safe.
  */
 final class WatchCounters {
   private final AtomicInteger synced = new AtomicInteger();

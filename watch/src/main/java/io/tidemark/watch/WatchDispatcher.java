@@ -14,12 +14,13 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The one owner of all watchers. Each turn it carries out requests, takes in finished catch-up
- * jobs, hands new revisions to the synced watchers in order, starts new jobs and runs due ticks;
- * everything bounded, so that nothing waits long for anything else.
+ * The event loop that owns all watchers. Each iteration handles stream requests, collects completed
+ * catch-up tasks, notifies synced watchers, calls {@code syncWatchers} and sends due progress
+ * notifications. Each step is bounded, so that none starves the others.
  *
- * <p>Thread: dispatcher; {@link #schedule}, {@link #slowestWatchers}, {@link #onCompaction} and
- * {@link #restore} any.
+ * <p>Confined to the dispatcher thread, except for {@link #schedule}, {@link #slowestWatchers},
+ * {@link #onCompaction}, {@link #permissionsChanged} and {@link #restore}, which other threads
+ * call.
  */
 final class WatchDispatcher implements WorkerLoop.Worker {
   private static final int MAX_STREAMS_PER_ITERATION = 256;
@@ -36,10 +37,10 @@ final class WatchDispatcher implements WorkerLoop.Worker {
   private final ProgressNotifier progressNotifier;
   private final LongSupplier nanoClock;
 
-  /** Streams to look at; each is in here at most once. */
+  /** Streams with pending work; each is queued at most once. */
   private final Queue<WatchStream> readyStreams = new ConcurrentLinkedQueue<>();
 
-  /** The open question for the slowest watchers; whoever asks meanwhile shares its answer. */
+  /** The pending request for the slowest watchers. Concurrent callers share its result. */
   private final AtomicReference<@Nullable CompletableFuture<List<SlowWatcherInfo>>>
       slowWatchersRequest = new AtomicReference<>();
 
@@ -71,12 +72,12 @@ final class WatchDispatcher implements WorkerLoop.Worker {
         new WatchRequestHandler(registry, dependencies, progressNotifier, permissionChecker);
   }
 
-  /** A stream has requests, drained or closed. */
+  /** Schedules a stream that has new requests, has drained or was closed. */
   void schedule(WatchStream stream) {
     readyStreams.add(stream);
   }
 
-  /** Answered in the next turn, by this thread. */
+  /** Returns a future that the dispatcher thread completes in its next iteration. */
   CompletableFuture<List<SlowWatcherInfo>> slowestWatchers() {
     CompletableFuture<List<SlowWatcherInfo>> created = new CompletableFuture<>();
     CompletableFuture<List<SlowWatcherInfo>> pending =
@@ -84,23 +85,29 @@ final class WatchDispatcher implements WorkerLoop.Worker {
     return pending == null ? created : pending;
   }
 
-  /** Thread: apply. */
+  /** Records a new compact revision. Called on the apply thread. */
   void onCompaction(long revision) {
     compactRevision = Math.max(compactRevision, revision);
   }
 
-  /** Thread: apply. */
+  /** Requests a permission check of all watchers. Called on the apply thread. */
   void permissionsChanged() {
     permissionChecker.requestCheck();
   }
 
-  /** Thread: apply; the ring was reset before. */
-  @SuppressWarnings("NonAtomicVolatileUpdate") // one writer
+  /**
+   * Signals that a snapshot replaced the store. Called on the apply thread, after the ring was
+   * reset.
+   */
+  @SuppressWarnings("NonAtomicVolatileUpdate") // Only the apply thread writes.
   void restore() {
     restoresRequested++;
   }
 
-  /** The store was swapped and the watchers were not moved yet: none of them is fed live. */
+  /**
+   * Returns whether the store was replaced and the synced watchers have not been moved to the
+   * unsynced state yet.
+   */
   boolean isRestorePending() {
     return restoresRequested != restoresHandled;
   }

@@ -4,14 +4,13 @@ import java.util.LinkedHashSet;
 import java.util.Set;
 
 /**
- * Cancels the watchers whose owners have lost read permission.
+ * Cancels the watchers whose clients have lost read permission.
  *
- * <p>A change of permissions is announced before any later revision becomes readable. The
- * dispatcher calls {@link #checkIfRequested} after it has fixed which revisions it delivers and
- * before it delivers them, so no event that follows the change reaches a watcher that the change
- * excludes.
+ * <p>A permission change is signaled before any later revision becomes readable. The dispatcher
+ * calls {@link #checkIfRequested} after it has chosen the revisions to deliver and before it
+ * delivers them, so a watcher that lost permission never receives a later event.
  *
- * <p>Thread: dispatcher; {@link #requestCheck} any.
+ * <p>Confined to the dispatcher thread, except for {@link #requestCheck}, which is thread-safe.
  */
 final class WatchPermissionChecker {
   private final WatcherRegistry registry;

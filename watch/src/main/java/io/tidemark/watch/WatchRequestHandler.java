@@ -8,14 +8,17 @@ import io.tidemark.watch.model.WatchStreamRequest;
 import io.tidemark.watch.queue.WatchSendQueue;
 import org.jspecify.annotations.Nullable;
 
-/** Carries out one stream's requests. Thread: dispatcher. */
+/**
+ * Handles the create, cancel and progress requests of watch streams. Confined to the dispatcher
+ * thread.
+ */
 final class WatchRequestHandler {
   static final String EMPTY_RANGE = "mvcc: watcher range is empty";
   static final String DUPLICATE_ID = "mvcc: duplicate watch ID provided on the WatchStream";
   static final String TOO_MANY_REQUESTS = "etcdserver: too many requests";
   static final String COMPACTED = "etcdserver: mvcc: required revision has been compacted";
 
-  /** Pause between two answers by single watchers of one stream. */
+  /** The minimum interval between two rounds of per-watcher progress responses on one stream. */
   private static final long MIN_PER_WATCHER_PROGRESS_INTERVAL_NANOS = 100_000_000;
 
   private final WatcherRegistry registry;
@@ -26,7 +29,7 @@ final class WatchRequestHandler {
   private final long maxWatcherBytes;
   private long nextSequence;
 
-  /** Of all watchers whose ids are taken, ended ones included. */
+  /** The heap bytes of all watchers that hold a watch ID, including ended ones. */
   private long watcherBytes;
 
   WatchRequestHandler(
@@ -46,7 +49,7 @@ final class WatchRequestHandler {
     request.accept(new RequestVisitor(stream, nowNanos));
   }
 
-  /** Ends a closed stream's watchers. */
+  /** Cancels the watchers of a closed stream and releases their resources. */
   void closeStream(WatchStream stream) {
     stream.watchers.forEach(registry::cancel);
     watcherBytes -= stream.watchers.releaseBytes();
@@ -70,7 +73,8 @@ final class WatchRequestHandler {
     @Override
     public void create(WatchStreamRequest.Create request) {
       WatchSpec spec = request.spec();
-      // One reading serves the header and the start: the watcher covers exactly what comes after.
+      // Read the revision once for both the header and minRev, so that the watcher receives exactly
+      // the events after the header's revision.
       long revision = watchHistory.revision();
       String rejectionReason = rejectionReason(spec);
       if (rejectionReason != null) {

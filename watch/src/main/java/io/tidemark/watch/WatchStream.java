@@ -12,18 +12,18 @@ import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One client stream with any number of watchers.
+ * One client stream with any number of watchers; the counterpart of etcd's {@code WatchStream}.
  *
- * <p>Requests are carried out in order by the dispatcher; their answers and all events come out of
- * {@link #poll()}. No method blocks. Answers to create requests come in request order and before
- * any event of their watcher.
+ * <p>The dispatcher handles requests in order, and {@link #poll()} returns their responses and all
+ * events. Created responses are in request order and precede the events of their watcher. No method
+ * blocks.
  *
- * <p>Bounds: events are bounded in bytes, and a watcher that doesn't get its events accepted falls
- * back to reading the past. Requests and their answers are bounded by the owner: it must stop
- * reading requests while {@link #acceptsRequests()} is false, and look again after each poll.
+ * <p>Queued events are bounded in bytes. A watcher whose events do not fit becomes a victim and
+ * later reads them again from history. The transport must bound the requests: it must stop reading
+ * them while {@link #acceptsRequests()} is false, and check again after each poll.
  *
- * <p>Thread: any, but calls of requests are ordered by the owner, and so are calls of {@link
- * #poll()}.
+ * <p>Any thread may call these methods, but the transport must serialize its request calls, and
+ * likewise its calls of {@link #poll()}.
  */
 public final class WatchStream implements AutoCloseable {
   private static final int MAX_PENDING_REQUESTS = 1024;
@@ -33,20 +33,20 @@ public final class WatchStream implements AutoCloseable {
   private final WatchCounters counters;
   private final Consumer<WatchStream> dispatcher;
 
-  /** Thread: dispatcher. */
+  /** Confined to the dispatcher thread. */
   final StreamWatchers watchers;
 
   final WatchAuthorizer authorizer;
 
   volatile boolean unrequestedFragmentsAllowed;
 
-  /** The next progress tick, if one is planned. Thread: dispatcher. */
+  /** The next scheduled progress notification, or null. Confined to the dispatcher thread. */
   ProgressNotifier.@Nullable Tick progressTick;
 
   @GuardedBy("this")
   private final ArrayDeque<WatchStreamRequest> requestQueue = new ArrayDeque<>(2);
 
-  /** The dispatcher was told to look at this stream and hasn't yet. */
+  /** Whether the stream is in the dispatcher's ready queue. */
   @GuardedBy("this")
   private boolean scheduled;
 
@@ -74,38 +74,45 @@ public final class WatchStream implements AutoCloseable {
   }
 
   /**
-   * Declares that the client reassembles fragments even for watchers that did not ask for them.
+   * Declares that the client reassembles fragments even for watchers that did not request them.
    * Such a watcher then receives a revision that does not fit into memory in fragments, instead of
-   * being canceled. Call it before the first request.
+   * being canceled. Must be called before the first request.
    */
   public void allowUnrequestedFragments() {
     unrequestedFragmentsAllowed = true;
   }
 
-  /** Asks for a watcher. Answered by created, or refused; never ends the stream. */
+  /**
+   * Requests a new watcher. The response is {@link WatchMessage.Created} or {@link
+   * WatchMessage.Rejected}; a rejection does not close the stream.
+   */
   public void create(WatchSpec spec) {
     enqueueRequest(new WatchStreamRequest.Create(spec));
   }
 
-  /** Answers a create request that was refused before it came here, for example by permissions. */
+  /**
+   * Queues, in request order, the response to a create request that the caller has already
+   * rejected, for example for lack of permission.
+   */
   public void reject(String cancelReason) {
     enqueueRequest(new WatchStreamRequest.Reject(cancelReason));
   }
 
-  /** Ends a watcher. An unknown id gets no answer. */
+  /** Cancels a watcher. An unknown ID gets no response. */
   public void cancel(long watchId) {
     enqueueRequest(new WatchStreamRequest.Cancel(watchId));
   }
 
   /**
-   * Asks how far the stream is. Answered at once by one progress message if all watchers are
-   * synced, else by those that are (at most every 100 ms) or not at all; never later.
+   * Requests a progress notification; the counterpart of etcd's {@code RequestProgressAll}. If all
+   * watchers are synced, one stream-wide notification is queued. Otherwise only the synced watchers
+   * get one each, at most every 100 ms. The request is never deferred.
    */
   public void requestProgressAll() {
     enqueueRequest(new WatchStreamRequest.Progress());
   }
 
-  /** Whether the owner may pass on another request now. */
+  /** Returns whether the transport may submit another request now. */
   public boolean acceptsRequests() {
     int waiting;
     synchronized (this) {
@@ -115,31 +122,33 @@ public final class WatchStream implements AutoCloseable {
   }
 
   /**
-   * The next message to write, or null if there is none; after null the owner is called back. Gives
-   * the message's bytes back to the queue, so poll only while the transport takes more.
+   * Returns the next message to send, or null if there is none. After a null, the {@code
+   * onOutbound} callback signals new messages. Polling releases the message's bytes from the queue
+   * limits, so poll only while the transport is writable.
    */
   public @Nullable WatchMessage poll() {
     return poll(size -> true);
   }
 
   /**
-   * As above, for an owner that can't take every list of events now.
+   * Polls like {@link #poll()}, for a transport that may lack the capacity for the next event
+   * batch.
    *
-   * @param hasCapacity asked with the bytes of the next list, and before that with as many as
-   *     joined lists may have, if there are some to join; under a lock, so it must not block. A
-   *     list that it refuses stays first in its queue, null is returned, and the owner has to come
-   *     back by itself
+   * @param hasCapacity tests the size in bytes of the next batch; if batches can be coalesced, it
+   *     is first called with the maximum coalesced size. It runs under a lock and must not block.
+   *     If it rejects the batch, the batch stays queued, this method returns null, and the caller
+   *     must poll again without waiting for a callback
    */
   public @Nullable WatchMessage poll(LongPredicate hasCapacity) {
     return sendQueue.poll(hasCapacity);
   }
 
-  /** Whether events wait to be polled. */
+  /** Returns whether events are waiting to be polled. */
   public boolean hasQueuedEvents() {
     return sendQueue.bytes() > 0;
   }
 
-  /** Ends the stream with all its watchers. Queued messages are freed at once. */
+  /** Closes the stream, cancels all its watchers and immediately frees the queued messages. */
   @Override
   public void close() {
     sendQueue.close();
@@ -189,7 +198,10 @@ public final class WatchStream implements AutoCloseable {
     dispatcher.accept(this);
   }
 
-  /** The dispatcher starts to look at this stream; later announcements reach it again. */
+  /**
+   * Called when the dispatcher starts processing this stream, so that later activity schedules it
+   * again.
+   */
   synchronized void clearScheduled() {
     scheduled = false;
   }
@@ -208,7 +220,7 @@ public final class WatchStream implements AutoCloseable {
     return closed;
   }
 
-  /** Has the dispatcher come back for requests that it left for later. */
+  /** Schedules the stream again if the dispatcher left requests unprocessed. */
   void rescheduleIfRequestsPending() {
     synchronized (this) {
       if (requestQueue.isEmpty()) {

@@ -20,11 +20,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Pushes what happens in a store to any number of watchers.
+ * Delivers the changes of a store to any number of watchers; the counterpart of etcd's {@code
+ * watchableStore}.
  *
- * <p>The apply thread feeds it through {@link #notify}, {@link #onCompaction} and {@link #restore};
- * none of them blocks, takes a lock or costs more with more watchers. Nothing is delivered before
- * {@link #start()}.
+ * <p>The apply thread calls {@link #notify}, {@link #onCompaction}, {@link #permissionsChanged} and
+ * {@link #restore}. These methods do not block or take locks, and their cost does not depend on the
+ * number of watchers. Nothing is delivered before {@link #start()}.
  */
 public final class WatchableStore implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(WatchableStore.class);
@@ -40,22 +41,28 @@ public final class WatchableStore implements AutoCloseable {
   private final List<WorkerLoop> catchUpLoops = new ArrayList<>();
   private final CatchUpQueue catchUpQueue = new CatchUpQueue(CATCH_UP_THREADS);
 
-  /** Of the tables of watch ids. From the clock, so that a simulation repeats itself. */
+  /**
+   * The seed of the watch ID hash tables. It comes from the clock, so that simulations are
+   * reproducible.
+   */
   private final long hashSeed;
 
   /**
-   * Builds the machinery on the store's present revision; the first batch published must be the one
-   * after it. A fault is logged and left to the thread's uncaught exception handler.
+   * Creates an instance at the source's current revision; the first batch passed to {@link #notify}
+   * must be the next revision. A fatal error is logged and rethrown to the thread's uncaught
+   * exception handler.
    *
-   * @param memberName names the threads
+   * @param memberName used in thread names
    */
   public WatchableStore(String memberName, HistorySource source, WatchLimits limits) {
     this(memberName, source, limits, WatchableStore::rethrow);
   }
 
   /**
-   * As above, with a receiver of faults: after one no watcher gets anything any more, so the member
-   * has to stop.
+   * Creates an instance with a handler for fatal errors.
+   *
+   * @param onFatalError called if a watch thread fails; watchers no longer receive events then, so
+   *     the member must stop
    */
   public WatchableStore(
       String memberName,
@@ -95,13 +102,16 @@ public final class WatchableStore implements AutoCloseable {
     }
   }
 
-  /** Starts the threads; call once. */
+  /** Starts the dispatcher and catch-up threads. Must be called only once. */
   public void start() {
     dispatcherLoop.start();
     catchUpLoops.forEach(WorkerLoop::start);
   }
 
-  /** New revisions in order, readable already. Thread: apply; O(1) per revision. */
+  /**
+   * Publishes new revisions, which must be consecutive and already readable in the store. Called on
+   * the apply thread; takes constant time per revision.
+   */
   public void notify(List<RevisionBatch> batches) {
     for (RevisionBatch batch : batches) {
       ring.append(batch);
@@ -111,16 +121,19 @@ public final class WatchableStore implements AutoCloseable {
     }
   }
 
-  /** The store was compacted. Thread: apply; O(1). */
+  /**
+   * Signals a compaction, which cancels the unsynced and victim watchers that need a compacted
+   * revision. Called on the apply thread; takes constant time.
+   */
   public void onCompaction(long compactRevision) {
     watchDispatcher.onCompaction(compactRevision);
     dispatcherLoop.signal();
   }
 
   /**
-   * Has every watcher checked by its stream's {@link WatchAuthorizer}. Must be called after the
-   * authorizers can see the change and before any later revision becomes readable. Thread: apply;
-   * O(1).
+   * Schedules a check of every watcher by its stream's {@link WatchAuthorizer}. Must be called on
+   * the apply thread, after the authorizers can see the change and before any later revision
+   * becomes readable. Takes constant time.
    */
   public void permissionsChanged() {
     watchDispatcher.permissionsChanged();
@@ -128,8 +141,9 @@ public final class WatchableStore implements AutoCloseable {
   }
 
   /**
-   * The store was replaced by a newer one, which the source already shows. From now on no watcher
-   * counts as synced until it has read what it missed. Thread: apply; O(1).
+   * Signals that a snapshot has replaced the store; the source must already return the new one.
+   * Watchers are unsynced until they have read the revisions they missed. Called on the apply
+   * thread; takes constant time.
    */
   public void restore() {
     ring.reset(watchHistory.revision());
@@ -138,10 +152,10 @@ public final class WatchableStore implements AutoCloseable {
   }
 
   /**
-   * Opens a stream.
+   * Opens a stream without permission checks.
    *
-   * @param onOutbound called from any thread when {@link WatchStream#poll} may have something after
-   *     having returned null (or before its first call); must neither block nor throw
+   * @param onOutbound called on any thread when {@link WatchStream#poll} may have a message, after
+   *     it returned null or before its first call; must not block or throw
    */
   public WatchStream newWatchStream(Runnable onOutbound) {
     return newWatchStream("", WatchAuthorizer.ALLOW_ALL, onOutbound);
@@ -150,8 +164,9 @@ public final class WatchableStore implements AutoCloseable {
   /**
    * Opens a stream for a client.
    *
-   * @param owner names the stream's owner to {@link #slowestWatchers}
+   * @param owner identifies the client in {@link #slowestWatchers}
    * @param authorizer decides which ranges the client may watch
+   * @param onOutbound see {@link #newWatchStream(Runnable)}
    */
   public WatchStream newWatchStream(String owner, WatchAuthorizer authorizer, Runnable onOutbound) {
     return new WatchStream(
@@ -168,14 +183,17 @@ public final class WatchableStore implements AutoCloseable {
         this::schedule);
   }
 
-  /** Everything up to here was handed to the watchers that are synced. Thread: any. */
+  /**
+   * Returns the revision up to which events have been queued for all synced watchers. Thread-safe.
+   */
   public long notifiedRevision() {
     return watchDispatcher.notifiedRevision();
   }
 
   /**
-   * The watchers that are furthest behind, slowest first, twenty at most. Completes on the
-   * dispatcher's thread, which must not be blocked; never once this is closed. Thread: any.
+   * Returns the up to 20 watchers that are furthest behind, slowest first. The future completes on
+   * the dispatcher thread, so dependent actions must not block. It never completes after {@link
+   * #close}. Thread-safe.
    */
   public CompletableFuture<List<SlowWatcherInfo>> slowestWatchers() {
     CompletableFuture<List<SlowWatcherInfo>> result = watchDispatcher.slowestWatchers();
@@ -183,12 +201,15 @@ public final class WatchableStore implements AutoCloseable {
     return result;
   }
 
-  /** Whether a stream waits for room that the queues of others hold. Thread: any. */
+  /**
+   * Returns whether a stream is blocked because other streams have exhausted the shared queue
+   * budget. Thread-safe.
+   */
   public boolean isQueueBudgetExhausted() {
     return queueBudget.hasWaiters();
   }
 
-  /** Counts of this moment. Thread: any. */
+  /** Returns the current statistics. Thread-safe. */
   public WatchStats stats() {
     int synced = counters.synced();
     int unsynced = counters.unsynced();
@@ -212,14 +233,17 @@ public final class WatchableStore implements AutoCloseable {
         counters.revisionsReadFromDisk.sum());
   }
 
-  /** Stops the threads. Streams get nothing any more; their owners close them. */
+  /**
+   * Stops the threads. Open streams receive no further messages and must still be closed by their
+   * transports.
+   */
   @Override
   public void close() {
     dispatcherLoop.close();
     catchUpLoops.forEach(WorkerLoop::close);
   }
 
-  /** For tests that step instead of starting the threads. */
+  /** Visible for tests that step the dispatcher instead of starting the threads. */
   WatchDispatcher dispatcher() {
     return watchDispatcher;
   }
@@ -241,6 +265,6 @@ public final class WatchableStore implements AutoCloseable {
     if (cause instanceof Error error) {
       throw error;
     }
-    throw new IllegalStateException("watch stopped by a fault", cause);
+    throw new IllegalStateException("watch thread stopped after a fatal error", cause);
   }
 }

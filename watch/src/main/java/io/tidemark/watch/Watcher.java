@@ -8,13 +8,16 @@ import io.tidemark.watch.runtime.WatchInvariants;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One watcher: a cursor and a share of its stream's queue. A reused watch id is another object, so
- * nothing of the old watcher can reach the new one.
+ * The state of one watcher; the counterpart of etcd's {@code watcher}. Reusing a watch ID creates a
+ * new instance, so the old watcher's messages cannot reach the new one.
  *
- * <p>Thread: dispatcher, but what is in {@link #queue()} belongs to the stream's outbox.
+ * <p>Confined to the dispatcher thread, except that the contents of {@link #queue()} are guarded by
+ * the stream's send queue.
  */
 final class Watcher {
-  /** Heap cost besides the keys: that of an idle one, and its places in line when it lags. */
+  /**
+   * Estimated heap use excluding the keys: an idle watcher plus its entries in the unsynced group.
+   */
   private static final int OVERHEAD_BYTES = 450;
 
   static final int NOT_STREAMING = -1;
@@ -23,37 +26,38 @@ final class Watcher {
   final long id;
   final WatchSpec spec;
 
-  /** Order of creation; tells watchers with equal cursors apart. */
+  /** The creation order, which breaks ties between watchers with equal {@code minRev}. */
   final long sequence;
 
-  /** Made when first needed: most watchers are idle. */
+  /** Created lazily, because most watchers are idle. */
   private @Nullable WatcherQueue queue;
 
   /**
-   * Everything below was queued. While the watcher is synced, the dispatched revision counts as
-   * well: nobody visits all watchers on each revision.
+   * The lowest revision that the watcher still accepts; all earlier events have been queued. For a
+   * synced watcher it can trail the notified revision, because a revision updates only the watchers
+   * that it matches.
    */
   private long minRev;
 
   /**
-   * While the revision {@link #minRev} is streamed in fragments, the sub-revision at which the next
-   * one starts; otherwise {@link #NOT_STREAMING}. Changes only while a catch-up task has the
-   * watcher.
+   * While revision {@link #minRev} is being streamed, the sub-revision at which the next fragment
+   * starts; otherwise {@link #NOT_STREAMING}. Changes only while the watcher is assigned to a
+   * catch-up task.
    */
   int nextSub = NOT_STREAMING;
 
-  /** Progress may be reported from this revision on. */
+  /** The lowest revision that a progress notification may report. */
   private long minProgressRevision;
 
-  /** A new watcher is nowhere yet, which counts like ended. */
+  /** A new watcher starts as {@code ENDED}, because it is in no group yet. */
   WatcherState state = WatcherState.ENDED;
 
   private boolean registered;
 
-  /** The job that reads for this watcher now. */
+  /** The catch-up task that is reading for this watcher, or null. */
   @Nullable CatchUpTask catchUpTask;
 
-  /** Place in the index while synced. */
+  /** The set that contains the watcher while it is synced. */
   @Nullable WatcherSet<Watcher> watcherSet;
 
   int slot;
@@ -69,7 +73,7 @@ final class Watcher {
     this.minRev = minRev;
   }
 
-  /** What a watcher of this takes of the heap. */
+  /** Returns the estimated heap use of a watcher on {@code range}. */
   static long bytes(KeyRange range) {
     return (long) OVERHEAD_BYTES + range.key().size() + range.rangeEnd().size();
   }
@@ -87,7 +91,7 @@ final class Watcher {
     return existing;
   }
 
-  /** The queue, or null when nothing was ever queued. */
+  /** Returns the queue, or null if it has not been created. */
   @Nullable WatcherQueue queueIfPresent() {
     return queue;
   }
@@ -96,9 +100,9 @@ final class Watcher {
     return minRev;
   }
 
-  /** Moves the cursor, which never goes back (I1). */
+  /** Advances {@code minRev}, which must never decrease. */
   void advanceMinRev(long revision) {
-    WatchInvariants.checkAtLeast(revision, minRev, "I1: a cursor went back");
+    WatchInvariants.checkAtLeast(revision, minRev, "minRev decreased");
     minRev = revision;
   }
 
@@ -110,10 +114,10 @@ final class Watcher {
     minProgressRevision = Math.max(minProgressRevision, revision);
   }
 
-  /** Puts the watcher into a state; nothing leaves {@link WatcherState#ENDED} (I7). */
+  /** Sets the state. {@link WatcherState#ENDED} is final once the watcher is registered. */
   void setState(WatcherState to) {
     WatchInvariants.check(
-        state != WatcherState.ENDED || !registered, "I7: watcher %s came back", id);
+        state != WatcherState.ENDED || !registered, "watcher %s changed state after it ended", id);
     registered = true;
     state = to;
   }
@@ -130,7 +134,9 @@ final class Watcher {
     return state != WatcherState.ENDED;
   }
 
-  /** Whether a progress message of this revision is true for the watcher (I4). */
+  /**
+   * Returns whether a progress notification at {@code notifiedRevision} is valid for this watcher.
+   */
   boolean canReportProgress(long notifiedRevision) {
     return state == WatcherState.SYNCED && notifiedRevision >= minProgressRevision;
   }

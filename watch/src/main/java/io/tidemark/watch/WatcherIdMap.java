@@ -6,22 +6,25 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Watchers by their id, without an object for each entry: open addressing with the next free slot.
- * Thread: one.
+ * A hash map from watch ID to watcher. It uses open addressing with linear probing, so that it
+ * needs no object per entry. Not thread-safe.
  */
 final class WatcherIdMap {
-  /** Odd. Clients choose ids: knowing it, they could have all of them meet in one slot. */
+  /**
+   * A random odd number. Clients choose watch IDs, so with a known multiplier they could make all
+   * IDs collide.
+   */
   private final long multiplier;
 
-  /** A power of two slots, at least a third of them free. */
+  /** The length is a power of two, and the load factor is at most 2/3. */
   private @Nullable Watcher[] slots = new @Nullable Watcher[2];
 
   private int size;
 
   /**
-   * An empty table.
+   * Creates an empty map.
    *
-   * @param hashSeed not known to clients; also decides in which order watchers are visited
+   * @param hashSeed must be unpredictable to clients; also determines the iteration order
    */
   WatcherIdMap(long hashSeed) {
     this.multiplier = new SplittableRandom(hashSeed).nextLong() | 1;
@@ -35,13 +38,13 @@ final class WatcherIdMap {
     return get(id) != null;
   }
 
-  /** Adds a watcher whose id isn't in the table. */
+  /** Adds a watcher, whose ID must not be in the map. */
   void put(Watcher watcher) {
     if ((size + 1) * 3 > slots.length * 2) {
       grow();
     }
     int slot = slotOf(watcher.id);
-    WatchInvariants.check(slots[slot] == null, "watch id %s is taken", watcher.id);
+    WatchInvariants.check(slots[slot] == null, "watch ID %s is already in use", watcher.id);
     slots[slot] = watcher;
     size++;
   }
@@ -54,7 +57,7 @@ final class WatcherIdMap {
     }
     slots[slot] = null;
     size--;
-    // Whoever stands behind the gap because of it moves up.
+    // Reinsert the rest of the cluster, so that the gap does not break its probe sequences.
     int mask = slots.length - 1;
     for (int i = (slot + 1) & mask; slots[i] != null; i = (i + 1) & mask) {
       Watcher moved = slots[i];
@@ -64,7 +67,7 @@ final class WatcherIdMap {
     return removed;
   }
 
-  /** Visits all; the table must not change meanwhile. */
+  /** Visits all watchers. The visitor must not modify the map. */
   void forEach(Consumer<Watcher> visitor) {
     for (Watcher watcher : slots) {
       if (watcher != null) {
@@ -73,7 +76,7 @@ final class WatcherIdMap {
     }
   }
 
-  /** For tests: the most slots in a row that are taken, none of which a look-up may skip. */
+  /** Visible for testing: returns the length of the longest run of occupied slots. */
   int longestProbeSequence() {
     int longest = 0;
     int run = 0;
@@ -94,7 +97,7 @@ final class WatcherIdMap {
     }
   }
 
-  /** Where the id is, or the free slot where it would be. */
+  /** Returns the slot that holds {@code id}, or the free slot where it would be inserted. */
   private int slotOf(long id) {
     int mask = slots.length - 1;
     long mixed = id * multiplier;

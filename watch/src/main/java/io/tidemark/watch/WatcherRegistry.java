@@ -8,10 +8,11 @@ import io.tidemark.watch.model.WatchMessage;
 import io.tidemark.watch.runtime.WatchInvariants;
 
 /**
- * Every watcher's state, and the moves between states. This is the only place that changes one, so
- * index, lagging set and gauges always agree.
+ * Holds the synced and unsynced watcher groups and performs all watcher state transitions. No other
+ * class changes a watcher's state, so the groups and the gauges always agree.
  *
- * <p>Thread: dispatcher; {@link #notifiedRevision()} any.
+ * <p>Confined to the dispatcher thread, except for {@link #notifiedRevision()}, which is
+ * thread-safe.
  */
 final class WatcherRegistry {
   static final String RESPONSE_TOO_LARGE = "etcdserver: response is too large";
@@ -39,14 +40,13 @@ final class WatcherRegistry {
     return unsynced;
   }
 
-  /** Everything up to here went to the synced watchers. */
+  /** Returns the revision up to which events have been queued for all synced watchers. */
   long notifiedRevision() {
     return notifiedRevision;
   }
 
   void advanceNotifiedRevision(long revision) {
-    WatchInvariants.checkAtLeast(
-        revision, notifiedRevision, "I5: the dispatched revision went back");
+    WatchInvariants.checkAtLeast(revision, notifiedRevision, "notified revision decreased");
     notifiedRevision = revision;
   }
 
@@ -54,7 +54,10 @@ final class WatcherRegistry {
     return compactRevision;
   }
 
-  /** Ends every lagging watcher that needs something older. Synced ones need nothing old. */
+  /**
+   * Cancels every unsynced or victim watcher whose {@code minRev} is below the new compact
+   * revision. Synced watchers need no history and are not affected.
+   */
   void compact(long revision) {
     if (revision <= compactRevision) {
       return;
@@ -66,8 +69,9 @@ final class WatcherRegistry {
   }
 
   /**
-   * Moves a watcher's cursor and puts it where it belongs then: live if it has seen everything that
-   * was dispatched, else behind; ended if its next revision is compacted.
+   * Advances a watcher's {@code minRev} and sets its state accordingly. It becomes synced if it is
+   * past the notified revision, and is canceled if {@code minRev} is compacted. Otherwise it
+   * becomes unsynced, or a victim if its stream is under backpressure.
    */
   void placeWatcher(Watcher watcher, long minRev) {
     if (minRev > notifiedRevision) {
@@ -81,7 +85,10 @@ final class WatcherRegistry {
     }
   }
 
-  /** The stream's queue is full: the watcher waits at its cursor. */
+  /**
+   * Makes a watcher a victim, which resumes at {@code minRev} when its stream's send queue has
+   * drained. Cancels it instead if {@code minRev} is compacted.
+   */
   void markVictim(Watcher watcher, long minRev) {
     if (minRev < compactRevision) {
       cancelCompacted(watcher);
@@ -91,7 +98,7 @@ final class WatcherRegistry {
     transition(watcher, WatcherState.VICTIM, minRev);
   }
 
-  /** The stream drained: its waiting watchers get in line. */
+  /** Moves the victims of a stream to the unsynced state after its send queue has drained. */
   void moveVictims(StreamWatchers watchers) {
     for (Watcher watcher : watchers.victims()) {
       if (!watcher.stream.sendQueue().awaitsOtherWatcher(watcher.queue())) {
@@ -101,9 +108,11 @@ final class WatcherRegistry {
   }
 
   /**
-   * The ring doesn't have what follows the dispatched revision; goes on from {@code revision}.
+   * Advances the notified revision to {@code revision} over revisions that the ring cannot supply,
+   * and moves the synced watchers that may have missed events to the unsynced state.
    *
-   * @param changedKeys what is missing is about keys in here: the others' watchers stay synced
+   * @param changedKeys encloses the keys that those revisions changed; watchers of other keys stay
+   *     synced
    */
   void markUnsynced(long revision, KeyRange changedKeys) {
     long from = notifiedRevision + 1;
@@ -116,17 +125,19 @@ final class WatcherRegistry {
     }
   }
 
-  /** Ends a watcher for its client's sake. */
+  /** Ends a watcher after a cancel request or the close of its stream. Queues no response. */
   void cancel(Watcher watcher) {
     if (watcher.isActive()) {
       transition(watcher, WatcherState.ENDED, watcher.minRev());
     }
   }
 
-  /** Ends a watcher that needs a compacted revision; tells its client, exactly once. */
+  /**
+   * Cancels a watcher that needs a compacted revision, and queues exactly one compacted response.
+   */
   void cancelCompacted(Watcher watcher) {
     WatchInvariants.check(
-        watcher.state != WatcherState.ENDED || watcher.isNew(), "I7: ended twice");
+        watcher.state != WatcherState.ENDED || watcher.isNew(), "watcher was canceled twice");
     transition(watcher, WatcherState.ENDED, watcher.minRev());
     counters.compactCancels.increment();
     watcher
@@ -179,7 +190,9 @@ final class WatcherRegistry {
     }
   }
 
-  /** The last member takes the freed slot, so that leaving costs the same in any group. */
+  /**
+   * Removes a watcher from its set in constant time by moving the set's last watcher into its slot.
+   */
   private void removeFromSynced(Watcher watcher) {
     WatcherSet<Watcher> set = watcher.watcherSet;
     if (set == null) {

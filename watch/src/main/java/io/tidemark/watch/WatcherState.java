@@ -1,13 +1,20 @@
 package io.tidemark.watch;
 
-/** Where a watcher gets its events from. */
+/** The state of a watcher, which determines how it receives events. */
 enum WatcherState {
-  /** Fed by the dispatcher; has seen everything it dispatched. */
+  /**
+   * Caught up with the notified revision; receives new events from {@link SyncedWatcherNotifier}.
+   */
   SYNCED,
-  /** Behind: a catch-up job reads the ring or the disk for it. */
+  /** Behind; catch-up tasks read its events from the ring or from disk. */
   UNSYNCED,
-  /** Behind, and its stream's queue is full: waits at its cursor until the queue drains. */
+  /**
+   * Behind and blocked by backpressure; resumes at its {@code minRev} when the send queue has
+   * drained.
+   */
   VICTIM,
-  /** Gets nothing any more; its id is taken until the client cancels it or the stream ends. */
+  /**
+   * Receives no more events. Its ID stays in use until the client cancels it or the stream closes.
+   */
   ENDED
 }

@@ -12,8 +12,8 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /**
- * Consistency bugs that other servers had, each named after its number in etcd's tracker. The
- * probes check every message; the tests set the scene.
+ * Regression tests for watch consistency bugs in etcd, each named after its etcd issue number. The
+ * tests set up the scenario, and {@link VerifyingWatchClient} checks every message.
  */
 final class EtcdWatchRegressionTest {
   private static final KeyRange A = WatchTestHarness.key("a");
@@ -22,7 +22,7 @@ final class EtcdWatchRegressionTest {
   private final WatchTestHarness harness = new WatchTestHarness(WatchTestHarness.SMALL_LIMITS);
   private final VerifyingWatchClient stream = harness.newClient();
 
-  /** Requested progress overtook queued events. */
+  /** A requested progress notification overtook queued events. */
   @Test
   void bug15220() {
     harness.putRepeatedly("a", 3_000);
@@ -30,17 +30,17 @@ final class EtcdWatchRegressionTest {
     stream.create(WatchTestHarness.watch(A, 1));
     int progressResponses = 0;
     for (int i = 0; i < 5_000; i++) {
-      stream.progress(); // the probe objects to an answer ahead of an event
+      stream.progress(); // The client fails if a progress notification overtakes an event.
       harness.stepDispatcher();
       harness.stepCatchUpWorker();
       String message = stream.read();
       progressResponses += message != null && message.equals("progress -1 @3001") ? 1 : 0;
     }
     assertEquals(3_000, stream.watcher(0).events.size());
-    assertTrue(progressResponses > 0, "never answered");
+    assertTrue(progressResponses > 0, "no progress request got a response");
   }
 
-  /** After a snapshot install a watcher went back in time. */
+  /** After a snapshot install, a watcher received earlier revisions again. */
   @Test
   void bug15271() {
     stream.create(WatchTestHarness.watch(A, 0));
@@ -59,7 +59,7 @@ final class EtcdWatchRegressionTest {
     assertEquals(510, behind.watcher(0).events.size());
   }
 
-  /** A synced watcher whose position the new store compacted is told so, once. */
+  /** A synced watcher that needs revisions compacted in the new store is canceled exactly once. */
   @Test
   void bug15271WithCompaction() {
     stream.create(WatchTestHarness.watch(A, 0));
@@ -90,7 +90,7 @@ final class EtcdWatchRegressionTest {
           new InMemoryWatchHistory.Op("missing", null),
           new InMemoryWatchHistory.Op("b", i % 3 == 0 ? null : "2"),
           new InMemoryWatchHistory.Op("c", "3"));
-      harness.write(new InMemoryWatchHistory.Op("missing", null)); // no revision
+      harness.write(new InMemoryWatchHistory.Op("missing", null)); // This creates no revision.
     }
     harness.checkComplete();
     List<String> seen = new ArrayList<>();
@@ -100,7 +100,10 @@ final class EtcdWatchRegressionTest {
     assertEquals(seen.size(), seen.stream().distinct().count());
   }
 
-  /** Slow watchers below the compact revision got no cancel and turned silent. */
+  /**
+   * Slow watchers below the compact revision were not canceled and silently stopped receiving
+   * events.
+   */
   @Test
   void bug17529() {
     for (int watchers : new int[] {400, 600, 1_500}) {
@@ -120,7 +123,7 @@ final class EtcdWatchRegressionTest {
     }
   }
 
-  /** The same for watchers that were fine and then stopped reading. */
+  /** Covers the same bug for synced watchers whose client stops reading. */
   @Test
   void bug17529WithAFullQueue() {
     for (int i = 0; i < 600; i++) {
@@ -142,7 +145,7 @@ final class EtcdWatchRegressionTest {
     harness.checkComplete();
   }
 
-  /** The DELETE at the compact revision vanished. */
+  /** The DELETE event at the compact revision was lost. */
   @Test
   void bug18089() {
     harness.put("a", "1");
@@ -159,7 +162,7 @@ final class EtcdWatchRegressionTest {
     assertTrue(harness.store.stats().revisionsReadFromDisk() > 0);
   }
 
-  /** A watcher of a future revision got progress below its start. */
+  /** A watcher on a future revision received a progress notification below its start revision. */
   @Test
   void bug20221a() {
     stream.create(new WatchSpec(A, 50, 0, true, false, false, false, false));
@@ -167,12 +170,12 @@ final class EtcdWatchRegressionTest {
       harness.put("b", "1");
       stream.progress();
       harness.advanceClock(Duration.ofMillis(600));
-      harness.runAndRead(); // the probe objects to progress below 50
+      harness.runAndRead(); // The client fails on a progress notification below revision 50.
     }
     harness.checkComplete();
   }
 
-  /** ... and old events after a snapshot install. */
+  /** A watcher on a future revision received earlier events after a snapshot install. */
   @Test
   void bug20221b() {
     stream.create(WatchTestHarness.watch(A, 50));

@@ -17,7 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** What a queued list keeps in memory. */
+/** Tests that a queued event batch does not pin events that it does not contain. */
 final class EventBatchTest {
   private static EncodedEvent event(long revision) {
     KeyValue pair = KeyValue.newBuilder().setModRevision(revision).build();
@@ -45,7 +45,7 @@ final class EventBatchTest {
     for (long revision = 2; revision <= 4; revision++) {
       batch.add(List.of(event(revision)), 10);
     }
-    assertSame(batch.eventsFrom(1), batch.eventsFrom(2), "all of it is one list for everybody");
+    assertSame(batch.eventsFrom(1), batch.eventsFrom(2), "the whole batch is one shared list");
     batch.eventsFrom(2).forEach(event -> all.add(new WeakReference<>(event)));
     return batch.eventsFrom(4);
   }

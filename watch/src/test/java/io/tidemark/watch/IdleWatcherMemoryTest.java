@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.function.IntFunction;
 import org.junit.jupiter.api.Test;
 
-/** What an idle watcher costs on the heap beyond its stream, its keys of 20 bytes included. */
+/** Tests the heap use of an idle watcher, including its 20-byte keys and excluding its stream. */
 final class IdleWatcherMemoryTest {
   private static final int STREAMS = 20;
   private static final int WATCHERS = 100_000;
@@ -52,7 +52,7 @@ final class IdleWatcherMemoryTest {
     assertEquals(WATCHERS, harness.store.stats().synced());
     assertTrue(
         bytesPerWatcher <= MAX_BYTES_PER_WATCHER,
-        () -> "bytes of an idle watcher: " + bytesPerWatcher);
+        () -> "bytes per idle watcher: " + bytesPerWatcher);
   }
 
   private static long usedHeapBytes() {

@@ -21,8 +21,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A store in memory, trivially correct, and strict: asking for what the port forbids fails. Also
- * knows what each watcher has to see.
+ * A simple in-memory {@link WatchHistory} that fails on any call that the interface forbids. It
+ * also computes the events that each watcher must receive.
  */
 final class InMemoryWatchHistory implements WatchHistory {
   /** One operation of a command: a put, or a deletion when the value is null. */
@@ -32,7 +32,7 @@ final class InMemoryWatchHistory implements WatchHistory {
       new WatchSpec(
           KeyRange.from(ByteString.copyFromUtf8("\0")), 1, 0, false, false, false, true, false);
 
-  /** One revision in so many is shown to a reader in whose span it changed nothing. */
+  /** Every n-th revision is returned even if it changed nothing in the filter's span. */
   private static final int EMPTY_BATCH_INTERVAL = 5;
 
   private final List<RevisionBatch> batches = Collections.synchronizedList(new ArrayList<>());
@@ -41,7 +41,10 @@ final class InMemoryWatchHistory implements WatchHistory {
   private volatile long compactRevision = -1;
   private int openSnapshots;
 
-  /** Bytes of values that may be wanted of one revision of the past. */
+  /**
+   * The limit on the matching value bytes of one revision; a larger revision is returned as not
+   * loaded.
+   */
   long maxValueBytes = Long.MAX_VALUE;
 
   @Override
@@ -62,7 +65,7 @@ final class InMemoryWatchHistory implements WatchHistory {
     compactRevision = at;
   }
 
-  /** Runs one command; null when it changed nothing. */
+  /** Applies one command and returns its batch, or null if it changed nothing. */
   @Nullable RevisionBatch write(List<Op> ops) {
     long next = revision + 1;
     List<Change> changes = new ArrayList<>();
@@ -100,7 +103,7 @@ final class InMemoryWatchHistory implements WatchHistory {
     return batch;
   }
 
-  /** What a watcher has to see of the revisions between the two, both included. */
+  /** Returns the events that a watcher must receive for the revisions in {@code [from, to]}. */
   List<Event> events(WatchSpec spec, long from, long to) {
     List<Event> events = new ArrayList<>();
     for (long r = Math.max(2, from); r <= Math.min(to, revision); r++) {
@@ -122,7 +125,7 @@ final class InMemoryWatchHistory implements WatchHistory {
     return events;
   }
 
-  /** Everything that ever happened, for the judge. */
+  /** Returns the complete event log, for the checker. */
   EventLog eventLog() {
     return new EventLog(events(EVERYTHING, 1, revision));
   }
@@ -152,7 +155,7 @@ final class InMemoryWatchHistory implements WatchHistory {
         return read(first, at, filter);
       }
 
-      /** At most two changes, so that small revisions have many fragments. */
+      /** Returns at most two changes, so that even small revisions have many fragments. */
       @Override
       public RevisionFragment readFragment(
           long main, int fromSub, EventFilter filter, long maxBytes) {
@@ -211,7 +214,7 @@ final class InMemoryWatchHistory implements WatchHistory {
   private BatchIterator read(long first, long last, EventFilter filter) {
     int from = (int) Math.max(0, first - 2);
     List<RevisionBatch> slice;
-    // The list's own lock: a writer that adds meanwhile would break the copy off.
+    // Hold the list's lock, because a concurrent append would make the copy fail.
     synchronized (batches) {
       slice = List.copyOf(batches.subList(from, Math.max(from, (int) last - 1)));
     }

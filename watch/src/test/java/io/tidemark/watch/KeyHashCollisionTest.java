@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 
 /** The dispatcher's CPU time must not depend on the hash codes of the watched keys. */
 final class KeyHashCollisionTest {
-  /** The goal is 2; the rest is margin for the JIT compiler. Quadratic work exceeds 10. */
+  /** The target ratio is 2, plus a margin for JIT noise. Quadratic behavior exceeds 10. */
   private static final int MAX_RATIO = 4;
 
   private static final int ATTEMPTS = 3;
@@ -25,10 +25,13 @@ final class KeyHashCollisionTest {
     for (int i = 0; i < ATTEMPTS && ratio > MAX_RATIO; i++) {
       ratio = (double) cpuNanos("BB") / cpuNanos("Bc");
     }
-    assertTrue(ratio <= MAX_RATIO, "hostile keys cost " + ratio + " times the CPU time");
+    assertTrue(ratio <= MAX_RATIO, "colliding keys cost " + ratio + " times the CPU time");
   }
 
-  /** Keys consist of the blocks "Aa" and {@code block}; "BB" has the same hash code as "Aa". */
+  /**
+   * Measures watcher creation for keys made of the blocks "Aa" and {@code block}; "BB" has the same
+   * hash code as "Aa".
+   */
   private static long cpuNanos(String block) {
     List<WatchSpec> specs =
         IntStream.range(0, WATCHERS)

@@ -21,9 +21,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Three members with real stores that apply one log, each at its own pace, with snapshot installs
- * and restarts; watches that roam between them, beside streams that stay. No threads: the seed
- * decides on each step. {@code -Dwatch.seed=n} runs one seed, {@code -Dwatch.seeds=n} that many.
+ * Simulates three members with real stores that apply one log at different speeds, with snapshot
+ * installs and restarts. Some watches resume on other members while other streams stay connected.
+ * The simulation is single-threaded, and the seed determines every step. {@code -Dwatch.seed=n}
+ * runs one seed, and {@code -Dwatch.seeds=n} runs n seeds.
  */
 final class MultiMemberWatchSimulationTest {
   private static final int MEMBERS = 3;
@@ -62,7 +63,8 @@ final class MultiMemberWatchSimulationTest {
   }
 
   private static String missingCoverageMessage() {
-    return "a simulation without disk reads, overflows, compacted watches, progress or installs";
+    return "the simulation did not cover all of: disk reads, queue overflows, compacted"
+        + " watchers, progress notifications, snapshot installs";
   }
 
   private static final class Simulation implements AutoCloseable {
@@ -74,7 +76,7 @@ final class MultiMemberWatchSimulationTest {
     private final List<SimulatedWatchMember> members = new ArrayList<>();
     private final List<ResumingWatch> resumingWatches = new ArrayList<>();
     private final int readPercent;
-    private long now = Long.MAX_VALUE - 1_000; // close to where nanosecond clocks wrap
+    private long now = Long.MAX_VALUE - 1_000; // Start just before the nanosecond clock overflows.
 
     Simulation(long seed, Path directory) {
       this.random = new Random(seed);
@@ -242,7 +244,10 @@ final class MultiMemberWatchSimulationTest {
       randomClient(randomMember()).progress();
     }
 
-    /** Somebody's connection breaks, or its stream ended with a restart, and it goes elsewhere. */
+    /**
+     * Disconnects a resuming watch, unless a restart already has, and resumes it on a random
+     * member.
+     */
     private void reconnectWatch() {
       ResumingWatch watch = resumingWatches.get(random.nextInt(resumingWatches.size()));
       for (SimulatedWatchMember member : members) {
@@ -275,7 +280,7 @@ final class MultiMemberWatchSimulationTest {
       return members.get(random.nextInt(members.size()));
     }
 
-    /** One of the member's streams; a roaming watch's own stream is left to it. */
+    /** Returns a random client of the member that no resuming watch uses. */
     private VerifyingWatchClient randomClient(SimulatedWatchMember member) {
       List<VerifyingWatchClient> shared =
           member.clients().stream().filter(client -> !hasResumingWatch(client)).toList();

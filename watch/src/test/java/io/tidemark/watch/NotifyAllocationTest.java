@@ -12,7 +12,9 @@ import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
-/** I11: what the apply thread does for watchers doesn't depend on how many there are. */
+/**
+ * Tests that the apply thread's cost for {@code notify} does not depend on the number of watchers.
+ */
 final class NotifyAllocationTest {
   private static final int BATCHES = 500;
   private static final int ROUNDS = 5;
@@ -26,7 +28,10 @@ final class NotifyAllocationTest {
         Math.abs(many - none) <= BATCHES, () -> none + " without, " + many + " with watchers");
   }
 
-  /** Bytes that this thread allocates to publish, when nothing was dispatched meanwhile. */
+  /**
+   * Returns the bytes that this thread allocates in {@code notify} while the dispatcher is not
+   * running.
+   */
   private static long bytesAllocated(int watchers) {
     WatchTestHarness harness = new WatchTestHarness(WatchLimits.defaults());
     VerifyingWatchClient stream = harness.newClient();
@@ -36,7 +41,7 @@ final class NotifyAllocationTest {
     harness.runUntilIdle();
     assertEquals(watchers, harness.store.stats().synced());
     ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
-    long least = Long.MAX_VALUE; // the first round also loads classes
+    long least = Long.MAX_VALUE; // Take the minimum, because the first round also loads classes.
     for (int round = 0; round < ROUNDS; round++) {
       List<List<RevisionBatch>> entries = new ArrayList<>();
       for (int i = 0; i < BATCHES; i++) {

@@ -9,7 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 
-/** What random clients ask for, over a dozen keys. */
+/** Generates random writes, watch requests and limits over 12 keys. */
 final class RandomWatchWorkload {
   private static final int KEYS = 12;
 
@@ -19,7 +19,7 @@ final class RandomWatchWorkload {
     this.random = random;
   }
 
-  /** Bounds small enough for every queue, list and ring to be full now and then. */
+  /** Returns limits small enough that every queue, batch and ring sometimes fills up. */
   WatchLimits limits() {
     return new WatchLimits(
         random.nextBoolean() ? 1 << 20 : 2_000,
@@ -33,7 +33,7 @@ final class RandomWatchWorkload {
         Duration.ofMillis(500));
   }
 
-  /** The operations of one command, each on another key. */
+  /** Returns the operations of one command, on distinct keys. */
   List<InMemoryWatchHistory.Op> ops() {
     List<InMemoryWatchHistory.Op> ops = new ArrayList<>();
     int count = random.nextInt(10) == 0 ? 1 + random.nextInt(KEYS) : 1;
@@ -48,7 +48,10 @@ final class RandomWatchWorkload {
     return ops;
   }
 
-  /** A watch that starts now, soon, at the compact revision, in the past or nowhere. */
+  /**
+   * Returns a spec with a current, future, past or invalid start revision, or one near the compact
+   * revision.
+   */
   WatchSpec spec(WatchHistory member) {
     long now = member.revision();
     long start =

@@ -9,8 +9,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A watch as an application sees it: when its stream ends, it resumes after the last thing it
- * knows, on whatever member comes next. All streams together have to show each event once.
+ * Models a client-side watch that, when its stream ends, resumes on another member after the last
+ * revision it has seen. Across all its streams, each event must be delivered exactly once.
  */
 final class ResumingWatch {
   private static final long ID = 3;
@@ -19,10 +19,10 @@ final class ResumingWatch {
   private final List<Event> delivered = new ArrayList<>();
   private @Nullable VerifyingWatchClient client;
 
-  /** First revision not known to be delivered; 0 before the first created message. */
+  /** The first revision not known to be delivered; 0 before the first created response. */
   private long nextRevision;
 
-  /** Where the unbroken part begins that {@link #delivered} holds. */
+  /** The first revision of the gap-free history in {@link #delivered}. */
   private long firstRevision;
 
   ResumingWatch(WatchSpec spec) {
@@ -34,7 +34,8 @@ final class ResumingWatch {
   }
 
   /**
-   * Takes in what the present stream showed; after a compaction only a part from there on counts.
+   * Collects the events of the current stream. After a compacted response, the history restarts at
+   * the compact revision.
    */
   void collectEvents() {
     VerifyingWatchClient current = client;
@@ -56,7 +57,7 @@ final class ResumingWatch {
     }
   }
 
-  /** Leaves the present stream, which may be dead already, for one of this member's. */
+  /** Leaves the current stream, which may already be closed, and resumes on the given client. */
   void resumeOn(VerifyingWatchClient to) {
     collectEvents();
     client = to;
@@ -73,7 +74,7 @@ final class ResumingWatch {
             spec.fragment()));
   }
 
-  /** Resumable: whatever happened to the streams, nothing is missing and nothing came twice. */
+  /** Asserts that no event was lost or duplicated across all streams. */
   void check(InMemoryWatchHistory model) {
     collectEvents();
     List<Event> expected = model.events(spec, firstRevision, nextRevision - 1);

@@ -38,11 +38,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What compaction removes and what it leaves, also across restarts. */
+/** Tests which rows compaction removes and retains, including across restarts. */
 class CompactionTest {
   @TempDir Path directory;
 
-  /** The revision must survive when its newest rows are compacted deletions. */
+  /**
+   * The current revision must not decrease when its last changes are compacted tombstones (etcd
+   * issue 17780).
+   */
   @Test
   void etcd17780RevisionNeverFalls() throws Exception {
     try (MvccStore store = open()) {
@@ -96,7 +99,8 @@ class CompactionTest {
   }
 
   /**
-   * The first slice writes a row for "a", the second one passes its last put and what replaced it.
+   * The first batch writes a {@code settled} row for "a"; the second scans the key's last put in
+   * that revision and the put that supersedes it.
    */
   @Test
   void revisionSplitAcrossBatchesLeavesNoStaleRows() throws Exception {
@@ -147,7 +151,10 @@ class CompactionTest {
     }
   }
 
-  /** The deletion at the compact revision stays, also after physical removal and a restart. */
+  /**
+   * A tombstone at the compact revision survives physical compaction and a restart (etcd issues
+   * 18089 and 19179).
+   */
   @Test
   void etcd18089And19179DeletionAtTheCompactRevisionStays() throws Exception {
     List<RevisionBatch> expected;
@@ -254,7 +261,8 @@ class CompactionTest {
   }
 
   /**
-   * A few copies of them are more than this process has heap: who removes them may hold on to few.
+   * A few copies of the values would exceed the test's heap, so deletion and compaction must buffer
+   * only some of them.
    */
   @Test
   void compactsLargeRangeDeleteInBoundedMemory() throws Exception {
@@ -282,7 +290,9 @@ class CompactionTest {
     }
   }
 
-  /** Creations supersede nothing, but their rows of {@code rev} hold their values. */
+  /**
+   * Creating a key supersedes nothing, but its {@code rev} row holds a second copy of the value.
+   */
   @Test
   @Timeout(30)
   void reclaimsDiskSpaceOfLargeValues() throws Exception {
@@ -299,7 +309,7 @@ class CompactionTest {
         }
       }
       store.flush();
-      assertTrue(sstBytes(db) > 7_500_000, "each value is there twice");
+      assertTrue(sstBytes(db) > 7_500_000, "each value is stored twice");
       compact(store, 41, 41);
       while (sstBytes(db) > 5_000_000) {
         Thread.sleep(10);
@@ -311,7 +321,7 @@ class CompactionTest {
     try (DirectoryStream<Path> sstFiles = Files.newDirectoryStream(directory, "*.sst")) {
       long bytes = 0;
       for (Path sstFile : sstFiles) {
-        bytes += sstFile.toFile().length(); // 0 if it was deleted just now
+        bytes += sstFile.toFile().length(); // The length is 0 if the file was just deleted.
       }
       return bytes;
     }

@@ -15,7 +15,7 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The digest that members are compared by. */
+/** Tests the KV hash that corruption checks compare between members. */
 class KvHashTest {
   @TempDir Path directory;
 
@@ -61,7 +61,9 @@ class KvHashTest {
           put(store, entry, "a", "later");
         }
         assertEquals(
-            new KvHash(3, -1, 3, whole.hash()), cursor.result(), "of the view, not of now");
+            new KvHash(3, -1, 3, whole.hash()),
+            cursor.result(),
+            "the hash is that of the view, without later writes");
       }
       assertThrows(IllegalStateException.class, () -> cursor.advance(1));
       try (ReadView view = store.view();

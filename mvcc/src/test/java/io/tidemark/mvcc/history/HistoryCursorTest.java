@@ -21,9 +21,12 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A replay passes over what is outside the span of its interest. */
+/** Tests that a replay skips the rows outside its filter's span. */
 class HistoryCursorTest {
-  /** Neighbours, bytes with a sign, and keys that differ behind what is read of a row at first. */
+  /**
+   * Adjacent keys, bytes above 0x7f, and keys that differ only after the row prefix that the cursor
+   * reads first.
+   */
   private static final List<ByteString> KEYS =
       List.of(
           utf8("\0"),
@@ -38,7 +41,7 @@ class HistoryCursorTest {
 
   @TempDir Path directory;
 
-  /** Values are so long that passing over ends inside many revisions. */
+  /** The values are large enough that skipping often stops within a revision. */
   @Test
   void filteredReplayMatchesFullReplayForEveryRange() {
     try (MvccStore store = MvccStore.open(directory, MvccLimits.defaults())) {

@@ -21,7 +21,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The kept versions of a key: what single reads at every readable revision show. */
+/** Tests that the scanned versions of a key match point reads at every readable revision. */
 class KeyVersionScannerTest {
   @TempDir Path directory;
 
@@ -53,7 +53,6 @@ class KeyVersionScannerTest {
     }
   }
 
-  /** A view goes on showing what it showed. */
   @Test
   void viewDoesNotSeeLaterVersions() {
     try (MvccStore store = open()) {
@@ -97,7 +96,7 @@ class KeyVersionScannerTest {
     }
   }
 
-  /** Reads the key at every readable revision, and keeps where it differs from the one before. */
+  /** Computes the expected versions by reading the key at every readable revision. */
   private static List<KeyVersion> oracle(ReadView view, ByteString key) {
     List<KeyVersion> found = new ArrayList<>();
     long oldest = Math.max(1, view.compactRevision());

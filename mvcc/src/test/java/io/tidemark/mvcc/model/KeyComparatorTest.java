@@ -24,8 +24,8 @@ class KeyComparatorTest {
           bytes(0xff, 0xff));
 
   @Test
-  void bytesCountAsUnsignedAndAPrefixComesFirst() {
-    // Behind prefixes of every length, as short and long keys are compared in different ways.
+  void comparesBytesAsUnsignedAndSortsPrefixFirst() {
+    // Try prefixes of every length, because short and long keys take different code paths.
     for (int length = 0; length <= 40; length++) {
       assertAscending(ASCENDING.stream().map(bytes(new int[length])::concat).toList());
     }
@@ -40,7 +40,7 @@ class KeyComparatorTest {
     }
   }
 
-  /** Parts of a larger buffer, and strings in two pieces, as they come out of messages. */
+  /** Covers substrings and ropes, as protobuf parsing produces them. */
   @Test
   void theRepresentationDoesNotMatter() {
     ByteString whole = ByteString.copyFromUtf8("x/registry/pods/ax");

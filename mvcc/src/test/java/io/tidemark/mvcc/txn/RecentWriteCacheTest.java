@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 class RecentWriteCacheTest {
   private static final ByteString KEY = ByteString.copyFromUtf8("k");
 
-  /** Room for some 250 small versions. */
+  /** Holds about 250 small versions. */
   private final RecentWriteCache cache = new RecentWriteCache(256);
 
   @Test
@@ -37,7 +37,7 @@ class RecentWriteCacheTest {
     assertNull(newest());
   }
 
-  /** Else the smaller one before it would be taken for the newest. */
+  /** Otherwise the cache would return the previous, smaller value as the latest. */
   @Test
   void evictsKeyWhoseNewValueIsTooLarge() {
     write(KEY, 2, 1);
@@ -64,14 +64,17 @@ class RecentWriteCacheTest {
     assertEquals(written, newest());
   }
 
-  /** Whatever wraps, grows, shrinks or collides: it knows the newest version or none. */
+  /**
+   * Despite wraparound, size changes and collisions, the cache returns either the latest version or
+   * null.
+   */
   @Test
   void neverReturnsStaleVersion() {
     Random random = new Random(1);
     List<ByteString> keys = new ArrayList<>();
     for (int i = 0; i < 200; i++) {
       keys.add(ByteString.copyFromUtf8("key" + i));
-      // All of one length have the same hash.
+      // Keys of equal length in this family have the same hash code.
       keys.add(
           ByteString.copyFromUtf8(Integer.toBinaryString(i).replace("0", "Aa").replace("1", "BB")));
     }

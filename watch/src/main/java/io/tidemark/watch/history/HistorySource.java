@@ -3,20 +3,20 @@ package io.tidemark.watch.history;
 import io.tidemark.mvcc.ReadView;
 
 /**
- * The store whose past is watched: always the member's current one, also after a snapshot replaced
+ * Gives the watch module access to the member's current store, also after a snapshot has replaced
  * it.
  *
- * <p>Thread: any. {@link #revision()} and {@link #compactRevision()} are plain reads; {@link
- * #view()} may touch the disk. A view that was opened before a store swap stays readable until it
- * is closed, or its reads fail.
+ * <p>Implementations must be thread-safe. {@link #revision()} and {@link #compactRevision()} must
+ * not block; {@link #view()} may do disk I/O. A view opened before the store was replaced either
+ * stays readable until it is closed or fails its reads.
  */
 public interface HistorySource {
-  /** A consistent snapshot; the caller closes it. */
+  /** Opens a consistent view, which the caller must close. */
   ReadView view();
 
-  /** The newest revision that a reader can see. */
+  /** Returns the latest readable revision. */
   long revision();
 
-  /** The revision of the last compaction; below the first revision when there was none. */
+  /** Returns the compact revision, or a value below 1 if the store was never compacted. */
   long compactRevision();
 }

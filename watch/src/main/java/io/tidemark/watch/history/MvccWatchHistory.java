@@ -7,9 +7,9 @@ import io.tidemark.mvcc.history.RevisionFragment;
 import io.tidemark.mvcc.model.RevisionBatch;
 import org.jspecify.annotations.Nullable;
 
-/** The past as the member's store has it. */
+/** A {@link WatchHistory} backed by the member's MVCC store. */
 public final class MvccWatchHistory implements WatchHistory {
-  /** Heap for one revision, read and encoded. */
+  /** The heap limit for one revision, including its encoded events. */
   private static final long MAX_REVISION_BYTES = Runtime.getRuntime().maxMemory() / 4;
 
   private final HistorySource source;

@@ -7,18 +7,19 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The newest revisions, bounded in bytes and number. The oldest go first and nobody is waited for:
- * a reader that comes too late gets null and reads the disk.
+ * A ring buffer of the most recent revisions, bounded in bytes and in number. When it is full, it
+ * evicts the oldest revisions without waiting for readers; a reader that misses gets null and reads
+ * from disk.
  *
- * <p>Those that the synced watchers have already got keep an eighth of the bytes: each collection
- * of the heap copies what is here, and stops the member meanwhile.
+ * <p>Revisions already delivered to the synced watchers are evicted as soon as the ring exceeds 1/8
+ * of its byte limit, because each young GC copies the ring's contents and pauses the member.
  *
- * <p>Thread: {@link #append} and {@link #reset} on the apply thread only; readers on any thread,
- * without locks. A reader checks the revision of what it finds, so a slot that was reused or
- * emptied meanwhile is a miss, never a wrong answer.
+ * <p>Only the apply thread may call {@link #append} and {@link #reset}. Any thread may read without
+ * locks. A reader checks the revision of the batch it finds, so a concurrently reused or cleared
+ * slot is a miss, never a wrong result.
  */
 public final class RevisionRing {
-  /** Heap cost of a revision that is left to the store, besides its span. */
+  /** The heap cost of a batch that is not loaded, excluding its span. */
   private static final long PLACEHOLDER_BYTES = 200;
 
   private static final int NOTIFIED_CAPACITY_DIVISOR = 8;
@@ -45,16 +46,16 @@ public final class RevisionRing {
     this.loadedFromRevision = revision + 1;
   }
 
-  /**
-   * Adds the revision after the newest one. The changes of one larger than the ring are left to the
-   * store.
-   */
-  @SuppressWarnings("NonAtomicVolatileUpdate") // one writer
+  /** Appends the next revision. A batch larger than the ring is stored without its changes. */
+  @SuppressWarnings("NonAtomicVolatileUpdate") // Only the apply thread writes.
   public void append(RevisionBatch appended) {
     RevisionBatch batch = appended.bytes() > maxBytes ? appended.withoutChanges() : appended;
     long revision = batch.revision();
     WatchInvariants.check(
-        revision == newestRevision + 1, "ring: %s published after %s", revision, newestRevision);
+        revision == newestRevision + 1,
+        "revision %s appended to the ring out of order, after %s",
+        revision,
+        newestRevision);
     AtomicReferenceArray<@Nullable RevisionBatch> currentSlots = slots;
     long total = bytes + bytesOf(batch);
     long first = oldestRevision;
@@ -74,12 +75,15 @@ public final class RevisionRing {
     newestRevision = revision;
   }
 
-  /** The synced watchers have got everything up to here. Thread: dispatcher. */
+  /**
+   * Records that the synced watchers have been notified up to {@code revision}. Called on the
+   * dispatcher thread.
+   */
   public void markNotified(long revision) {
     notifiedRevision = revision;
   }
 
-  /** Forgets everything; the next revision appended is the one after {@code revision}. */
+  /** Empties the ring. The next revision appended must be {@code revision + 1}. */
   public void reset(long revision) {
     slots = new AtomicReferenceArray<>(mask + 1);
     bytes = 0;
@@ -88,13 +92,16 @@ public final class RevisionRing {
     newestRevision = revision;
   }
 
-  /** The batch of a revision with its changes, or null when they are not or no longer here. */
+  /** Returns the batch of a revision, or null if it is absent or stored without its changes. */
   public @Nullable RevisionBatch get(long revision) {
     RevisionBatch batch = find(revision);
     return batch != null && batch.isLoaded() ? batch : null;
   }
 
-  /** Where the changes of a revision are, here or not; null when there is no word of it. */
+  /**
+   * Returns a range that encloses the keys changed by a revision, even if its batch is not loaded,
+   * or null if the revision is not in the ring.
+   */
   public @Nullable KeyRange keyRangeOf(long revision) {
     RevisionBatch batch = find(revision);
     return batch == null ? null : batch.withoutChanges().span();
@@ -112,12 +119,12 @@ public final class RevisionRing {
         : PLACEHOLDER_BYTES + span.key().size() + span.rangeEnd().size();
   }
 
-  /** From here on no revision was too large. */
+  /** Returns the revision from which on every batch was appended with its changes. */
   public long loadedFromRevision() {
     return loadedFromRevision;
   }
 
-  /** The newest revision published, kept or not. */
+  /** Returns the latest published revision, whether or not the ring holds it. */
   public long newestRevision() {
     return newestRevision;
   }

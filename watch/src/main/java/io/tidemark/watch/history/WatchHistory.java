@@ -6,34 +6,34 @@ import io.tidemark.mvcc.model.RevisionBatch;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the watch machinery needs to know of the past; the port behind which {@link HistorySource}
- * stands.
+ * The watch module's interface to the revision history. {@link MvccWatchHistory} implements it over
+ * a {@link HistorySource}.
  *
- * <p>Thread: any; {@link #openSnapshot()} and everything below it may block on the disk.
+ * <p>Thread-safe. {@link #openSnapshot()} and the methods of a snapshot may block on disk I/O.
  */
 public interface WatchHistory {
-  /** The newest readable revision. */
+  /** Returns the latest readable revision. */
   long revision();
 
   long compactRevision();
 
   Snapshot openSnapshot();
 
-  /** One consistent state. Used by one thread. */
+  /** A consistent view of the history. Not thread-safe. */
   interface Snapshot extends AutoCloseable {
     long revision();
 
     long compactRevision();
 
     /**
-     * The revisions from {@code revision} on, which is not below the compact revision, with their
-     * wanted changes.
+     * Iterates over the matching changes from {@code revision} on, which must not be below the
+     * compact revision.
      */
     BatchIterator readFrom(long revision, EventFilter filter);
 
     /**
-     * Reads the matching changes of {@code revision} from the sub-revision {@code fromSub} on: as
-     * many as take {@code maxBytes} of heap, but at least one.
+     * Reads the matching changes of {@code revision} from sub-revision {@code fromSub} on: as many
+     * as fit into {@code maxBytes} of heap, but at least one.
      */
     RevisionFragment readFragment(long revision, int fromSub, EventFilter filter, long maxBytes);
 
@@ -42,12 +42,12 @@ public interface WatchHistory {
   }
 
   /**
-   * Ascending revisions, each with all that is wanted of it, be it nothing. One of which too much
-   * is wanted comes as {@link RevisionBatch#NOT_LOADED}. Those that changed nothing in the
-   * interest's span may be missing.
+   * Iterates over revisions in ascending order. Each batch holds all matching changes of its
+   * revision and may be empty. A revision whose matches exceed the memory limit is returned as
+   * {@link RevisionBatch#NOT_LOADED}. Revisions with no change in the filter's span may be skipped.
    */
   interface BatchIterator extends AutoCloseable {
-    /** The next revision, or null after the snapshot's last. */
+    /** Returns the next revision, or null after the snapshot's last revision. */
     @Nullable RevisionBatch next();
 
     @Override

@@ -7,8 +7,8 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * The events of a stretch of revisions for one group of equal interests: encoded and listed once,
- * whoever gets them. Thread: one.
+ * The encoded events of consecutive revisions for one {@link WatcherSet}, shared by all its
+ * watchers; the counterpart of etcd's {@code eventBatch}. Not thread-safe.
  */
 public final class EventBatch {
   private final ArrayList<EncodedEvent> events = new ArrayList<>(4);
@@ -16,7 +16,7 @@ public final class EventBatch {
   private long bytes;
   private int revisions;
 
-  /** Lowest cursor of the members: nobody wants anything older. */
+  /** The lowest {@code minRev} of the registered watchers. */
   private long minRev = Long.MAX_VALUE;
 
   public void registerWatcher(long watcherMinRev) {
@@ -27,7 +27,10 @@ public final class EventBatch {
     return revision >= minRev;
   }
 
-  /** Whether a further revision stays within bounds; an empty list takes any revision whole. */
+  /**
+   * Returns whether another revision fits within the batch limits. An empty batch accepts a
+   * revision of any size.
+   */
   public boolean fits(long additionalBytes, WatchLimits limits) {
     return revisions == 0
         || (bytes + additionalBytes <= limits.maxBatchBytes()
@@ -41,8 +44,8 @@ public final class EventBatch {
   }
 
   /**
-   * The part from a revision on; starts at a revision border. The same list for all of it, else a
-   * copy: what waits in a queue must not hold events that nobody waits for.
+   * Returns the events at or above {@code watcherMinRev}. The whole batch is returned as a shared
+   * list. A suffix is copied, so that a queued response does not pin the earlier events.
    */
   public List<EncodedEvent> eventsFrom(long watcherMinRev) {
     int first = 0;

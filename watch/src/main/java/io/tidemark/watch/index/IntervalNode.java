@@ -5,22 +5,23 @@ import io.tidemark.mvcc.model.KeyRange;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One distinct range with everybody interested in exactly it, a node of the {@link IntervalTree}.
+ * A node of the {@link IntervalTree}: one distinct range and the watcher sets on exactly that
+ * range.
  *
- * @param <M> who is interested
+ * @param <M> the watcher type
  */
 final class IntervalNode<M> {
   final KeyRange range;
   @Nullable WatcherSet<M> sets;
 
-  /** Exclusive end; null reaches over all keys. */
+  /** The exclusive end, or null if unbounded. */
   final @Nullable ByteString end;
 
   final int priority;
   @Nullable IntervalNode<M> left;
   @Nullable IntervalNode<M> right;
 
-  /** The furthest end in this subtree; null reaches over all keys. */
+  /** The greatest end in this subtree, or null if unbounded. */
   @Nullable ByteString maxEnd;
 
   IntervalNode(KeyRange range, int priority) {

@@ -8,14 +8,17 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Distinct ranges, to find all that contain a key: a treap ordered by (start, end), each node
- * knowing the furthest end below it. A lookup costs O(log n + matches) for ranges that don't nest
- * deeply. Thread: one.
+ * An interval tree that finds all ranges containing a key. It is a treap ordered by (start, end) in
+ * which each node stores the greatest end in its subtree. A lookup costs O(log n + matches) unless
+ * the ranges nest deeply. Not thread-safe.
  *
- * @param <M> who is interested
+ * @param <M> the watcher type
  */
 final class IntervalTree<M> {
-  /** Unknown to clients: ranges that come in an order that fits them would make a list. */
+  /**
+   * Unpredictable, so that clients cannot degenerate the tree into a list by the order of their
+   * ranges.
+   */
   private final SplittableRandom priorities = new SplittableRandom();
 
   private @Nullable IntervalNode<M> root;
@@ -42,12 +45,12 @@ final class IntervalTree<M> {
     return root == null;
   }
 
-  /** Adds every span that contains the key. */
+  /** Adds every node whose range contains {@code key} to {@code found}. */
   void stab(ByteString key, List<IntervalNode<M>> found) {
     stab(root, key, found);
   }
 
-  /** Adds every span. */
+  /** Adds all nodes to {@code nodes}, in order. */
   void collectAll(List<IntervalNode<M>> nodes) {
     collectAll(root, nodes);
   }

@@ -7,7 +7,10 @@ import io.tidemark.watch.model.EncodedEvent;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The events of one revision, each variant encoded when first wanted. Thread: one. */
+/**
+ * The events of one revision, each encoded lazily and at most once with and once without {@code
+ * prev_kv}. Not thread-safe.
+ */
 public final class RevisionEvents {
   private final long revision;
   private final List<Change> changes;

@@ -14,11 +14,12 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds who is interested in a change: a sorted map for single keys, a tree of distinct ranges.
- * Equal interests share a group, so that ten thousand watchers on one prefix cost one match.
- * Thread: one.
+ * Finds the watchers that match a change; the counterpart of etcd's {@code watcherGroup}. It
+ * indexes single keys in a sorted map and ranges in an interval tree. Watchers with the same range
+ * and options share a {@link WatcherSet}, so any number of watchers on one prefix cost one match.
+ * Not thread-safe.
  *
- * @param <M> who is interested
+ * @param <M> the watcher type
  */
 public final class WatcherGroup<M> implements EventFilter {
   private final NavigableMap<ByteString, WatcherSet<M>> keyWatchers =
@@ -27,7 +28,10 @@ public final class WatcherGroup<M> implements EventFilter {
   private final List<IntervalNode<M>> found = new ArrayList<>();
   private long matches;
 
-  /** The group for this interest; the caller adds its member. */
+  /**
+   * Returns the set for the spec's range and options, creating it if necessary. The caller adds the
+   * watcher.
+   */
   public WatcherSet<M> getOrCreateSet(WatchSpec spec) {
     boolean single = spec.range().isSingle();
     IntervalNode<M> node = single ? null : ranges.getOrAdd(spec.range());
@@ -40,7 +44,7 @@ public final class WatcherGroup<M> implements EventFilter {
     return set;
   }
 
-  /** Drops a group that lost its last member. */
+  /** Removes a set if it has no watchers left. */
   public void removeIfEmpty(WatcherSet<M> set) {
     if (set.size() > 0) {
       return;
@@ -52,7 +56,10 @@ public final class WatcherGroup<M> implements EventFilter {
     }
   }
 
-  /** Makes {@code chain} the groups of the keys that {@code owner} is about. */
+  /**
+   * Replaces the chain of sets for the range of {@code owner}; null removes the range from the
+   * index.
+   */
   private void setChain(WatcherSet<M> owner, @Nullable WatcherSet<M> chain) {
     IntervalNode<M> node = owner.node;
     if (node == null) {
@@ -70,12 +77,12 @@ public final class WatcherGroup<M> implements EventFilter {
   }
 
   /**
-   * Collects the events of one batch in the groups they belong to, in operation order.
+   * Adds the events of one revision, in order, to the pending lists of the sets that they match.
    *
-   * @param maxMatches pairs of a change and a group, which overlapping ranges multiply; as many as
-   *     the batch has changes are always allowed, so that it is never too much for one group
-   * @return the groups that got events; their pending lists must be taken before the next match.
-   *     Null if there are more pairs, and then nothing is collected
+   * @param maxMatches the limit on (change, set) pairs, which overlapping ranges multiply; one pair
+   *     per change is always allowed, so that a single set never exceeds it
+   * @return the sets that received events, whose pending lists must be taken before the next call;
+   *     or null if the limit is exceeded, in which case no events are kept
    */
   public @Nullable List<WatcherSet<M>> match(RevisionEvents batch, long maxMatches) {
     List<WatcherSet<M>> matchedSets = new ArrayList<>();
@@ -99,12 +106,15 @@ public final class WatcherGroup<M> implements EventFilter {
     return matchedSets;
   }
 
-  /** The pairs of the last {@link #match}. */
+  /** Returns the number of (change, set) pairs in the last {@link #match}. */
   public long matches() {
     return matches;
   }
 
-  /** Looks at every interest. */
+  /**
+   * Returns a range that encloses all watched keys. Takes time linear in the number of distinct
+   * ranges.
+   */
   @Override
   public KeyRange span() {
     return chains().stream().map(chain -> chain.range).reduce(KeyRange::span).orElse(KeyRange.ALL);
@@ -144,14 +154,14 @@ public final class WatcherGroup<M> implements EventFilter {
     return false;
   }
 
-  /** Every member of every group. */
+  /** Returns the watchers of all sets. */
   public List<M> watchers() {
     List<M> watchers = new ArrayList<>();
     chains().forEach(chain -> addWatchers(chain, watchers));
     return watchers;
   }
 
-  /** The first group of each key and of each range. */
+  /** Returns the first set in the chain of each key and each range. */
   private List<WatcherSet<M>> chains() {
     List<WatcherSet<M>> chains = new ArrayList<>(keyWatchers.values());
     List<IntervalNode<M>> nodes = new ArrayList<>();

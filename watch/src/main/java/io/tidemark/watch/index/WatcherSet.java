@@ -9,13 +9,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Members that want exactly the same events: same keys, same filters, same variant. One match and
- * one list of events serve all of them. Groups of the same keys form a chain.
+ * Watchers that receive exactly the same events, because they have the same range, filters and
+ * {@code prev_kv} option. One match and one event list serve them all. Sets with the same range
+ * form a linked chain.
  *
- * <p>Most groups have one member, and there is one group for each watched key: members stand in a
- * bare array, which costs half of a list.
+ * <p>There is a set for each watched key, and most have one watcher, so the watchers are kept in a
+ * plain array, which takes half the memory of a list.
  *
- * @param <M> who is interested
+ * @param <M> the watcher type
  */
 public final class WatcherSet<M> {
   private final boolean noPut;
@@ -26,13 +27,15 @@ public final class WatcherSet<M> {
 
   final KeyRange range;
 
-  /** Place in the tree of ranges; null for a single key. */
+  /** The node in the interval tree, or null for a single key. */
   final @Nullable IntervalNode<M> node;
 
-  /** The next group of the same keys. */
+  /** The next set with the same range. */
   @Nullable WatcherSet<M> next;
 
-  /** What the dispatcher hands to all members at the end of its turn. */
+  /**
+   * The events that the dispatcher sends to all watchers of this set at the end of its iteration.
+   */
   public @Nullable EventBatch eventBatch;
 
   private List<EncodedEvent> pending = List.of();
@@ -51,7 +54,7 @@ public final class WatcherSet<M> {
     return noPut == spec.noPut() && noDelete == spec.noDelete() && prevKv == spec.prevKv();
   }
 
-  /** The group of this chain that serves these wishes. */
+  /** Returns the set in {@code chain} that has the spec's options, or null if there is none. */
   static <M> @Nullable WatcherSet<M> find(@Nullable WatcherSet<M> chain, WatchSpec spec) {
     for (WatcherSet<M> set = chain; set != null; set = set.next) {
       if (set.hasSameOptions(spec)) {
@@ -61,7 +64,7 @@ public final class WatcherSet<M> {
     return null;
   }
 
-  /** The chain without one of its groups. */
+  /** Unlinks a set and returns the new head of the chain. */
   static <M> @Nullable WatcherSet<M> without(WatcherSet<M> chain, WatcherSet<M> removed) {
     if (chain == removed) {
       return removed.next;
@@ -79,7 +82,7 @@ public final class WatcherSet<M> {
     return size;
   }
 
-  @SuppressWarnings("unchecked") // nothing else is ever put in
+  @SuppressWarnings("unchecked") // The array holds only instances of M.
   public M get(int slot) {
     if (slot >= size) {
       throw new IndexOutOfBoundsException(slot);
@@ -87,7 +90,7 @@ public final class WatcherSet<M> {
     return (M) watchers[slot];
   }
 
-  /** Adds a member; says its slot. */
+  /** Adds a watcher and returns its slot. */
   public int add(M watcher) {
     if (size == watchers.length) {
       watchers = Arrays.copyOf(watchers, size + Math.max(1, size / 2));
@@ -107,7 +110,7 @@ public final class WatcherSet<M> {
     watchers[slot] = watcher;
   }
 
-  /** Whether the filters let a change through. */
+  /** Returns whether a change passes the NOPUT and NODELETE filters. */
   boolean passesFilters(boolean deletion) {
     return deletion ? !noDelete : !noPut;
   }
@@ -116,7 +119,11 @@ public final class WatcherSet<M> {
     return prevKv;
   }
 
-  /** Takes change {@code index} of a batch unless it is filtered out; says if it was the first. */
+  /**
+   * Adds change {@code index} to the pending events unless it is filtered out.
+   *
+   * @return whether it became the first pending event
+   */
   boolean offer(RevisionEvents batch, int index) {
     if (!passesFilters(batch.isDeletion(index))) {
       return false;
@@ -138,7 +145,7 @@ public final class WatcherSet<M> {
     return pendingBytes;
   }
 
-  /** The matched events of one batch, for all members; starts anew. */
+  /** Returns and clears the pending events. */
   public List<EncodedEvent> takePending() {
     List<EncodedEvent> events = pending;
     pending = List.of();

@@ -7,11 +7,11 @@ import io.tidemark.mvcc.model.Change;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One event as it goes over the wire, encoded once and shared by all watchers that get this
- * variant. Immutable.
+ * A serialized event, encoded once and shared by all watchers with the same {@code prev_kv} option.
+ * Immutable.
  */
 public final class EncodedEvent {
-  /** Field tag and length of an event inside a response, at most. */
+  /** The maximum size of an event's field tag and length prefix in a response. */
   private static final int ENVELOPE_BYTES = 6;
 
   private final ByteString bytes;
@@ -22,17 +22,17 @@ public final class EncodedEvent {
     this.revision = revision;
   }
 
-  /** The serialized {@code mvccpb.Event}. */
+  /** Returns the serialized {@code mvccpb.Event}. */
   public ByteString bytes() {
     return bytes;
   }
 
-  /** The revision that made the event. */
+  /** Returns the event's mod revision. */
   public long revision() {
     return revision;
   }
 
-  /** Bytes inside a response. */
+  /** Returns the maximum number of bytes that the event takes in a response. */
   public long size() {
     return (long) bytes.size() + ENVELOPE_BYTES;
   }

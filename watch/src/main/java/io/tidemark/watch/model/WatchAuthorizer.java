@@ -5,18 +5,18 @@ import io.tidemark.watch.WatchableStore;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides whether the owner of a stream may still read a key range. It is called when a watcher is
- * created, and for every watcher after {@link WatchableStore#permissionsChanged}.
+ * Decides whether a stream's client may read a key range. It is called when a watcher is created,
+ * and for every watcher after {@link WatchableStore#permissionsChanged}.
  *
- * <p>Thread: dispatcher; must not block.
+ * <p>Called on the dispatcher thread; must not block.
  */
 @FunctionalInterface
 public interface WatchAuthorizer {
-  /** For streams whose events do not reach a client. */
+  /** Allows every range; for streams whose events do not reach a client. */
   WatchAuthorizer ALLOW_ALL = range -> null;
 
   /**
-   * Checks a range against the newest users and roles.
+   * Checks a range against the current users and roles.
    *
    * @return the cancel reason for the client, or null if the range may be read
    */

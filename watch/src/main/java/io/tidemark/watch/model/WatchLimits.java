@@ -3,19 +3,20 @@ package io.tidemark.watch.model;
 import java.time.Duration;
 
 /**
- * Bounds of the watch machinery.
+ * The memory and batching limits of the watch module.
  *
- * @param maxRingBytes bytes of recent revisions kept in memory; the oldest go first
+ * @param maxRingBytes bytes of recent revisions kept in memory; the oldest are evicted first
  * @param maxRingRevisions number of recent revisions kept in memory
- * @param chanBufBytes bytes queued for one stream; beyond it its watchers wait at their cursor
- * @param maxTotalQueueBytes heap bytes of what is queued for all streams; beyond it only a stream
- *     whose owner has taken everything gets more, one list at a time, and a large one only up to
- *     one and a half times as much
- * @param maxWatcherBytes heap bytes of all watchers, whatever their state; further ones are refused
- * @param maxBatchBytes bytes of one catch-up list; a single revision may be larger
- * @param maxBatchRevisions distinct revisions in one catch-up list
- * @param fragmentBytes size above which a list is split for a watcher that asked for fragments
- * @param progressInterval time between progress notifications of an idle watcher
+ * @param chanBufBytes bytes queued for one stream, above which its watchers become victims
+ * @param maxTotalQueueBytes soft limit on the heap bytes queued for all streams. Above it, only a
+ *     stream whose queue is empty and whose transport is waiting may queue one batch; for a batch
+ *     above {@link #SMALL_BATCH_BYTES}, the total must also be within 150% of the limit
+ * @param maxWatcherBytes heap bytes of all watchers in any state, above which create requests are
+ *     rejected
+ * @param maxBatchBytes bytes in one event batch; a single revision may exceed this
+ * @param maxBatchRevisions distinct revisions in one event batch
+ * @param fragmentBytes size above which a batch is split for a watcher that requested fragments
+ * @param progressInterval interval between progress notifications for an idle watcher
  */
 public record WatchLimits(
     long maxRingBytes,
@@ -28,14 +29,14 @@ public record WatchLimits(
     long fragmentBytes,
     Duration progressInterval) {
   /**
-   * A list of so many bytes is queued however full the member is, so whoever polls has to take it
-   * at once.
+   * A batch of at most this size may be queued even if the shared budget is exhausted, so the
+   * transport must accept it immediately.
    */
   public static final int SMALL_BATCH_BYTES = 1024;
 
   private static final long MIB = 1L << 20;
 
-  /** Checks that every bound is usable. */
+  /** Validates that every limit is positive. */
   public WatchLimits {
     requirePositive(maxRingBytes, "maxRingBytes");
     requirePositive(maxRingRevisions, "maxRingRevisions");
@@ -48,14 +49,14 @@ public record WatchLimits(
     requirePositive(progressInterval.toNanos(), "progressInterval");
   }
 
-  /** The bounds of a member that was told nothing else. */
+  /** Returns the default limits for this JVM's maximum heap size. */
   public static WatchLimits defaults() {
     return forHeapSize(Runtime.getRuntime().maxMemory());
   }
 
   /**
-   * The bounds of a member with that much heap: queues get a quarter of it, 256 MiB at most, and
-   * watchers half, which is a million for 1 GiB.
+   * Returns the default limits for a heap size. Send queues get a quarter of the heap, at most 256
+   * MiB. Watchers get half, which is about a million watchers for a 1 GiB heap.
    */
   public static WatchLimits forHeapSize(long heapBytes) {
     long queues = Math.min(256 * MIB, heapBytes / 4);
@@ -72,14 +73,14 @@ public record WatchLimits(
   }
 
   /**
-   * Pairs of a change and an interest in one turn or one stretch of catching up. Each is a few
-   * bytes of heap that no queue accounts for yet, and the whole of them is a turn's length.
+   * Returns the limit on (change, watcher set) pairs in one dispatcher iteration or catch-up task.
+   * It bounds both the duration of that step and its heap use, which no queue accounts for yet.
    */
   public long maxMatches() {
     return maxBatchBytes;
   }
 
-  /** The same bounds with another interval between progress notifications. */
+  /** Returns a copy with the given progress notification interval. */
   public WatchLimits withProgressInterval(Duration interval) {
     return new WatchLimits(
         maxRingBytes,
@@ -93,7 +94,7 @@ public record WatchLimits(
         interval);
   }
 
-  /** The same bounds with another size above which lists are split. */
+  /** Returns a copy with the given fragment size. */
   public WatchLimits withFragmentBytes(long bytes) {
     return new WatchLimits(
         maxRingBytes,

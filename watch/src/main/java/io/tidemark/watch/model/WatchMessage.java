@@ -4,7 +4,10 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 
-/** One response on a watch stream, before it gets cluster and member ids. Immutable. */
+/**
+ * One response on a watch stream: a {@code WatchResponse} without the cluster and member IDs.
+ * Immutable.
+ */
 public sealed interface WatchMessage
     permits WatchMessage.Created,
         WatchMessage.Rejected,
@@ -14,16 +17,16 @@ public sealed interface WatchMessage
         WatchMessage.Events,
         WatchMessage.Progress {
 
-  /** Watch id of a progress message that speaks for every watcher of its stream. */
+  /** The watch ID of a progress notification that applies to every watcher of its stream. */
   long ALL_WATCHERS_ID = -1;
 
-  /** The revision of the response header. */
+  /** Returns the revision for the response header. */
   long revision();
 
-  /** Calls the method of {@code visitor} that belongs to this message. */
+  /** Calls the method of {@code visitor} for this message type. */
   <R> R accept(Visitor<R> visitor);
 
-  /** One method per kind of message. */
+  /** A visitor with one method per message type. */
   interface Visitor<R> {
     R created(Created message);
 
@@ -40,7 +43,7 @@ public sealed interface WatchMessage
     R progress(Progress message);
   }
 
-  /** A watcher exists now; {@code revision} is the store's revision at its registration. */
+  /** A watcher was created. {@code revision} is the store's revision at that time. */
   record Created(long watchId, long revision) implements WatchMessage {
     @Override
     public <R> R accept(Visitor<R> visitor) {
@@ -48,7 +51,10 @@ public sealed interface WatchMessage
     }
   }
 
-  /** A create request was refused: goes out as created and canceled with watch id -1. */
+  /**
+   * A create request was rejected. Sent with {@code created} and {@code canceled} set and watch ID
+   * -1.
+   */
   record Rejected(String reason, long revision) implements WatchMessage {
     @Override
     public <R> R accept(Visitor<R> visitor) {
@@ -56,7 +62,7 @@ public sealed interface WatchMessage
     }
   }
 
-  /** The client's cancel request was carried out. */
+  /** A watcher was canceled at the client's request. */
   record Canceled(long watchId, long revision) implements WatchMessage {
     @Override
     public <R> R accept(Visitor<R> visitor) {
@@ -64,7 +70,7 @@ public sealed interface WatchMessage
     }
   }
 
-  /** The watcher ended because a revision that it still needed was compacted. */
+  /** A watcher was canceled because a revision that it needed was compacted. */
   record Compacted(long watchId, long compactRevision, long revision) implements WatchMessage {
     @Override
     public <R> R accept(Visitor<R> visitor) {
@@ -72,7 +78,10 @@ public sealed interface WatchMessage
     }
   }
 
-  /** The watcher ended because the member can't give it what comes next. */
+  /**
+   * The server canceled a watcher, for example because its client lost permission or a revision is
+   * too large to send.
+   */
   record Failed(long watchId, String reason, long revision) implements WatchMessage {
     @Override
     public <R> R accept(Visitor<R> visitor) {
@@ -81,12 +90,12 @@ public sealed interface WatchMessage
   }
 
   /**
-   * Events of whole revisions. With {@code fragment} more of the same list follows at once in the
-   * stream's next message.
+   * The events of whole revisions, or a fragment of them. If {@code fragment} is true, the stream's
+   * next message continues this batch.
    */
   record Events(long watchId, long revision, List<EncodedEvent> events, boolean fragment)
       implements WatchMessage {
-    /** One list made of several whole ones of one watcher, which follow each other. */
+    /** Concatenates consecutive, unfragmented batches of one watcher. */
     public static Events coalesce(List<Events> batches) {
       int size = 0;
       for (Events batch : batches) {
@@ -106,7 +115,10 @@ public sealed interface WatchMessage
     }
   }
 
-  /** Nothing at or below {@code revision} follows for the watcher, or {@link #ALL_WATCHERS_ID}. */
+  /**
+   * A progress notification: no more events at or below {@code revision} follow for the watcher, or
+   * for any watcher if the ID is {@link #ALL_WATCHERS_ID}.
+   */
   record Progress(long watchId, long revision) implements WatchMessage {
     @Override
     public <R> R accept(Visitor<R> visitor) {

@@ -3,16 +3,17 @@ package io.tidemark.watch.model;
 import io.tidemark.mvcc.model.KeyRange;
 
 /**
- * What a client asked to watch.
+ * The parameters of a watcher; the counterpart of etcd's {@code WatchCreateRequest}.
  *
- * @param range keys to watch; an empty key was already replaced by one zero byte
- * @param startRevision first revision wanted; 0 means from now on, negative is refused
- * @param watchId id wanted by the client, 0 lets the stream choose
- * @param progressNotify whether idle times are filled with progress notifications
- * @param noPut leaves out PUT events
- * @param noDelete leaves out DELETE events
- * @param prevKv adds the previous version to every event that has one
- * @param fragment allows a large revision to be split over several messages
+ * @param range the keys to watch; the caller has already replaced an empty key with one zero byte
+ * @param startRevision the first revision to deliver; 0 means after the current revision, and a
+ *     negative value is rejected
+ * @param watchId the ID chosen by the client, or 0 to have one assigned
+ * @param progressNotify whether to send periodic progress notifications while idle
+ * @param noPut whether to filter out PUT events
+ * @param noDelete whether to filter out DELETE events
+ * @param prevKv whether to include the previous key-value in each event that has one
+ * @param fragment whether a large batch may be split into several responses
  */
 public record WatchSpec(
     KeyRange range,
@@ -24,7 +25,7 @@ public record WatchSpec(
     boolean prevKv,
     boolean fragment) {
 
-  /** Watches a range from a revision on, with everything else at its default. */
+  /** Returns a spec with the given range and start revision and default options. */
   public static WatchSpec of(KeyRange range, long startRevision) {
     return new WatchSpec(range, startRevision, 0, false, false, false, false, false);
   }

@@ -1,24 +1,24 @@
 package io.tidemark.watch.model;
 
 /**
- * Counts of one moment. The counts of watchers by state add up to {@code watchers}; all but the
- * totals are 0 once every stream is closed.
+ * A snapshot of the watch statistics. The three per-state gauges add up to {@code watchers}. The
+ * stream, watcher and queue gauges return to 0 when all streams are closed.
  *
  * @param streams open streams
- * @param watchers watchers that can still get events
- * @param synced watchers fed live
- * @param unsynced watchers that read the past, from the ring or from disk
- * @param victims watchers that wait for their stream to drain
+ * @param watchers active watchers
+ * @param synced watchers that are caught up
+ * @param unsynced watchers that are catching up from the ring or from disk
+ * @param victims watchers blocked until their stream's send queue drains
  * @param queuedBytes bytes queued for all streams
  * @param pendingEvents events queued for all streams
- * @param ringRevisions revisions kept in memory
- * @param ringBytes bytes kept in memory
- * @param events total of events handed to streams
- * @param compactCancels total of watchers ended by a compaction
- * @param progressAllSent total of progress requests answered for a whole stream
- * @param progressAllSkipped total of progress requests not answered for a whole stream
- * @param queueOverflows total of times a watcher had to wait for its stream to drain
- * @param revisionsReadFromDisk total of revisions read from disk for watchers that were behind
+ * @param ringRevisions revisions in the revision ring
+ * @param ringBytes bytes in the revision ring
+ * @param events total number of events queued
+ * @param compactCancels total number of watchers canceled by compaction
+ * @param progressAllSent total number of progress requests that got a stream-wide notification
+ * @param progressAllSkipped total number of progress requests that got no stream-wide notification
+ * @param queueOverflows total number of times that a watcher became a victim
+ * @param revisionsReadFromDisk total number of revisions read from disk for unsynced watchers
  */
 public record WatchStats(
     int streams,

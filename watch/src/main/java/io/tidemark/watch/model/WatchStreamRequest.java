@@ -1,10 +1,10 @@
 package io.tidemark.watch.model;
 
-/** What a stream's owner asked for, in the order of asking. */
+/** A request on a watch stream. The dispatcher handles the requests of a stream in order. */
 public sealed interface WatchStreamRequest {
   void accept(Visitor visitor);
 
-  /** One method per kind of request. */
+  /** A visitor with one method per request type. */
   interface Visitor {
     void create(Create request);
 
@@ -22,7 +22,10 @@ public sealed interface WatchStreamRequest {
     }
   }
 
-  /** A create request that was refused elsewhere; its answer keeps its place. */
+  /**
+   * A create request that the transport has already rejected, queued so that its response keeps its
+   * position.
+   */
   record Reject(String reason) implements WatchStreamRequest {
     @Override
     public void accept(Visitor visitor) {

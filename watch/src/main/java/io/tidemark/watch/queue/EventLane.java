@@ -9,13 +9,17 @@ import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is queued for one stream behind its control messages: first in first out for each watcher,
- * watchers in turns, cut by barriers. Counts its bytes here and for the whole server.
+ * The lower-priority lane of a {@link WatchSendQueue}, which holds events, progress notifications
+ * and server-side cancellations. It is FIFO per watcher and round-robin between watchers, and
+ * progress barriers divide it into segments. Its bytes count toward both the stream's limit and the
+ * shared {@link SendQueueBudget}.
  *
- * <p>Thread: guarded by the lock of the {@link WatchSendQueue}.
+ * <p>Guarded by the lock of the owning {@link WatchSendQueue}.
  */
 final class EventLane {
-  /** Lists up to this size together go out as one: a message costs more than an event. */
+  /**
+   * Consecutive batches are coalesced up to this size, because a message costs more than an event.
+   */
   private static final long MAX_COALESCED_BYTES = 32 << 10;
 
   private final long maxBytes;
@@ -27,11 +31,12 @@ final class EventLane {
   private int events;
   private int items;
 
-  /** Queues that hold something, to know each one's fair share. */
+  /** The number of non-empty watcher queues, used to compute the fair share. */
   private int nonEmptyQueues;
 
   /**
-   * The watcher whose last sent message was a fragment; clients require the rest to follow next.
+   * The watcher whose last sent message was a fragment. Clients require its remaining fragments to
+   * follow directly.
    */
   private @Nullable WatcherQueue sendingFragments;
 
@@ -41,15 +46,15 @@ final class EventLane {
    */
   private @Nullable WatcherQueue queuingFragments;
 
-  /** The watcher whose large list was refused: it is the next to be queued, whoever comes first. */
+  /** The watcher whose large batch was rejected. No other watcher's batch is admitted before it. */
   private @Nullable WatcherQueue reservedFor;
 
   private long reservedBytes;
 
   /**
-   * An empty lane.
+   * Creates an empty lane.
    *
-   * @param onCapacity called when the server may lend again what it has refused
+   * @param onCapacity called when the shared budget has capacity again after it rejected a batch
    */
   EventLane(WatchSendQueue.Limits limits, Runnable onCapacity) {
     this.onCapacity = onCapacity;
@@ -62,7 +67,7 @@ final class EventLane {
     return bytes;
   }
 
-  /** No message that the consumer could take; there may be barriers. */
+  /** Returns whether the transport has no message to take; barriers may remain. */
   boolean hasNoMessages() {
     return items == 0 || (sendingFragments != null && sendingFragments.head == null);
   }
@@ -71,16 +76,19 @@ final class EventLane {
     return queuingFragments != null && queuingFragments != queue;
   }
 
-  /** The next message has to come from here. */
+  /**
+   * Returns whether a fragment sequence is being sent, so that the next message must come from this
+   * lane.
+   */
   boolean isSendingFragments() {
     return sendingFragments != null;
   }
 
   /**
-   * Whether a list may be queued now.
+   * Returns whether a batch may be queued now. May reserve the lane for a rejected batch.
    *
-   * @param incomplete whether the list ends with a fragment, whose rest is offered later
-   * @param consumerWaiting whether the stream's owner has found nothing to take
+   * @param incomplete whether the batch ends with a fragment whose continuation is offered later
+   * @param consumerWaiting whether the transport's last poll returned null
    */
   boolean admits(
       WatcherQueue queue,
@@ -99,13 +107,14 @@ final class EventLane {
     if (fits(queue, batchBytes, additionalEvents, consumerWaiting)) {
       return true;
     }
-    // A smaller one finds room once the queue has drained; a large one only if others stay out.
+    // A small batch fits once the queue has drained; a large one needs a reservation, or other
+    // watchers would starve it.
     reservedFor = batchBytes > maxBytes / 4 ? queue : null;
     reservedBytes = batchBytes;
     return false;
   }
 
-  /** Whether those that were refused may try again. */
+  /** Returns whether the lane has drained to its low watermark, so that victims may retry. */
   boolean hasDrained() {
     return hasNoMessages()
         || (reservedFor == null
@@ -116,8 +125,9 @@ final class EventLane {
   private boolean fits(
       WatcherQueue queue, long batchBytes, int additionalEvents, boolean consumerWaiting) {
     if (hasNoMessages()) {
-      // A list larger than every bound must pass some time: into a full server when it's read.
-      // An owner takes a tiny one at once, but may have to leave any other here.
+      // An empty lane must eventually admit even a batch that exceeds every limit, so it may
+      // overcommit the budget while the transport is waiting. The transport takes a small batch
+      // immediately, but may have to leave a larger one queued.
       return budget.fits(batchBytes, additionalEvents)
           || (consumerWaiting
               && (batchBytes <= WatchLimits.SMALL_BATCH_BYTES || budget.tryOvercommit(onCapacity)));
@@ -125,14 +135,15 @@ final class EventLane {
     if (bytes + batchBytes > maxBytes || !budget.fits(batchBytes, additionalEvents)) {
       return false;
     }
-    // The last quarter is kept for watchers with little queued: a heavy one can't push them out.
+    // The last quarter is reserved for watchers within their fair share, so that a busy watcher
+    // cannot starve them.
     long fairShare = maxBytes / 4 / Math.max(1, nonEmptyQueues);
     return bytes + batchBytes <= maxBytes / 4 * 3 || queue.bytes + batchBytes <= fairShare;
   }
 
   void append(WatcherQueue queue, WatchMessage message, long size, int count) {
     if (reservedFor == queue) {
-      reservedFor = null; // it has its list, or its end
+      reservedFor = null; // The reservation is used, or the watcher has ended.
     }
     LaneSegment open = progressBarriers.openSegment();
     if (queue.head == null) {
@@ -157,10 +168,14 @@ final class EventLane {
     budget.add(size, count);
   }
 
-  /** Takes the place of the watcher's last message if that is progress as well. */
+  /**
+   * Replaces the watcher's last queued message if that is also a progress notification, and returns
+   * whether it did.
+   */
   boolean replaceProgress(WatcherQueue queue, WatchMessage.Progress message) {
     Item last = queue.tail;
-    // One ahead of a barrier stays: a newer revision there would make the barrier's go back.
+    // A notification ahead of a barrier is kept: raising its revision would make the barrier's
+    // revision appear to go backwards.
     if (last == null
         || last.laneSegment != progressBarriers.openSegment()
         || !(last.message instanceof WatchMessage.Progress)) {
@@ -170,7 +185,10 @@ final class EventLane {
     return true;
   }
 
-  /** Puts progress for the whole stream behind everything; false when nothing is here. */
+  /**
+   * Queues a stream-wide progress notification after all queued messages. Returns false, without
+   * queuing, if the lane is empty.
+   */
   boolean addBarrier(long revision) {
     if (items == 0 && progressBarriers.isEmpty()) {
       return false;
@@ -180,13 +198,17 @@ final class EventLane {
   }
 
   /**
-   * Takes away all progress for the whole stream; the revision of what nothing is ahead of, or 0.
+   * Removes all stream-wide progress notifications, and returns the highest revision among those
+   * with no message ahead of them, or 0.
    */
   long flushOrDropBarriers() {
     return progressBarriers.flushOrDrop();
   }
 
-  /** The next message, or null when there is none or {@code hasCapacity} refuses its bytes. */
+  /**
+   * Dequeues the next message, or returns null if there is none or {@code hasCapacity} rejects its
+   * size.
+   */
   @Nullable WatchMessage next(LongPredicate hasCapacity) {
     if (sendingFragments != null && sendingFragments.head == null) {
       return null; // The next fragment is still being read.
@@ -206,7 +228,7 @@ final class EventLane {
       }
       Item item = queue.headIn(first);
       if (item == null) {
-        first.roundRobin.removeFirst(); // purged
+        first.roundRobin.removeFirst(); // The queue was purged.
         continue;
       }
       boolean coalesce =
@@ -244,7 +266,10 @@ final class EventLane {
     return message instanceof WatchMessage.Events batch && batch.fragment();
   }
 
-  /** Whether an item is a whole list and small enough to go out with what is taken already. */
+  /**
+   * Returns whether an item is an unfragmented batch that is small enough to coalesce with the
+   * bytes already taken.
+   */
   private boolean canCoalesce(@Nullable Item item, long takenBytes) {
     return item != null
         && takenBytes + item.bytes <= maxCoalescedBytes
@@ -252,7 +277,7 @@ final class EventLane {
         && !batch.fragment();
   }
 
-  /** Forgets what one watcher has queued. */
+  /** Discards the queued messages of one watcher. */
   void purge(WatcherQueue queue) {
     if (reservedFor == queue) {
       reservedFor = null;
@@ -275,7 +300,7 @@ final class EventLane {
     queue.bytes = 0;
   }
 
-  /** Forgets everything. */
+  /** Discards all queued messages and barriers. */
   void clear() {
     budget.add(-bytes, -events);
     bytes = 0;

@@ -3,28 +3,32 @@ package io.tidemark.watch.queue;
 import java.util.ArrayDeque;
 
 /**
- * A stretch of a stream's event lane that ends in a progress message for the whole stream, or is
- * still open. Watchers take turns inside it; none passes its end.
+ * A part of an {@link EventLane} that ends in a stream-wide progress notification (a barrier) or is
+ * still open. Watchers are served round-robin within a segment, and no message overtakes its
+ * barrier.
  *
- * <p>Thread: guarded by the lock of the {@link WatchSendQueue}.
+ * <p>Guarded by the lock of the owning {@link WatchSendQueue}.
  */
 final class LaneSegment {
-  /** What one watcher may send before the next one's turn. */
+  /** The round-robin quantum: the bytes that one watcher may send before the next is served. */
   static final long QUANTUM_BYTES = 64 << 10;
 
-  /** Queues with something in this segment; one that was purged is skipped when its turn comes. */
+  /**
+   * The watcher queues with messages in this segment. A purged queue is skipped when it reaches the
+   * front.
+   */
   final ArrayDeque<WatcherQueue> roundRobin = new ArrayDeque<>(4);
 
   int items;
   boolean closed;
 
-  /** Revision of the progress message at the end; 0 when there is none (any more). */
+  /** The revision of the closing progress notification, or 0 if there is none or it was dropped. */
   long progressRevision;
 
   /**
-   * The queue whose turn it is has given a message.
+   * Advances the round-robin after the front queue has sent a message.
    *
-   * @param mayYield whether another queue may go on from here
+   * @param mayYield whether another queue may be served next; false within a fragment sequence
    */
   void onMessageSent(WatcherQueue queue, long bytes, boolean mayYield) {
     queue.sentBytes += bytes;

@@ -3,10 +3,10 @@ package io.tidemark.watch.queue;
 import java.util.ArrayDeque;
 
 /**
- * The event lane of one stream, cut into segments by progress messages for the whole stream: a
- * barrier is the end of a segment, and the last segment is open. There is always an open one.
+ * The segments of an {@link EventLane}. Each stream-wide progress notification is a barrier that
+ * closes a segment. The last segment is always open.
  *
- * <p>Thread: guarded by the lock of the {@link WatchSendQueue}.
+ * <p>Guarded by the lock of the owning {@link WatchSendQueue}.
  */
 final class ProgressBarriers {
   private final ArrayDeque<LaneSegment> segments = new ArrayDeque<>(2);
@@ -15,12 +15,12 @@ final class ProgressBarriers {
     segments.add(new LaneSegment());
   }
 
-  /** Where to append. */
+  /** Returns the segment to append to. */
   LaneSegment openSegment() {
     return segments.getLast();
   }
 
-  /** Where to take from; the open one when there is no barrier. */
+  /** Returns the segment to send from, which is the open one if there is no barrier. */
   LaneSegment firstSegment() {
     return segments.getFirst();
   }
@@ -30,7 +30,8 @@ final class ProgressBarriers {
   }
 
   /**
-   * Puts a barrier behind everything; one that nothing follows moves up to the revision instead.
+   * Adds a barrier after all queued messages. If no message follows the last barrier, raises that
+   * barrier's revision instead.
    */
   void add(long revision) {
     LaneSegment open = segments.getLast();
@@ -45,15 +46,16 @@ final class ProgressBarriers {
     segments.addLast(new LaneSegment());
   }
 
-  /** Removes the first barrier; its progress revision, or 0 when it has no message any more. */
+  /** Removes the first barrier and returns its revision, or 0 if its notification was dropped. */
   long removeFirst() {
     return segments.removeFirst().progressRevision;
   }
 
   /**
-   * Removes the barriers with nothing ahead of them and takes the messages of the others away.
+   * Removes the barriers that have no message ahead of them, and drops the notifications of the
+   * others.
    *
-   * @return the newest revision of those removed, or 0
+   * @return the highest revision of the removed barriers, or 0
    */
   long flushOrDrop() {
     long newest = 0;

@@ -5,20 +5,20 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Bytes and events queued for all streams of the member.
+ * The memory budget shared by the send queues of all streams of a member.
  *
- * <p>Beyond the bound it lends half as much again, to streams whose owners have taken everything.
- * Those that it refuses are called back when half of that is paid back. Thread: any.
+ * <p>The limit is soft: a stream whose queue is empty may overcommit while usage is within 150% of
+ * it. Blocked streams are notified when usage falls to the low watermark of 125%. Thread-safe.
  */
 public final class SendQueueBudget {
-  /** Heap cost of an event beside its encoded bytes: three objects and a place in a list. */
+  /** The heap overhead of an event beyond its encoded bytes: three objects and a list slot. */
   public static final int EVENT_OVERHEAD_BYTES = 68;
 
   private final long maxBytes;
   private final AtomicLong bytes = new AtomicLong();
   private final AtomicLong events = new AtomicLong();
 
-  /** At most one for each stream. */
+  /** The callbacks of the blocked streams, at most one per stream. */
   private final Set<Runnable> waiters = ConcurrentHashMap.newKeySet();
 
   public SendQueueBudget(long maxBytes) {
@@ -30,21 +30,26 @@ public final class SendQueueBudget {
   }
 
   /**
-   * Whether one more list may be queued, of any size.
+   * Returns whether one more batch, of any size, may be queued.
    *
-   * @param onCapacity called when it is worth asking again, if not, and perhaps anyway; doesn't
+   * @param onCapacity called when a rejected caller should retry, and possibly spuriously; must not
    *     block
    */
   boolean tryOvercommit(Runnable onCapacity) {
-    // While some wait, others mustn't keep the loans above where those are called.
+    // While streams are blocked, other streams must not keep usage above the low watermark and
+    // starve them.
     if (heapBytes() <= (hasWaiters() ? lowWatermark() : maxBytes + maxBytes / 2)) {
       return true;
     }
     waiters.add(onCapacity);
-    return heapBytes() <= lowWatermark(); // who freed that meanwhile may have found nobody to call
+    // Check again: a concurrent release may have run before this waiter was added.
+    return heapBytes() <= lowWatermark();
   }
 
-  /** After bytes were freed, under no lock. */
+  /**
+   * Notifies the blocked streams if usage is at or below the low watermark. Call after freeing
+   * bytes, with no lock held.
+   */
   void notifyWaiters() {
     if (hasWaiters() && heapBytes() <= lowWatermark()) {
       for (Runnable onCapacity : waiters) {
@@ -55,12 +60,12 @@ public final class SendQueueBudget {
     }
   }
 
-  /** Its stream has ended. */
+  /** Removes the callback of a closed stream. */
   void removeWaiter(Runnable onCapacity) {
     waiters.remove(onCapacity);
   }
 
-  /** Whether a stream waits for what others hold. */
+  /** Returns whether any stream is blocked on the budget. */
   public boolean hasWaiters() {
     return !waiters.isEmpty();
   }

@@ -10,31 +10,31 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Everything queued for one stream, in two lanes.
+ * The outbound queue of one watch stream, which has two lanes.
  *
- * <p>The <b>control lane</b> (created, refused, canceled) is never stuck behind events. The
- * <b>event lane</b> (events, compaction cancels, progress) is first in first out for each watcher;
- * watchers take turns of {@link LaneSegment#QUANTUM_BYTES}, and a progress message for the whole
- * stream is a barrier that nobody passes.
+ * <p>The <b>control lane</b> (created, rejected and canceled responses) has priority over events.
+ * The <b>event lane</b> (events, server-side cancellations and progress notifications) is FIFO per
+ * watcher. Watchers are served round-robin in quanta of {@link LaneSegment#QUANTUM_BYTES}, and a
+ * stream-wide progress notification is a barrier that no message overtakes.
  *
- * <p>Full policy: {@link #offer} refuses and the watcher waits at its cursor; the drained callback
- * tells when there is room again. Messages without events are small and bounded in number and are
- * always taken.
+ * <p>When the queue is full, it applies backpressure: {@link #offer} returns false, the watcher
+ * becomes a victim, and {@code onDrained} is called when there is capacity again. Control messages
+ * and cancellations are small and bounded in number, so they are always accepted.
  *
- * <p>Thread: the dispatcher fills, the transport polls, under one lock that is held over no I/O and
- * no callback but the transport's word on whether it has room.
+ * <p>Thread-safe: the dispatcher enqueues and the transport polls under one lock. The lock is never
+ * held during I/O or a callback, except for the transport's {@code hasCapacity} predicate.
  */
 public final class WatchSendQueue {
-  /** Heap cost of a queued message beside its events. */
+  /** The heap overhead of a queued message, excluding its events. */
   public static final long MESSAGE_OVERHEAD_BYTES = 96;
 
   /**
-   * What an outbox keeps to.
+   * The limits and shared state of a send queue.
    *
-   * @param maxBytes bytes queued for this stream
-   * @param maxBatchBytes bytes of lists that are put together into one
-   * @param budget bytes queued for all streams
-   * @param compactRevision the store's compact revision of the moment
+   * @param maxBytes the limit on the bytes queued for this stream
+   * @param maxBatchBytes the limit on the size of a coalesced batch
+   * @param budget the budget shared by all streams
+   * @param compactRevision supplies the store's current compact revision
    */
   public record Limits(
       long maxBytes, long maxBatchBytes, SendQueueBudget budget, LongSupplier compactRevision) {}
@@ -51,11 +51,13 @@ public final class WatchSendQueue {
   @GuardedBy("this")
   private final EventLane lane;
 
-  /** The last poll found nothing, so that the owner waits to be called. */
+  /**
+   * Whether the last poll returned null, so that the transport is waiting for {@code onOutbound}.
+   */
   @GuardedBy("this")
   private boolean consumerWaiting = true;
 
-  /** A watcher waits until the queue has drained. */
+  /** Whether a victim is waiting for {@code onDrained}. */
   @GuardedBy("this")
   private boolean victimWaiting;
 
@@ -71,20 +73,20 @@ public final class WatchSendQueue {
     this.onDrained = onDrained;
   }
 
-  /** Puts a created message before everything that is queued as events. */
+  /** Queues a created response ahead of all queued events. */
   public void enqueueCreated(WatchMessage message) {
-    // A progress message for the whole stream would be taken to speak for the new watcher as well,
-    // of which it knows nothing: it either still goes ahead of the created message or is dropped
-    // (an unanswered request is asked again).
+    // The client would apply an earlier stream-wide progress notification to the new watcher too.
+    // So that notification is either sent before the created response or dropped; clients repeat
+    // progress requests that get no response.
     addControlMessage(message, true, null);
   }
 
-  /** A control message that concerns no watcher. */
+  /** Queues a control message that belongs to no watcher. */
   public void enqueueControl(WatchMessage message) {
     addControlMessage(message, false, null);
   }
 
-  /** Forgets what the watcher has queued and confirms its end. */
+  /** Discards the watcher's queued messages and queues its canceled response. */
   public void enqueueCanceled(WatchMessage message, @Nullable WatcherQueue queue) {
     addControlMessage(message, false, queue);
     budget.notifyWaiters();
@@ -112,11 +114,12 @@ public final class WatchSendQueue {
   }
 
   /**
-   * Queues one list for a watcher, in several pieces when it is split. If the last piece is a
-   * fragment too, the queue accepts no events of other watchers until the rest has been offered.
+   * Queues one event batch for a watcher, as one message or as several fragments. If the last
+   * message is also a fragment, the queue accepts no events of other watchers until the remaining
+   * fragments have been offered.
    *
-   * @return false when the queue is full; nothing was queued, and the drained callback comes once
-   *     it has drained
+   * @return false if the queue is full; nothing was queued, and {@code onDrained} is called when
+   *     the queue has drained
    */
   public boolean offer(WatcherQueue queue, List<WatchMessage.Events> fragments) {
     long batchBytes = 0;
@@ -146,7 +149,7 @@ public final class WatchSendQueue {
     return true;
   }
 
-  /** Queues the end of a watcher behind its events, whatever the queue's size. */
+  /** Queues a watcher's final message after its events, even if the queue is full. */
   public void enqueueTerminal(WatcherQueue queue, WatchMessage message) {
     boolean wakeConsumer;
     synchronized (this) {
@@ -161,7 +164,10 @@ public final class WatchSendQueue {
     }
   }
 
-  /** Queues a watcher's own progress behind its events; a full queue drops it. */
+  /**
+   * Queues a progress notification for one watcher after its events, or drops it if the queue is
+   * full.
+   */
   public void enqueueProgress(WatcherQueue queue, long revision) {
     WatchMessage.Progress message = new WatchMessage.Progress(queue.watchId, revision);
     boolean wakeConsumer;
@@ -183,7 +189,7 @@ public final class WatchSendQueue {
     }
   }
 
-  /** Queues progress for the whole stream behind everything that is queued now. */
+  /** Queues a stream-wide progress notification after all queued messages. */
   public void enqueueProgressAll(long revision) {
     boolean wakeConsumer;
     synchronized (this) {
@@ -200,7 +206,7 @@ public final class WatchSendQueue {
     }
   }
 
-  /** Takes the next message to write, or null when there is none now. */
+  /** Dequeues the next message to send, or returns null if none is available. */
   public @Nullable WatchMessage poll(LongPredicate hasCapacity) {
     WatchMessage message;
     boolean drained;
@@ -222,15 +228,18 @@ public final class WatchSendQueue {
         : message;
   }
 
-  /** The compact revision of the moment of sending: it may have risen while the message waited. */
+  /**
+   * Updates the message's compact revision, which may have advanced while the message was queued.
+   */
   private WatchMessage withCurrentCompactRevision(WatchMessage.Compacted compacted) {
     long now = Math.max(compacted.compactRevision(), compactRevision.getAsLong());
     return new WatchMessage.Compacted(compacted.watchId(), now, compacted.revision());
   }
 
   /**
-   * Whether a watcher that has more to read should wait first; if so, the drained callback comes.
-   * One with nothing queued may go on: its siblings' backlog isn't its own.
+   * Returns whether an unsynced watcher should become a victim instead of reading more; if so,
+   * {@code onDrained} is called later. Within the shared budget, a watcher with nothing queued is
+   * not blocked by the backlog of other watchers.
    */
   public synchronized boolean applyBackpressure(WatcherQueue queue) {
     boolean hasOwnBacklog = queue.head != null && lane.bytes() > maxBytes / 2;
@@ -240,8 +249,8 @@ public final class WatchSendQueue {
   }
 
   /**
-   * Whether another watcher has queued only part of a revision, so that this one would be rejected;
-   * if so, the drained callback comes.
+   * Returns whether another watcher has queued only part of a revision, so that this watcher's
+   * events would be rejected; if so, {@code onDrained} is called later.
    */
   public synchronized boolean awaitsOtherWatcher(WatcherQueue queue) {
     boolean held = lane.isHeldByOther(queue);
@@ -253,12 +262,12 @@ public final class WatchSendQueue {
     return control.size();
   }
 
-  /** Bytes queued for this stream. */
+  /** Returns the bytes queued in the event lane. */
   public synchronized long bytes() {
     return lane.bytes();
   }
 
-  /** Forgets everything at once; later messages are ignored. */
+  /** Discards all queued messages. Messages queued afterwards are ignored. */
   public void close() {
     synchronized (this) {
       if (closed) {
@@ -272,7 +281,10 @@ public final class WatchSendQueue {
     budget.notifyWaiters();
   }
 
-  /** Progress with nothing ahead of it; it replaces one that nothing follows. */
+  /**
+   * Adds a stream-wide progress notification to the control lane, replacing the last message if
+   * that is also one.
+   */
   @GuardedBy("this")
   private void addProgressToControl(long revision) {
     if (revision == 0) {

@@ -4,12 +4,12 @@ import io.tidemark.watch.model.WatchMessage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one watcher has queued on its stream, oldest first.
+ * The FIFO queue of one watcher's outbound messages.
  *
- * <p>Thread: guarded by the lock of the stream's {@link WatchSendQueue}, which alone touches it.
+ * <p>Only the stream's {@link WatchSendQueue} accesses its contents, under its lock.
  */
 public final class WatcherQueue {
-  /** One message, or one piece of a split list. */
+  /** One queued message, which may be a fragment. */
   static final class Item {
     WatchMessage message;
     final long bytes;
@@ -30,14 +30,14 @@ public final class WatcherQueue {
   @Nullable Item tail;
   long bytes;
 
-  /** Bytes sent since the queue last got its turn. */
+  /** The bytes sent in the current round-robin quantum. */
   long sentBytes;
 
   public WatcherQueue(long watchId) {
     this.watchId = watchId;
   }
 
-  /** Appends, and says whether this was the first item of its segment. */
+  /** Appends an item and returns whether it is this queue's first item in its segment. */
   boolean add(Item item) {
     Item last = tail;
     tail = item;

@@ -2,7 +2,10 @@ package io.tidemark.watch.runtime;
 
 import com.google.errorprone.annotations.FormatMethod;
 
-/** Checks that stay on in production: a broken one is a bug, never a client's mistake. */
+/**
+ * Invariant checks that stay enabled in production. A violation is always a server bug, never a
+ * client error.
+ */
 public final class WatchInvariants {
   private WatchInvariants() {}
 
@@ -13,7 +16,7 @@ public final class WatchInvariants {
     }
   }
 
-  /** The allocation-free form for paths that run once per event. */
+  /** Checks that {@code value >= bound} without allocating, for per-event code paths. */
   public static void checkAtLeast(long value, long bound, String rule) {
     if (value < bound) {
       throw new IllegalStateException(rule + ": " + value + " < " + bound);

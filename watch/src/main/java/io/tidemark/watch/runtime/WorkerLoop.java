@@ -5,16 +5,17 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs one agent on its own named thread; the only place of this module that makes threads. An
- * exception of the agent is a bug or a fault of the store: it ends the loop and is reported.
+ * Runs a {@link Worker} in a loop on its own named thread; all threads of this module are created
+ * here. An exception from the worker indicates a bug or a storage failure, so it stops the loop and
+ * is passed to the fatal error handler.
  */
 public final class WorkerLoop implements AutoCloseable {
-  /** Something with work to do. */
+  /** The work that a loop runs. */
   public interface Worker {
-    /** One bounded turn; says how much was done. */
+    /** Runs one bounded iteration and returns the amount of work done, or 0 if there was none. */
     int doWork();
 
-    /** How long the agent can wait when nobody signals it. */
+    /** Returns how many nanoseconds the loop may park if it is not signaled. */
     long idleNanos();
   }
 
@@ -40,7 +41,7 @@ public final class WorkerLoop implements AutoCloseable {
     started.start();
   }
 
-  /** There may be work. Thread: any; costs a volatile read while a signal is pending. */
+  /** Wakes the loop. Thread-safe; costs only a volatile read while a signal is already pending. */
   public void signal() {
     if (!signaled) {
       signaled = true;
@@ -52,7 +53,7 @@ public final class WorkerLoop implements AutoCloseable {
     try {
       while (running) {
         signaled = false;
-        // A signal from here on either is seen below or makes the park return at once.
+        // A signal after this point is either seen below or makes parkNanos return immediately.
         if (worker.doWork() == 0 && !signaled && running) {
           LockSupport.parkNanos(this, worker.idleNanos());
         }
@@ -62,7 +63,9 @@ public final class WorkerLoop implements AutoCloseable {
     }
   }
 
-  /** Stops after the running turn. */
+  /**
+   * Stops the loop after the current iteration and waits up to 5 seconds for the thread to exit.
+   */
   @Override
   public void close() {
     running = false;
