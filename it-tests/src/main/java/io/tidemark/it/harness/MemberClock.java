@@ -36,7 +36,7 @@ public final class MemberClock {
   private static final Path LIBRARY = Path.of("faketime", "libfaketimeMT.so.1");
   private static final String FAILPOINT = "afterApplyOneEntryNormal";
   private static final Pattern TIMESTAMP_PATTERN =
-      Pattern.compile("\"ts\":\"([^\"]+)\".*fault point " + FAILPOINT);
+      Pattern.compile("\"ts\":\"([^\"]+)\".*triggered failpoint " + FAILPOINT);
   private static final Duration LOG_LINE_TIMEOUT = Duration.ofSeconds(10);
 
   private final Path file;

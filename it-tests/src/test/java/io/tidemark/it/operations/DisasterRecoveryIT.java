@@ -192,7 +192,7 @@ class DisasterRecoveryIT {
             .run(TIMEOUT);
     assertEquals(0, result.exitCode(), result::describe);
     assertTrue(
-        Files.readString(log).contains("forced to be a new cluster of one"), result::describe);
+        Files.readString(log).contains("forced a new single-member cluster"), result::describe);
   }
 
   /** Without its data it would found an empty cluster. */
@@ -208,7 +208,8 @@ class DisasterRecoveryIT {
     Result result = script.withArgs(member.allFlags().toArray(String[]::new)).run(TIMEOUT);
     assertEquals(1, result.exitCode(), result::describe);
     assertEquals(
-        "recover: " + member.dataDir() + " contains no member data; check --data-dir\n", result.err());
+        "recover: " + member.dataDir() + " contains no member data; check --data-dir\n",
+        result.err());
     assertFalse(Files.exists(member.dataDir()));
   }
 

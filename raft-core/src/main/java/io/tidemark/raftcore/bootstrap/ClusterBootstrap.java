@@ -35,11 +35,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Which member of which cluster a process is, when it starts: a founder as its flags say, a member
- * that joins as its peers say, or what its data directory says.
+ * Determines the member ID, cluster ID and initial cluster at startup: from the flags for a new
+ * cluster, from the peers when joining an existing one, and from the data directory on a restart.
  *
- * <p>Used once, by the starting thread, which it blocks for some seconds, or for a minute while no
- * member responds to a join.
+ * <p>Used once, by the starting thread. Blocks for a few seconds, or for up to a minute while no
+ * peer responds to a join.
  */
 public final class ClusterBootstrap {
   private static final Logger LOG = LoggerFactory.getLogger(ClusterBootstrap.class);
@@ -50,7 +50,7 @@ public final class ClusterBootstrap {
 
   private static final Duration JOIN_BACKOFF = Duration.ofSeconds(1);
 
-  /** How the flags say that a member without state finds its cluster. */
+  /** How a member with an empty data directory finds its cluster, according to the flags. */
   public enum Mode {
     /** A new cluster of the members in {@code --initial-cluster}. */
     STATIC,
@@ -63,7 +63,7 @@ public final class ClusterBootstrap {
   private final RaftMemberConfig configured;
   private final PeerAddressMapper addressMapper;
 
-  /** Why the latest request to each peer URL failed. */
+  /** The error of the latest failed request to each peer URL. */
   private final Map<URI, String> failures = new LinkedHashMap<>();
 
   private ClusterBootstrap(RaftMemberConfig configured, PeerAddressMapper addressMapper) {
@@ -72,13 +72,13 @@ public final class ClusterBootstrap {
   }
 
   /**
-   * The settings that the member really starts with.
+   * Returns the configuration to start the member with.
    *
-   * @param configured as the flags have them: founders are the initial cluster, this member
-   *     included, and the ids are those of founders
+   * @param configured the configuration from the flags; its initial cluster includes this member,
+   *     and its IDs are computed as for a new cluster
    * @param mode how the member finds its cluster at its first start
-   * @param addressMapper where to dial the others
-   * @throws IOException why the member can't start, in etcd's words where etcd has any
+   * @param addressMapper maps peer addresses to the addresses to dial
+   * @throws IOException if the member cannot start; the message is etcd's where etcd has one
    */
   public static RaftMemberConfig resolveConfig(
       RaftMemberConfig configured, Mode mode, PeerAddressMapper addressMapper) throws IOException {
@@ -95,7 +95,10 @@ public final class ClusterBootstrap {
     return stored;
   }
 
-  /** As in etcd, the data directory wins over the {@code --initial-*} flags. */
+  /**
+   * Warns about {@code --initial-*} flags that differ from the data directory, which takes
+   * precedence as in etcd.
+   */
   private void warnAboutIgnoredFlags(RaftMemberConfig stored, List<PeerInfo> members, Mode mode) {
     Set<URI> advertised = peerUrls(configured.initialMembers(), configured.memberId());
     Set<URI> registered = peerUrls(members, stored.memberId());
@@ -108,7 +111,7 @@ public final class ClusterBootstrap {
               "--initial-advertise-peer-urls differs from the data directory and is ignored; peers"
                   + " dial the stored URLs until they are changed with `member update`");
     }
-    // The ids of a member that joined don't follow from its flags, so its URLs are compared.
+    // The IDs of a member that joined are not derived from its flags, so compare peer URLs instead.
     boolean matches =
         mode == Mode.DISCOVERY
             || configured.clusterId() == stored.clusterId()
@@ -135,7 +138,10 @@ public final class ClusterBootstrap {
         .collect(Collectors.toCollection(TreeSet::new));
   }
 
-  /** A founder, unless the others know it already: then its log, and its votes, are lost. */
+  /**
+   * Returns the configuration of an initial member. Fails if a peer reports that this member was
+   * removed or has started before: its log and its votes would then be lost.
+   */
   private RaftMemberConfig bootstrapNewCluster() throws IOException {
     for (DescribeClusterResponse response :
         describeFromPeers(new DescribeClusterRequest(false, configured.memberId()))) {
@@ -160,7 +166,7 @@ public final class ClusterBootstrap {
   private RaftMemberConfig joinExistingCluster() throws IOException {
     List<DescribeClusterResponse> responses = fetchCluster();
     PeerUrlMatcher matcher = new PeerUrlMatcher(PeerUrlMatcher.FIRST_START_TIMEOUT);
-    // One that has just restarted may know a table from before this member was added.
+    // A peer that has just restarted may return a member list from before this member was added.
     DescribeClusterResponse cluster =
         responses.stream()
             .filter(response -> matchMembers(response, matcher).containsKey(configured.name()))
@@ -183,7 +189,10 @@ public final class ClusterBootstrap {
     return configured.withIdentity(cluster.clusterId(), self.getID(), initialMembers);
   }
 
-  /** Retries until a member responds. A failure is logged when its cause changes. */
+  /**
+   * Requests the member list until a peer responds or the join times out. Logs each distinct
+   * failure of a peer once.
+   */
   private List<DescribeClusterResponse> fetchCluster() throws IOException {
     long deadline = System.nanoTime() + JOIN_TIMEOUT.toNanos();
     while (true) {
@@ -215,7 +224,7 @@ public final class ClusterBootstrap {
     }
   }
 
-  /** The gRPC status, and the socket, DNS or TLS error behind it. */
+  /** Formats the gRPC status together with the underlying socket, DNS or TLS error. */
   private static String describeFailure(Throwable failure) {
     Status status = Status.fromThrowable(failure);
     if (status.getCode() == Status.Code.DEADLINE_EXCEEDED) {
@@ -229,8 +238,9 @@ public final class ClusterBootstrap {
   }
 
   /**
-   * This member's row, by its peer URLs; each other row must have its entry in the initial cluster.
-   * What matters most comes first: a member that forgot its log is told so, whatever else is wrong.
+   * Finds this member in the response by its peer URLs, and checks that every other member is in
+   * {@code --initial-cluster}. The "already bootstrapped" check comes first, because a lost log is
+   * the most important error to report.
    */
   private Member findLocalMember(DescribeClusterResponse cluster, PeerUrlMatcher matcher)
       throws IOException {
@@ -250,8 +260,8 @@ public final class ClusterBootstrap {
   }
 
   /**
-   * Pairs the names in the initial cluster with members, by peer URLs. Equal URLs are paired first,
-   * so that the name of a member that is down need not resolve.
+   * Maps the names in the initial cluster to members by peer URLs. Identical URLs are matched
+   * first, so that the host name of a member that is down need not resolve.
    */
   private Map<String, Member> matchMembers(
       DescribeClusterResponse cluster, PeerUrlMatcher matcher) {
@@ -296,8 +306,8 @@ public final class ClusterBootstrap {
   }
 
   /**
-   * All answers of the other members of the initial cluster. The others are noted in {@link
-   * #failures}.
+   * Sends the request to all other members of the initial cluster and returns their responses.
+   * Records errors in {@link #failures}.
    */
   private List<DescribeClusterResponse> describeFromPeers(DescribeClusterRequest request)
       throws IOException {

@@ -23,13 +23,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A member whose cluster has lost its majority becomes a cluster of one, with its data, its id and
- * the cluster's. The others count as removed.
+ * Implements {@code --force-new-cluster}: turns a member of a cluster that has lost its quorum into
+ * a single-member cluster. The member keeps its data, its member ID and the cluster ID; all other
+ * members are marked as removed.
  *
- * <p>Everything in its log is kept: what the lost majority may have acknowledged is there, though
- * this member may never have heard that it was. Nothing is ever taken from the store, and the log
- * is dropped only once the store holds all of it, so an attempt that is cut short may be repeated.
- * Used once, by the starting thread; blocks for as long as the log takes to replay.
+ * <p>The whole Raft log is applied, including entries that this member never saw committed, because
+ * the lost quorum may have acknowledged them. No data is deleted from the store, and the log is
+ * discarded only after it is fully applied, so an interrupted attempt can be repeated.
+ *
+ * <p>Used once, by the starting thread. Blocks while the log is replayed.
  */
 public final class ForceNewCluster {
   private static final Logger LOG = LoggerFactory.getLogger(ForceNewCluster.class);
@@ -37,11 +39,11 @@ public final class ForceNewCluster {
   private ForceNewCluster() {}
 
   /**
-   * Makes the change in the data directory.
+   * Rewrites the data directory as that of a single-member cluster.
    *
-   * @param configured as the flags have them
-   * @return the settings to start with; nothing if the directory holds no member
-   * @throws IOException if the member runs, was removed, or its files can't be used
+   * @param configured the configuration from the flags
+   * @return the configuration to start with, or empty if the data directory holds no member
+   * @throws IOException if the member is running or was removed, or its files are unusable
    */
   public static Optional<RaftMemberConfig> apply(RaftMemberConfig configured) throws IOException {
     Path directory = configured.dataDirectory().resolve("member");
@@ -50,7 +52,7 @@ public final class ForceNewCluster {
       return Optional.empty();
     }
     RaftMemberConfig config = singleMemberConfig(configured, storedIds.get());
-    // The store may be older than the log's first entry, which founds the cluster.
+    // The store may not have applied the first log entry yet, which needs the initial cluster.
     InitialCluster initialCluster =
         MemberIdentityFile.storedConfig(directory, storedIds.get(), configured).initialCluster();
     Path raft = directory.resolve("raft");
@@ -60,7 +62,8 @@ public final class ForceNewCluster {
         wal.link();
       }
       try (OfflineLog log = OfflineLog.open(raft, cluster)) {
-        // The change can't be undone, so the start that follows must not fail for a wrong flag.
+        // The change is irreversible, so check first that the peer port and TLS flags allow a
+        // start.
         StorageOpener.probePeerPort(config);
         new PeerTransport(config).close();
         LocalReplica replica =
@@ -73,7 +76,7 @@ public final class ForceNewCluster {
     return Optional.of(config);
   }
 
-  /** The same member as the only founder, whatever its id was worked out from. */
+  /** Returns a configuration with the stored IDs and this member as the only initial member. */
   private static RaftMemberConfig singleMemberConfig(
       RaftMemberConfig configured, MemberIdentityFile.Ids storedIds) {
     List<PeerInfo> self =
@@ -87,7 +90,7 @@ public final class ForceNewCluster {
     return configured.withIdentity(storedIds.clusterId(), storedIds.memberId(), self);
   }
 
-  /** Closes the replica. */
+  /** Applies the log, removes all other members from the store, and closes the replica. */
   private static AppliedPosition replayAndRemovePeers(
       OfflineLog log, RaftMemberConfig config, LocalReplica replica) throws IOException {
     try {
@@ -101,11 +104,11 @@ public final class ForceNewCluster {
               .addAllPeerURLs(
                   config.initialMembers().get(0).peerUrls().stream().map(URI::toString).toList())
               .build();
-      // Above the first position of a new store, so that nobody takes the one for the other.
+      // Use at least term 1 and index 1, so that the position differs from that of a new store.
       replica.forceNewCluster(Math.max(1, last.term()), Math.max(1, last.index() + 1), self);
       LOG.warn(
-          "{}: forced to be a new cluster of one; entries {} to {} of the log were applied,"
-              + " members removed: {}",
+          "{}: forced a new single-member cluster; applied log entries {} to {}, removed"
+              + " members: {}",
           config.name(),
           before.index() + 1,
           last.index(),

@@ -15,8 +15,8 @@ import java.nio.file.Path;
 /**
  * Applies the whole Raft log of a stopped member to its store, without a leader.
  *
- * <p>That includes entries that the member did not know to be committed: a lost majority may have
- * acknowledged them. One thread; blocks on the disk.
+ * <p>This includes entries that the member never saw committed, because a lost quorum may have
+ * acknowledged them. Not thread-safe; blocks on disk I/O.
  */
 final class LogReplayer implements OfflineLog.EntryVisitor {
   private final LocalReplica replica;

@@ -28,28 +28,29 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes a backup from the data directory of a stopped member, which needs neither a leader nor a
- * user. The directory is only read: the Raft log is replayed into a copy of the store.
+ * Writes a backup from the data directory of a stopped member, without a leader and without
+ * authentication. The data directory is not modified: the Raft log is replayed into a copy of the
+ * store.
  *
- * <p>One thread; blocks on the disk.
+ * <p>Runs on the calling thread and blocks on disk I/O.
  */
 public final class OfflineBackup {
   private OfflineBackup() {}
 
   /**
-   * What a backup contains.
+   * Describes a finished backup.
    *
-   * @param revision the newest revision
+   * @param revision the latest revision
    * @param term the term of the last log entry
    * @param index the index of the last log entry
    */
   public record Result(long revision, long term, long index) {}
 
   /**
-   * Writes etcd's snapshot file, including its hash, to {@code out}.
+   * Writes a snapshot file in etcd's format, including its hash, to {@code out}.
    *
-   * @param scratchParent where the copy is made and deleted again; SST files are hard-linked if it
-   *     is on the file system of the data directory
+   * @param scratchParent the parent directory of the temporary copy; SST files are hard-linked if
+   *     it is on the same file system as the data directory
    * @throws IOException if the directory holds no member, the member is running, or its files are
    *     incomplete or corrupt
    */
@@ -109,7 +110,7 @@ public final class OfflineBackup {
     return channel;
   }
 
-  /** Follows the link to a separate {@code --wal-dir}. */
+  /** Copies a member directory, following the symbolic link to a separate {@code --wal-dir}. */
   private static void copy(Path from, Path to) throws IOException {
     // Checkpoints share SST files with the store; each is copied to another file system only once.
     Map<Path, Path> firstByName = new HashMap<>();

@@ -11,48 +11,50 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 
 /**
- * The data directory of a founder that begins with a filled store and an empty log.
+ * Creates the data directory of an initial member from a backup, with a populated store and an
+ * empty Raft log, like {@code etcdutl snapshot restore}.
  *
- * <p>Every founder needs an equal store, at a position above the one of a new store. A founder
- * without it is sent a snapshot of it, as any member that is too far behind. Blocks on the disk.
+ * <p>All initial members need identical stores, with an applied index above that of a new store. An
+ * initial member without that store receives it as a snapshot, like any follower that is too far
+ * behind. Blocks on disk I/O.
  */
 public final class RestoredDataDir {
-  /** The member directory in the data directory until the restore is complete. */
+  /** The name of the member directory until the restore is complete. */
   public static final String STAGING_DIRECTORY = "member.restoring";
 
   private RestoredDataDir() {}
 
   /**
-   * Fills a store.
+   * Populates a new store.
    *
-   * @param <T> what there is to tell about it
+   * @param <T> the result that is returned to the caller of {@link RestoredDataDir#create}
    */
   @FunctionalInterface
   public interface StoreLoader<T> {
     /**
-     * Makes the store in an absent directory, whole and durable, the genesis in it.
+     * Creates a complete, fsynced store that includes the initial cluster.
      *
-     * @throws IOException if there is no store to be had
+     * @param store the store's directory, which does not exist yet
+     * @throws IOException if the store cannot be created
      */
     T load(Path store, InitialCluster initialCluster) throws IOException;
   }
 
   /**
-   * Lays out a member's data directory. It appears at once and whole; what an interrupted attempt
-   * left is begun again.
+   * Creates the member directory atomically. Discards the files of an interrupted earlier attempt.
    *
-   * @return what the filler returned
-   * @throws IOException if the directory holds a member already, or the store can't be filled
+   * @return the loader's result
+   * @throws IOException if the data directory already holds a member, or the loader fails
    */
   public static <T> T create(RaftMemberConfig config, StoreLoader<T> loader) throws IOException {
     Path data = config.dataDirectory();
     Path member = data.resolve("member");
     if (Files.exists(member)) {
-      throw new IOException(member + " is there already");
+      throw new IOException(member + " already exists");
     }
     Path staging = data.resolve(STAGING_DIRECTORY);
     Path store = StoreDirectory.initialize(staging.resolve("kv"));
-    MemberIdentityFile.write(staging, config); // and closes it to others
+    MemberIdentityFile.write(staging, config); // also restricts the directory's permissions
     T result = loader.load(store, config.initialCluster());
     Files.move(staging, member, StandardCopyOption.ATOMIC_MOVE);
     DurableFiles.fsyncDirectory(data);

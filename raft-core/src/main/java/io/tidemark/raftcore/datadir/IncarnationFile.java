@@ -6,8 +6,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * Numbers the runs of a member. Each run's number is higher than every earlier one's, so that the
- * state machine knows the batches of a finished run when one turns up late.
+ * Stores the incarnation number of a member, which increases with every start. The state machine
+ * uses the number to recognize delayed proposal batches from an earlier run.
  */
 public final class IncarnationFile {
   private static final String FILE = "incarnation";
@@ -15,11 +15,12 @@ public final class IncarnationFile {
   private IncarnationFile() {}
 
   /**
-   * Begins a run and gives its number, which is on disk when this returns. The clock only makes a
-   * directory that was put back from a copy go on above where it was; it may stand still or jump.
+   * Increments the incarnation number, fsyncs it and returns it. The number is at least the
+   * wall-clock time in milliseconds, so that it still increases after the directory was restored
+   * from an older copy. Otherwise the clock may stop or jump without harm.
    *
-   * @param directory exists
-   * @throws IOException if the directory can't be read or written
+   * @param directory an existing directory
+   * @throws IOException if the file cannot be read or written
    */
   public static long increment(Path directory) throws IOException {
     Path file = directory.resolve(FILE);
@@ -34,7 +35,7 @@ public final class IncarnationFile {
     try {
       return Long.parseLong(text);
     } catch (NumberFormatException e) {
-      throw new IOException(file + " should hold a number, but holds '" + text + "'", e);
+      throw new IOException(file + " must contain a number, but contains '" + text + "'", e);
     }
   }
 }

@@ -7,8 +7,8 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * Keeps in a data directory with which members the cluster began: a member that joined can't work
- * that out from its flags, and needs it until its first entry is applied.
+ * Stores the initial members of the cluster in the data directory. A member that joined later
+ * cannot derive them from its flags, and needs them until it has applied the first log entry.
  */
 public final class InitialClusterFile {
   static final String FILE_NAME = "founders";
@@ -16,22 +16,22 @@ public final class InitialClusterFile {
 
   private InitialClusterFile() {}
 
-  /** Writes the file; on disk when this returns. */
+  /** Writes the file atomically and fsyncs it. */
   static void write(Path directory, List<PeerInfo> initialMembers) throws IOException {
     DurableFiles.writeAtomically(
         directory.resolve(FILE_NAME), VERSION + "\n" + PeerListCodec.format(initialMembers));
   }
 
   /**
-   * Reads the file.
+   * Reads the initial members.
    *
-   * @throws IOException if there is none, or it isn't readable
+   * @throws IOException if the file is missing or malformed
    */
   public static List<PeerInfo> read(Path directory) throws IOException {
     Path file = directory.resolve(FILE_NAME);
     List<String> lines = TextFiles.readLines(file);
     if (!lines.get(0).equals(VERSION)) {
-      throw new IOException(file + " has a format that this program doesn't know");
+      throw new IOException(file + " has an unsupported format version");
     }
     return PeerListCodec.parse(file, lines.subList(1, lines.size()));
   }

@@ -13,9 +13,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Says in a data directory which member of which cluster it belongs to. A founder's ids follow from
- * the flags; a member that opened a directory under other ids would mix two logs in one store, and
- * could vote twice. After the first start, every member takes its ids from here.
+ * Stores the member ID and cluster ID that a data directory belongs to.
+ *
+ * <p>The IDs of an initial member are derived from its flags. A member that opened a directory
+ * under different IDs would mix two logs in one store and could vote twice in a term, so after the
+ * first start the IDs always come from this file.
  */
 public final class MemberIdentityFile {
   private static final Logger LOG = LoggerFactory.getLogger(MemberIdentityFile.class);
@@ -24,16 +26,16 @@ public final class MemberIdentityFile {
 
   private MemberIdentityFile() {}
 
-  /** A member and its cluster. */
+  /** A member ID and the ID of its cluster. */
   public record Ids(long memberId, long clusterId) {}
 
   /**
-   * Makes sure that a directory belongs to a member, and marks it as that member's if it is new. It
-   * is closed to other users, since it holds hashes of passwords. Nothing is changed if it is
-   * another one's.
+   * Verifies that a directory belongs to the configured member, or writes the identity file if
+   * there is none. Also restricts the directory's permissions, because it contains password hashes.
+   * Does not modify the directory of another member.
    *
-   * @param directory exists
-   * @throws IOException if the directory is another member's, or can't be read or written
+   * @param directory an existing directory
+   * @throws IOException if the directory belongs to another member, or cannot be read or written
    */
   public static void verifyOrCreate(Path directory, RaftMemberConfig config) throws IOException {
     Path file = directory.resolve(FILE);
@@ -56,18 +58,19 @@ public final class MemberIdentityFile {
             config.clusterId()));
   }
 
-  /** Marks a directory as a member's, whatever it was before. */
+  /** Writes the member's identity and initial cluster, replacing any previous ones. */
   public static void write(Path directory, RaftMemberConfig config) throws IOException {
     restrictPermissions(directory);
     InitialClusterFile.write(
-        directory, config.initialMembers()); // before: the owner makes it count
+        // The identity file is written last, because it marks the directory as initialized.
+        directory, config.initialMembers());
     DurableFiles.writeAtomically(
         directory.resolve(FILE), format(config.memberId(), config.clusterId()));
   }
 
   /**
-   * Sets mode 0700, unless it is 0770: Kubernetes' {@code fsGroup} shares a volume that way between
-   * user ids. As in etcd, wrong permissions do not stop a start.
+   * Sets mode 0700 unless the mode is 0770, which Kubernetes' {@code fsGroup} uses to share a
+   * volume between user IDs. As in etcd, a failure does not prevent the start.
    */
   static void restrictPermissions(Path directory) {
     try {
@@ -85,13 +88,16 @@ public final class MemberIdentityFile {
     }
   }
 
-  /** Whose directory it is; nobody's if it is new. */
+  /** Returns the stored IDs, or empty if the directory is new. */
   public static Optional<Ids> read(Path directory) throws IOException {
     Path file = directory.resolve(FILE);
     return Files.exists(file) ? Optional.of(parse(file)) : Optional.empty();
   }
 
-  /** The settings of a directory's owner, whatever ids and founders the flags give. */
+  /**
+   * Returns {@code configured} with the stored IDs and initial members in place of those from the
+   * flags.
+   */
   public static RaftMemberConfig storedConfig(Path directory, Ids ids, RaftMemberConfig configured)
       throws IOException {
     List<PeerInfo> initialMembers =
@@ -105,12 +111,17 @@ public final class MemberIdentityFile {
     String[] fields = TextFiles.readLines(file).get(0).strip().split(" ", -1);
     if (fields.length != 3 || !fields[0].equals(VERSION)) {
       throw new IOException(
-          file + " has format '" + fields[0] + "', this program knows '" + VERSION + "'");
+          file
+              + " has format version '"
+              + fields[0]
+              + "', but the supported version is '"
+              + VERSION
+              + "'");
     }
     try {
       return new Ids(Long.parseUnsignedLong(fields[1], 16), Long.parseUnsignedLong(fields[2], 16));
     } catch (NumberFormatException e) {
-      throw new IOException(file + " names no member", e);
+      throw new IOException(file + " contains an invalid member or cluster ID", e);
     }
   }
 

@@ -9,11 +9,14 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * Keeps in a data directory who the members are and where. What is applied is on disk only when the
- * store flushes; a member that lost it applies its log again, but only once a leader says how much
- * of it counts. If the founders have gone or moved since, nobody would find anybody.
+ * Stores the IDs and peer URLs of the current members in the data directory.
  *
- * <p>{@link #update} is called by one thread at a time, {@link #members} by any.
+ * <p>Applied membership changes reach the disk only when the store flushes. After a crash a member
+ * reapplies them from its log, but only once a leader has sent it the commit index. Without this
+ * file, members could not reach each other to elect that leader if the initial members had been
+ * removed or had changed their URLs.
+ *
+ * <p>{@link #update} must be called by one thread at a time; {@link #members} is thread-safe.
  */
 public final class MembersFile {
   static final String FILE_NAME = "members";
@@ -22,7 +25,7 @@ public final class MembersFile {
   private final Path file;
   private volatile Content content;
 
-  /** The members as they were once the entry at an index was applied. */
+  /** The members after the entry at {@code index} was applied. */
   private record Content(long index, List<PeerInfo> members) {}
 
   private MembersFile(Path file, Content content) {
@@ -31,9 +34,9 @@ public final class MembersFile {
   }
 
   /**
-   * Opens the file.
+   * Reads the file, if it exists.
    *
-   * @param initialMembers are the members if there is no file yet
+   * @param initialMembers the members to use if there is no file yet
    */
   public static MembersFile open(Path directory, List<PeerInfo> initialMembers) throws IOException {
     Path file = directory.resolve(FILE_NAME);
@@ -45,24 +48,24 @@ public final class MembersFile {
     List<String> lines = TextFiles.readLines(file);
     String[] fields = lines.get(0).split(" ", -1);
     if (fields.length != 2 || !fields[0].equals(VERSION)) {
-      throw new IOException(file + " has a format that this program doesn't know");
+      throw new IOException(file + " has an unsupported format version");
     }
     try {
       return new Content(
           Long.parseLong(fields[1]), PeerListCodec.parse(file, lines.subList(1, lines.size())));
     } catch (NumberFormatException e) {
-      throw new IOException(file + " isn't readable", e);
+      throw new IOException(file + " contains an invalid log index", e);
     }
   }
 
-  /** The newest that are known: an entry's, or the founders. */
+  /** Returns the latest stored members, or the initial members if none were stored. */
   public List<PeerInfo> members() {
     return content.members();
   }
 
   /**
-   * Takes down the members after an entry, unless those after a later one are known. On disk when
-   * this returns; blocks on it only if something has changed.
+   * Stores the members as of the entry at {@code index}, unless those of a later entry are stored
+   * already. Blocks on an fsync only if the members have changed.
    */
   public void update(long index, List<PeerInfo> members) {
     Content current = content;

@@ -9,7 +9,10 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** Members in a small file: a line each, the id in hexadecimal, a blank, and the peer URLs. */
+/**
+ * Encodes a member list as text, one line per member: the hexadecimal ID, a space, and the
+ * comma-separated peer URLs.
+ */
 final class PeerListCodec {
   private PeerListCodec() {}
 
@@ -25,10 +28,10 @@ final class PeerListCodec {
   }
 
   /**
-   * Reads such lines. The members have their ids for names.
+   * Parses a member list. The name of each member is set to its ID.
    *
-   * @param file for the message
-   * @throws IOException if they are something else
+   * @param file the source of the lines, for the error message
+   * @throws IOException if a line is malformed
    */
   static List<PeerInfo> parse(Path file, List<String> lines) throws IOException {
     List<PeerInfo> members = new ArrayList<>();
@@ -42,7 +45,7 @@ final class PeerListCodec {
                 Arrays.stream(fields[1].split(",", -1)).map(URI::create).toList()));
       }
     } catch (IllegalArgumentException | ArrayIndexOutOfBoundsException e) {
-      throw new IOException(file + " isn't readable", e);
+      throw new IOException(file + " contains a malformed member list", e);
     }
     return members;
   }

@@ -10,18 +10,18 @@ import java.util.function.Predicate;
 import org.apache.ratis.protocol.exceptions.ChecksumException;
 
 /**
- * What an administrator should do about a member that can't go on, or can't start, for its files.
- * Replacing a member discards its data, so that is advised only when a checksum or a format check
- * has failed. Pure.
+ * Builds error messages for storage failures that include the remedy for the operator. Replacing a
+ * member discards its data, so that is advised only after a failed checksum or format check.
+ * Stateless.
  */
 public final class RecoveryAdvice {
   private static final String ENOSPC_MESSAGE = "No space left on device";
 
   private static final String FREE_SPACE_ADVICE =
-      "the disk is full: make room and start the member again; nothing that was acknowledged is lost";
+      "the disk is full: free up space and restart the member; no acknowledged write was lost";
 
   private static final String RESTART_ADVICE =
-      "keep the data directory, fix the cause and start the member again";
+      "keep the data directory, fix the cause and restart the member";
 
   private static final String REPLACE_MEMBER_ADVICE =
       "remove this member from the cluster and add it again with an empty data directory; never start it"
@@ -31,27 +31,27 @@ public final class RecoveryAdvice {
   private RecoveryAdvice() {}
 
   /**
-   * What is wrong and what to do, for a member that runs.
+   * Returns the root cause and the remedy for a fatal error of a running member.
    *
-   * @param cause as told to a {@link FatalErrorHandler}
+   * @param cause the error that was passed to the {@link FatalErrorHandler}
    */
   public static String forFailure(Throwable cause) {
     return rootCauseMessage(cause)
         + "; "
         + (isCorruption(cause)
-            ? "the member's files are damaged: " + REPLACE_MEMBER_ADVICE
+            ? "the member's files are corrupt: " + REPLACE_MEMBER_ADVICE
             : remedy(cause));
   }
 
   /**
-   * The failure to open a member's files, with what to do.
+   * Wraps a failure to open a member's files in an exception whose message includes the remedy.
    *
-   * @param component such as {@code the log}
+   * @param component the name to use in the message, such as {@code the log}
    */
   static IOException openFailure(String component, Path path, Exception failure) {
     if (!isCorruption(failure)) {
       return new IOException(
-          "can't open "
+          "failed to open "
               + component
               + " in "
               + path
@@ -65,15 +65,15 @@ public final class RecoveryAdvice {
         component
             + " in "
             + path
-            + " is damaged or not whole: "
+            + " is corrupt or incomplete: "
             + rootCauseMessage(failure)
-            + "; nothing was changed. If files were lost or altered by accident, put the very same files"
-            + " back; else "
+            + "; nothing was changed. If files were lost or altered by accident, restore"
+            + " the exact same files; otherwise "
             + REPLACE_MEMBER_ADVICE,
         failure);
   }
 
-  /** The innermost message, in which a library says what it met. */
+  /** Returns the message of the root cause, which is usually the error of a library or the OS. */
   public static String rootCauseMessage(Throwable failure) {
     Throwable root = failure;
     while (root.getCause() != null && root.getCause() != root) {

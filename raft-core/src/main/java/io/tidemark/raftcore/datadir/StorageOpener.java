@@ -22,9 +22,11 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * Opens what a directory holds of a member, and says what to do when that can't be trusted. A
- * directory is marked once it has a log: one that came back without it would take itself for new,
- * could vote twice in a term, and would count as having what it has no more.
+ * Opens a member's store and Raft log, and adds {@link RecoveryAdvice} to failures.
+ *
+ * <p>A marker file records that the data directory has a Raft log. Without the marker, a member
+ * that lost its log would start as a new member: it could vote twice in a term, and would count
+ * toward the quorum for entries that it no longer has.
  */
 public final class StorageOpener {
   static final String LOG_CREATED_MARKER = "log-begun";
@@ -45,7 +47,10 @@ public final class StorageOpener {
     }
   }
 
-  /** Opens the log and joins the group. */
+  /**
+   * Starts the Ratis node, which opens the log and joins the Raft group, and then writes the marker
+   * file.
+   */
   public static void openLog(RaftMemberConfig config, RatisNode node) throws IOException {
     Path member = config.dataDirectory().resolve("member");
     Path raft = member.resolve("raft");
@@ -69,13 +74,17 @@ public final class StorageOpener {
   public static void requireLog(Path member, long clusterId) throws IOException {
     Path group = member.resolve("raft").resolve(RatisNode.group(clusterId).toString());
     Path meta = group.resolve("current").resolve(RAFT_META_FILE);
-    // Not !exists, which is also true of a file that merely can't be reached.
+    // Use notExists: !exists is also true for a file that is merely inaccessible.
     if (Files.exists(member.resolve(LOG_CREATED_MARKER)) && Files.notExists(meta)) {
-      throw new CorruptDataException("there was a log, and now there is no " + meta);
+      throw new CorruptDataException(
+          "the Raft log was created earlier, but is now missing: " + meta);
     }
   }
 
-  /** Ratis would log a failure to bind at length, and name no cause. */
+  /**
+   * Checks that the peer listen URLs can be bound. Ratis would report a bind failure with a long
+   * log message that omits the cause.
+   */
   public static void probePeerPort(RaftMemberConfig config) throws IOException {
     for (URI url : config.listenPeerUrls()) {
       try {
@@ -98,7 +107,9 @@ public final class StorageOpener {
   }
 
   /**
-   * Somebody else took the port since it was probed; Netty's own transport has no type for that.
+   * Returns whether the failure is a bind error, which occurs if another process took the port
+   * after the probe. Netty's native transport has no exception type for it, so the message is
+   * checked too.
    */
   static boolean isBindFailure(Throwable failure) {
     for (Throwable cause = failure; cause != null; cause = cause.getCause()) {

@@ -11,9 +11,9 @@ final class TextFiles {
   private TextFiles() {}
 
   /**
-   * Returns at least one line.
+   * Returns the lines of a file; there is at least one.
    *
-   * @throws IOException with the remedy, if the file is truncated
+   * @throws IOException if the file is truncated; the message includes the remedy
    */
   static List<String> readLines(Path file) throws IOException {
     String text = Files.readString(file);

@@ -15,24 +15,30 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Implements {@code --wal-dir}. Ratis keeps the log, term and vote in {@code current}, beside the
- * snapshots, which are hard links into the store and must stay on its file system. So {@code
- * current} alone becomes a symbolic link to a directory in the WAL directory that is named after
- * the cluster and the member.
+ * Implements {@code --wal-dir}.
  *
- * <p>A member that started with an empty or another log could vote twice in a term and lose
- * acknowledged writes, so every mismatch is rejected. Ratis's own lock is in the data directory,
- * and a copy of that links to the same log, so the log has a lock of its own.
+ * <p>Ratis stores the log, term and vote in its {@code current} directory, next to the snapshots.
+ * Snapshots are hard links into the store and must stay on its file system. Therefore only {@code
+ * current} is moved: it becomes a symbolic link to a subdirectory of the WAL directory that is
+ * named after the cluster ID and member ID.
  *
- * <p>Used by the thread that starts the member, and closed once by any thread. Blocks on the disk.
+ * <p>A member that started with an empty or foreign log could vote twice in a term and lose
+ * acknowledged writes, so any mismatch between the two directories is rejected. The log has its own
+ * lock file, because Ratis's lock is in the data directory and a copy of that directory links to
+ * the same log.
+ *
+ * <p>Used by the starting thread, and closed once by any thread. Blocks on disk I/O.
  */
 public final class WalDirectory implements AutoCloseable {
-  /** The file beside the log segments that a member locks while it uses them. */
+  /** The name of the lock file next to the log segments, held while a member uses them. */
   public static final String LOCK_FILE = "wal.lock";
 
   private static final String RAFT_META_FILE = "raft-meta";
 
-  /** What Ratis writes when it formats its storage; formatting would also delete the link. */
+  /**
+   * The content that Ratis writes when it formats its storage. It is written here instead, because
+   * formatting would delete the link.
+   */
   private static final String INITIAL_META = "term=0\nvotedFor=\n";
 
   /**
@@ -54,11 +60,11 @@ public final class WalDirectory implements AutoCloseable {
   }
 
   /**
-   * Checks that the log is where the settings say, and locks it. Does not change the data
+   * Checks that the log is in the configured location, and locks it. Does not modify the data
    * directory.
    *
-   * @return null without {@code --wal-dir}
-   * @throws IOException if the log is elsewhere or in use, or its directory can't be written
+   * @return the locked directory, or null if {@code --wal-dir} is not set
+   * @throws IOException if the log is elsewhere or in use, or its directory is not writable
    */
   public static @Nullable WalDirectory lock(RaftMemberConfig config) throws IOException {
     Path member = config.dataDirectory().resolve("member");
@@ -134,9 +140,10 @@ public final class WalDirectory implements AutoCloseable {
     }
   }
 
-  /** Creates or updates the data directory's link to the log, and an empty log if there is none. */
+  /** Creates or updates the symbolic link to the log, and creates an empty log if there is none. */
   public void link() throws IOException {
-    // The link comes first: after a crash it shows that the new log is this data directory's.
+    // Create the link first: after a crash it proves that the new log belongs to this data
+    // directory.
     if (!Files.isSymbolicLink(current) || !target.equals(Files.readSymbolicLink(current))) {
       Path group = Files.createDirectories(current.getParent());
       Files.deleteIfExists(current);

@@ -1,6 +1,6 @@
 /**
- * The files of a member's data directory: member and cluster IDs, peer lists, incarnation and the
- * {@code --wal-dir} link, and the checks made when they are opened. Methods block on disk I/O.
+ * Reads, writes and validates the metadata in a member's data directory: member and cluster IDs,
+ * member lists, the incarnation number and the {@code --wal-dir} link. Methods block on disk I/O.
  */
 @NullMarked
 package io.tidemark.raftcore.datadir;

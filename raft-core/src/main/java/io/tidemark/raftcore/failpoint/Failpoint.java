@@ -18,85 +18,88 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A place in the code with a name. Where etcd has the same place, it is etcd's name. A hit costs
- * the read of one field while nothing is set.
+ * A named fault injection point, like those of etcd's gofail. Failpoints that also exist in etcd
+ * have etcd's names. A disabled failpoint costs one volatile read. Thread-safe.
  */
 public final class Failpoint {
   private static final Logger LOG = LoggerFactory.getLogger(Failpoint.class);
   private static final Map<String, Failpoint> ALL = new ConcurrentSkipListMap<>();
 
-  /** Before an entry with commands is applied. Thread: apply. */
+  /** On the apply thread, before a command entry is applied. */
   public static final Failpoint BEFORE_APPLY_ENTRY = new Failpoint("beforeApplyOneEntryNormal");
 
-  /** After an entry with commands was applied, before anybody is told. Thread: apply. */
+  /** On the apply thread, after a command entry is applied and before listeners are notified. */
   public static final Failpoint AFTER_APPLY_ENTRY = new Failpoint("afterApplyOneEntryNormal");
 
-  /** Before the leader takes an entry into its log. Thread: submitting, under the log's lock. */
+  /** On the proposing thread, under the log lock, before the leader appends an entry. */
   public static final Failpoint BEFORE_LEADER_APPEND = new Failpoint("raftBeforeLeaderAppend");
 
-  /** Before entries are written to the Raft log and fsynced. Thread: log worker. */
+  /** On the log worker, before entries are written to the Raft log and fsynced. */
   public static final Failpoint BEFORE_SAVE = new Failpoint("raftBeforeSave");
 
-  /** After that, before they are acknowledged. Thread: log worker. */
+  /** On the log worker, after entries are fsynced and before they are acknowledged. */
   public static final Failpoint AFTER_SAVE = new Failpoint("raftAfterSave");
 
-  /** Between the write and the fsync of the Raft log. Thread: log worker. */
+  /** On the log worker, between the write and the fsync of the Raft log. */
   public static final Failpoint BEFORE_SYNC = new Failpoint("walBeforeSync");
 
-  /** After the fsync, before the durable index is recorded. Thread: log worker. */
+  /** On the log worker, after the fsync and before the durable index is recorded. */
   public static final Failpoint AFTER_SYNC = new Failpoint("walAfterSync");
 
-  /** Before a stored membership change takes effect in this member. Thread: apply. */
+  /** On the apply thread, before a stored membership change takes effect on this member. */
   public static final Failpoint BEFORE_CONF_CHANGE = new Failpoint("beforeApplyOneConfChange");
 
-  /** Before the leader appends the lease renewals that it has accepted. Thread: lease. */
+  /** On the lease thread, before the leader appends the lease renewals that it has accepted. */
   public static final Failpoint BEFORE_RENEW = new Failpoint("beforeCheckpointInLeaseRenew");
 
-  /** Before the last chunk of a received snapshot is saved. Thread: gRPC. */
+  /** On a gRPC thread, before the last chunk of a received snapshot is saved. */
   public static final Failpoint BEFORE_SAVE_SNAPSHOT = new Failpoint("raftBeforeSaveSnap");
 
-  /** After that. Thread: gRPC. */
+  /** On a gRPC thread, after the last chunk of a received snapshot is saved. */
   public static final Failpoint AFTER_SAVE_SNAPSHOT = new Failpoint("raftAfterSaveSnap");
 
-  /** Before a received snapshot is opened. Thread: apply. */
+  /** On the apply thread, before a received snapshot is opened. */
   public static final Failpoint BEFORE_OPEN_SNAPSHOT = new Failpoint("applyBeforeOpenSnapshot");
 
-  /** After that. Thread: apply. */
+  /** On the apply thread, after a received snapshot is opened. */
   public static final Failpoint AFTER_OPEN_SNAPSHOT = new Failpoint("applyAfterOpenSnapshot");
 
-  /** Before the store that was made of a snapshot becomes the live one. Thread: apply. */
+  /** On the apply thread, before the store from a received snapshot replaces the live store. */
   public static final Failpoint BEFORE_APPLY_SNAPSHOT = new Failpoint("raftBeforeApplySnap");
 
-  /** After that. Thread: apply. */
+  /** On the apply thread, after the store from a received snapshot has replaced the live store. */
   public static final Failpoint AFTER_APPLY_SNAPSHOT = new Failpoint("raftAfterApplySnap");
 
-  /** Before a checkpoint becomes the member's latest snapshot. Thread: background. */
+  /** On the background thread, before a checkpoint is published as the latest snapshot. */
   public static final Failpoint BEFORE_PUBLISH = new Failpoint("checkpointBeforePublish");
 
-  /** After that, before the log before it goes. Thread: background. */
+  /** On the background thread, after a checkpoint is published and before the log is purged. */
   public static final Failpoint BEFORE_PURGE = new Failpoint("checkpointBeforePurge");
 
-  /** After a compaction is in the store, before history goes. Thread: apply. */
+  /** On the apply thread, after a compaction is recorded and before physical compaction starts. */
   public static final Failpoint AFTER_COMPACT = new Failpoint("compactAfterCommitScheduledCompact");
 
-  /** Before each batch of a physical compaction but the last. Thread: compaction. */
+  /** On the compaction thread, before each batch of a physical compaction except the last. */
   public static final Failpoint BEFORE_COMPACT_BATCH = new Failpoint("compactBeforeCommitBatch");
 
-  /** After such a batch. Thread: compaction. */
+  /** On the compaction thread, after each batch of a physical compaction except the last. */
   public static final Failpoint AFTER_COMPACT_BATCH = new Failpoint("compactAfterCommitBatch");
 
-  /** Before the last batch, which records the compaction as finished. Thread: compaction. */
+  /** On the compaction thread, before the last batch, which marks the compaction as finished. */
   public static final Failpoint BEFORE_FINISH_COMPACT =
       new Failpoint("compactBeforeSetFinishedCompact");
 
-  /** After that batch. Thread: compaction. */
+  /** On the compaction thread, after the last batch of a physical compaction. */
   public static final Failpoint AFTER_FINISH_COMPACT =
       new Failpoint("compactAfterSetFinishedCompact");
 
-  /** Before Defragment waits for physical compaction. Thread: background. */
+  /** On the background thread, before Defragment waits for physical compaction. */
   public static final Failpoint BEFORE_DEFRAG = new Failpoint("defragBeforeCopy");
 
-  /** At the same place; {@code return} fails the request with its text. Thread: background. */
+  /**
+   * At the same place as {@link #BEFORE_DEFRAG}; a {@code return} term fails the request with its
+   * text.
+   */
   public static final Failpoint DEFRAG_FAIL = new Failpoint("defragdbFail");
 
   private static volatile Consumer<String> panicHandler =
@@ -113,12 +116,15 @@ public final class Failpoint {
     ALL.put(name, this);
   }
 
-  /** What {@code panic} does; unless told it throws. Only a program's main may end the process. */
+  /**
+   * Sets the action of the {@code panic} term. The default action throws, because only a program's
+   * main class may exit the process.
+   */
   public static void setPanicHandler(Consumer<String> handler) {
     panicHandler = handler;
   }
 
-  /** Does what was set, if anything. May block, throw or not return. */
+  /** Evaluates this failpoint if it is enabled. May sleep, throw or exit the process. */
   public void hit() {
     FailpointTerms current = terms;
     if (current != null) {
@@ -127,7 +133,7 @@ public final class Failpoint {
   }
 
   /**
-   * Like {@link #hit}, at a place that can report an error.
+   * Evaluates this failpoint like {@link #hit}, and also supports {@code return} terms.
    *
    * @throws UncheckedIOException with the text of a {@code return} term
    */
@@ -145,7 +151,7 @@ public final class Failpoint {
       return;
     }
     hits.incrementAndGet();
-    LOG.warn("fault point {}: {}", name, effect);
+    LOG.warn("triggered failpoint {}: {}", name, effect);
     switch (effect.kind()) {
       case SLEEP -> sleep(effect.time());
       case PANIC -> panicHandler.accept("failpoint panic: " + name);
@@ -163,10 +169,10 @@ public final class Failpoint {
   }
 
   /**
-   * Sets several points, as gofail's {@code GOFAIL_FAILPOINTS} does.
+   * Enables several failpoints, like gofail's {@code GOFAIL_FAILPOINTS}.
    *
    * @param assignments {@code NAME=TERMS[;NAME=TERMS]...}
-   * @return the names that do not exist, which are ignored
+   * @return the unknown names, which are ignored
    * @throws IllegalArgumentException if the text is malformed
    */
   public static List<String> setAll(String assignments) {
@@ -192,33 +198,32 @@ public final class Failpoint {
     return termsByName;
   }
 
-  /** The point of that name. */
   static Optional<Failpoint> find(String name) {
     return Optional.ofNullable(ALL.get(name));
   }
 
-  /** What is set at each point, by name; empty where nothing is. */
+  /** Returns the terms of all failpoints by name; a disabled failpoint has an empty string. */
   static Map<String, String> list() {
     Map<String, String> all = new TreeMap<>();
     ALL.forEach((name, point) -> all.put(name, point.terms()));
     return all;
   }
 
-  /** What is set; empty if nothing is. */
+  /** Returns the current terms, or an empty string if this failpoint is disabled. */
   String terms() {
     FailpointTerms current = terms;
     return current == null ? "" : current.toString();
   }
 
-  /** How often it did something since it was set. */
+  /** Returns how often this failpoint has triggered since its terms were last set. */
   long hits() {
     return hits.get();
   }
 
   /**
-   * Sets it.
+   * Enables this failpoint and resets its hit count.
    *
-   * @throws IllegalArgumentException if that can't be read
+   * @throws IllegalArgumentException if the terms are malformed
    */
   void set(String text) {
     FailpointTerms parsed = FailpointTerms.parse(text);
@@ -226,7 +231,7 @@ public final class Failpoint {
     terms = parsed;
   }
 
-  /** Nothing is set any more. */
+  /** Disables this failpoint. */
   void clear() {
     terms = null;
   }

@@ -10,10 +10,12 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
- * gofail's HTTP protocol: {@code GET /} lists all points, {@code GET}, {@code PUT} and {@code
- * DELETE} of {@code /NAME} show, set and clear one, {@code GET /NAME/count} tells how often it did
- * something, {@code PUT /failpoints} sets several. Whoever reaches the port can end the process:
- * for tests only. One thread of its own.
+ * Serves gofail's HTTP API. {@code GET /} lists all failpoints; {@code GET}, {@code PUT} and {@code
+ * DELETE} on {@code /NAME} show, enable and disable one; {@code GET /NAME/count} returns its hit
+ * count; {@code PUT /failpoints} enables several.
+ *
+ * <p>For tests only: any client that can reach the port can kill the process. Runs on its own
+ * thread.
  */
 public final class FailpointServer implements AutoCloseable {
   private static final int BODY_BYTES_MAX = 64 << 10;
@@ -27,10 +29,10 @@ public final class FailpointServer implements AutoCloseable {
   }
 
   /**
-   * Listens.
+   * Starts a server.
    *
    * @param address {@code HOST:PORT}
-   * @throws IOException if it can't be listened on
+   * @throws IOException if the address is malformed or cannot be bound
    */
   public static FailpointServer listen(String address) throws IOException {
     int colon = address.lastIndexOf(':');
@@ -41,7 +43,7 @@ public final class FailpointServer implements AutoCloseable {
               address.substring(0, Math.max(0, colon)),
               Integer.parseInt(address.substring(colon + 1)));
     } catch (IllegalArgumentException invalid) {
-      throw new IOException("not HOST:PORT: " + address, invalid);
+      throw new IOException("invalid address, expected HOST:PORT: " + address, invalid);
     }
     HttpServer server = HttpServer.create(socketAddress, 0);
     server.createContext("/", FailpointServer::handle);
@@ -49,7 +51,7 @@ public final class FailpointServer implements AutoCloseable {
     return new FailpointServer(server);
   }
 
-  /** The port that it listens on. */
+  /** Returns the bound port. */
   public int port() {
     return server.getAddress().getPort();
   }

@@ -10,10 +10,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * What a fault point does, as gofail writes it: {@code [CHANCE%][COUNT*]KIND[(VALUE)]}, several of
- * them joined by {@code ->}. The kinds are {@code off}, {@code sleep(MILLIS)}, {@code
- * sleep("DURATION")}, {@code return("TEXT")}, {@code panic} and {@code print}. A term with a count
- * is passed over once it is used up. Thread-safe.
+ * The actions of a failpoint in gofail's syntax: one or more terms {@code
+ * [CHANCE%][COUNT*]KIND[(VALUE)]}, joined by {@code ->}. The kinds are {@code off}, {@code
+ * sleep(MILLIS)}, {@code sleep("DURATION")}, {@code return("TEXT")}, {@code panic} and {@code
+ * print}. A term is skipped once its count is exhausted. Thread-safe.
  */
 final class FailpointTerms {
   private static final Pattern TERM =
@@ -21,7 +21,6 @@ final class FailpointTerms {
 
   private static final Pattern DURATION = Pattern.compile("([0-9.]+)(ms|s|us|m)");
 
-  /** Kinds of effects. */
   enum Kind {
     OFF,
     SLEEP,
@@ -30,7 +29,10 @@ final class FailpointTerms {
     PRINT
   }
 
-  /** What to do now; the value is the argument of the term, the time that of {@code sleep}. */
+  /**
+   * The action of a term; {@code value} is its argument, and {@code time} the duration of a {@code
+   * sleep}.
+   */
   record Effect(Kind kind, Duration time, String value) {
     static final Effect NONE = new Effect(Kind.OFF, Duration.ZERO, "");
   }
@@ -46,9 +48,9 @@ final class FailpointTerms {
   }
 
   /**
-   * Reads them.
+   * Parses terms in gofail's syntax.
    *
-   * @throws IllegalArgumentException if they aren't in the form above
+   * @throws IllegalArgumentException if the text is malformed
    */
   static FailpointTerms parse(String text) {
     FailpointTerms all = new FailpointTerms(text.strip());
@@ -89,7 +91,7 @@ final class FailpointTerms {
     return Duration.ofNanos((long) nanos);
   }
 
-  /** What to do at this hit. */
+  /** Returns the action for the next hit and decrements the count of its term. */
   Effect next() {
     for (Term term : terms) {
       if (term.probability < 1 && random.nextDouble() >= term.probability) {
@@ -103,7 +105,7 @@ final class FailpointTerms {
     return Effect.NONE;
   }
 
-  /** As they were written. */
+  /** Returns the terms in their original text form. */
   @Override
   public String toString() {
     return text;

@@ -2,8 +2,8 @@
  * Failpoints: named places where a test can make a member sleep, fail or panic, controlled through
  * gofail's protocol.
  *
- * <p>Off unless a program turns them on; then they are one table for the whole JVM. Any package of
- * this module and those above may have such places. Any thread.
+ * <p>Failpoints are disabled by default and shared by all members in the JVM. They may be used in
+ * any package of this module and of the modules that depend on it, on any thread.
  */
 @NullMarked
 package io.tidemark.raftcore.failpoint;

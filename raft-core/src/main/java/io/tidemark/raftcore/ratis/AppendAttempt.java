@@ -1,8 +1,8 @@
 package io.tidemark.raftcore.ratis;
 
 /**
- * One attempt to append an entry here. Tells a refusal before the append (nothing happened) from
- * one after it (anything may happen).
+ * Records whether a submitted entry reached the leader's log. A failure before the append is a
+ * definite rejection; after the append, the outcome is unknown.
  */
 final class AppendAttempt {
   private volatile boolean appended;

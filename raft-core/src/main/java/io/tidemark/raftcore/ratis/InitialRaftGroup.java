@@ -11,13 +11,17 @@ import java.util.ArrayList;
 import java.util.List;
 import org.apache.ratis.protocol.RaftPeer;
 
-/** Who is in the group when a member starts, before its log says so. Pure. */
+/**
+ * Computes the Raft configuration that a member starts with, before it has read one from its log.
+ * Stateless.
+ */
 final class InitialRaftGroup {
   private InitialRaftGroup() {}
 
   /**
-   * Founders begin together; whoever joins begins with nobody, and doesn't campaign. Ratis keeps
-   * the first address that it hears of a peer, so these lead to this member's own book.
+   * Returns the initial members, or an empty list for a joining member, which therefore does not
+   * campaign. Ratis never updates the address of a peer, so the addresses are targets that resolve
+   * through this member's {@link PeerAddressBook}.
    */
   static List<RaftPeer> peers(RaftMemberConfig config, PeerAddressBook addresses) {
     if (!config.isInitialMember()) {
@@ -31,7 +35,7 @@ final class InitialRaftGroup {
     return peers;
   }
 
-  /** Whether there is no other voter to wait for at the start. */
+  /** Returns whether this member is the only voter at startup. */
   static boolean isSoleVoter(RaftMemberConfig config, LocalReplica replica) {
     try (ReadView view = replica.view()) {
       List<Member> members = MemberTable.members(view);

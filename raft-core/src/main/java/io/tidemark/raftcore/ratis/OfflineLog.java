@@ -26,18 +26,18 @@ import org.apache.ratis.server.storage.StorageImplUtils;
 import org.apache.ratis.util.SizeInBytes;
 
 /**
- * The log of a member that doesn't run: it can be read, and replaced by the beginning of another
- * one. Holds the lock that a running member would hold. One thread; blocks on the disk.
+ * Gives access to the Raft log of a stopped member, to read it or to reset it for a new cluster.
+ * Holds the same storage lock as a running member. Not thread-safe; blocks on disk I/O.
  */
 public final class OfflineLog implements AutoCloseable {
   private final RaftStorageImpl storage;
 
-  /** What is told of each entry. */
+  /** Receives the entries of the log in order. */
   public interface EntryVisitor {
-    /** An entry with commands, as it was submitted. */
+    /** Called for an entry that contains commands, with the bytes that were submitted. */
     void onCommandEntry(long term, long index, ByteString entry);
 
-    /** An entry of Ratis's own. */
+    /** Called for an internal Ratis entry, such as a configuration entry. */
     void onRatisEntry(long term, long index);
   }
 
@@ -46,16 +46,16 @@ public final class OfflineLog implements AutoCloseable {
   }
 
   /**
-   * Opens a log; an empty one if the directory is new.
+   * Opens and locks the log, creating an empty one if the directory is new.
    *
-   * @param raftDir Ratis's directory
-   * @throws IOException if the member runs, or the directory can't be used
+   * @param raftDir Ratis's storage directory
+   * @throws IOException if the member is running or the directory is unusable
    */
   public static OfflineLog open(Path raftDir, long clusterId) throws IOException {
     Path groupDir = raftDir.resolve(RatisNode.group(clusterId).toString());
     Path current = groupDir.resolve(RaftStorageDirectory.CURRENT_DIR_NAME);
     if (Files.isSymbolicLink(current) && !Files.exists(current.resolve("raft-meta"))) {
-      // Ratis would format the storage.
+      // Fail here, because Ratis would format the storage.
       throw new IOException(
           "the Raft log is missing from its --wal-dir: " + Files.readSymbolicLink(current));
     }
@@ -71,16 +71,16 @@ public final class OfflineLog implements AutoCloseable {
   }
 
   /**
-   * Cuts off a last record that was never written whole, as the start of a member does; {@link
-   * #read} would refuse it.
+   * Truncates a torn write at the end of the log, as a member does at startup. Without the repair,
+   * {@link #read} fails on a torn record.
    *
-   * @param appliedIndex the store's position
+   * @param appliedIndex the store's applied index
    */
   public void repairTornWrite(long appliedIndex) throws IOException {
     TornWriteRepair.repair(storage, appliedIndex);
   }
 
-  /** Reads all entries, in their order. */
+  /** Passes all entries to the visitor in index order. */
   public void read(EntryVisitor visitor) throws IOException {
     for (LogSegmentPath segment : LogSegmentPath.getLogSegmentPaths(storage)) {
       LogSegment.readSegmentFile(
@@ -103,9 +103,9 @@ public final class OfflineLog implements AutoCloseable {
   }
 
   /**
-   * Drops all entries; the log goes on behind a position, with one member. The term and the vote
-   * stay. Durable when this returns; after a failure on the way the log is as it was, or empty with
-   * the configuration that it had.
+   * Deletes all entries and writes a single-member configuration at {@code position}, after which
+   * the log continues. Keeps the term and the vote. The change is durable on return; after a
+   * failure the log is either unchanged, or empty with its old configuration.
    */
   public void resetToSingleMember(AppliedPosition position, long memberId) throws IOException {
     List<LogSegmentPath> segments = LogSegmentPath.getLogSegmentPaths(storage);
@@ -118,7 +118,7 @@ public final class OfflineLog implements AutoCloseable {
             .setId(peerId)
             .setAddress(PeerNameResolverProvider.sharedTarget(peerId))
             .build();
-    storage.writeRaftConfiguration( // which only logs a failure
+    storage.writeRaftConfiguration( // only logs a failure, so read it back
         LogEntryProto.newBuilder()
             .setTerm(position.term())
             .setIndex(position.index())
@@ -129,9 +129,9 @@ public final class OfflineLog implements AutoCloseable {
     if (written == null
         || written.getLogEntryIndex() != position.index()
         || written.getPeer(RaftPeerId.valueOf(peerId)) == null) {
-      throw new IOException("the configuration in " + storage + " can't be written");
+      throw new IOException("failed to write the Raft configuration in " + storage);
     }
-    RaftStorage publicStorage = storage; // the class of its directory is not public
+    RaftStorage publicStorage = storage; // RaftStorageImpl returns a non-public directory type
     DurableFiles.fsyncDirectory(publicStorage.getStorageDir().getCurrentDir().toPath());
   }
 

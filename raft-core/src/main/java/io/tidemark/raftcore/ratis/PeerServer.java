@@ -47,12 +47,12 @@ import org.apache.ratis.thirdparty.io.netty.channel.unix.DomainSocketAddress;
 import org.apache.ratis.util.NettyUtils;
 
 /**
- * What listens where: Ratis's server protocol and our own peer calls on the peer port, and nothing
- * else anywhere.
+ * Configures the gRPC server of the peer port, which serves Ratis's server protocol and Tidemark's
+ * peer RPCs, and installs the interceptors of incoming Raft messages.
  *
- * <p>Ratis's client and admin services would let anybody who reaches them write raw entries or
- * change the configuration, and it can't be told to leave them out. It builds them on ports of
- * their own; those builders are swapped here for an empty server on a free loopback port.
+ * <p>Ratis always starts its client and admin services too, and any client that reached them could
+ * append raw entries or change the configuration. They cannot be disabled, only moved to separate
+ * ports, so this class replaces each of those servers with an empty one on a free loopback port.
  */
 final class PeerServer implements GrpcServices.Customizer, AutoCloseable {
 
@@ -99,29 +99,29 @@ final class PeerServer implements GrpcServices.Customizer, AutoCloseable {
     this.blockingExecutor = InlineCallExecutorSupplier.newCachedPool("tidemark-" + id + "-peer");
   }
 
-  /** Adds our calls; set before the server is built. */
+  /** Sets Tidemark's peer services. Must be called before the server is built. */
   void setServices(ServerServiceDefinition... definitions) {
     this.services = List.of(definitions);
   }
 
-  /** Whether it listens on Unix domain sockets. */
+  /** Returns whether the server listens on Unix domain sockets. */
   boolean isUnix() {
     return unix;
   }
 
-  /** The one thread that accepts, reads and writes all incoming connections. */
+  /** Returns the single event loop that accepts and serves all incoming connections. */
   Executor eventLoop() {
     return eventLoop;
   }
 
-  /** The division whose calls these are has started. */
+  /** Attaches the interceptors to the Ratis division once it has started. */
   void onDivisionStarted(RaftServer.Division division) {
     durableMatchIndex.attach(division.getRaftLog());
     commitNotifications.attach(division);
     termFence.attach(division.getInfo()::getCurrentTerm);
   }
 
-  /** Tells from now on whether this member follows the leader of a term. */
+  /** Sets the check for whether this member follows the leader of a given term. */
   void setFollowerCheck(LongPredicate followerCheck) {
     this.isFollowerInTerm = followerCheck;
   }
@@ -138,16 +138,17 @@ final class PeerServer implements GrpcServices.Customizer, AutoCloseable {
       throw new IllegalStateException("client or admin services on the peer port: " + types);
     }
     NettyServerBuilder builder = unix ? rebuildOnUnixSocket(ratisBuilder) : ratisBuilder;
-    for (URI url : urls.subList(1, urls.size())) { // the builder has the first one
+    for (URI url : urls.subList(1, urls.size())) { // the builder already has the first URL
       builder.addListenAddress(address(url));
     }
-    // Members never compress, and the limits of a connection count the bytes on the wire.
+    // Members never compress messages, and the connection limits count bytes on the wire.
     builder.decompressorRegistry(DecompressorRegistry.emptyInstance());
     services.forEach(builder::addService);
     InlineCallExecutorSupplier inlineCalls =
         new InlineCallExecutorSupplier(term -> isFollowerInTerm.test(term), blockingExecutor);
     builder.executor(blockingExecutor).callExecutor(inlineCalls);
-    // The last interceptor runs first. The others may keep state for each sender that it admits.
+    // The last interceptor runs first. Header validation must precede the interceptors that keep
+    // state per sender.
     return withEventLoops(
         builder
             .intercept(durableMatchIndex)
@@ -165,7 +166,10 @@ final class PeerServer implements GrpcServices.Customizer, AutoCloseable {
         unix);
   }
 
-  /** Ends the threads soon: Ratis has closed its servers, but late calls may still finish. */
+  /**
+   * Shuts down the threads gracefully. Ratis has closed its servers, but some calls may still be
+   * finishing.
+   */
   @Override
   public void close() {
     var unused = eventLoop.shutdownGracefully(200, 2000, TimeUnit.MILLISECONDS);
@@ -173,15 +177,16 @@ final class PeerServer implements GrpcServices.Customizer, AutoCloseable {
   }
 
   /**
-   * A builder can't drop an address, and Ratis's has a TCP one. So its services move to a new
-   * builder, by way of a server that is never started.
+   * Returns a builder that listens on the Unix socket instead of Ratis's TCP address. An address
+   * cannot be removed from a builder, so the services are copied to a new builder through a server
+   * that is never started.
    */
   private NettyServerBuilder rebuildOnUnixSocket(NettyServerBuilder ratisBuilder) {
     Server unstarted = withEventLoops(ratisBuilder, false).build();
     NettyServerBuilder builder =
         NettyServerBuilder.forAddress(address(urls.get(0)))
             .addServices(unstarted.getServices())
-            .withChildOption(ChannelOption.SO_KEEPALIVE, null) // Netty would warn of a TCP option
+            .withChildOption(ChannelOption.SO_KEEPALIVE, null) // avoids a Netty warning
             .maxInboundMessageSize(RatisProperties.MAX_MESSAGE_BYTES)
             .flowControlWindow(RatisProperties.FLOW_CONTROL_WINDOW_BYTES);
     unstarted.shutdown();

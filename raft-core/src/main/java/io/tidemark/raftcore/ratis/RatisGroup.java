@@ -25,15 +25,21 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A Ratis division's configuration, and what its leader knows of the others. Thread-safe. */
+/**
+ * Implements {@link ReplicationGroup} with the configuration of a Ratis division and the leader's
+ * view of follower progress. Thread-safe.
+ */
 final class RatisGroup implements ReplicationGroup {
   private static final Logger LOG = LoggerFactory.getLogger(RatisGroup.class);
 
-  /** Longer than any staging: Ratis gives up by itself when a new peer makes no progress. */
+  /**
+   * Deliberately long: Ratis itself aborts a configuration change when a new peer makes no
+   * progress.
+   */
   private static final long CONF_CHANGE_TIMEOUT_SECONDS = 300;
 
   private static final Duration TRANSFER_TIMEOUT = Duration.ofSeconds(3);
-  private static final double LEARNER_READY_RATIO = 0.9; // etcd's
+  private static final double LEARNER_READY_RATIO = 0.9; // same as etcd
 
   private final RatisNode node;
   private final RaftServer.Division division;
@@ -138,7 +144,8 @@ final class RatisGroup implements ReplicationGroup {
 
   @Override
   public boolean isConnected(long id) {
-    // Not line(id): a new member is connected while it catches up, before it is configured.
+    // Do not use appenderOf: a new member is connected while it catches up, before it is in the
+    // configuration.
     LogAppenderRegistry.TrackedAppender tracked = appenders.get(RatisNode.peerId(id));
     return tracked != null && tracked.isConnected();
   }
@@ -159,7 +166,10 @@ final class RatisGroup implements ReplicationGroup {
     return tracked != null && tracked.appender().getFollower().getMatchIndex() >= index;
   }
 
-  /** Nothing if the member isn't in the configuration: its last line may still stand there. */
+  /**
+   * Returns a member's appender, or null if the member is not in the configuration. The registry
+   * may still hold the appender of a removed member.
+   */
   private LogAppenderRegistry.@Nullable TrackedAppender appenderOf(long id) {
     return confState().contains(id) ? appenders.get(RatisNode.peerId(id)) : null;
   }

@@ -71,9 +71,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One member's Ratis server: submitting, who leads, purging the log.
+ * Wraps the Ratis server of one member: submits entries, reports the Raft state and purges the log.
+ * Comparable to etcd's {@code raftNode}.
  *
- * <p>Thread-safe. Nothing blocks but {@link #start}, {@link #purge} and {@link #close}.
+ * <p>Thread-safe. Only {@link #start}, {@link #purge} and {@link #close} block.
  */
 public final class RatisNode implements LeaderLog {
   private static final Logger LOG = LoggerFactory.getLogger(RatisNode.class);
@@ -101,13 +102,12 @@ public final class RatisNode implements LeaderLog {
   private final boolean fsync;
 
   /**
-   * Builds a server that isn't started yet. Its peer port is bound by {@link #start}.
+   * Builds the Ratis server without starting it or binding the peer port.
    *
-   * @param storageDir Ratis's directory
-   * @param stagingDir directory for a checkpoint in the making
-   * @param transport how members talk; stays the caller's
-   * @param peerMetrics counts what they say
-   * @throws IOException if the directory can't be used
+   * @param storageDir Ratis's storage directory
+   * @param stagingDir the directory in which a checkpoint is built before it is published
+   * @param transport the peer transport; the caller remains responsible for closing it
+   * @throws IOException if the storage directory is unusable
    */
   public RatisNode(
       RaftMemberConfig config,
@@ -123,7 +123,7 @@ public final class RatisNode implements LeaderLog {
       PeerTransport transport,
       PeerMetrics peerMetrics)
       throws IOException {
-    ExitUtils.disableSystemExit(); // an embedded member never ends the JVM
+    ExitUtils.disableSystemExit(); // an embedded member must never exit the JVM
     this.id = peerId(config.memberId());
     RaftPeerId peerId = RaftPeerId.valueOf(id);
     UUID groupUuid = group(config.clusterId());
@@ -147,7 +147,7 @@ public final class RatisNode implements LeaderLog {
             groupDirectory,
             this::truncateConflicting,
             stateMachine::pauseCount,
-            e -> events.onFatalError("bringing in a snapshot", e),
+            e -> events.onFatalError("installing a snapshot", e),
             config.electionTimeout().dividedBy(2),
             fsync ->
                 snapshotFsyncExecutor.execute(
@@ -245,17 +245,17 @@ public final class RatisNode implements LeaderLog {
     truncationGuard.truncateConflicting(snapshot);
   }
 
-  /** A member's id as Ratis knows it. */
+  /** Converts a member ID to its Ratis peer ID, which is the ID in hexadecimal. */
   public static String peerId(long memberId) {
     return Long.toHexString(memberId);
   }
 
-  /** A member's id out of its Ratis id. */
+  /** Converts a Ratis peer ID to a member ID. */
   public static long memberId(String peerId) {
     return Long.parseUnsignedLong(peerId, 16);
   }
 
-  /** A cluster's group. */
+  /** Returns the Ratis group ID for a cluster ID. */
   public static UUID group(long clusterId) {
     return new UUID(0x7469_6465_6d61_4000L, 0x8000_0000_0000_0000L ^ clusterId);
   }
@@ -282,37 +282,40 @@ public final class RatisNode implements LeaderLog {
         });
   }
 
-  /** Completes on the log worker when the log's flush in progress ends; at once without one. */
+  /**
+   * Returns a future that completes on the log worker when the current log flush ends. It is
+   * already complete if no flush is in progress.
+   */
   public CompletableFuture<Void> logFlushed() {
     return flushTracker.completion();
   }
 
-  /** The configuration. */
+  /** Returns the view of the Raft configuration and of follower progress. */
   public ReplicationGroup group() {
     return ratisGroup;
   }
 
-  /** Where this member finds the others. */
+  /** Returns the peer URLs that this member dials. */
   public PeerAddressBook addressBook() {
     return addressBook;
   }
 
-  /** The bound peer port; -1 for a Unix socket. */
+  /** Returns the bound peer port, or -1 for a Unix socket. */
   public int peerPort() {
     return peerServer.isUnix() ? -1 : server.getServerRpc().getInetSocketAddress().getPort();
   }
 
-  /** This member's peer id. */
+  /** Returns this member's Ratis peer ID. */
   public String id() {
     return id;
   }
 
-  /** The index rounds of this member's leadership. */
+  /** Returns the coordinator of the ReadIndex rounds that this member runs as the leader. */
   public ReadIndexCoordinator readIndexCoordinator() {
     return readIndexCoordinator;
   }
 
-  /** The leader this member knows of. */
+  /** Returns the peer ID of the current leader, or null if there is none or Ratis has stopped. */
   public @Nullable String leader() {
     DivisionInfo info = division.getInfo();
     if (!info.isAlive()) {
@@ -322,52 +325,55 @@ public final class RatisNode implements LeaderLog {
     return leader == null ? null : leader.toString();
   }
 
-  /** Whether this member leads, ready or not. */
+  /** Returns whether this member is the leader, even if it is not ready to serve yet. */
   public boolean isLeader() {
     return leadership.isLeader();
   }
 
-  /** Whether this member is a candidate or pre-candidate. */
+  /** Returns whether this member is a candidate or pre-candidate. */
   public boolean isCandidate() {
     return division.getInfo().isCandidate();
   }
 
-  /** Whether Ratis has started and is not closing. */
+  /** Returns whether Ratis has started and is not closing. */
   public boolean isRunning() {
     return division.getInfo().getLifeCycleState() == LifeCycle.State.RUNNING;
   }
 
-  /** The leader's match index for each follower, by peer id; empty on other members. */
+  /**
+   * Returns the match index of each follower by peer ID, or an empty map if this member is not the
+   * leader.
+   */
   public Map<String, Long> matchIndexes() {
     return isLeader() ? appenders.matchIndexes() : Map.of();
   }
 
-  /** The current term. */
+  /** Returns the current Raft term. */
   public long term() {
     return division.getInfo().getCurrentTerm();
   }
 
-  /** The highest index that this member knows to be committed. */
+  /** Returns this member's commit index. */
   public long commitIndex() {
     return division.getRaftLog().getLastCommittedIndex();
   }
 
-  /** Whether this member doesn't vote. */
+  /** Returns whether this member is a learner, which Ratis calls a listener. */
   public boolean isLearner() {
     return division.getInfo().isListener();
   }
 
-  /** What was heard of the leader's commit index. */
+  /** Returns the tracker of the leader's commit index as seen by this member. */
   public LeaderCommitTracker leaderCommitTracker() {
     return leaderCommitTracker;
   }
 
-  /** Giving leadership away. */
+  /** Returns the manager of leadership transfers and step-downs. */
   public LeadershipTransferManager leadershipTransfers() {
     return leadershipTransfers;
   }
 
-  /** Called now and then: while nobody leads, connects to voters that may be back. */
+  /** Resets the connection backoff to the other voters if there is no leader. Call periodically. */
   public void reconnectIfLeaderless() {
     if (leader() == null) {
       reconnector.reconnect();
@@ -380,13 +386,18 @@ public final class RatisNode implements LeaderLog {
     return leadership.isLeaderReady() && term() == termBefore ? termBefore : -1;
   }
 
-  /** Tries once to append an entry here. Never completes exceptionally. */
+  /**
+   * Tries once to append an entry to this member's log. The future never completes exceptionally.
+   */
   @Override
   public CompletableFuture<SubmitResult> submit(ByteString entry) {
     return submit(ShadedByteStrings.toRatis(entry));
   }
 
-  /** As the other, for bytes that are never written again. */
+  /**
+   * Submits an entry like {@link #submit(ByteString)}. The array is not copied and must not be
+   * modified afterwards.
+   */
   public CompletableFuture<SubmitResult> submit(byte[] entry) {
     return submit(ShadedByteStrings.toRatis(entry));
   }
@@ -397,7 +408,8 @@ public final class RatisNode implements LeaderLog {
     AppendAttempt attempt = stateMachine.registerAttempt(callId);
     RaftClientRequest request = requests.newWriteRequest(callId, entry);
     try {
-      // On the division: the server's own method would hop to a pool and wait there.
+      // Call the division directly: RaftServer's method would switch to a thread pool and block
+      // there.
       return ((RaftClientAsynchronousProtocol) division)
           .submitClientRequestAsync(request)
           .handle((reply, failure) -> toSubmitResult(callId, attempt, reply, failure));
@@ -419,9 +431,9 @@ public final class RatisNode implements LeaderLog {
   }
 
   /**
-   * Lets the log up to an index go, whoever may still lack it. Whole closed segments go.
+   * Deletes the closed log segments up to an index, even if a follower still needs them.
    *
-   * @param index must be inside the latest snapshot; negative = nothing
+   * @param index an index that the latest snapshot covers; a negative index deletes nothing
    */
   public void purge(long index) {
     if (index >= 0) {
@@ -429,20 +441,22 @@ public final class RatisNode implements LeaderLog {
     }
   }
 
-  /** What the log looks like. */
+  /** Returns statistics of the Raft log. */
   public SnapshotMetrics.LogStats log() {
     return log;
   }
 
-  /** From now on Ratis's closing is no fault. */
+  /**
+   * Marks the shutdown as intended, so that Ratis closing is no longer reported as a fatal error.
+   */
   public void expectClose() {
     stateMachine.expectClose();
   }
 
   /**
-   * Closes the log and the peer port. What Ratis only tidies up goes on for a while.
+   * Closes the log and the peer port. The rest of Ratis's cleanup continues in the background.
    *
-   * @return whether the log is closed, so that nothing will be applied any more
+   * @return whether the log was closed, after which no more entries are applied
    */
   public boolean close() {
     expectClose();
@@ -454,7 +468,7 @@ public final class RatisNode implements LeaderLog {
     return logClosed;
   }
 
-  /** Changes the configuration. May stay open when the majority is lost. */
+  /** Changes the Raft configuration. The future may never complete if the quorum is lost. */
   CompletableFuture<RaftClientReply> setConfiguration(SetConfigurationRequest.Arguments arguments) {
     try {
       return server.setConfigurationAsync(requests.newSetConfigurationRequest(arguments));

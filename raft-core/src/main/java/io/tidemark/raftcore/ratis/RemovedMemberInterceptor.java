@@ -12,10 +12,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Ends the calls of members that were removed, before Ratis sees their messages. Ratis refuses
- * votes to whoever isn't in the configuration, but follows any leader of a higher term: members
- * that a forced new cluster has left behind could agree among themselves and take the survivor in
- * again, with other data. Thread-safe.
+ * Rejects Raft messages from removed members before Ratis sees them.
+ *
+ * <p>Ratis denies votes to candidates outside its configuration, but follows any leader with a
+ * higher term. After {@code --force-new-cluster}, the removed members could elect a leader among
+ * themselves, which would pull the surviving member back into the old cluster and its divergent
+ * data. This interceptor aborts their calls. Thread-safe.
  */
 final class RemovedMemberInterceptor implements ServerInterceptor {
   private static final Logger LOG = LoggerFactory.getLogger(RemovedMemberInterceptor.class);
@@ -24,9 +26,9 @@ final class RemovedMemberInterceptor implements ServerInterceptor {
   private final LongPredicate isRemoved;
 
   /**
-   * One that has refused nobody yet.
+   * Creates the interceptor of one member.
    *
-   * @param isRemoved whether a member's messages are refused; asked for each message
+   * @param isRemoved tests whether a member ID belongs to a removed member; called for each message
    */
   RemovedMemberInterceptor(String self, LongPredicate isRemoved) {
     this.self = self;
@@ -34,11 +36,11 @@ final class RemovedMemberInterceptor implements ServerInterceptor {
   }
 
   @Override
-  public <Q, A> ServerCall.Listener<Q> interceptCall(
-      ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
-    return new AbortableServerCall<Q, A>(call).new AbortableListener(next, headers) {
+  public <ReqT, RespT> ServerCall.Listener<ReqT> interceptCall(
+      ServerCall<ReqT, RespT> call, Metadata headers, ServerCallHandler<ReqT, RespT> next) {
+    return new AbortableServerCall<ReqT, RespT>(call).new AbortableListener(next, headers) {
       @Override
-      public void onMessage(Q message) {
+      public void onMessage(ReqT message) {
         String sender = RaftRpcHeaders.senderOf(message);
         if (sender == null || !isRemoved.test(RatisNode.memberId(sender))) {
           super.onMessage(message);

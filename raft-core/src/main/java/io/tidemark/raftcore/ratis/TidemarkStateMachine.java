@@ -41,12 +41,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Ratis's state machine over a {@link LocalReplica}.
+ * Adapts a {@link LocalReplica} to Ratis's state machine interface.
  *
- * <p>The rules of Ratis that it keeps: it drives its own life cycle (the base class doesn't, and
- * installing a snapshot fails without); between {@code pause} and {@code reinitialize} entries are
- * inside the snapshot and passed over; an entry at or below the store's position is passed over;
- * nothing throws but a fault. Each method names its thread.
+ * <p>Ratis imposes these rules:
+ *
+ * <ul>
+ *   <li>The state machine must drive its own life cycle. The base class does not, and snapshot
+ *       installation fails otherwise.
+ *   <li>Entries between {@code pause} and {@code reinitialize} are covered by the incoming snapshot
+ *       and must be skipped.
+ *   <li>Entries at or below the store's applied index must be skipped.
+ *   <li>A callback may throw only on a fatal error.
+ * </ul>
+ *
+ * <p>Ratis calls the methods on several threads; each method names its thread.
  */
 final class TidemarkStateMachine extends BaseStateMachine {
   private static final Logger LOG = LoggerFactory.getLogger(TidemarkStateMachine.class);
@@ -65,14 +73,14 @@ final class TidemarkStateMachine extends BaseStateMachine {
   private volatile boolean stopping;
   private final AtomicReference<String> loggedConfiguration = new AtomicReference<>("");
 
-  /** Writes the log; null until it has flushed something. */
+  /** The thread that writes the Raft log; null until its first flush. */
   private volatile @Nullable Thread logWorker;
 
   private volatile Runnable beforeFlush = () -> {};
   private volatile Runnable fsyncMetadata = () -> {};
   private volatile LongConsumer beforeTruncate = firstIndex -> {};
 
-  /** Thread: apply. */
+  /** Confined to the apply thread. */
   private boolean threadNamed;
 
   TidemarkStateMachine(
@@ -90,42 +98,50 @@ final class TidemarkStateMachine extends BaseStateMachine {
     this.retainedLogBytes = retainedLogBytes;
   }
 
-  /** Announces an entry that will be submitted under this call id. */
+  /** Starts tracking whether the entry that will be submitted under this call ID gets appended. */
   AppendAttempt registerAttempt(long callId) {
     AppendAttempt attempt = new AppendAttempt();
     appendAttempts.put(callId, attempt);
     return attempt;
   }
 
-  /** Ends {@link #registerAttempt}. */
   void unregisterAttempt(long callId) {
     appendAttempts.remove(callId);
   }
 
-  /** Has the log worker run this from now on, while a segment is open. */
+  /** Sets the action that the log worker runs before each flush, while a segment is open. */
   void beforeEachFlush(Runnable action) {
     beforeFlush = action;
   }
 
-  /** Tells from now on of each cut of the log, by the first entry that it takes. */
+  /**
+   * Sets the action that runs before each log truncation. It receives the first index to be
+   * removed.
+   */
   void beforeEachTruncate(LongConsumer action) {
     beforeTruncate = action;
   }
 
   /**
-   * Sets what makes Ratis's term, vote and configuration durable. It runs before the member sends
-   * or takes the first entry of a term, and before a configuration counts as applied.
+   * Sets the action that fsyncs Ratis's term, vote and configuration. It runs before this member
+   * sends or accepts the first entry of a term, and before a configuration entry is marked as
+   * applied.
    */
   void beforeEachLeaderChange(Runnable action) {
     fsyncMetadata = action;
   }
 
-  /** From now on Ratis's closing is wanted. */
+  /**
+   * Marks the shutdown as intended, so that Ratis closing is no longer reported as a fatal error.
+   */
   void expectClose() {
     stopping = true;
   }
 
-  /** Thread: Ratis's start. The log opens after this and starts at the latest snapshot. */
+  /**
+   * Publishes a snapshot of the store and recovers the log files. Called on Ratis's startup thread;
+   * Ratis then opens the log and replays it from the latest snapshot.
+   */
   @Override
   public void initialize(RaftServer server, RaftGroupId group, RaftStorage raftStorage)
       throws IOException {
@@ -143,7 +159,7 @@ final class TidemarkStateMachine extends BaseStateMachine {
     return storage;
   }
 
-  /** Thread: submitting. */
+  /** Called on the submitting thread. */
   @Override
   public TransactionContext startTransaction(RaftClientRequest request) {
     return TransactionContext.newBuilder()
@@ -154,7 +170,8 @@ final class TidemarkStateMachine extends BaseStateMachine {
   }
 
   /**
-   * Thread: submitting, under the log lock, in log order. Never throws: that would leak a permit.
+   * Called on the submitting thread, under the log lock, in log order. Must not throw, or Ratis
+   * would leak a pending-request permit.
    */
   @Override
   public TransactionContext preAppendTransaction(TransactionContext transaction) {
@@ -165,7 +182,7 @@ final class TidemarkStateMachine extends BaseStateMachine {
     return transaction;
   }
 
-  /** Thread: apply. */
+  /** Called on the apply thread. */
   @Override
   public CompletableFuture<Message> applyTransaction(TransactionContext transaction) {
     nameThread();
@@ -189,7 +206,10 @@ final class TidemarkStateMachine extends BaseStateMachine {
     return APPLIED;
   }
 
-  /** Thread: apply. Entries of Ratis's own, which never reach {@link #applyTransaction}. */
+  /**
+   * Advances the applied index past Ratis's internal entries, which never reach {@link
+   * #applyTransaction}. Called on the apply thread.
+   */
   @Override
   public void notifyTermIndexUpdated(long term, long index) {
     nameThread();
@@ -197,18 +217,21 @@ final class TidemarkStateMachine extends BaseStateMachine {
       return;
     }
     try {
-      // Ratis has just renamed its configuration file, which must be as durable as the store.
+      // Ratis has just renamed its configuration file without an fsync. The rename must be durable
+      // before the store records this entry as applied.
       fsyncMetadata.run();
       replica.advance(term, index);
       setLastAppliedTermIndex(TermIndex.valueOf(term, index));
       listener.onAdvanced(index);
     } catch (RuntimeException | Error e) {
-      events.onFatalError("passing entry " + index, e);
+      events.onFatalError("applying internal Raft entry " + index, e);
       throw e;
     }
   }
 
-  /** Thread: gRPC, under Ratis's lock, so no waiting for the apply thread here. */
+  /**
+   * Called on a gRPC thread under Ratis's server lock, so it must not wait for the apply thread.
+   */
   @Override
   public void pause() {
     getLifeCycle().transition(LifeCycle.State.PAUSING);
@@ -216,7 +239,9 @@ final class TidemarkStateMachine extends BaseStateMachine {
     pauseCount.incrementAndGet();
   }
 
-  /** How often it was paused so far, each time for a snapshot that came. Any thread. */
+  /**
+   * Returns how often Ratis has paused the state machine, once per received snapshot. Thread-safe.
+   */
   int pauseCount() {
     return pauseCount.get();
   }
@@ -225,7 +250,10 @@ final class TidemarkStateMachine extends BaseStateMachine {
     return getLifeCycleState().isPausingOrPaused();
   }
 
-  /** Thread: apply. A snapshot was installed: its files stand in the snapshot directory. */
+  /**
+   * Restores the store from the snapshot that Ratis has installed in the snapshot directory. Called
+   * on the apply thread.
+   */
   @Override
   public void reinitialize() throws IOException {
     try {
@@ -235,14 +263,14 @@ final class TidemarkStateMachine extends BaseStateMachine {
       AppliedPosition position = replica.applied();
       if (position.index() < snapshot.index()) {
         throw new IllegalStateException(
-            "snapshot " + snapshot + " holds only " + position + ": refusing it");
+            "rejected snapshot " + snapshot + ": its store has applied only " + position);
       }
       setLastAppliedTermIndex(TermIndex.valueOf(position.term(), position.index()));
       Failpoint.AFTER_APPLY_SNAPSHOT.hit();
       listener.onRestored(position.index());
       transitionToRunning();
     } catch (IOException | RuntimeException | Error e) {
-      events.onFatalError("bringing in a snapshot", e);
+      events.onFatalError("installing a snapshot", e);
       throw e;
     }
   }
@@ -256,7 +284,7 @@ final class TidemarkStateMachine extends BaseStateMachine {
   @Override
   public void notifyConfigurationChanged(
       long term, long index, RaftConfigurationProto configuration) {
-    // Ratis reports it again with each new leader and each chunk of a snapshot.
+    // Ratis repeats this call for each new leader and each snapshot chunk, so log only changes.
     String members =
         "voters=(%s) learners=(%s)"
             .formatted(ids(configuration.getPeersList()), ids(configuration.getListenersList()));
@@ -280,13 +308,16 @@ final class TidemarkStateMachine extends BaseStateMachine {
     events.onLeadershipChanged();
   }
 
-  /** The fate of the pending entries is unknown, not failed: nothing to tell anybody here. */
+  /** Does not fail the pending entries: the next leader may still commit them. */
   @Override
   public void notifyNotLeader(Collection<TransactionContext> pending) {
     events.onLeadershipChanged();
   }
 
-  /** Thread: log worker. All is in the log, so there is nothing else to flush. */
+  /**
+   * Called on the log worker before it flushes the log. Entries have no state machine data outside
+   * the log, so there is nothing else to flush.
+   */
   @Override
   public CompletableFuture<Void> flush(long index) {
     logWorker = Thread.currentThread();
@@ -294,7 +325,10 @@ final class TidemarkStateMachine extends BaseStateMachine {
     return super.flush(index);
   }
 
-  /** Thread: appending, under the log lock, before the log's worker gets the cut. */
+  /**
+   * Called on the appending thread, under the log lock, before the truncation is queued for the log
+   * worker.
+   */
   @Override
   public CompletableFuture<Void> truncate(long firstIndex) {
     beforeTruncate.accept(firstIndex);
@@ -302,14 +336,17 @@ final class TidemarkStateMachine extends BaseStateMachine {
   }
 
   /**
-   * The thread that writes this member's log, if it ever wrote. Its name won't do to find it:
-   * members in one JVM may have the same ids. Any thread.
+   * Returns the thread that writes this member's log, or null before its first flush. The thread
+   * cannot be found by name, because members in one JVM may have the same ID. Thread-safe.
    */
   @Nullable Thread logWorker() {
     return logWorker;
   }
 
-  /** Thread: log worker. Ratis would go on failing, possibly as the leader. */
+  /**
+   * Reports a log write failure as fatal. Ratis would keep running and failing, possibly as the
+   * leader. Called on the log worker.
+   */
   @Override
   public void notifyLogFailed(Throwable cause, LogEntryProto failedEntry) {
     if (!stopping) {
@@ -329,8 +366,8 @@ final class TidemarkStateMachine extends BaseStateMachine {
   }
 
   /**
-   * The system shows 15 letters, which for all threads of Ratis's are the member's id. Only a
-   * thread itself can tell it another name.
+   * Gives the apply thread a recognizable name. The OS shows only 15 characters, which are the
+   * member ID for all Ratis threads, and only a thread itself can change its OS-level name.
    */
   private void nameThread() {
     if (!threadNamed) {

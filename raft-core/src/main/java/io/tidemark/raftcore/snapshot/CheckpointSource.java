@@ -3,11 +3,14 @@ package io.tidemark.raftcore.snapshot;
 import io.tidemark.mvcc.model.AppliedPosition;
 import java.nio.file.Path;
 
-/** The store that checkpoints are made of. Any thread. */
+/** A store from which checkpoints can be taken. Implementations must be thread-safe. */
 public interface CheckpointSource {
-  /** Position of the store. */
+  /** Returns the term and index of the last applied entry. */
   AppliedPosition applied();
 
-  /** Writes a consistent copy of the store; blocks on the disk. Returns the copy's position. */
+  /**
+   * Writes a consistent copy of the store and returns the copy's applied position. Blocks on disk
+   * I/O.
+   */
   AppliedPosition checkpoint(Path target);
 }

@@ -3,7 +3,7 @@ package io.tidemark.raftcore.snapshot;
 import io.tidemark.mvcc.compaction.CompactionListener;
 import io.tidemark.raftcore.failpoint.Failpoint;
 
-/** The failpoints of physical compaction, at the places where etcd has them. Stateless. */
+/** Triggers the failpoints of physical compaction, at the same places as etcd. Stateless. */
 final class CompactionFailpoints implements CompactionListener {
   @Override
   public void beforeBatch(boolean last) {

@@ -3,13 +3,14 @@ package io.tidemark.raftcore.snapshot;
 import java.io.IOException;
 
 /**
- * A checksum or a format check proved that a member's files are damaged or incomplete. Never thrown
- * for files that merely can't be read: operators are advised to discard the data directory.
+ * Thrown when a checksum or format check proves that a member's files are corrupt or incomplete.
+ * Must not be used for files that are merely unreadable, because it makes the member advise the
+ * operator to discard the data directory.
  */
 public final class CorruptDataException extends IOException {
   private static final long serialVersionUID = 1L;
 
-  /** The message names the file and the check that failed. */
+  /** Creates an exception whose message names the file and the failed check. */
   public CorruptDataException(String message) {
     super(message);
   }

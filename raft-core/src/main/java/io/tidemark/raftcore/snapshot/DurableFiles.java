@@ -8,11 +8,14 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 
-/** What has to be on disk when a call returns, whenever the power fails. Blocks on the disk. */
+/**
+ * File operations that fsync, so that their effects survive a power failure. All methods block on
+ * disk I/O.
+ */
 public final class DurableFiles {
   private DurableFiles() {}
 
-  /** Replaces a small file, which is there as a whole or not at all. */
+  /** Replaces a small file atomically and durably, by renaming a temporary file. */
   public static void writeAtomically(Path file, String text) throws IOException {
     Path temp = file.resolveSibling(file.getFileName() + ".new");
     Files.writeString(temp, text, StandardCharsets.UTF_8);
@@ -21,12 +24,12 @@ public final class DurableFiles {
     fsyncDirectory(file.resolveSibling("."));
   }
 
-  /** Makes a file's content durable. */
+  /** Fsyncs a file's content and metadata. */
   public static void fsyncFile(Path file) throws IOException {
     fsync(file, StandardOpenOption.WRITE);
   }
 
-  /** Makes a directory's entries durable. */
+  /** Fsyncs a directory, which makes the creation, renaming and deletion of its files durable. */
   public static void fsyncDirectory(Path directory) throws IOException {
     fsync(directory, StandardOpenOption.READ);
   }

@@ -18,10 +18,11 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Names and files of snapshots: a directory {@code cp-<term>_<index>} with a checkpoint's files.
+ * Lists, copies and deletes snapshots on disk. A snapshot is a directory {@code cp-<term>_<index>}
+ * that contains a RocksDB checkpoint.
  *
- * <p>The digests that Ratis leaves beside received files are not part of a snapshot. Blocks on the
- * disk.
+ * <p>The MD5 files that Ratis writes next to received files are not part of a snapshot. Methods
+ * block on disk I/O.
  */
 public final class SnapshotFiles {
   private static final Pattern NAME = Pattern.compile("cp-(\\d+)_(\\d+)");
@@ -36,7 +37,7 @@ public final class SnapshotFiles {
     return "cp-" + position.term() + "_" + position.index();
   }
 
-  /** The snapshots below a directory, newest first. */
+  /** Returns the snapshots in a directory, newest first. */
   static List<SnapshotDir> list(Path directory) throws IOException {
     if (!Files.isDirectory(directory)) {
       return List.of();
@@ -59,7 +60,7 @@ public final class SnapshotFiles {
     return Optional.of(new SnapshotDir(child, position));
   }
 
-  /** The files that make up a snapshot. */
+  /** Returns the files of a snapshot, without Ratis's MD5 files. */
   static List<Path> filesOf(Path snapshot) throws IOException {
     try (Stream<Path> tree = Files.walk(snapshot)) {
       return tree.filter(Files::isRegularFile)
@@ -70,8 +71,8 @@ public final class SnapshotFiles {
   }
 
   /**
-   * Copies a snapshot durably. Table files are never written again, so they are linked; everything
-   * else the store will write to.
+   * Copies a snapshot and fsyncs the copy. SST files are immutable and are hard-linked; the other
+   * files are copied, because RocksDB modifies them.
    */
   static void copy(Path snapshot, Path target) throws IOException {
     Files.createDirectories(target);
@@ -83,7 +84,7 @@ public final class SnapshotFiles {
       } else {
         Files.copy(file, copy, StandardCopyOption.REPLACE_EXISTING);
       }
-      DurableFiles.fsyncFile(copy); // received files were never synced
+      DurableFiles.fsyncFile(copy); // Ratis does not fsync received files
     }
     DurableFiles.fsyncDirectory(target);
   }

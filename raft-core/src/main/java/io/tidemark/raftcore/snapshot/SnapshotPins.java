@@ -7,32 +7,35 @@ import org.apache.ratis.statemachine.SnapshotInfo;
 import org.apache.ratis.util.Timestamp;
 
 /**
- * The snapshots that followers are being sent, the last one for each, and where in the log these
- * followers go on.
+ * Retains the snapshot that is being sent to each follower, and the log entries that follow it.
  *
- * <p>Files of a snapshot are opened one after the other, and sending them all may take longer than
- * two checkpoints are apart. Whoever found the rest of them gone, or the log after them, would be
- * sent the next snapshot, and under a steady load never catch up.
+ * <p>Ratis opens the files of a snapshot one at a time, and a transfer can outlast two checkpoints.
+ * If the remaining files or the following log entries were deleted in the meantime, the follower
+ * would need the next snapshot, and under steady load would never catch up.
  *
- * <p>A follower that falls silent, or costs too much log, is given up. Thread-safe.
+ * <p>A pin no longer applies when its follower stops responding or it retains too much log.
+ * Thread-safe.
  */
 public final class SnapshotPins {
-  /** How long nothing may be heard of a follower; a chunk may take it twelve seconds. */
+  /** How long a pin applies after the follower's last response. One chunk may take up to 12 s. */
   private static final long FOLLOWER_TIMEOUT_MILLIS = 30_000;
 
-  /** Log on disk for whose sake nobody is given up; it has about as much whenever some may go. */
+  /**
+   * The log size, in addition to the snapshot's size, above which a pin is dropped. The log is
+   * normally about this large when it is purged.
+   */
   private static final long MAX_PINNED_LOG_BYTES = 400L << 20;
 
   private final Map<String, Pin> byFollower = new ConcurrentHashMap<>();
 
   SnapshotPins() {}
 
-  /** A follower as the one who sends to it knows it. */
+  /** The leader's view of a follower's progress. */
   public interface FollowerProgress {
-    /** The last entry that it is known to have, by itself or inside of a snapshot. */
+    /** Returns the last index that the follower is known to have, in its log or in a snapshot. */
     long matchIndex();
 
-    /** When it answered last. */
+    /** Returns the time of the follower's last response. */
     Timestamp lastResponseTime();
   }
 
@@ -41,19 +44,29 @@ public final class SnapshotPins {
       return progress.matchIndex() >= index;
     }
 
-    /** Who never answers isn't there: it is sent the beginning of one snapshot after the other. */
+    /**
+     * Returns whether the follower has responded recently and since the transfer started. A
+     * follower that never responds would otherwise pin one snapshot after another.
+     */
     boolean isFollowerActive() {
       return progress.lastResponseTime().compareTo(startTime) > 0
           && progress.lastResponseTime().elapsedTimeMs() <= FOLLOWER_TIMEOUT_MILLIS;
     }
 
-    /** Entries are sent with the position of the one before them, so the last it has stays too. */
+    /**
+     * Keeps the follower's last entry too, because AppendEntries needs the term of the previous
+     * entry.
+     */
     long purgeableIndex() {
       return Math.max(index, progress.matchIndex()) - 1;
     }
   }
 
-  /** A follower is sent a snapshot from that time on, and none that was begun before. */
+  /**
+   * Pins a snapshot for a follower, replacing that follower's previous pin.
+   *
+   * @param time the start of the transfer
+   */
   public void pin(
       String follower, SnapshotInfo snapshot, FollowerProgress progress, Timestamp time) {
     long bytes = snapshot.getFiles().stream().mapToLong(FileInfo::getFileSize).sum();
@@ -61,30 +74,30 @@ public final class SnapshotPins {
   }
 
   /**
-   * How much of the log may go.
+   * Returns the index up to which the log may be purged, and drops obsolete pins.
    *
-   * @param upTo index up to which it may go for everybody else
-   * @param latestSnapshotIndex index of the newest snapshot; who has that much of the log is like
-   *     everybody else
-   * @param logBytes what the log has on disk. When it has more than a snapshot, sending the next
-   *     snapshot costs no more than sending the log.
+   * @param upTo the index that applies without pins
+   * @param latestSnapshotIndex the index of the latest snapshot; a follower that has reached it
+   *     needs no pin
+   * @param logBytes the size of the log on disk; once it exceeds the size of a snapshot, sending
+   *     the next snapshot costs no more than sending the log
    */
   long purgeableIndex(long upTo, long latestSnapshotIndex, long logBytes) {
     byFollower
         .values()
         .removeIf(
-            d ->
-                d.progress().matchIndex() >= latestSnapshotIndex
-                    || logBytes > MAX_PINNED_LOG_BYTES + d.bytes());
+            pin ->
+                pin.progress().matchIndex() >= latestSnapshotIndex
+                    || logBytes > MAX_PINNED_LOG_BYTES + pin.bytes());
     return byFollower.values().stream()
         .filter(Pin::isFollowerActive)
         .mapToLong(Pin::purgeableIndex)
         .reduce(upTo, Math::min);
   }
 
-  /** Whether somebody still needs the files of the snapshot at this index. */
+  /** Returns whether a follower still needs the files of the snapshot at this index. */
   boolean isPinned(long index) {
     return byFollower.values().stream()
-        .anyMatch(d -> d.index() == index && !d.isInstalled() && d.isFollowerActive());
+        .anyMatch(pin -> pin.index() == index && !pin.isInstalled() && pin.isFollowerActive());
   }
 }

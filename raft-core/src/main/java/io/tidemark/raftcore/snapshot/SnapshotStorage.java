@@ -22,17 +22,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The snapshots that Ratis knows of.
+ * Manages Ratis's snapshot directory.
  *
- * <p>Checkpoints are built elsewhere and moved in when published. Ratis replaces the whole
- * directory when it installs a snapshot; a checkpoint that is published just then fails to move, or
- * lands in a directory that is about to go, and is made again later. The newest two stay: the
- * newest is what followers get, and the log is kept from the one before it. So does what is being
- * sent, and the log from there, as {@link SnapshotPins} has it.
+ * <p>Checkpoints are built elsewhere and moved into the directory when they are published. Ratis
+ * replaces the whole directory when it installs a snapshot; a checkpoint that is published at that
+ * moment either fails to move or is deleted with the old directory, and a later one replaces it.
  *
- * <p>Threads: start-up and apply, but {@link #publish} and {@link #prune} background and {@link
- * #getLatestSnapshot} any (it is asked for on every turn of every appender). What is the latest
- * changes under this object's lock.
+ * <p>The two newest snapshots are retained: the newest is sent to followers, and the log is kept
+ * from the previous one on. Snapshots in {@link SnapshotPins}, and the log after them, are retained
+ * too.
+ *
+ * <p>{@link #publish} and {@link #prune} run on the background thread. {@link #getLatestSnapshot}
+ * is thread-safe, and is called in every iteration of every appender. The other methods run at
+ * startup or on the apply thread. Changes of the latest snapshot are guarded by this object's lock.
  */
 public final class SnapshotStorage implements StateMachineStorage {
   private static final Logger LOG = LoggerFactory.getLogger(SnapshotStorage.class);
@@ -41,7 +43,7 @@ public final class SnapshotStorage implements StateMachineStorage {
   private volatile @Nullable SnapshotInfo latest;
   private @Nullable Path directory;
 
-  /** A storage that isn't initialized yet. */
+  /** Creates a storage that is usable after {@link #init}. */
   public SnapshotStorage() {}
 
   @Override
@@ -53,10 +55,10 @@ public final class SnapshotStorage implements StateMachineStorage {
   }
 
   /**
-   * Publishes a checkpoint of the store as it stands, so that Ratis replays only what comes after.
-   * Older ones stay until {@link #prune}: deleting them can take longer than all of this.
+   * Publishes a checkpoint of the current store, so that Ratis replays only later entries. Older
+   * snapshots are left to {@link #prune}, because deleting them would slow down the start.
    *
-   * @param stagingDir where the checkpoint may be built; deleted before
+   * @param stagingDir the directory in which the checkpoint is built; deleted first
    */
   public void publishAtStart(CheckpointSource store, Path stagingDir) throws IOException {
     SnapshotFiles.delete(stagingDir);
@@ -75,11 +77,12 @@ public final class SnapshotStorage implements StateMachineStorage {
   }
 
   /**
-   * Moves a finished checkpoint in and makes it the latest. Thread: background; waits for nobody
-   * but the disk, so that neither a busy apply thread nor Ratis can hold it up.
+   * Moves a finished checkpoint into the snapshot directory and makes it the latest snapshot.
+   * Called on the background thread; does not wait for the apply thread or for Ratis.
    *
-   * @return the index up to which the log may go now: that of the snapshot before, or less if a
-   *     follower needs more; or {@link RaftLog#INVALID_LOG_INDEX} when this one isn't newer
+   * @return the index up to which the log may be purged: that of the previous snapshot, or less if
+   *     a follower needs more; {@link RaftLog#INVALID_LOG_INDEX} if there is no previous snapshot
+   *     or the checkpoint is not newer
    */
   public synchronized long publish(Path checkpoint, AppliedPosition position) throws IOException {
     SnapshotInfo previous = latest;
@@ -97,22 +100,25 @@ public final class SnapshotStorage implements StateMachineStorage {
     return pins.purgeableIndex(previous.getIndex(), position.index(), logBytes);
   }
 
-  /** What is being sent to followers. */
+  /** Returns the pins of the snapshots that are being sent to followers. */
   public SnapshotPins pins() {
     return pins;
   }
 
-  /** A snapshot's files, and the index in its name. */
+  /** The directory of an installed snapshot, and the index in its name. */
   public record InstalledSnapshot(Path directory, long index) {}
 
-  /** The snapshot that Ratis has just put here. */
+  /** Makes the snapshot that Ratis has just installed the latest one, and returns it. */
   public synchronized InstalledSnapshot loadInstalled() throws IOException {
     SnapshotFiles.SnapshotDir newest = SnapshotFiles.list(directory()).get(0);
     latest = toSnapshotInfo(newest);
     return new InstalledSnapshot(newest.directory(), newest.position().index());
   }
 
-  /** Bytes of all files below a directory; those that go or are renamed meanwhile may be missed. */
+  /**
+   * Returns the total size in bytes of the files under a directory. Files that are concurrently
+   * deleted or renamed may be missed.
+   */
   public static long directorySize(Path directory) {
     File[] children = directory.toFile().listFiles();
     return children == null
@@ -123,7 +129,7 @@ public final class SnapshotStorage implements StateMachineStorage {
             .sum();
   }
 
-  /** Deletes all but the newest two and what is being sent. Any thread. */
+  /** Deletes all snapshots except the two newest and the pinned ones. Thread-safe. */
   public void prune() {
     try {
       for (SnapshotFiles.SnapshotDir old :
@@ -144,12 +150,12 @@ public final class SnapshotStorage implements StateMachineStorage {
 
   @Override
   public void format() {
-    // Ratis makes the directory; there is nothing to write into it.
+    // Ratis creates the directory, and it needs no initial content.
   }
 
   @Override
   public void cleanupOldSnapshots(SnapshotRetentionPolicy policy) {
-    // prune() does, off the apply thread.
+    // prune() deletes old snapshots instead, off the apply thread.
   }
 
   private Path directory() {
@@ -166,7 +172,10 @@ public final class SnapshotStorage implements StateMachineStorage {
         files, TermIndex.valueOf(snapshot.position().term(), snapshot.position().index()));
   }
 
-  /** What interrupted installs left: half received snapshots, and directories moved aside. */
+  /**
+   * Deletes the leftovers of interrupted installs: partially received snapshots and renamed
+   * snapshot directories.
+   */
   private static void deleteLeftovers(Path snapshots) throws IOException {
     Path group = Objects.requireNonNull(snapshots.getParent());
     try (Stream<Path> children = Files.list(group)) {
@@ -180,7 +189,7 @@ public final class SnapshotStorage implements StateMachineStorage {
     }
   }
 
-  /** Deletes what other attempts to send a snapshot have left beside the one that goes on. */
+  /** Deletes the temporary directories of all snapshot transfers except the current one. */
   public static void deleteOtherTransfers(Path currentTransfer) throws IOException {
     try (Stream<Path> attempts = Files.list(Objects.requireNonNull(currentTransfer.getParent()))) {
       for (Path attempt : attempts.toList()) {
@@ -191,7 +200,7 @@ public final class SnapshotStorage implements StateMachineStorage {
     }
   }
 
-  /** Ratis's default place, written out because the default is only assumed when this is null. */
+  /** Returns null, which makes Ratis use its default snapshot directory. */
   @Override
   public @Nullable File getSnapshotDir() {
     return null;

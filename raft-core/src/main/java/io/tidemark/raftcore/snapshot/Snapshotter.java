@@ -16,26 +16,30 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes a checkpoint in the background whenever enough log was applied since the last one, or
- * somebody new may come, publishes it as the latest snapshot and lets the log before the previous
- * one go. What was applied between the last two times that one was due stays in any case: a busy
- * disk may hold a checkpoint up until the next is due, and next to nothing would be left for a
- * follower that is away for a moment.
+ * Takes snapshots and purges the Raft log, like etcd's {@code triggerSnapshot}.
  *
- * <p>Counting is the apply thread's; the rest runs on the background executor, one checkpoint at a
- * time, and waits for the disk alone. Ratis's own way, a request that its apply thread carries out,
- * is not taken: under steady writes that thread may not get to it for long, and then no log is
- * dropped.
+ * <p>A snapshot is triggered when enough entries or bytes have been applied since the last one, or
+ * after a membership change. It is taken as a checkpoint in the background and published, and the
+ * log is then purged up to the previous snapshot. The entries between the last two triggers are
+ * always retained: a busy disk can delay one checkpoint until the next is due, which would leave
+ * almost no log for a briefly disconnected follower.
+ *
+ * <p>Ratis's own snapshot requests are not used. They run on its apply thread, which may not get to
+ * them under steady writes, so the log would never be purged.
+ *
+ * <p>Counting is confined to the apply thread. Checkpoints run on the background executor, one at a
+ * time, and block only on disk I/O.
  */
 public final class Snapshotter {
   private static final Logger LOG = LoggerFactory.getLogger(Snapshotter.class);
 
-  /** About what Ratis adds to an entry on disk: ids, term, index, checksum. */
+  /** The approximate on-disk overhead of a Ratis log record: IDs, term, index and checksum. */
   private static final int ENTRY_OVERHEAD_BYTES = 100;
 
   /**
-   * A newcomer that would have to apply more entries than these is given a checkpoint of now: it is
-   * a cold process, which applies more slowly than a warm leader writes.
+   * A membership change triggers a snapshot if a new member would have to apply at least this many
+   * entries. A new member runs on a cold JVM, and applies entries more slowly than the leader
+   * writes them.
    */
   private static final int NEW_MEMBER_MAX_ENTRIES = 2_000;
 
@@ -50,21 +54,21 @@ public final class Snapshotter {
   private long bytesSinceSnapshot;
   private long entriesSinceSnapshot;
 
-  /** One is due and hasn't begun. */
+  /** Whether a snapshot was triggered and has not started yet. */
   private boolean requested;
 
-  /** The entry at which one was due last. */
+  /** The applied index at the last trigger. */
   private long lastTriggerIndex = Long.MAX_VALUE;
 
-  /** The same of the time before; the background reads it. */
+  /** The applied index at the trigger before the last. Read by the background thread. */
   private volatile long previousTriggerIndex = Long.MAX_VALUE;
 
   /**
-   * Checkpoints of a store.
+   * Creates the snapshotter of a store.
    *
-   * @param stagingDir directory that each checkpoint is built in, on the file system of the
-   *     snapshots
-   * @param purge lets the log up to an index go; may block
+   * @param stagingDir the directory in which checkpoints are built; must be on the same file system
+   *     as the snapshots
+   * @param purge purges the log up to an index; may block
    */
   public Snapshotter(
       CheckpointSource store,
@@ -83,7 +87,7 @@ public final class Snapshotter {
     this.metrics = metrics;
   }
 
-  /** Counts an applied entry. Thread: apply. */
+  /** Counts an applied entry and starts a snapshot if one is due. Called on the apply thread. */
   public void onApplied(int entryBytes) {
     bytesSinceSnapshot += entryBytes + ENTRY_OVERHEAD_BYTES;
     entriesSinceSnapshot++;
@@ -97,9 +101,9 @@ public final class Snapshotter {
   }
 
   /**
-   * The members changed, so somebody new may come, who gets the latest checkpoint and every entry
-   * after it. Any member may be the one that leads by then. Thread: apply, before {@link
-   * #onApplied} of that entry.
+   * Triggers a snapshot if the latest is old, because a new member receives that snapshot and every
+   * entry after it. Applies to all members, since any of them may be the leader by then. Called on
+   * the apply thread, before {@link #onApplied} for the same entry.
    */
   public void onMembersChanged() {
     if (entriesSinceSnapshot >= NEW_MEMBER_MAX_ENTRIES) {
@@ -123,7 +127,7 @@ public final class Snapshotter {
     try {
       background.execute(this::takeSnapshot);
     } catch (RejectedExecutionException e) {
-      running.set(false); // stopping
+      running.set(false); // the member is stopping
     }
   }
 
@@ -146,7 +150,7 @@ public final class Snapshotter {
       purge.accept(Math.min(purgeIndex, previousTriggerIndex));
       storage.prune();
     } catch (IOException | RuntimeException e) {
-      // The next one is due soon enough, and a store that really is broken fails the apply.
+      // Not fatal: the next snapshot is a retry, and a broken store fails on the apply thread.
       metrics.recordSaveFailure();
       LOG.warn("failed to save snapshot; will retry when the next one is due", e);
     } finally {

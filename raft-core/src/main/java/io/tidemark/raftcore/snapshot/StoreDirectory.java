@@ -15,19 +15,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Where the live store lives: {@code <home>/store-<n>}, the one that the file {@code CURRENT}
- * names.
+ * Manages the generations of the store on disk. The live store is the directory {@code
+ * <root>/store-<n>} that the file {@code CURRENT} names.
  *
- * <p>A snapshot is brought in beside the live store and made durable before {@code CURRENT} is
- * moved over to it, so that a crash leaves either the one or the other. Thread: start-up, then
- * apply; {@link #deleteGeneration} any thread.
+ * <p>A snapshot is copied to a new generation and fsynced before {@code CURRENT} is switched to it,
+ * so a crash leaves either the old or the new store.
+ *
+ * <p>Used by the starting thread and then by the apply thread; {@link #deleteGeneration} may be
+ * called on any thread.
  */
 public final class StoreDirectory {
   private static final Logger LOG = LoggerFactory.getLogger(StoreDirectory.class);
   private static final String CURRENT = "CURRENT";
   private static final String STORE_PREFIX = "store-";
 
-  /** Marks a store that was filled from a backup: no log can rebuild it from an empty one. */
+  /** Marks a store that was restored from a backup, and that the log therefore cannot rebuild. */
   private static final String RESTORED_MARKER = "restored";
 
   private static final CompactionFailpoints FAILPOINTS = new CompactionFailpoints();
@@ -38,9 +40,9 @@ public final class StoreDirectory {
   private final String member;
 
   /**
-   * A home that isn't opened yet.
+   * Creates an instance without accessing the disk.
    *
-   * @param snapshots where Ratis puts snapshots that it received
+   * @param snapshots the directory in which Ratis stores received snapshots
    */
   public StoreDirectory(Path root, Path snapshots, MvccLimits limits, String member) {
     this.root = root;
@@ -50,9 +52,10 @@ public final class StoreDirectory {
   }
 
   /**
-   * Makes a home for a store that is filled before anybody opens it; what is there goes.
+   * Prepares {@code root} for a store that is restored from a backup, deleting any existing
+   * content.
    *
-   * @return where the store belongs, not there yet
+   * @return the path at which to create the store; it does not exist yet
    */
   public static Path initialize(Path root) throws IOException {
     SnapshotFiles.delete(root);
@@ -63,8 +66,8 @@ public final class StoreDirectory {
   }
 
   /**
-   * Opens the live store; brings in a received snapshot first if it is newer. Its files aren't
-   * merged yet.
+   * Opens the live store with RocksDB auto-compaction disabled. If a received snapshot is newer
+   * than the store, restores that snapshot instead.
    */
   public MvccStore open() {
     try {
@@ -74,7 +77,8 @@ public final class StoreDirectory {
         writeCurrent(1);
       }
       long generation = generationOf(currentPath());
-      delete(other -> other != generation); // retired ones, and copies that a crash left unfinished
+      // Delete old generations, and copies that a crash left unfinished.
+      delete(other -> other != generation);
       MvccStore store =
           MvccStore.openWithoutAutoCompaction(currentPath(), limits, member, FAILPOINTS);
       List<SnapshotFiles.SnapshotDir> received = SnapshotFiles.list(snapshots);
@@ -95,40 +99,44 @@ public final class StoreDirectory {
       deleteGeneration(generation);
       return restored;
     } catch (IOException e) {
-      throw new UncheckedIOException("opening the store in " + root, e);
+      throw new UncheckedIOException("failed to open the store in " + root, e);
     }
   }
 
-  /** Opens a copy of a snapshot as the live store; the old one's files stay until retired. */
+  /**
+   * Copies a snapshot to a new generation, opens it and makes it the live store. The old
+   * generation's files remain until {@link #deleteGeneration}.
+   */
   public MvccStore replaceWith(Path snapshot) {
     try {
       long next = generationOf(currentPath()) + 1;
       Path target = root.resolve(STORE_PREFIX + next);
       SnapshotFiles.delete(target);
       SnapshotFiles.copy(snapshot, target);
-      // Opened first: a copy that can't be is never the live store.
+      // Open the copy before switching CURRENT, so that an unusable copy never becomes the live
+      // store.
       MvccStore store = MvccStore.open(target, limits, member, FAILPOINTS);
       Failpoint.AFTER_OPEN_SNAPSHOT.hit();
       Failpoint.BEFORE_APPLY_SNAPSHOT.hit();
       writeCurrent(next);
       return store;
     } catch (IOException e) {
-      throw new UncheckedIOException("bringing in snapshot " + snapshot, e);
+      throw new UncheckedIOException("failed to restore snapshot " + snapshot, e);
     }
   }
 
-  /** The number of the live store. */
+  /** Returns the generation number of the live store. */
   public long currentGeneration() {
     try {
       return generationOf(currentPath());
     } catch (IOException e) {
-      throw new UncheckedIOException("finding the live store in " + root, e);
+      throw new UncheckedIOException("failed to find the live store in " + root, e);
     }
   }
 
   /**
-   * Deletes the files of a store that isn't live any more and was released. Others that were
-   * retired before may still be read, and open their files late.
+   * Deletes the files of one replaced store after it has been released. Older generations are left
+   * alone: they may still have readers, and open their files lazily.
    */
   public void deleteGeneration(long generation) {
     try {
@@ -142,7 +150,10 @@ public final class StoreDirectory {
     }
   }
 
-  /** Which of them was the live one can't be known, and a wrong guess would delete it. */
+  /**
+   * Fails if there are stores but no {@code CURRENT} file. The live store is then unknown, and a
+   * wrong guess would delete it.
+   */
   private void failIfStoresExist() throws IOException {
     try (Stream<Path> children = Files.list(root)) {
       List<Path> stores =
@@ -152,11 +163,11 @@ public final class StoreDirectory {
               .toList();
       if (!stores.isEmpty()) {
         throw new CorruptDataException(
-            "there are stores "
+            "found stores "
                 + stores
                 + ", but no file "
                 + root.resolve(CURRENT)
-                + " that says which one is live");
+                + " that names the live one");
       }
     }
   }
@@ -176,7 +187,7 @@ public final class StoreDirectory {
     Path file = root.resolve(CURRENT);
     String name = Files.readString(file, StandardCharsets.ISO_8859_1).trim();
     if (!name.matches(STORE_PREFIX + "\\d{1,18}")) {
-      throw new CorruptDataException(file + " names no store");
+      throw new CorruptDataException(file + " does not contain a valid store name");
     }
     return root.resolve(name);
   }

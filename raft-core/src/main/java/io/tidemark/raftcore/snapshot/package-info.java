@@ -1,8 +1,9 @@
 /**
- * The live store's directories, checkpoints, and the snapshots that Ratis ships.
+ * Manages the store's directories, its checkpoints, and the snapshots that Ratis sends to
+ * followers.
  *
- * <p>Checkpoints are made on the background thread and published on the apply thread; a shipped one
- * is swapped in on the apply thread.
+ * <p>Checkpoints are taken and published on the background thread. A received snapshot replaces the
+ * store on the apply thread.
  */
 @NullMarked
 package io.tidemark.raftcore.snapshot;

@@ -30,14 +30,17 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What is left of a cluster becomes a cluster of one, and everything in it goes on. */
+/**
+ * Tests that {@code --force-new-cluster} turns a surviving member into a working single-member
+ * cluster with all its data.
+ */
 @Timeout(120)
 final class ForceNewClusterTest {
   private static final Duration READY = Duration.ofSeconds(30);
 
   @TempDir Path directory;
 
-  /** The store of a member that was aborted is behind its log. */
+  /** The members are aborted, so the survivor's store is behind its log. */
   @Test
   void survivorBecomesSingleMemberClusterWithItsWholeLog() throws Exception {
     try (TestCluster cluster = new TestCluster(directory, 3).startAll()) {
@@ -60,15 +63,16 @@ final class ForceNewClusterTest {
       assertEquals(List.of(self), ids(survivor));
       assertEquals(++revision, cluster.putSync(0, "k0", "alone"));
 
-      // One of the others comes back: it isn't listened to, and goes when it has asked.
+      // A removed member that restarts is ignored, and stops once it learns of its removal.
       int other = leader == 1 ? 1 : 2;
       cluster.start(other);
       long removedId = cluster.initialMembers().get(other).id();
-      TestCluster.await("the farewell of a removed one", () -> cluster.removed.contains(removedId));
+      TestCluster.await(
+          "the restarted member to detect its removal", () -> cluster.removed.contains(removedId));
       cluster.stop(other);
       assertEquals(++revision, cluster.putSync(0, "k0", "still alone"));
 
-      // Its flags may stay as they were.
+      // The survivor restarts with its original flags.
       cluster.stop(0);
       cluster.start(0);
       assertEquals("still alone", cluster.read(0, "k0"));
@@ -78,7 +82,7 @@ final class ForceNewClusterTest {
     }
   }
 
-  /** They agree among themselves, in a higher term, and know nothing of the new cluster. */
+  /** The removed members elect a leader with a higher term, unaware of the new cluster. */
   @Test
   void oldClusterCannotReclaimSurvivor() throws Exception {
     try (TestCluster cluster = new TestCluster(directory, 3).startAll()) {
@@ -102,12 +106,12 @@ final class ForceNewClusterTest {
       }
       int leader = cluster.awaitLeader(0);
       assertEquals(revision + 1, cluster.putSync(leader, "k", "among themselves"));
-      // More than votes: those Ratis itself refuses.
+      // Wait for more traffic than vote requests, which Ratis rejects by itself.
       String sender = Long.toHexString(cluster.initialMembers().get(leader).id());
       PeerMetrics.Peer traffic = cluster.member(0).peerMetrics().peer(sender);
       long before = traffic.receivedBytes();
       TestCluster.await(
-          "what the others' leader sends", () -> traffic.receivedBytes() - before > 1_000);
+          "messages from the old cluster's leader", () -> traffic.receivedBytes() - before > 1_000);
 
       assertEquals(revision + 2, cluster.putSync(0, "k", "still alone"));
       assertEquals("still alone", cluster.read(0, "k"));
@@ -117,7 +121,7 @@ final class ForceNewClusterTest {
     }
   }
 
-  /** Who joins has no log to begin with, and neither shares its founders. */
+  /** Joins a member that has an empty log and was not one of the initial members. */
   private static void assertMemberCanJoin(TestCluster cluster, long revision) throws Exception {
     PeerInfo newMember = cluster.allocateMember(0xB0);
     MemberChange add =
@@ -138,7 +142,7 @@ final class ForceNewClusterTest {
     assertEquals(cluster.kvHash(0), cluster.kvHash(3));
   }
 
-  /** Cut short after any step, it is simply done again. */
+  /** An interrupted attempt can be repeated. */
   @Test
   void isIdempotent() throws Exception {
     RaftLimits small = ClusterSnapshotTest.SMALL_LIMITS;
@@ -170,7 +174,7 @@ final class ForceNewClusterTest {
     }
   }
 
-  /** As a power failure leaves it: the file has the length, but a page was never written. */
+  /** Simulates a power failure: the segment has its full length, but one page was never written. */
   @Test
   void dropsTornRecord() throws Exception {
     try (TestCluster cluster = new TestCluster(directory, 1).startAll()) {

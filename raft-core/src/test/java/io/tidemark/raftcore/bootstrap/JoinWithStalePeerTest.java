@@ -16,7 +16,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A member joins though the first that it asks hasn't heard of its addition. */
+/**
+ * Tests that a member can join even if the first peer that it contacts has not applied its
+ * addition.
+ */
 @Timeout(120)
 final class JoinWithStalePeerTest {
   @TempDir Path directory;

@@ -23,16 +23,16 @@ import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A member whose files are damaged or not all there refuses to start, says what to do, and changes
- * nothing: with the files put back it goes on.
+ * Tests that a member with corrupt or missing files fails to start, reports the remedy and modifies
+ * nothing, so that it starts again once the files are restored.
  */
 class CorruptDataDirTest {
   private static final int WRITES_MIN = 40;
   private static final int WRITES_MAX = 2_000;
   private static final String ADVICE =
-      "nothing was changed. If files were lost or altered by accident, put the very same files back; else"
-          + " remove this member from the cluster and add it again with an empty data directory; never"
-          + " start it on an older copy of its files";
+      "nothing was changed. If files were lost or altered by accident, restore the exact"
+          + " same files; otherwise remove this member from the cluster and add it again with an"
+          + " empty data directory; never start it on an older copy of its files";
 
   @TempDir Path directory;
   private TestCluster cluster;
@@ -57,7 +57,7 @@ class CorruptDataDirTest {
     member = cluster.directoryOf(0).resolve("member");
     while (writes < WRITES_MIN || !isLogPrefixPurged()) {
       cluster.putSync(0, "k" + writes++, "v".repeat(300));
-      assertTrue(writes < WRITES_MAX, "the begin of the log stays");
+      assertTrue(writes < WRITES_MAX, "the log prefix was never purged");
     }
     cluster.stop(0);
   }
@@ -66,7 +66,7 @@ class CorruptDataDirTest {
     try {
       List<Path> closed = segments(name -> name.matches("log_\\d+-\\d+"));
       return closed.size() > 1 && firstIndex(closed.get(0)) > 0;
-    } catch (IOException | UncheckedIOException moving) {
+    } catch (IOException | UncheckedIOException concurrentlyRenamed) {
       return false;
     }
   }
@@ -76,7 +76,7 @@ class CorruptDataDirTest {
     cluster.close();
   }
 
-  /** Files of the log by name, oldest first. */
+  /** Returns the log segments whose names match the filter, oldest first. */
   private List<Path> segments(Predicate<String> nameFilter) throws IOException {
     try (Stream<Path> files = Files.walk(member.resolve("raft"))) {
       return files
@@ -93,7 +93,7 @@ class CorruptDataDirTest {
   private Path closedSegment() throws IOException {
     List<Path> closed = segments(name -> name.matches("log_\\d+-\\d+"));
     assertTrue(closed.size() > 1, closed::toString);
-    return closed.get(closed.size() - 1); // the open one follows it
+    return closed.get(closed.size() - 1); // the last one before the open segment
   }
 
   private void assertStartFailsWithout(Path file, String reason) throws Exception {
@@ -101,7 +101,7 @@ class CorruptDataDirTest {
     Files.move(file, backup);
     assertStartFails(reason);
     if (Files.isDirectory(file)) {
-      deleteTree(file); // the empty one that a start makes
+      deleteTree(file); // the failed start created an empty directory
     }
     Files.move(backup, file, StandardCopyOption.REPLACE_EXISTING);
     assertRecovers();
@@ -132,7 +132,8 @@ class CorruptDataDirTest {
 
   @Test
   void rejectsMissingLog() throws Exception {
-    assertStartFailsWithout(member.resolve("raft"), "there was a log, and now there is no ");
+    assertStartFailsWithout(
+        member.resolve("raft"), "the Raft log was created earlier, but is now missing: ");
   }
 
   @Test
@@ -154,12 +155,12 @@ class CorruptDataDirTest {
     Path backup = directory.resolve("aside");
     Files.move(member.resolve("kv"), backup);
     assertStartFails("the log begins with entry ");
-    deleteTree(member.resolve("kv")); // the empty one that a start makes
+    deleteTree(member.resolve("kv")); // the failed start created an empty store
     Files.move(backup, member.resolve("kv"));
     assertRecovers();
   }
 
-  /** Both replay the log without a leader, which could have supplied the missing entries. */
+  /** Both replay the log offline, so no leader can supply the missing entries. */
   @Test
   void offlineBackupAndForceNewClusterRejectALogWithAGap() throws Exception {
     for (Path snapshot : snapshots()) {
@@ -187,7 +188,7 @@ class CorruptDataDirTest {
 
   @Test
   void rejectsMissingCurrentFile() throws Exception {
-    assertStartFailsWithout(member.resolve("kv").resolve("CURRENT"), "that says which one is live");
+    assertStartFailsWithout(member.resolve("kv").resolve("CURRENT"), "that names the live one");
   }
 
   @Test
@@ -211,7 +212,10 @@ class CorruptDataDirTest {
     assertStartFailsWithout(storeFile(".*\\.sst"), "No such file or directory");
   }
 
-  /** A link to itself can't be opened even by root, as with any I/O error or denied permission. */
+  /**
+   * A symbolic link to itself cannot be opened even by root, and stands in for an I/O or permission
+   * error.
+   */
   @Test
   void doesNotReportUnreadableFilesAsCorrupt() throws Exception {
     Path backup = directory.resolve("aside");
@@ -223,7 +227,7 @@ class CorruptDataDirTest {
           String.valueOf(
               assertThrows(UncheckedIOException.class, () -> cluster.start(0)).getMessage());
       assertTrue(message.contains("Too many levels of symbolic links"), message);
-      assertTrue(message.endsWith("fix the cause and start the member again"), message);
+      assertTrue(message.endsWith("fix the cause and restart the member"), message);
       Files.move(backup, file, StandardCopyOption.REPLACE_EXISTING);
     }
     assertRecovers();

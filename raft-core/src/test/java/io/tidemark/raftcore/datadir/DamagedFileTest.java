@@ -50,14 +50,17 @@ import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Deletes, empties and halves each file of a killed member in turn. The member then either has
- * every acknowledged write, or refuses to start and names the remedy.
+ * Deletes, empties and halves each file of a killed member in turn. The member must then either
+ * have every acknowledged write, or fail to start and report the remedy.
  */
 final class DamagedFileTest {
   private static final ByteString VALUE = ByteString.copyFromUtf8("v".repeat(1000));
   private static final int WRITES_PER_RUN = 10;
 
-  /** More than one run writes; a start retains a sixth of it, and so purges the first segment. */
+  /**
+   * Exceeds the bytes written in one run. A start retains a sixth of this, and therefore purges the
+   * first segment.
+   */
   private static final long SNAPSHOT_BYTES = 24_000;
 
   private enum Layout {
@@ -65,9 +68,9 @@ final class DamagedFileTest {
     ONE_SEGMENT,
     /** All writes are in the log only. */
     SEVERAL_SEGMENTS,
-    /** The store and a snapshot have the older writes, whose segments are purged. */
+    /** The older writes are in the store and a snapshot, and their segments are purged. */
     SNAPSHOT,
-    /** As {@link #SNAPSHOT}, with {@code --wal-dir}. */
+    /** Like {@link #SNAPSHOT}, with {@code --wal-dir}. */
     WAL_DIR,
     /** Restored from a backup and never started: the store is the only copy. */
     RESTORED
@@ -141,7 +144,7 @@ final class DamagedFileTest {
     } catch (IOException | UncheckedIOException rejection) {
       String message = String.valueOf(rejection.getMessage());
       assertTrue(
-          message.contains("put the very same files back")
+          message.contains("restore the exact same files")
               || message.contains("check the flag and the mount")
               || message.contains(damaged + ": No such file or directory; keep the data directory"),
           damaged + ": " + message);
@@ -155,7 +158,8 @@ final class DamagedFileTest {
           assertEquals(VALUE, requireNonNull(view.get(key(i), 0)).getValue());
         }
       }
-      // Ratis would go on without these, with a term of 0 or with the initial members.
+      // Damage to these files must fail the start: Ratis would silently use term 0 or the initial
+      // members.
       boolean hasSnapshot = writes > WRITES_PER_RUN;
       assertFalse(damaged.endsWith("raft-meta"), damaged::toString);
       assertFalse(hasSnapshot && damaged.endsWith("raft-meta.conf"), damaged::toString);

@@ -59,8 +59,8 @@ class MemberIdentityFileTest {
     return RaftMember.start(
         config,
         MemberEnvironment.ofProcess(),
-        (name, what, cause) -> {
-          throw new AssertionError(what, cause);
+        (name, operation, cause) -> {
+          throw new AssertionError(operation, cause);
         },
         new MetricRegistry());
   }
@@ -98,7 +98,10 @@ class MemberIdentityFileTest {
     runOnce(own);
   }
 
-  /** Only the owner may change a mode, and under {@code fsGroup} that can be another user. */
+  /**
+   * Only the owner of a directory can change its mode, and under {@code fsGroup} the owner may be
+   * another user.
+   */
   @Test
   void aRestartKeepsGroupAccessButNotAccessForAllUsers() throws Exception {
     RaftMemberConfig own = config(0xC1, 0xA1, 1);
@@ -118,7 +121,8 @@ class MemberIdentityFileTest {
     Files.writeString(directory.resolve("member/owner"), "2 x\n");
     RaftMemberConfig own = config(0xC1, 0xA1, FreePorts.take());
     String message = startFailureMessage(own);
-    assertTrue(message.endsWith("has format '2', this program knows '1'"), message);
+    assertTrue(
+        message.endsWith("has format version '2', but the supported version is '1'"), message);
   }
 
   @Test

@@ -40,7 +40,7 @@ class MembersFileTest {
         Files.readString(directory.resolve("members")));
   }
 
-  /** A store that lost its end applies old changes again. */
+  /** A member that lost unflushed store writes applies old membership changes again. */
   @Test
   void replayedChangeDoesNotOverwriteNewerOne() throws Exception {
     MembersFile.open(directory, List.of(A)).update(7, List.of(MOVED, B));

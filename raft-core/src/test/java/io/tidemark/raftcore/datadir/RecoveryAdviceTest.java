@@ -11,32 +11,32 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Texts for administrators, exactly. */
+/** Tests the exact text of the advice to operators. */
 class RecoveryAdviceTest {
   private static final IOException DISK_FULL =
       new IOException("write failed", new IOException("No space left on device"));
 
   @Test
-  void fullDiskOfARunningMember() {
+  void diskFullWhileRunning() {
     assertEquals(
-        "No space left on device; the disk is full: make room and start the member again; nothing that"
-            + " was acknowledged is lost",
+        "No space left on device; the disk is full: free up space and restart the member; no"
+            + " acknowledged write was lost",
         RecoveryAdvice.forFailure(new RuntimeException("log failed", DISK_FULL)));
   }
 
   @Test
-  void brokenDiskOfARunningMember() {
+  void ioErrorWhileRunning() {
     assertEquals(
-        "Input/output error; keep the data directory, fix the cause and start the member again",
+        "Input/output error; keep the data directory, fix the cause and restart the member",
         RecoveryAdvice.forFailure(
             new RuntimeException("log failed", new IOException("Input/output error"))));
   }
 
   @Test
-  void fullDiskAtTheStart() {
+  void diskFullAtStartup() {
     assertEquals(
-        "can't open the store in d: No space left on device; the disk is full: make room and start the"
-            + " member again; nothing that was acknowledged is lost",
+        "failed to open the store in d: No space left on device; the disk is full: free up"
+            + " space and restart the member; no acknowledged write was lost",
         RecoveryAdvice.openFailure("the store", Path.of("d"), DISK_FULL).getMessage());
   }
 
@@ -47,13 +47,13 @@ class RecoveryAdviceTest {
             + " start it on an older copy of its files. If the other members are not a majority,"
             + " keep the files and restore a backup instead";
     assertEquals(
-        "the log in d is damaged or not whole: bad; nothing was changed. If files were lost or"
-            + " altered by accident, put the very same files back; else "
+        "the log in d is corrupt or incomplete: bad; nothing was changed. If files were lost"
+            + " or altered by accident, restore the exact same files; otherwise "
             + replace,
         RecoveryAdvice.openFailure("the log", Path.of("d"), new CorruptDataException("bad"))
             .getMessage());
     assertEquals(
-        "bad; the member's files are damaged: " + replace,
+        "bad; the member's files are corrupt: " + replace,
         RecoveryAdvice.forFailure(new RuntimeException(new ChecksumException("bad", 0))));
   }
 
@@ -68,9 +68,9 @@ class RecoveryAdviceTest {
       })
   void everyOtherFailureNamesItsCause(String reason) {
     assertEquals(
-        "can't open the store in d: "
+        "failed to open the store in d: "
             + reason
-            + "; keep the data directory, fix the cause and start the member again",
+            + "; keep the data directory, fix the cause and restart the member",
         RecoveryAdvice.openFailure("the store", Path.of("d"), new StorageException(reason))
             .getMessage());
   }

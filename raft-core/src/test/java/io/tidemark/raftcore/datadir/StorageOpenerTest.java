@@ -8,7 +8,7 @@ import java.net.BindException;
 import org.junit.jupiter.api.Test;
 
 final class StorageOpenerTest {
-  /** A port that somebody else has says nothing of the log. */
+  /** A port that is in use must not be reported as a problem with the log. */
   @Test
   void recognizesBindFailure() {
     assertTrue(StorageOpener.isBindFailure(new BindException("Address already in use")));

@@ -19,7 +19,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A page of zeros in the last record is repaired only if the record was never acknowledged. */
+/**
+ * Tests that a page of zeros in the last record is repaired only if the record was never
+ * acknowledged.
+ */
 @Timeout(120)
 public class TornWriteTest {
   private static final int PAGE = 4096;
@@ -28,7 +31,7 @@ public class TornWriteTest {
 
   @TempDir Path directory;
 
-  /** Leaves the files of member 0 as a power failure does during the fsync of a put. */
+  /** Leaves the files of member 0 as a power failure during the fsync of a put would. */
   public static void simulateTornWrite(TestCluster cluster, String key) throws Exception {
     Path durable = find(cluster, "current").resolve(DURABLE_INDEX);
     byte[] beforeTheFsync = Files.exists(durable) ? Files.readAllBytes(durable) : new byte[0];
@@ -52,7 +55,9 @@ public class TornWriteTest {
     }
   }
 
-  /** Zeros to the end of the record, and then the same page as above. */
+  /**
+   * Zeroes first the rest of the record, and then a single page as {@link #simulateTornWrite} does.
+   */
   @Test
   void corruptAcknowledgedWriteFailsStartUntilDurableIndexIsDeleted() throws Exception {
     try (TestCluster cluster = new TestCluster(directory, 1).startAll()) {
@@ -68,7 +73,7 @@ public class TornWriteTest {
         String message =
             String.valueOf(
                 assertThrows(UncheckedIOException.class, () -> cluster.start(0)).getMessage());
-        assertTrue(message.contains("is damaged or not whole"), message);
+        assertTrue(message.contains("is corrupt or incomplete"), message);
         assertTrue(message.contains("by deleting " + find(cluster, DURABLE_INDEX)), message);
         assertArrayEquals(damaged, Files.readAllBytes(log));
       }
@@ -80,7 +85,10 @@ public class TornWriteTest {
     }
   }
 
-  /** Zeroes bytes of the open segment, from the page that holds an offset into the value. */
+  /**
+   * Zeroes bytes of the open segment, starting at the page that contains byte {@code offset} of the
+   * value.
+   */
   private static byte[] zero(TestCluster cluster, int offset, int length) throws IOException {
     Path log = find(cluster, "log_inprogress_");
     byte[] bytes = Files.readAllBytes(log);

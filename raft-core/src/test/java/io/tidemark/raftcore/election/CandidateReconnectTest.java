@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Who was away for long is found again soon after it is back. */
+/** Tests that a candidate keeps dialing an unreachable peer without a growing backoff. */
 class CandidateReconnectTest {
   private static final Duration ELECTION_TIMEOUT = Duration.ofMillis(300);
   private static final int ATTEMPTS = 20;
@@ -24,8 +24,8 @@ class CandidateReconnectTest {
   @TempDir Path directory;
 
   /**
-   * Twice in an election timeout, that is; our own calls alone come twice a second, and Ratis's
-   * after ever longer pauses.
+   * Requires four connection attempts per second. Tidemark's own peer RPCs account for only two,
+   * and Ratis's would back off exponentially without the reconnector.
    */
   @Test
   @Timeout(60)
@@ -57,7 +57,7 @@ class CandidateReconnectTest {
         }
       }
     } catch (IOException closed) {
-      // The test is over.
+      // The test has closed the socket.
     }
   }
 }

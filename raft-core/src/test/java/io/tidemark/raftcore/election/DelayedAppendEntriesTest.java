@@ -23,8 +23,9 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A leader that was silent sends entry 2 to a real member that has begun to ask for votes. That
- * takes the entry, but appends it only when its election has ended. The next term begins meanwhile.
+ * Tests the race that {@code TermFenceInterceptor} prevents. A previously silent leader sends entry
+ * 2 to a real member that has started to campaign. The member accepts the entry, but appends it
+ * only after its election has ended, and the next term starts in between.
  */
 @Timeout(120)
 final class DelayedAppendEntriesTest {
@@ -64,7 +65,7 @@ final class DelayedAppendEntriesTest {
     }
   }
 
-  /** Ratis would answer "not the leader", and take the snapshot's configuration all the same. */
+  /** Ratis would respond with NOT_LEADER, but still adopt the snapshot's configuration. */
   @Test
   void rejectsSnapshotChunkOfOldTerm() throws Exception {
     try (Candidate member = new Candidate()) {
@@ -72,11 +73,14 @@ final class DelayedAppendEntriesTest {
 
       Throwable rejection = assertThrows(ExecutionException.class, member.old.sendChunk()::get);
 
-      assertEquals("that term is over", Status.fromThrowable(rejection).getDescription());
+      assertEquals("the sender's term is stale", Status.fromThrowable(rejection).getDescription());
     }
   }
 
-  /** The first of three founders, whose requests for votes are held back. */
+  /**
+   * The first of three initial members, with its RequestVote RPCs blocked until {@link
+   * #endElection}.
+   */
   private final class Candidate implements AutoCloseable {
     final FakeRaftPeer old;
     final FakeRaftPeer next;
@@ -105,7 +109,8 @@ final class DelayedAppendEntriesTest {
           });
       voteRequested.get();
       CompletableFuture<AppendEntriesReplyProto> late = old.append(1, 2, 2);
-      TestCluster.await("the old leader", () -> cluster.member(0).status().leaderId() != 0);
+      TestCluster.await(
+          "the member to follow the old leader", () -> cluster.member(0).status().leaderId() != 0);
       return late;
     }
 

@@ -27,10 +27,16 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A leader was lost that can still send, hears nothing, and asks for votes again and again. */
+/**
+ * Tests the election after a one-way partition: the old leader can send but not receive, and keeps
+ * requesting pre-votes.
+ */
 @Timeout(120)
 class OneWayPartitionElectionTest {
-  /** Far below the election timeout: whoever waits anew after each never stands. */
+  /**
+   * Far below the election timeout, so a member that resets its timer on each pre-vote never
+   * campaigns.
+   */
   private static final long INTERVAL_MILLIS = 200;
 
   @TempDir Path directory;
@@ -51,12 +57,13 @@ class OneWayPartitionElectionTest {
         }
         int newLeader = cluster.awaitLeader(oldLeader);
         cluster.putSync(newLeader, "k", "w");
-        assertTrue(partitioned.granted.get() >= 2, () -> partitioned.granted + " votes");
+        assertTrue(
+            partitioned.granted.get() >= 2, () -> partitioned.granted + " pre-votes granted");
       }
     }
   }
 
-  /** Asks for pre-votes in one member's name, and doesn't care for the answers. */
+  /** Sends PreVote requests on behalf of a member and never starts an election. */
   private static final class Candidate implements AutoCloseable {
     private final RaftMemberConfig self;
     private final long term;
@@ -85,7 +92,7 @@ class OneWayPartitionElectionTest {
                     granted.incrementAndGet();
                   }
                 } catch (StatusRuntimeException rejected) {
-                  return; // one that hears nothing goes on
+                  return; // a partitioned candidate would not see the error
                 }
               },
               0,

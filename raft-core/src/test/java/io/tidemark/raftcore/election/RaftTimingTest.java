@@ -15,13 +15,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The election timeout and the heartbeat interval mean what they mean in etcd. */
+/** Tests that the election timeout and the heartbeat interval have the same meaning as in etcd. */
 @Timeout(120)
 @SuppressWarnings("NullAway.Init")
 final class RaftTimingTest {
   private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(2);
 
-  /** As {@link TestCluster} derives it. */
+  /** The interval that {@link TestCluster} derives from the election timeout. */
   private static final Duration HEARTBEAT_INTERVAL = ELECTION_TIMEOUT.dividedBy(10);
 
   private static TestCluster cluster;
@@ -50,7 +50,7 @@ final class RaftTimingTest {
   }
 
   @Test
-  void followerSupportsNoCandidateForAWholeElectionTimeout() throws Exception {
+  void followerDeniesPreVotesForOneElectionTimeout() throws Exception {
     int leader = cluster.awaitLeader(-1);
     int follower = (leader + 1) % 3;
     long term = cluster.member(leader).status().term();

@@ -20,15 +20,16 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Ratis writes term and vote to a new file and renames it. The renaming lasts only once the
- * directory is synced, which has to be before anybody hears of them. The JVM records its syncs.
+ * Tests that the term and vote are durable before a member responds. Ratis writes them to a new
+ * file and renames it, and the rename is durable only after the directory is fsynced. The test
+ * observes the order of the fsyncs with JFR.
  */
 @Timeout(120)
 final class VoteDurabilityTest {
   private static final String FSYNC_EVENT = "jdk.FileForce";
   private static final String FILE = "raft-meta.tmp";
   private static final String DIRECTORY = "current";
-  private static final String RESPONSE = "answer";
+  private static final String RESPONSE = "response";
 
   @TempDir Path directory;
 
@@ -44,7 +45,10 @@ final class VoteDurabilityTest {
         other -> other.append(1, 2, 2).thenApply(reply -> reply.getMatchIndex() == 2));
   }
 
-  /** A member that has entries of term 1 gets that request in term 2. */
+  /**
+   * Sends a request of term 2 to a member that has entries of term 1, and checks the order of the
+   * fsyncs and the response.
+   */
   private void assertFsyncedBeforeResponse(
       Function<FakeRaftPeer, CompletableFuture<Boolean>> request) throws Exception {
     try (TestCluster cluster = new TestCluster(directory, 3);
@@ -53,8 +57,9 @@ final class VoteDurabilityTest {
         Recording recording = new Recording()) {
       cluster.start(0);
       assertEquals(1, old.append(0, 0, 1).get().getMatchIndex());
-      // Who still hears a leader gives no vote.
-      TestCluster.await("the old leader's end", () -> cluster.member(0).status().leaderId() == 0);
+      // A member denies votes while it still has a leader.
+      TestCluster.await(
+          "the old leader to time out", () -> cluster.member(0).status().leaderId() == 0);
       recording.enable(FSYNC_EVENT).withThreshold(Duration.ZERO);
       recording.enable(ResponseEvent.class);
       recording.start();
@@ -75,7 +80,7 @@ final class VoteDurabilityTest {
     }
   }
 
-  /** The name of what was synced, or {@link #RESPONSE}. */
+  /** Returns the name of the fsynced file, or {@link #RESPONSE}. */
   private static String step(RecordedEvent event) {
     return event.getEventType().getName().equals(FSYNC_EVENT)
         ? String.valueOf(Path.of(String.valueOf(event.getString("path"))).getFileName())

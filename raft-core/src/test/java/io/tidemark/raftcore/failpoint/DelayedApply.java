@@ -1,12 +1,12 @@
 package io.tidemark.raftcore.failpoint;
 
-/** The next entry in this JVM is applied some time after its commit. */
+/** Delays the apply of the next committed entry in this JVM by 300 ms. */
 public final class DelayedApply implements AutoCloseable {
   public DelayedApply() {
     Failpoint.BEFORE_APPLY_ENTRY.set("1*sleep(300)");
   }
 
-  /** Whether that entry is committed. */
+  /** Returns whether the entry is committed and has reached the delay. */
   public boolean wasHit() {
     return Failpoint.BEFORE_APPLY_ENTRY.hits() > 0;
   }

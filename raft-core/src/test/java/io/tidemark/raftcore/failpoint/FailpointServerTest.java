@@ -16,7 +16,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The protocol, request by request, and what points do. */
+/** Tests gofail's HTTP API and the actions of failpoints. */
 class FailpointServerTest {
   private static final String NAME = "raftBeforeApplySnap";
 
@@ -26,8 +26,8 @@ class FailpointServerTest {
   private static FailpointServer start() {
     try {
       return FailpointServer.listen("127.0.0.1:0");
-    } catch (IOException taken) {
-      throw new AssertionError(taken);
+    } catch (IOException e) {
+      throw new AssertionError(e);
     }
   }
 
@@ -42,7 +42,7 @@ class FailpointServerTest {
     server.close();
   }
 
-  /** Status and body. */
+  /** Sends a request and returns the status code and body of the response. */
   private String send(String method, String path, String body) throws Exception {
     var response =
         http.send(
@@ -118,11 +118,11 @@ class FailpointServerTest {
 
   @Test
   void rejectsUnknownNamesAndMalformedTerms() throws Exception {
-    String none = "failpoint: failpoint does not exist\n";
-    assertEquals("404 failed to GET: " + none, send("GET", "/nowhere", ""));
-    assertEquals("404 failed to GET: " + none, send("GET", "/nowhere/count", ""));
-    assertEquals("400 fail to set failpoint: " + none, send("PUT", "/nowhere", "off"));
-    assertEquals("400 failed to delete failpoint " + none, send("DELETE", "/nowhere", ""));
+    String notFound = "failpoint: failpoint does not exist\n";
+    assertEquals("404 failed to GET: " + notFound, send("GET", "/nowhere", ""));
+    assertEquals("404 failed to GET: " + notFound, send("GET", "/nowhere/count", ""));
+    assertEquals("400 fail to set failpoint: " + notFound, send("PUT", "/nowhere", "off"));
+    assertEquals("400 failed to delete failpoint " + notFound, send("DELETE", "/nowhere", ""));
     assertEquals(
         "400 fail to set failpoint: failpoint: could not parse terms: explode\n",
         send("PUT", "/" + NAME, "explode"));
@@ -134,9 +134,9 @@ class FailpointServerTest {
   void panicThrowsByDefault() {
     Failpoint.BEFORE_APPLY_SNAPSHOT.set("1*off->panic");
     Failpoint.BEFORE_APPLY_SNAPSHOT.hit();
-    IllegalStateException end =
+    IllegalStateException panic =
         assertThrows(IllegalStateException.class, Failpoint.BEFORE_APPLY_SNAPSHOT::hit);
-    assertEquals("failpoint panic: " + NAME, end.getMessage());
+    assertEquals("failpoint panic: " + NAME, panic.getMessage());
   }
 
   @Test

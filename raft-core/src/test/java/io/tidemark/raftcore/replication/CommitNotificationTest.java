@@ -10,11 +10,11 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Followers hear of a commit soon, and for few messages. */
+/** Tests that followers receive the commit index quickly and with few extra messages. */
 class CommitNotificationTest {
   private static final int PUTS = 60;
 
-  /** Left to itself, the leader sends a heartbeat each tenth of it. */
+  /** An idle leader sends a heartbeat every tenth of this timeout. */
   private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(4);
 
   @TempDir Path directory;
@@ -36,14 +36,15 @@ class CommitNotificationTest {
       assertTrue(
           elapsedMillis < PUTS * ELECTION_TIMEOUT.toMillis() / 40, "took " + elapsedMillis + " ms");
 
-      // One follower is always a little late.
+      // Write without waiting for the followers, so that one of them always lags slightly.
       for (int n = 0; n < 10 * PUTS; n++) {
         cluster.putSync(leader, "k", "w" + n);
       }
       long notifications = notifications(cluster, leader);
       long entries = 1 + cluster.member(leader).status().appliedIndex();
       assertTrue(
-          notifications >= PUTS && notifications <= 2 * entries, notifications + " for " + entries);
+          notifications >= PUTS && notifications <= 2 * entries,
+          notifications + " notifications for " + entries + " entries");
     }
   }
 
@@ -51,7 +52,7 @@ class CommitNotificationTest {
     return TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - nanos);
   }
 
-  /** To both followers. */
+  /** Returns the number of commit notifications sent to both followers. */
   private static long notifications(TestCluster cluster, int leader) {
     long all = 0;
     for (int i = 0; i < 3; i++) {

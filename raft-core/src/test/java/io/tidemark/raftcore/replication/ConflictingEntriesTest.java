@@ -27,7 +27,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A real member has entries of an old leader that nobody else has. They count for nothing. */
+/**
+ * Tests a real member whose log has uncommitted entries of a deposed leader. These entries must
+ * never count toward an acknowledgement or a commit.
+ */
 @Timeout(120)
 final class ConflictingEntriesTest {
   private static final String LOG_WORKER = "SegmentedRaftLogWorker.runWorker";
@@ -75,7 +78,8 @@ final class ConflictingEntriesTest {
     try (StalledDisk disk = new StalledDisk(TestCluster.ELECTION_TIMEOUT)) {
       var unused = disk.replaceTail(9);
       TestCluster cluster = disk.cluster;
-      // Who is taking entries doesn't stand, unless a candidate of a newer term has come since.
+      // A member that is appending entries does not campaign until it sees a candidate with a newer
+      // term.
       try (FakeRaftPeer candidate = new FakeRaftPeer(cluster, 2, 3, 0)) {
         assertFalse(candidate.requestVote(1, 1).get().getServerReply().getSuccess());
       }
@@ -83,11 +87,14 @@ final class ConflictingEntriesTest {
       assertEquals(0, cluster.awaitLeader(-1));
       String follower = RatisNode.peerId(cluster.initialMembers().get(1).id());
       String match = "ratis.log_appender.follower_" + follower + "_match_index";
-      // Its own first entry is 5. The other one's word is counted before its next is heard.
-      TestCluster.await("the other one's word", () -> cluster.gaugeOr(0, match, -1) >= 5);
+      // The new leader's first entry is 5. The follower's acknowledgement has been processed once
+      // the next heartbeat response arrives.
+      TestCluster.await(
+          "the follower to acknowledge entry 5", () -> cluster.gaugeOr(0, match, -1) >= 5);
       String heartbeatTimer = "ratis.log_appender." + follower + "_latency_heartbeat";
       long before = cluster.timerCount(0, heartbeatTimer);
-      TestCluster.await("its next", () -> cluster.timerCount(0, heartbeatTimer) > before);
+      TestCluster.await(
+          "the next heartbeat response", () -> cluster.timerCount(0, heartbeatTimer) > before);
 
       assertEquals(FakeRaftPeer.NO_INDEX, cluster.member(0).status().commitIndex());
 
@@ -97,7 +104,7 @@ final class ConflictingEntriesTest {
     }
   }
 
-  /** Else it would send them to who lacks these indexes, once it leads. */
+  /** Otherwise the member would replicate the conflicting entries after becoming the leader. */
   @Test
   void snapshotInstallDiscardsConflictingEntries() throws Exception {
     try (TestCluster cluster =
@@ -133,7 +140,7 @@ final class ConflictingEntriesTest {
     }
   }
 
-  /** Three founders that never met, the first of which is to have a log whose worker stands. */
+  /** A new three-member cluster in which the log worker of member 0 can be blocked. */
   private final class StalledDisk implements AutoCloseable {
     final TestCluster cluster;
     final FakeRaftPeer next;
@@ -145,9 +152,9 @@ final class ConflictingEntriesTest {
     }
 
     /**
-     * Leaves it with entries of term 1 on the disk, and entries 2 to 4 of term 2 in memory.
+     * Leaves member 0 with entries of term 1 on disk, and entries 2 to 4 of term 2 only in memory.
      *
-     * @return its answer to these
+     * @return the response to the entries of term 2
      */
     CompletableFuture<AppendEntriesReplyProto> replaceTail(long staleEnd) throws Exception {
       cluster.start(0);

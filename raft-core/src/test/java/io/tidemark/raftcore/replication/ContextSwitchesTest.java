@@ -15,15 +15,15 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * What a single write costs is waking threads, on three members: work that can be counted, where
- * time can't be trusted.
+ * Limits the context switches per write in a three-member cluster. They dominate the cost of a
+ * single write, and can be counted reliably where timings cannot.
  */
 @Timeout(120)
-@EnabledOnOs(value = OS.LINUX, disabledReason = "threads are counted in /proc")
+@EnabledOnOs(value = OS.LINUX, disabledReason = "reads context switch counts from /proc")
 final class ContextSwitchesTest {
   private static final int WRITES = 400;
 
-  /** About 30, the more the busier the machine; 73 with Ratis as it comes. */
+  /** A write takes about 30, more on a busy machine, and about 73 with unmodified Ratis. */
   private static final long MAX_SWITCHES_PER_WRITE = 60;
 
   @TempDir Path directory;
@@ -36,16 +36,17 @@ final class ContextSwitchesTest {
         cluster.putSync(leader, "warm", "v" + n);
       }
       long before = contextSwitches();
-      assertTrue(before > 0, "the system counts wake-ups");
+      assertTrue(before > 0, "the kernel counts context switches");
       for (int n = 0; n < WRITES; n++) {
         cluster.putSync(leader, "k", "v" + n);
       }
       long perWrite = (contextSwitches() - before) / WRITES;
-      assertTrue(perWrite <= MAX_SWITCHES_PER_WRITE, () -> perWrite + " wake-ups a write");
+      assertTrue(
+          perWrite <= MAX_SWITCHES_PER_WRITE, () -> perWrite + " context switches per write");
     }
   }
 
-  /** How often threads of this process have waited for something, since they began. */
+  /** Returns the total voluntary context switches of this process's live threads. */
   private static long contextSwitches() throws IOException {
     try (Stream<Path> tasks = Files.list(Path.of("/proc/self/task"))) {
       return tasks.mapToLong(ContextSwitchesTest::voluntarySwitches).sum();
@@ -59,7 +60,7 @@ final class ContextSwitchesTest {
           .mapToLong(line -> Long.parseLong(line.substring(line.indexOf(':') + 1).trim()))
           .sum();
     } catch (IOException | UncheckedIOException ended) {
-      return 0; // before its file was opened, or while that was read
+      return 0; // the thread has exited
     }
   }
 }

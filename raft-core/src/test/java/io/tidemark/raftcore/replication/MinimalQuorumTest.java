@@ -18,12 +18,15 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** With one of three members down, a mishap on the way to the other delays a write and no more. */
+/**
+ * Tests that, with one of three members down, a replication failure to the remaining follower only
+ * delays a write.
+ */
 @Timeout(120)
 final class MinimalQuorumTest {
   @TempDir Path directory;
 
-  /** The follower that is left; streams to the other may outlast its stop. */
+  /** The ID of the remaining follower. Streams to the stopped one may still be open. */
   private volatile String follower = "";
 
   @Test
@@ -59,7 +62,10 @@ final class MinimalQuorumTest {
         && append.getServerRequest().getReplyId().toStringUtf8().equals(follower);
   }
 
-  /** Ratis fails at that point, the first time that the condition holds. */
+  /**
+   * Injects one failure at a Ratis injection point, the first time that the condition holds, and
+   * asserts that the write still commits.
+   */
   private void assertWriteSurvivesFailureAt(
       String point, Predicate<Object[]> when, Runnable prepare) throws Exception {
     AtomicBoolean failed = new AtomicBoolean();
@@ -76,7 +82,7 @@ final class MinimalQuorumTest {
           point,
           (local, remote, request) -> {
             if (when.test(request) && failed.compareAndSet(false, true)) {
-              throw new IllegalStateException("on purpose");
+              throw new IllegalStateException("injected failure");
             }
             return false;
           });
@@ -84,7 +90,7 @@ final class MinimalQuorumTest {
       ProposalResult once = cluster.put(leader, "k", ByteString.copyFromUtf8("2")).get();
 
       assertTrue(failed.get());
-      assertEquals(term, cluster.member(leader).status().term(), "without an election");
+      assertEquals(term, cluster.member(leader).status().term(), "no election took place");
       assertEquals(before + 1, TestCluster.revision(once));
       assertEquals("2", cluster.read((leader + 2) % 3, "k"));
     } finally {

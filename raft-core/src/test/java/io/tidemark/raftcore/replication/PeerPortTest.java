@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Which Raft messages a member accepts on its peer port, and on which thread. */
+/** Tests which Raft messages a member accepts on its peer port, and on which thread. */
 @Timeout(60)
 final class PeerPortTest {
   @TempDir Path directory;
@@ -34,7 +34,10 @@ final class PeerPortTest {
     }
   }
 
-  /** The first message of a term is fsynced; the event loop serves every other peer meanwhile. */
+  /**
+   * The first message of a term causes an fsync, which must not block the event loop that serves
+   * all peers.
+   */
   @Test
   void aNewTermIsNotPersistedOnTheEventLoop() throws Exception {
     try (TestCluster cluster = new TestCluster(directory, 3);

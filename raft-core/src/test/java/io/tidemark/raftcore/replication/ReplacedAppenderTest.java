@@ -24,13 +24,16 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A leader without a vote counts what a follower confirms through an appender that replaced
- * another. A member hands over before it loses its vote, so Ratis is asked directly here. The
- * leader stays as a listener: one that Ratis removes closes itself, and may hang in that.
+ * Tests that a leader outside the voter set counts acknowledgements that arrive through a
+ * replacement appender.
+ *
+ * <p>Tidemark transfers leadership before it removes a leader, so the test calls Ratis directly.
+ * The leader is demoted to a listener rather than removed, because a removed Ratis leader closes
+ * itself and may hang.
  */
 @Timeout(120)
 final class ReplacedAppenderTest {
-  /** Enough for the leader to count once with an appender that it replaces afterwards. */
+  /** Enough failures for the leader to cache an appender that it replaces afterwards. */
   private static final int FAILURES = 10;
 
   @TempDir Path directory;
@@ -50,7 +53,7 @@ final class ReplacedAppenderTest {
                 && append.getEntriesList().stream()
                     .anyMatch(ReplacedAppenderTest::isSingleVoterConfiguration)) {
               failures.countDown();
-              throw new IllegalStateException("this appender fails");
+              throw new IllegalStateException("injected appender failure");
             }
             return false;
           });

@@ -46,17 +46,17 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Checkpoints, purged logs, shipped snapshots, restarts. */
+/** Tests checkpoints, log purging, snapshot transfers and restarts on real members. */
 public class ClusterSnapshotTest {
   public static final RaftLimits SMALL_LIMITS =
       new RaftLimits(16 << 10, 4 << 10, 1, 64 << 10, 0, 1 << 20, 8, 8 << 20, 64 << 20);
 
-  /** Appended while a checkpoint is made, and a segment. */
+  /** Allows for the entries appended during a checkpoint, plus one segment. */
   private static final long SLACK = 1 << 20;
 
   /**
-   * Puts of a kilobyte between two checkpoints: more than makes one due. The log holds four times
-   * that at most: from before the checkpoint before the last one until it is purged.
+   * The number of 1 KiB puts after a checkpoint at which the writer is throttled; more than it
+   * takes to trigger the next one. The log holds at most four times as many before it is purged.
    */
   private static final int MAX_PUTS_AHEAD = 280;
 
@@ -64,7 +64,7 @@ public class ClusterSnapshotTest {
 
   @TempDir Path directory;
 
-  /** Ids of the transfers that {@link #startFarBehind} has seen. */
+  /** The request IDs of the transfers that {@link #startFarBehind} has observed. */
   private final Set<String> transfers = ConcurrentHashMap.newKeySet();
 
   private static final Command ADD_USER =
@@ -76,7 +76,7 @@ public class ClusterSnapshotTest {
                   .build()));
 
   @Test
-  void aFollowerThatMissedTooMuchGetsASnapshot() throws Exception {
+  void laggingFollowerReceivesSnapshot() throws Exception {
     try (TestCluster cluster = new TestCluster(directory, 3, SMALL_LIMITS).startAll()) {
       int leader = cluster.awaitLeader(-1);
       int follower = (leader + 1) % 3;
@@ -93,10 +93,10 @@ public class ClusterSnapshotTest {
       long revision = last;
       cluster.start(follower);
       cluster.awaitRevision(follower, revision);
-      assertEquals("store-2", liveStore(cluster, follower), "the store was swapped");
+      assertEquals("store-2", liveStore(cluster, follower), "the store was replaced");
       assertEquals("e", cluster.read(follower, "early"));
       AuthState users = cluster.member(follower).authStore().state();
-      assertEquals(List.of("ann"), users.userNames(), "users come with the snapshot");
+      assertEquals(List.of("ann"), users.userNames(), "users are restored from the snapshot");
       assertEquals(2, users.revision());
       assertEquals(revision + 1, cluster.putSync(follower, "after", "a"));
       cluster.awaitRevision(leader, revision + 1);
@@ -111,8 +111,8 @@ public class ClusterSnapshotTest {
   }
 
   /**
-   * An appender of Ratis's ends when an answer overtakes it. The new one once sent a store of two
-   * gigabytes to a member that lacked three entries.
+   * Ratis starts the replacement of a failed appender at index 0, which would send a full snapshot
+   * to a follower that lacks only a few entries.
    */
   @Test
   void appenderRestartDoesNotTriggerSnapshot() throws Exception {
@@ -137,11 +137,11 @@ public class ClusterSnapshotTest {
             if (request[0] instanceof AppendEntriesRequestProto entries
                 && entries.getServerRequest().getReplyId().toStringUtf8().equals(id)
                 && failed.compareAndSet(false, true)) {
-              throw new IllegalStateException("an appender that fails on purpose");
+              throw new IllegalStateException("injected appender failure");
             }
             return false;
           });
-      TestCluster.await("a failure", failed::get);
+      TestCluster.await("the injected failure", failed::get);
       cluster.heal();
       long after = cluster.putSync(leader, "after", "a");
       cluster.awaitRevision(follower, after);
@@ -149,14 +149,17 @@ public class ClusterSnapshotTest {
       assertEquals(cluster.kvHash(leader), cluster.kvHash(follower));
 
       cluster.abort((leader + 2) % 3);
-      assertEquals(after + 1, cluster.putSync(leader, "its word", "counts"));
+      assertEquals(after + 1, cluster.putSync(leader, "quorum", "v"));
       assertEquals(List.of(), List.copyOf(cluster.fatalErrors));
     } finally {
       CodeInjectionForTesting.remove(GrpcServicesImpl.GRPC_SEND_SERVER_REQUEST);
     }
   }
 
-  /** Files are opened as their turn comes; each checkpoint deletes older ones, and log. */
+  /**
+   * Ratis opens snapshot files one at a time, while each new checkpoint deletes older snapshots and
+   * log segments.
+   */
   @Test
   void pinsSnapshotUntilSlowFollowerInstallsIt() throws Exception {
     CountDownLatch begun = new CountDownLatch(1);
@@ -175,7 +178,8 @@ public class ClusterSnapshotTest {
               });
       assertTrue(begun.await(20, TimeUnit.SECONDS));
       writeCheckpoints(cluster, leader, 2);
-      TestCluster.await("the newest two and that", () -> snapshotCount(cluster, leader) == 3);
+      TestCluster.await(
+          "the two newest snapshots and the pinned one", () -> snapshotCount(cluster, leader) == 3);
       long written = cluster.member(leader).revision();
       CompletableFuture<Boolean> stale =
           cluster
@@ -186,7 +190,8 @@ public class ClusterSnapshotTest {
                       result instanceof ReadBarrierResult.Passed
                           && cluster.member(follower).revision() < written);
       resume.countDown();
-      assertFalse(stale.get(60, TimeUnit.SECONDS), "a read passed in the middle of an install");
+      assertFalse(
+          stale.get(60, TimeUnit.SECONDS), "a stale read passed during the snapshot install");
       long last = cluster.putSync(leader, "last", "l");
       cluster.awaitRevision(follower, last);
       assertEquals(1, transfers.size());
@@ -201,9 +206,9 @@ public class ClusterSnapshotTest {
     }
   }
 
-  /** The first transfer has its first chunk damaged, the second its last. */
+  /** Corrupts the first chunk of the first transfer and the last chunk of the second. */
   @Test
-  void aSnapshotThatArrivesDamagedIsSentAgain() throws Exception {
+  void corruptSnapshotIsSentAgain() throws Exception {
     try (TestCluster cluster = new TestCluster(directory, 3, SMALL_LIMITS).startAll()) {
       int leader = cluster.awaitLeader(-1);
       int follower =
@@ -219,8 +224,8 @@ public class ClusterSnapshotTest {
               });
       long last = cluster.putSync(leader, "last", "l");
       cluster.awaitRevision(follower, last);
-      assertTrue(transfers.size() >= 3, "more only after time-outs");
-      assertEquals("store-2", liveStore(cluster, follower), "only the whole one was opened");
+      assertTrue(transfers.size() >= 3, "expected two corrupt transfers and a retry");
+      assertEquals("store-2", liveStore(cluster, follower), "only the intact snapshot was opened");
       assertEquals(cluster.kvHash(leader), cluster.kvHash(follower));
       assertEquals(List.of(), List.copyOf(cluster.fatalErrors));
     }
@@ -257,7 +262,10 @@ public class ClusterSnapshotTest {
     }
   }
 
-  /** Has a follower miss so much that it needs a snapshot, whose chunks are seen as they come. */
+  /**
+   * Restarts a follower so far behind that it needs a snapshot, and passes each incoming chunk to
+   * {@code onChunk}.
+   */
   private int startFarBehind(TestCluster cluster, int leader, Consumer<SnapshotChunkProto> onChunk)
       throws Exception {
     int follower = (leader + 1) % 3;
@@ -275,7 +283,10 @@ public class ClusterSnapshotTest {
     return follower;
   }
 
-  /** Parsed bytes are an array of the message's own, which is handed out here as it is. */
+  /**
+   * Flips a bit in place. The parsed message owns its byte array, which {@code unsafeWriteTo}
+   * exposes without a copy.
+   */
   private static void flipABit(FileChunkProto chunk) {
     try {
       UnsafeByteOperations.unsafeWriteTo(chunk.getData(), new BitFlip());
@@ -292,22 +303,22 @@ public class ClusterSnapshotTest {
 
     @Override
     public void writeLazy(ByteBuffer bytes) {
-      throw new AssertionError("not an array");
+      throw new AssertionError("expected a byte array");
     }
 
     @Override
     public void write(byte value) {
-      throw new AssertionError("a copy");
+      throw new AssertionError("expected the backing array, not a copy");
     }
 
     @Override
     public void write(byte[] bytes, int offset, int length) {
-      throw new AssertionError("a copy");
+      throw new AssertionError("expected the backing array, not a copy");
     }
 
     @Override
     public void write(ByteBuffer bytes) {
-      throw new AssertionError("a copy");
+      throw new AssertionError("expected the backing array, not a copy");
     }
   }
 
@@ -327,7 +338,10 @@ public class ClusterSnapshotTest {
     }
   }
 
-  /** Else it would apply the whole past by itself, and may never catch up with a busy leader. */
+  /**
+   * Otherwise the new member would replay the whole log, and might never catch up with a busy
+   * leader.
+   */
   @Test
   void newMemberGetsFreshSnapshotInsteadOfLongLog() throws Exception {
     try (TestCluster cluster = new TestCluster(directory, 1).startAll()) {
@@ -335,7 +349,10 @@ public class ClusterSnapshotTest {
       while (cluster.member(0).status().appliedIndex() < 2_100) {
         last = cluster.putSync(0, "k" + last % 10, "v");
       }
-      assertEquals(0, cluster.meterCount(0, "tidemark_snapshot_checkpoints"), "far too few bytes");
+      assertEquals(
+          0,
+          cluster.meterCount(0, "tidemark_snapshot_checkpoints"),
+          "too few bytes to trigger a snapshot");
       PeerInfo newMember = cluster.allocateMember(0xB0);
       ClusterMembershipTest.applyChange(
           cluster.member(0), ClusterMembershipTest.add(newMember, false));
@@ -343,7 +360,7 @@ public class ClusterSnapshotTest {
           "a checkpoint", () -> cluster.meterCount(0, "tidemark_snapshot_checkpoints") == 1);
       RaftMember joined = cluster.join(newMember, cluster.initialMembers());
       assertTrue(joined.awaitReady(Duration.ofSeconds(30)));
-      assertEquals("store-2", liveStore(cluster, 1), "the store came as files");
+      assertEquals("store-2", liveStore(cluster, 1), "the store was restored from a snapshot");
       assertEquals("v", cluster.read(1, "k1"));
       assertEquals(last + 1, cluster.putSync(1, "after", "a"));
       cluster.awaitRevision(0, last + 1);
@@ -353,7 +370,7 @@ public class ClusterSnapshotTest {
   }
 
   @Test
-  void aWholeClusterRestartsWhereItStopped() throws Exception {
+  void fullClusterRestartPreservesState() throws Exception {
     try (TestCluster cluster = new TestCluster(directory, 3, SMALL_LIMITS).startAll()) {
       ByteString value = ByteString.copyFrom(new byte[4 << 10]);
       for (int n = 0; n < 40; n++) {
@@ -371,7 +388,7 @@ public class ClusterSnapshotTest {
     }
   }
 
-  /** Neither a member that is gone for good nor writes that never pause keep old log on disk. */
+  /** Neither a member that is permanently down nor continuous writes may prevent log purging. */
   @Test
   void theLogStaysBounded() throws Exception {
     RaftLimits limits =
@@ -389,7 +406,9 @@ public class ClusterSnapshotTest {
         while (writes.applied() < STEADY_PUTS) {
           for (int member : alive) {
             largest = Math.max(largest, cluster.gauge(member, "tidemark_raft_log_bytes"));
-            assertTrue(snapshotCount(cluster, member) <= 3, "two, and one that is coming or going");
+            assertTrue(
+                snapshotCount(cluster, member) <= 3,
+                "at most two snapshots, plus one being published or pruned");
           }
           LockSupport.parkNanos(20_000_000);
         }
@@ -402,12 +421,12 @@ public class ClusterSnapshotTest {
         assertTrue(cluster.meterCount(member, "tidemark_snapshot_checkpoints") >= least);
         TestCluster.await("two snapshots", () -> snapshotCount(cluster, member) == 2);
       }
-      assertTrue(most <= bound, () -> most + " bytes of log, allowed are " + bound);
+      assertTrue(most <= bound, () -> most + " bytes of log exceed the limit of " + bound);
       assertEquals(List.of(), List.copyOf(cluster.fatalErrors));
     }
   }
 
-  /** What was flushed by an orderly stop isn't applied again, and restarts alone drop old log. */
+  /** A clean stop flushes the store, so nothing is replayed; restarts alone also purge the log. */
   @Test
   void restartsReplayNothingAndKeepTheLogBounded() throws Exception {
     try (TestCluster cluster = new TestCluster(directory, 1, SMALL_LIMITS).startAll()) {
@@ -422,7 +441,7 @@ public class ClusterSnapshotTest {
         assertEquals(applied, cluster.gauge(0, "tidemark_snapshot_index"));
         assertEquals(0, cluster.gauge(0, "tidemark_raft_replayed_entries"));
         TestCluster.await(
-            "a log of no more than two intervals",
+            "the log to shrink to two snapshot intervals",
             () -> cluster.gauge(0, "tidemark_raft_log_bytes") <= 2 * SMALL_LIMITS.snapshotBytes());
       }
       assertEquals(List.of(), List.copyOf(cluster.fatalErrors));

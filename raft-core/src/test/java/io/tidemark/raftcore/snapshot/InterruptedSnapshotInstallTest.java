@@ -20,35 +20,35 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A member that died in the middle of taking in a snapshot: its directory is put into every state
- * that it passes through, and each time a real member starts on it and catches up.
+ * Tests crash recovery during a snapshot install. The data directory is put into each intermediate
+ * state, and a real member must start from it and catch up.
  */
 class InterruptedSnapshotInstallTest {
-  /** How far an install got, in its order; each state contains those before it. */
+  /** The steps of an install, in order. Each state includes the earlier steps. */
   private enum Step {
-    /** Half of the files came, the last of them not whole. */
+    /** Half of the files were received, and they are incomplete. */
     HALF_RECEIVED,
-    /** All files came, into a directory of the transfer's own. */
+    /** All files were received into the transfer's temporary directory. */
     RECEIVED,
-    /** The directory of snapshots is moved aside, and there is none. */
+    /** The old snapshot directory was renamed, so there is no snapshot directory. */
     OLD_ASIDE,
-    /** What was received is the directory of snapshots now. */
+    /** The temporary directory was renamed to the snapshot directory. */
     RENAMED,
-    /** What was moved aside is deleted. */
+    /** The old snapshot directory was deleted. */
     OLD_DELETED,
-    /** The log before the snapshot is gone. */
+    /** The log before the snapshot was purged. */
     PURGED,
-    /** Half of the files are in the new store's directory. */
+    /** Half of the files were copied to the new store's directory. */
     HALF_COPIED,
-    /** All of them are. */
+    /** All files were copied to the new store's directory. */
     COPIED,
     /** The new store was opened. */
     OPENED,
-    /** The pointer to it is written, but not in place. */
+    /** {@code CURRENT.new} was written but not renamed yet. */
     POINTER_WRITTEN,
-    /** The new store is the live one. */
+    /** {@code CURRENT} names the new store. */
     SWAPPED,
-    /** The old one is deleted. */
+    /** The old store was deleted. */
     RETIRED
   }
 
@@ -64,7 +64,7 @@ class InterruptedSnapshotInstallTest {
       cluster.putSync(leader, "early", "e");
       cluster.awaitRevision(victim, 2);
       cluster.stop(victim);
-      cluster.start(victim); // leaves a snapshot of its own
+      cluster.start(victim); // the restart creates a local snapshot
       cluster.stop(victim);
       Path dataDir = cluster.directoryOf(victim);
       Path behind = directory.resolve("behind");

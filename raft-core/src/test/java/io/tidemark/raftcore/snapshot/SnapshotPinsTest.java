@@ -17,7 +17,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What followers that are sent a snapshot keep on a leader's disk, and for how long. */
+/**
+ * Tests which snapshots and log entries the leader retains for a follower that receives a snapshot,
+ * and for how long.
+ */
 class SnapshotPinsTest {
   private static final long MAX_PINNED_LOG_BYTES = 400L << 20;
 
@@ -38,13 +41,13 @@ class SnapshotPinsTest {
     assertEquals(8, pins.purgeableIndex(8, 10, 0));
     assertEquals(9, pins.purgeableIndex(30, 40, 0));
     follower.matchIndex = 10;
-    assertFalse(pins.isPinned(10), "it has arrived");
+    assertFalse(pins.isPinned(10), "the snapshot is installed");
     assertEquals(9, pins.purgeableIndex(30, 40, 0));
     follower.matchIndex = 25;
     assertEquals(24, pins.purgeableIndex(30, 40, 0));
     follower.matchIndex = 40;
     assertEquals(30, pins.purgeableIndex(30, 40, 0));
-    assertEquals(50, pins.purgeableIndex(50, 60, 0), "it is like everybody else now");
+    assertEquals(50, pins.purgeableIndex(50, 60, 0), "the pin was dropped");
   }
 
   @Test
@@ -52,7 +55,7 @@ class SnapshotPinsTest {
     follower.lastResponseTime = ago(2);
     pins.pin("a", snapshot(20), follower, ago(1));
     assertFalse(pins.isPinned(20));
-    assertFalse(pins.isPinned(10), "only the last transfer counts");
+    assertFalse(pins.isPinned(10), "only the latest transfer is pinned");
     assertEquals(30, pins.purgeableIndex(30, 40, 0));
   }
 
@@ -78,7 +81,7 @@ class SnapshotPinsTest {
     return Timestamp.currentTime().addTimeMs(-1000L * seconds);
   }
 
-  /** Three bytes. */
+  /** Creates a snapshot of three bytes. */
   private SnapshotInfo snapshot(long index) throws IOException {
     Path file = Files.writeString(directory.resolve("f" + index), "abc");
     return new FileListSnapshotInfo(List.of(new FileInfo(file, null)), TermIndex.valueOf(1, index));

@@ -11,7 +11,7 @@ import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What is counted of directories that others change. */
+/** Tests the size of a directory that is modified concurrently. */
 class SnapshotStorageTest {
   @TempDir Path directory;
 

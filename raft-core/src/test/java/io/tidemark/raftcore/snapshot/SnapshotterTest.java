@@ -22,7 +22,7 @@ import org.apache.ratis.statemachine.SnapshotInfo;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** When the log may go, without a cluster and without a store. */
+/** Tests up to which index the log is purged, without a cluster or a store. */
 class SnapshotterTest {
   private static final long NO_INDEX = RaftLog.INVALID_LOG_INDEX;
 
@@ -33,9 +33,9 @@ class SnapshotterTest {
   private final List<Purge> purges = new ArrayList<>();
 
   /**
-   * Log that was let go.
+   * A recorded purge.
    *
-   * @param latest index of the published snapshot at that moment
+   * @param latest the index of the latest snapshot at the time of the purge
    */
   private record Purge(long upTo, long latest) {}
 
@@ -48,7 +48,7 @@ class SnapshotterTest {
     assertEquals(List.of(new Purge(NO_INDEX, 10), new Purge(10, 20), new Purge(20, 30)), purges);
   }
 
-  /** Who stopped at entry 41 finds the rest in the log. */
+  /** A follower that stopped at entry 41 can still catch up from the log. */
   @Test
   void delayedSnapshotsRetainOneIntervalOfLog() throws IOException {
     Queue<Runnable> background = new ArrayDeque<>();

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Which store is the live one after a snapshot was received, without Ratis. */
+/** Tests which store is live after a snapshot was received, without Ratis. */
 class StoreDirectoryTest {
   @TempDir Path directory;
 

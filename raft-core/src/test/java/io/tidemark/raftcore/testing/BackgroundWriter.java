@@ -12,10 +12,12 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Puts through one member, so many at a time, each followed at once by the next, until stopped: the
- * member always has something to commit. A thread of its own submits. It submits slowly while the
- * newest checkpoint of some member is too long ago: how much is written while one is made would
- * depend on the machine otherwise, and with it the size of the log.
+ * Sends puts through one member at a fixed concurrency until it is stopped, so that the member
+ * always has entries to commit. Submits from its own thread.
+ *
+ * <p>The writer is throttled while any member's latest checkpoint is too old. Otherwise the amount
+ * written during a checkpoint, and therefore the size of the log, would depend on the speed of the
+ * machine.
  */
 public final class BackgroundWriter implements AutoCloseable {
   private static final long THROTTLE_NANOS = 10_000_000;
@@ -41,10 +43,11 @@ public final class BackgroundWriter implements AutoCloseable {
   }
 
   /**
-   * Starts them.
+   * Starts a writer.
    *
-   * @param members those that run; the first takes the puts
-   * @param maxPutsAhead puts since a member's newest checkpoint from which on they come slowly
+   * @param members the running members; the first receives the puts
+   * @param maxPutsAhead the number of puts since a member's latest checkpoint above which the
+   *     writer is throttled
    */
   public static BackgroundWriter start(
       TestCluster cluster,
@@ -86,17 +89,17 @@ public final class BackgroundWriter implements AutoCloseable {
     }
   }
 
-  /** How many were applied so far. */
+  /** Returns the number of puts applied so far. */
   public long applied() {
     return applied.get();
   }
 
-  /** Ends them and waits for the last ones. */
+  /** Stops submitting and waits for the puts in flight. */
   public void stop() throws InterruptedException {
     stopped = true;
     submitter.join();
     if (!permits.tryAcquire(concurrency, 30, TimeUnit.SECONDS)) {
-      throw new AssertionError("some writes never ended");
+      throw new AssertionError("timed out waiting for the puts in flight");
     }
     permits.release(concurrency);
   }

@@ -7,11 +7,11 @@ import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.server.storage.RaftStorage.StartupOption;
 import org.apache.ratis.util.SizeInBytes;
 
-/** Ratis's directory of a group, as a member finds it that was never started. */
+/** Creates freshly formatted Ratis storage, like that of a member that has never started. */
 public final class EmptyRaftStorage {
   private EmptyRaftStorage() {}
 
-  /** Makes one below {@code parent}. */
+  /** Creates the storage in a subdirectory of {@code parent}. */
   public static RaftStorage createIn(Path parent) throws IOException {
     RaftStorage storage =
         RaftStorage.newBuilder()

@@ -22,8 +22,8 @@ import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
 import org.apache.ratis.thirdparty.io.grpc.stub.StreamObserver;
 
 /**
- * A test that speaks to a real follower in the name of a founder that is down. Its entries change
- * nothing but the applied index. Each request has a stream of its own.
+ * Sends Raft messages to a real member on behalf of an initial member that is down. Its entries
+ * change only the applied index. Each request uses its own stream.
  */
 public final class FakeRaftPeer implements AutoCloseable {
   public static final long NO_INDEX = -1;
@@ -56,7 +56,7 @@ public final class FakeRaftPeer implements AutoCloseable {
         RatisNode.peerId(cluster.initialMembers().get(memberIndex).id()));
   }
 
-  /** Sends entries of its term. */
+  /** Sends the entries {@code first} to {@code last} in this peer's term. */
   public CompletableFuture<AppendEntriesReplyProto> append(
       long previousTerm, long first, long last) {
     return send(request(previousTerm, first, last));
@@ -72,18 +72,18 @@ public final class FakeRaftPeer implements AutoCloseable {
     return await(observer.reply());
   }
 
-  /** Whether the follower has this leader's entry, on the disk or not. */
+  /** Returns whether the follower has this leader's entry at {@code index}, fsynced or not. */
   public boolean hasEntry(long index) {
     return await(append(term, index + 1, index)).getResult()
         == AppendEntriesReplyProto.AppendResult.SUCCESS;
   }
 
-  /** The answer to one entry that comes again. */
+  /** Retransmits one entry and returns the response. */
   public AppendEntriesReplyProto resend(long index) {
     return await(append(term, index, index));
   }
 
-  /** The answer to a heartbeat that names an entry as committed. */
+  /** Sends a heartbeat with {@code index} as the commit index and returns the response. */
   public AppendEntriesReplyProto commit(long index) {
     return await(send(request(term, index + 1, index).setLeaderCommit(index)));
   }
@@ -119,12 +119,12 @@ public final class FakeRaftPeer implements AutoCloseable {
     return observer.reply();
   }
 
-  /** Asks as a candidate whose log ends there. */
+  /** Requests a vote as a candidate whose log ends at the given term and index. */
   public CompletableFuture<RequestVoteReplyProto> requestVote(long lastTerm, long lastIndex) {
     return requestVote(lastTerm, lastIndex, false);
   }
 
-  /** Whether the follower grants a pre-vote to a candidate whose log is up to date. */
+  /** Returns whether the follower grants a pre-vote to a candidate whose log is up to date. */
   public boolean grantsPreVote() {
     return requestVote(term, 1L << 40, true).join().getServerReply().getSuccess();
   }
@@ -150,7 +150,7 @@ public final class FakeRaftPeer implements AutoCloseable {
         new ReplyObserver<>(new CompletableFuture<>());
     InstallSnapshotRequestProto.Builder request =
         InstallSnapshotRequestProto.newBuilder().setServerRequest(header).setLeaderTerm(term);
-    request.getSnapshotChunkBuilder().setRequestId("spoken");
+    request.getSnapshotChunkBuilder().setRequestId("fake-transfer");
     stub().installSnapshot(observer).onNext(request.build());
     return observer.reply();
   }
@@ -164,9 +164,10 @@ public final class FakeRaftPeer implements AutoCloseable {
     channel.shutdownNow();
   }
 
-  private record ReplyObserver<A>(CompletableFuture<A> reply) implements StreamObserver<A> {
+  private record ReplyObserver<RespT>(CompletableFuture<RespT> reply)
+      implements StreamObserver<RespT> {
     @Override
-    public void onNext(A value) {
+    public void onNext(RespT value) {
       reply.complete(value);
     }
 
@@ -177,7 +178,7 @@ public final class FakeRaftPeer implements AutoCloseable {
 
     @Override
     public void onCompleted() {
-      onError(new IllegalStateException("no answer"));
+      onError(new IllegalStateException("the stream completed without a response"));
     }
   }
 }

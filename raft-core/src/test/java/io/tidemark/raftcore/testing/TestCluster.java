@@ -51,7 +51,7 @@ import java.util.stream.Stream;
 import org.apache.ratis.util.CodeInjectionForTesting;
 import org.jspecify.annotations.Nullable;
 
-/** Members of one cluster in this JVM, on real sockets and disks. */
+/** A cluster of real members in this JVM, using real sockets and disks. */
 public final class TestCluster implements AutoCloseable {
   public static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(1);
   private static final Duration SLOW_APPLY_THRESHOLD = Duration.ofMillis(100);
@@ -114,7 +114,7 @@ public final class TestCluster implements AutoCloseable {
         (local, remote, args) -> {
           if (remote != null && blockedLinks.contains(remote + ">" + local)) {
             droppedMessages.incrementAndGet();
-            throw new IllegalStateException("cut off");
+            throw new IllegalStateException("simulated network partition");
           }
           return false;
         };
@@ -140,12 +140,12 @@ public final class TestCluster implements AutoCloseable {
     return start(i, initialMemberConfig(i));
   }
 
-  /** Starts a founder that makes itself a cluster of one. */
+  /** Starts an initial member with {@code --force-new-cluster}. */
   public RaftMember forceNewCluster(int i) throws IOException {
     return start(i, ForceNewCluster.apply(initialMemberConfig(i)).orElseThrow());
   }
 
-  /** As a founder's flags have it. */
+  /** Returns the configuration that the flags of an initial member would produce. */
   public RaftMemberConfig initialMemberConfig(int i) {
     return config(initialMembers.get(i), initialMembers);
   }
@@ -182,7 +182,7 @@ public final class TestCluster implements AutoCloseable {
     return member;
   }
 
-  /** A place for one more member; nothing knows of it yet. */
+  /** Reserves an index and a port for a new member, without adding it to the cluster. */
   public PeerInfo allocateMember(long id) {
     int port = FreePorts.take();
     members.add(null);
@@ -193,7 +193,10 @@ public final class TestCluster implements AutoCloseable {
     return newMember;
   }
 
-  /** Starts a newcomer as its flags would have it, among these. */
+  /**
+   * Starts a new member that joins the cluster, with {@code others} and itself as {@code
+   * --initial-cluster}.
+   */
   public RaftMember join(PeerInfo newMember, List<PeerInfo> others) throws IOException {
     List<PeerInfo> initialCluster = new ArrayList<>(others);
     initialCluster.add(newMember);
@@ -228,8 +231,8 @@ public final class TestCluster implements AutoCloseable {
     }
 
     @Override
-    public void onFatalError(String name, String what, Throwable cause) {
-      fatalErrors.add(name + " " + what + ": " + cause);
+    public void onFatalError(String name, String operation, Throwable cause) {
+      fatalErrors.add(name + " " + operation + ": " + cause);
     }
 
     @Override
@@ -245,7 +248,7 @@ public final class TestCluster implements AutoCloseable {
     }
   }
 
-  /** As after a kill: the log has what the store hasn't. */
+  /** Stops a member as if it were killed: its log has entries that its store has not flushed. */
   public void abort(int i) {
     RaftMember member = members.set(i, null);
     if (member != null) {
@@ -261,28 +264,28 @@ public final class TestCluster implements AutoCloseable {
     return member;
   }
 
-  /** A gauge of a member's newest run. */
+  /** Returns the value of a gauge from the member's latest run. */
   public long gauge(int i, String name) {
     Gauge<?> gauge = Objects.requireNonNull(metrics.get(i).getGauges().get(name), name);
     return ((Number) Objects.requireNonNull(gauge.getValue(), name)).longValue();
   }
 
-  /** The same of one that isn't always there. */
+  /** Returns the value of a gauge, or {@code absent} if the gauge is not registered. */
   public long gaugeOr(int i, String name, long absent) {
     return metrics.get(i).getGauges().containsKey(name) ? gauge(i, name) : absent;
   }
 
-  /** How often a timer of a member's newest run has measured. */
+  /** Returns the count of a timer from the member's latest run. */
   public long timerCount(int i, String name) {
     return metrics.get(i).timer(name).getCount();
   }
 
-  /** A meter of a member's newest run. */
+  /** Returns the count of a meter from the member's latest run. */
   public long meterCount(int i, String name) {
     return metrics.get(i).meter(name).getCount();
   }
 
-  /** A counter of a member's newest run. */
+  /** Returns the value of a counter from the member's latest run. */
   public long counter(int i, String name) {
     return Objects.requireNonNull(metrics.get(i).getCounters().get(name), name).getCount();
   }
@@ -302,7 +305,10 @@ public final class TestCluster implements AutoCloseable {
     return alive;
   }
 
-  /** The member that leads according to itself, other than {@code excluded}. */
+  /**
+   * Waits until a member other than {@code excluded} considers itself the leader, and returns its
+   * index.
+   */
   public int awaitLeader(int excluded) {
     int[] found = {-1};
     await(
@@ -323,7 +329,7 @@ public final class TestCluster implements AutoCloseable {
     return found[0];
   }
 
-  /** Cuts a member off from all others, both ways. */
+  /** Partitions a member from all others, in both directions. */
   public void isolate(int i) {
     String self = Long.toHexString(initialMembers.get(i).id());
     for (PeerInfo other : initialMembers) {
@@ -335,7 +341,10 @@ public final class TestCluster implements AutoCloseable {
     }
   }
 
-  /** A newcomer hears nothing of what founders send, though it answers what they ask. */
+  /**
+   * Drops the Raft messages from the initial members to a new member. Tidemark's own peer RPCs
+   * still get through.
+   */
   public void blockInbound(long newMember) {
     initialMembers.forEach(
         initialMember ->
@@ -343,7 +352,7 @@ public final class TestCluster implements AutoCloseable {
                 Long.toHexString(initialMember.id()) + ">" + Long.toHexString(newMember)));
   }
 
-  /** How many messages didn't get through cuts so far. */
+  /** Returns the number of messages that partitions have dropped so far. */
   public int droppedMessages() {
     return droppedMessages.get();
   }
@@ -358,7 +367,7 @@ public final class TestCluster implements AutoCloseable {
     return member(i).propose(new Command.Put(request));
   }
 
-  /** Puts and returns the revision; fails the test if the put isn't applied. */
+  /** Puts a key and returns the revision. Fails the test if the put is not applied. */
   public long putSync(int i, String key, String value) throws Exception {
     return revision(put(i, key, ByteString.copyFromUtf8(value)).get(20, TimeUnit.SECONDS));
   }
@@ -380,15 +389,17 @@ public final class TestCluster implements AutoCloseable {
   }
 
   /**
-   * An index that covers all that any member has answered. The leader's status won't do: a follower
-   * may apply an entry, and answer for it, first.
+   * Returns an index that covers every write that any member has acknowledged. The leader's applied
+   * index is not enough, because a follower may apply and acknowledge an entry first.
    */
   public long committedIndex(int i) throws Exception {
     assertInstanceOf(ReadBarrierResult.Passed.class, readBarrier(i));
     return member(i).status().appliedIndex();
   }
 
-  /** A linearizable read, or null if the barrier failed or the key isn't there. */
+  /**
+   * Performs a linearizable read. Returns null if the read barrier fails or the key does not exist.
+   */
   public @Nullable String read(int i, String key) throws Exception {
     return readBarrier(i) instanceof ReadBarrierResult.Passed ? readSerializable(i, key) : null;
   }
@@ -400,7 +411,10 @@ public final class TestCluster implements AutoCloseable {
     }
   }
 
-  /** What a member's store holds, whatever of its history it still has on disk. */
+  /**
+   * Returns the hash of a member's store, independent of how far physical compaction has
+   * progressed.
+   */
   public KvHash kvHash(int i) {
     try (ReadView view = member(i).view()) {
       KvHash hash = view.hash(0);
@@ -412,12 +426,15 @@ public final class TestCluster implements AutoCloseable {
     await("revision " + revision, () -> member(i).revision() >= revision);
   }
 
-  /** Ratis takes up to 12 s to notice that who was sent a snapshot is another process now. */
-  public static void await(String what, BooleanSupplier condition) {
+  /**
+   * Waits up to 60 s for a condition. The timeout is long because a leader takes up to 12 s to
+   * notice that the receiver of a snapshot has restarted.
+   */
+  public static void await(String description, BooleanSupplier condition) {
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
     while (!condition.getAsBoolean()) {
       if (System.nanoTime() - deadline > 0) {
-        throw new AssertionError("waited in vain for " + what);
+        throw new AssertionError("timed out waiting for " + description);
       }
       LockSupport.parkNanos(5_000_000);
     }

@@ -15,34 +15,45 @@ import org.apache.ratis.server.RaftServerConfigKeys;
 import org.apache.ratis.util.SizeInBytes;
 import org.apache.ratis.util.TimeDuration;
 
-/** Ratis's settings for a member. Why each is set stands in {@code docs/ratis.md}. */
+/** Builds the Ratis properties of a member. {@code docs/ratis.md} gives the reason for each. */
 public final class RatisProperties {
   private static final long MIB = 1 << 20;
 
-  /** A cluster may grow; this bounds bytes on their way, so what no cluster exceeds will do. */
+  /**
+   * The cluster size assumed for the limit on pending write bytes. It is a fixed upper bound,
+   * because the cluster may grow after the limit is set.
+   */
   private static final int MAX_CLUSTER_SIZE = 7;
 
   /**
-   * The largest log record: an entry plus Ratis's ids and term. Ratis calls it the appender's byte
-   * limit. A leader that is given a larger one steps down, and the log reader rejects it.
+   * The maximum size of a log record: an entry plus Ratis's IDs and term. Ratis calls it the
+   * appender's buffer byte limit. A larger record makes the leader step down, and the log reader
+   * rejects it.
    */
   public static final int MAX_RECORD_BYTES = RaftLimits.MAX_ENTRY_BYTES + 1024;
 
-  /** The largest gRPC message between members. Ratis requires 1 MiB more than a record. */
+  /**
+   * The maximum size of a gRPC message between members. Ratis requires at least 1 MiB more than a
+   * record.
+   */
   public static final int MAX_MESSAGE_BYTES = MAX_RECORD_BYTES + (2 << 20);
 
-  /** With a window below the size of an entry, each one would take round trips of its own. */
+  /**
+   * The HTTP/2 flow control window. An entry larger than the window needs additional round trips.
+   */
   public static final int FLOW_CONTROL_WINDOW_BYTES = 4 << 20;
 
   private RatisProperties() {}
 
   /**
-   * The settings.
+   * Returns the properties for a member.
    *
-   * @param soleVoter whether there is no other voter to wait for at the start
+   * @param soleVoter whether the member is the only voter at startup, which shortens its first
+   *     election timeout
    */
   public static RaftProperties of(RaftMemberConfig config, Path storageDir, boolean soleVoter) {
-    // As text, Ratis would split the path at commas and expand ${...} in it.
+    // Override the getter: in a string property, Ratis would split the path at commas and expand
+    // ${...}.
     RaftProperties p =
         new RaftProperties() {
           @Override
@@ -61,12 +72,13 @@ public final class RatisProperties {
   }
 
   /**
-   * The upper end of Ratis's randomized timeout, for an election timeout T.
+   * Returns the upper bound of Ratis's randomized election timeout, 1.5 T for an election timeout
+   * T.
    *
-   * <p>An etcd follower campaigns T to 2 T after the last heartbeat. Ratis doesn't restart its
-   * timer at a heartbeat: it sleeps for a randomized timeout and campaigns only if it heard nothing
-   * during the whole sleep, which adds half a timeout on average. With T to 1.5 T it never
-   * campaigns before T, mostly before 2 T, and always before 3 T.
+   * <p>An etcd follower campaigns T to 2 T after the last heartbeat. Ratis does not restart its
+   * timer on a heartbeat: it sleeps for a randomized timeout and campaigns only if no message
+   * arrived during the whole sleep, which adds half a timeout on average. With a range of T to 1.5
+   * T, a follower never campaigns before T, usually before 2 T, and always before 3 T.
    */
   public static Duration randomizedTimeoutMax(Duration electionTimeout) {
     return electionTimeout.multipliedBy(3).dividedBy(2);
@@ -78,7 +90,8 @@ public final class RatisProperties {
     RaftServerConfigKeys.Rpc.setTimeoutMin(p, millis(timeout));
     RaftServerConfigKeys.Rpc.setTimeoutMax(
         p, millis(randomizedTimeoutMax(electionTimeout).toMillis()));
-    // As etcd's --initial-election-tick-advance. Pre-vote protects a leader that exists already.
+    // Shorten the first timeout, like etcd's --initial-election-tick-advance. Pre-vote protects an
+    // existing leader.
     long firstTimeout = Math.max(2, soleVoter ? timeout / 10 : timeout);
     RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMin(p, millis(firstTimeout / 2));
     RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMax(p, millis(firstTimeout));
@@ -95,7 +108,8 @@ public final class RatisProperties {
     RaftServerConfigKeys.Log.setPreallocatedSize(p, size(limits.preallocatedBytes()));
     RaftServerConfigKeys.Log.setSegmentCacheNumMax(p, 2);
     RaftServerConfigKeys.Log.setSegmentCacheSizeMax(p, size(32 * MIB));
-    // Allocated at start, so no larger than Ratis requires: a record, its length and its checksum.
+    // The buffer is allocated at startup, so use Ratis's minimum: one record with length and
+    // checksum.
     RaftServerConfigKeys.Log.setWriteBufferSize(p, size(MAX_RECORD_BYTES + 8));
     RaftServerConfigKeys.Log.setQueueByteLimit(p, size(64 * MIB));
     RaftServerConfigKeys.Log.setPurgeUptoSnapshotIndex(p, true);
@@ -135,15 +149,15 @@ public final class RatisProperties {
             : HostPort.of(config.listenPeerUrls().get(0));
     GrpcConfigKeys.Server.setHost(p, peerAddress.host());
     GrpcConfigKeys.Server.setPort(p, peerAddress.port());
-    // Only "not the peer port" matters: PeerServer replaces what would listen there.
+    // These ports only have to differ from the peer port: PeerServer replaces both servers.
     GrpcConfigKeys.Admin.setHost(p, "127.0.0.1");
     GrpcConfigKeys.Admin.setPort(p, peerAddress.port() == 1 ? 3 : 1);
     GrpcConfigKeys.Client.setHost(p, "127.0.0.1");
     GrpcConfigKeys.Client.setPort(p, peerAddress.port() == 2 ? 3 : 2);
     GrpcConfigKeys.setFlowControlWindow(p, size(FLOW_CONTROL_WINDOW_BYTES));
     GrpcConfigKeys.setMessageSizeMax(p, size(MAX_MESSAGE_BYTES));
-    // 0: PeerServer brings event loops of its own, and clients share gRPC's. Ratis would wait 2 s
-    // for each of its own groups when it closes.
+    // Size 0 disables Ratis's own event loop groups, each of which would delay shutdown by 2 s.
+    // PeerServer provides the server's event loop, and clients use gRPC's shared one.
     GrpcConfigKeys.Server.setBossGroupSize(p, 0);
     GrpcConfigKeys.Server.setWorkerGroupSize(p, 0);
     GrpcConfigKeys.Client.setWorkerGroupSize(p, 0);

@@ -13,7 +13,10 @@ import org.apache.ratis.server.leader.FollowerInfo;
 import org.apache.ratis.server.leader.LeaderState;
 import org.apache.ratis.server.leader.LogAppender;
 
-/** Makes log appenders whose replies {@link LogAppenderRegistry} also sees. */
+/**
+ * A Ratis gRPC factory that creates an {@link InlineLogAppender} for each follower and registers it
+ * with the {@link LogAppenderRegistry}.
+ */
 public final class TidemarkRpcFactory extends GrpcFactory {
   public static final String APPENDERS_KEY = "tidemark.leader.appenders";
   public static final String SNAPSHOT_PINS_KEY = "tidemark.snapshot.deliveries";

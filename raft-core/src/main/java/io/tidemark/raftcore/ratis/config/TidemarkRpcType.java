@@ -5,11 +5,11 @@ import org.apache.ratis.rpc.RpcFactory;
 import org.apache.ratis.rpc.RpcType;
 
 /**
- * Ratis's gRPC transport with our appender hook. Ratis makes it from its class name, so it is
- * public and has a public constructor.
+ * The Ratis RPC type that plugs in {@link TidemarkRpcFactory}. Ratis instantiates it by class name,
+ * so the class and its constructor must be public.
  */
 public final class TidemarkRpcType implements RpcType {
-  /** Called by Ratis. */
+  /** Called by Ratis through reflection. */
   public TidemarkRpcType() {}
 
   @Override

@@ -3,16 +3,21 @@ package io.tidemark.raftcore.ratis.election;
 import java.time.Duration;
 
 /**
- * Tells a leader when to step down for want of a majority: after one and a half election timeouts
- * of silence. etcd takes between one and two.
+ * Decides when the leader runs its CheckQuorum test.
  *
- * <p>Asked once in each heartbeat interval. Thread: timer. Times are of {@link System#nanoTime}.
+ * <p>A partitioned Ratis leader does not step down while client writes keep its event queue busy,
+ * so {@link LeadershipTransferManager} makes it step down after 1.5 election timeouts without
+ * responses from a quorum. etcd takes between one and two. This class suspends the test while
+ * followers have had no chance to respond: at the start of a term and after a process pause.
+ *
+ * <p>Confined to the timer thread, which calls it once per heartbeat interval. Times are {@link
+ * System#nanoTime} values.
  */
 final class CheckQuorumTimer {
   private final Duration timeout;
   private final long heartbeatNanos;
 
-  /** Time for answers to come in; at least two heartbeat intervals. */
+  /** The time allowed for responses to arrive; at least two heartbeat intervals. */
   private final long graceNanos;
 
   private long leaderTerm = -1;
@@ -25,31 +30,31 @@ final class CheckQuorumTimer {
     this.graceNanos = electionTimeout.toNanos() / 2;
   }
 
-  /** Who hasn't answered for so long doesn't count. */
+  /** Returns how long a follower counts as active after its last response. */
   Duration timeout() {
     return timeout;
   }
 
   /**
-   * Whether silence means anything at this look.
+   * Returns whether to check the quorum on this tick; false during a grace period.
    *
-   * @param term that this member leads
+   * @param term the term in which this member is the leader
    */
   boolean shouldCheck(long now, long term) {
     boolean wasPaused = now - lastTickNanos > heartbeatNanos + graceNanos;
     lastTickNanos = now;
     if (term != leaderTerm) {
-      // A fresh leadership: its lines to the followers may not even exist yet.
+      // A new leader may not have opened its streams to the followers yet.
       leaderTerm = term;
       graceEndNanos = now + timeout.toNanos();
     }
     if (wasPaused && now + graceNanos - graceEndNanos > 0) {
-      graceEndNanos = now + graceNanos; // nobody was asked meanwhile
+      graceEndNanos = now + graceNanos; // no heartbeats were sent during the pause
     }
     return now - graceEndNanos >= 0;
   }
 
-  /** Stepping down has begun, which takes a moment. */
+  /** Starts a grace period, because the step-down is asynchronous. */
   void onQuorumLost(long now) {
     graceEndNanos = now + graceNanos;
   }

@@ -25,11 +25,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * How this member gives its leadership away: to a member that is named, to the most advanced one
- * when it stops or its disk stalls. A leader that has lost its quorum steps down.
+ * Transfers leadership on request (MoveLeader), before shutdown, and when the leader's disk stalls;
+ * in the last two cases to the most up-to-date voter. Also makes a leader step down when it has
+ * lost its quorum (CheckQuorum).
  *
- * <p>Thread-safe but {@link #checkQuorum} and {@link #checkLogStall}. Nothing blocks but {@link
- * #transferBeforeShutdown}.
+ * <p>Thread-safe, except for {@link #checkQuorum} and {@link #checkLogStall}. Only {@link
+ * #transferBeforeShutdown} blocks.
  */
 public final class LeadershipTransferManager {
   private static final Logger LOG = LoggerFactory.getLogger(LeadershipTransferManager.class);
@@ -46,7 +47,10 @@ public final class LeadershipTransferManager {
   private final CheckQuorumTimer quorumTimer;
   private final LogStallDetector stallDetector;
 
-  /** Ratis refuses another one while one is under way, which must not be mistaken for that. */
+  /**
+   * Set while a transfer is in progress. Ratis would reject a second transfer, and the cleanup
+   * after that failure would clear the first.
+   */
   private final AtomicBoolean transferring = new AtomicBoolean();
 
   /** The last term in which this member stepped down for lack of a quorum. Written by the timer. */
@@ -71,8 +75,8 @@ public final class LeadershipTransferManager {
   }
 
   /**
-   * Steps down if no majority has answered for too long, nor within what the entries on their way
-   * to them need. To be called each heartbeat interval. Doesn't block. Thread: timer.
+   * Steps down if a quorum has not responded within the timeout, which is extended for followers
+   * with entries in flight. Called on the timer thread once per heartbeat interval. Does not block.
    */
   public void checkQuorum() {
     long now = System.nanoTime();
@@ -92,14 +96,17 @@ public final class LeadershipTransferManager {
     var unused = submitTransfer(null, STEP_DOWN_TIMEOUT);
   }
 
-  /** Whether this member led the current term until {@link #checkQuorum} made it step down. */
+  /**
+   * Returns whether this member was the leader of the current term until {@link #checkQuorum} made
+   * it step down.
+   */
   public boolean lostQuorumInCurrentTerm() {
     return quorumLostTerm == leadership.term();
   }
 
   /**
-   * Transfers the leadership if this member's disk has held up commits for an election timeout. To
-   * be called each heartbeat interval. Doesn't block. Thread: timer.
+   * Transfers leadership if this member's disk has blocked commits for an election timeout. Called
+   * on the timer thread once per heartbeat interval. Does not block.
    */
   public void checkLogStall() {
     boolean isLeader = leadership.isLeader();
@@ -115,7 +122,10 @@ public final class LeadershipTransferManager {
     }
   }
 
-  /** Ratis rejects a transfer during a membership change, which a stalled leader cannot finish. */
+  /**
+   * Steps down if the transfer fails. Ratis rejects a transfer during a membership change, which a
+   * stalled leader cannot finish.
+   */
   private void transferOrStepDown(String transferee) {
     Futures.logFailure(
         transferLeadership(transferee, electionTimeout)
@@ -146,8 +156,8 @@ public final class LeadershipTransferManager {
   }
 
   /**
-   * If this member leads others, makes the most advanced of them lead. Blocks for the budget at
-   * most.
+   * Transfers leadership to the most up-to-date voter, if this member is the leader and there is
+   * another voter. Blocks for at most {@code timeout}.
    */
   public void transferBeforeShutdown(Duration timeout) {
     if (!leadership.isLeader()) {
@@ -157,7 +167,7 @@ public final class LeadershipTransferManager {
     if (transferee.isEmpty()) {
       return;
     }
-    transferring.set(true); // the last one: this member stops
+    transferring.set(true); // never cleared, because the member is stopping
     try {
       transferAndLog(transferee.get(), timeout).get(timeout.toMillis(), TimeUnit.MILLISECONDS);
     } catch (ExecutionException | TimeoutException e) {
@@ -171,12 +181,13 @@ public final class LeadershipTransferManager {
   }
 
   /**
-   * Makes another voter lead, if this member leads now. Never completes exceptionally. One at a
-   * time: who asks meanwhile only waits whether his member leads then.
+   * Transfers leadership to another voter. If a transfer is already in progress, only waits to see
+   * whether {@code target} becomes the leader. The future never completes exceptionally.
    *
-   * <p>Ratis refuses every write until the other one leads or the time is up. So who is silent
-   * isn't even asked, and writes wait for nobody longer than an election timeout, as in etcd. Who
-   * takes over later than that, but before {@code timeout}, still has.
+   * <p>Ratis rejects all writes until the transferee is elected or the transfer times out.
+   * Therefore a transfer to an unresponsive member fails immediately, and, as in etcd, a transfer
+   * is aborted after one election timeout. The result is still {@code DONE} if the target becomes
+   * the leader after that but within {@code timeout}.
    */
   public CompletableFuture<LeadershipTransferResult> transferLeadership(
       String target, Duration timeout) {
@@ -214,7 +225,7 @@ public final class LeadershipTransferManager {
                     : pollForLeader(RaftPeerId.valueOf(target), deadline));
   }
 
-  /** Whether it leads before the deadline after all. */
+  /** Polls until the target is the leader or the deadline has passed. */
   private CompletableFuture<LeadershipTransferResult> pollForLeader(
       RaftPeerId target, long deadline) {
     if (target.equals(division.getInfo().getLeaderId())) {

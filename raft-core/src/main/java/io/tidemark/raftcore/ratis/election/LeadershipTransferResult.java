@@ -1,13 +1,13 @@
 package io.tidemark.raftcore.ratis.election;
 
-/** How a request to move the leadership ended. */
+/** The result of a leadership transfer. */
 public enum LeadershipTransferResult {
-  /** The wanted member leads, or has led for a moment. */
+  /** The transferee became the leader; it may have lost leadership again since. */
   DONE,
-  /** Only the leader can give its place away. */
+  /** This member is not the leader. */
   NOT_LEADING,
-  /** The wanted member is unknown or has no vote. */
+  /** The transferee is unknown or is a learner. */
   NO_SUCH_VOTER,
-  /** The wanted member didn't take over in time; it may still do so. */
+  /** The transferee did not become the leader in time; it may still do so. */
   TIMED_OUT
 }

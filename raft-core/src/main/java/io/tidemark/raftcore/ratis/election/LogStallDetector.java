@@ -3,14 +3,15 @@ package io.tidemark.raftcore.ratis.election;
 import java.time.Duration;
 
 /**
- * Detects that the leader's disk alone holds up the cluster.
+ * Detects that a stalled disk on the leader is blocking the cluster.
  *
- * <p>Ratis commits no entry before the leader has fsynced it, and sends heartbeats independently of
- * the disk, so such a leader would block all writes and never be replaced. etcd's leader sends
- * heartbeats from the loop that writes its WAL, and is replaced after an election timeout (etcd
- * issue 15247).
+ * <p>Ratis commits an entry only after the leader has fsynced it, but sends heartbeats
+ * independently of the disk. A leader with a stalled disk would therefore block all writes and
+ * never be replaced. This class detects the stall so that the leader can transfer leadership.
+ * etcd's leader sends heartbeats from the loop that writes its WAL, and is replaced after an
+ * election timeout (etcd issue 15247).
  *
- * <p>Thread: timer.
+ * <p>Confined to the timer thread.
  */
 final class LogStallDetector {
   private static final long NOT_BEHIND = Long.MIN_VALUE;
@@ -24,13 +25,13 @@ final class LogStallDetector {
   }
 
   /**
-   * Whether the leader has been behind, without progress, for the timeout. After {@code true} the
-   * timeout starts again.
+   * Returns whether the leader has been behind, without progress, for the timeout. Returning true
+   * restarts the timeout.
    *
-   * @param now of {@link System#nanoTime}
-   * @param flushIndex up to which the leader has fsynced its log
-   * @param behind whether a quorum without the leader has fsynced more. If the followers' disks are
-   *     as slow, another leader would not help.
+   * @param now a {@link System#nanoTime} value
+   * @param flushIndex the last index that the leader has fsynced
+   * @param behind whether a quorum that excludes the leader has fsynced more; if the followers'
+   *     disks are equally slow, another leader would not help
    */
   boolean checkStalled(long now, long flushIndex, boolean behind) {
     if (!behind || flushIndex != behindAtIndex) {

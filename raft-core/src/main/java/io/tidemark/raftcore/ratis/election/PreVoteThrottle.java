@@ -21,10 +21,10 @@ import org.jspecify.annotations.Nullable;
  * Keeps a peer that sends PreVote requests continuously from suppressing this member's elections.
  *
  * <p>Ratis resets its election timer after each pre-vote that it grants (etcd does so only after a
- * real vote). A member that can send but not receive requests pre-votes forever, so the other
- * members never campaign. After granting a candidate two pre-votes in one term, this interceptor
- * therefore aborts its requests for twice the maximum randomized election timeout, which is long
- * enough for this member to campaign.
+ * real vote). A member that can send but not receive keeps requesting pre-votes, so the other
+ * members never campaign and the cluster has no leader. After granting a candidate two pre-votes in
+ * one term, this interceptor therefore aborts its requests for twice the maximum randomized
+ * election timeout, which is long enough for this member to campaign.
  *
  * <p>Thread-safe; the state is guarded by this object's lock.
  */
@@ -42,7 +42,7 @@ public final class PreVoteThrottle implements ServerInterceptor {
   @GuardedBy("this")
   private final Map<String, Grants> grants = new HashMap<>();
 
-  /** What a candidate was granted in its latest term. */
+  /** The pre-votes granted to a candidate in its latest term. */
   private record Grants(long term, int count, long lastNanos) {}
 
   public PreVoteThrottle(Duration electionTimeout) {
@@ -51,9 +51,9 @@ public final class PreVoteThrottle implements ServerInterceptor {
   }
 
   /**
-   * Whether a candidate gets no answer now.
+   * Returns whether to abort the candidate's PreVote request.
    *
-   * @param now on the clock of {@link System#nanoTime}
+   * @param now a {@link System#nanoTime} value
    */
   synchronized boolean isThrottled(String candidate, long term, long now) {
     Grants previous = grants.get(candidate);

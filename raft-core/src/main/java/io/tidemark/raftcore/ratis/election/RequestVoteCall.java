@@ -5,19 +5,23 @@ import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
 import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import org.apache.ratis.thirdparty.io.grpc.ServerCall;
 
-/** A request for a vote or a pre-vote, for interceptors that have to know when it is granted. */
-final class RequestVoteCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
+/**
+ * Wraps a RequestVote call to run a callback before a response that grants a vote or pre-vote is
+ * sent.
+ */
+final class RequestVoteCall<ReqT, RespT> extends SimpleForwardingServerCall<ReqT, RespT> {
   private static final String REQUEST_VOTE =
       RaftServerProtocolServiceGrpc.getRequestVoteMethod().getFullMethodName();
 
   private final Runnable beforeGrant;
 
   /**
-   * Around a call of which {@link #isRequestVote} holds.
+   * Wraps a call for which {@link #isRequestVote} is true.
    *
-   * @param beforeGrant runs on the thread that answers, which may be another than the call's
+   * @param beforeGrant runs on the thread that sends the response, which may differ from the thread
+   *     that received the request
    */
-  RequestVoteCall(ServerCall<Q, A> call, Runnable beforeGrant) {
+  RequestVoteCall(ServerCall<ReqT, RespT> call, Runnable beforeGrant) {
     super(call);
     this.beforeGrant = beforeGrant;
   }
@@ -27,7 +31,7 @@ final class RequestVoteCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
   }
 
   @Override
-  public void sendMessage(A message) {
+  public void sendMessage(RespT message) {
     if (message instanceof RequestVoteReplyProto reply && reply.getServerReply().getSuccess()) {
       beforeGrant.run();
     }

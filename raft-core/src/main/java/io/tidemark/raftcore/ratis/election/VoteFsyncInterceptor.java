@@ -11,29 +11,31 @@ import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
 import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
 
 /**
- * Has term and vote outlast a loss of power before anybody relies on them.
+ * Makes the term and vote durable before a vote is granted.
  *
- * <p>Ratis syncs a new file with them, but not its renaming: the old one may be back afterwards,
- * and the member vote twice in a term. Thread-safe.
+ * <p>Ratis writes the term and vote to a new file, fsyncs it and renames it, but does not fsync the
+ * directory. After a power failure the old file may reappear, and the member could vote twice in a
+ * term. This interceptor fsyncs the directory before it sends a response that grants a vote.
+ * Thread-safe.
  *
- * @param directory where that file is
+ * @param directory the directory of Ratis's {@code raft-meta} file
  */
 public record VoteFsyncInterceptor(Path directory, RaftEventListener events)
     implements ServerInterceptor {
-  /** Blocks on the disk. A failure is a fault, and is thrown. */
+  /** Fsyncs the directory. A failure is reported as a fatal error and thrown. */
   public void fsync() {
     try {
       DurableFiles.fsyncDirectory(directory);
     } catch (IOException e) {
-      events.onFatalError("keeping term and vote", e);
+      events.onFatalError("persisting the term and vote", e);
       throw new UncheckedIOException(e);
     }
   }
 
   @Override
-  public <Q, A> ServerCall.Listener<Q> interceptCall(
-      ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
-    // A pre-vote has changed nothing, and then syncing costs little.
+  public <ReqT, RespT> ServerCall.Listener<ReqT> interceptCall(
+      ServerCall<ReqT, RespT> call, Metadata headers, ServerCallHandler<ReqT, RespT> next) {
+    // Pre-votes are not exempted: they change nothing on disk, so their fsync is cheap.
     return next.startCall(
         RequestVoteCall.isRequestVote(call) ? new RequestVoteCall<>(call, this::fsync) : call,
         headers);

@@ -31,15 +31,15 @@ public final class VoteLogInterceptor implements ClientInterceptor, ServerInterc
       RaftServerProtocolServiceGrpc.getRequestVoteMethod().getFullMethodName();
 
   @Override
-  public <Q, A> ClientCall<Q, A> interceptCall(
-      MethodDescriptor<Q, A> method, CallOptions options, Channel next) {
-    ClientCall<Q, A> call = next.newCall(method, options);
+  public <ReqT, RespT> ClientCall<ReqT, RespT> interceptCall(
+      MethodDescriptor<ReqT, RespT> method, CallOptions options, Channel next) {
+    ClientCall<ReqT, RespT> call = next.newCall(method, options);
     if (!method.getFullMethodName().equals(REQUEST_VOTE)) {
       return call;
     }
     return new SimpleForwardingClientCall<>(call) {
       @Override
-      public void sendMessage(Q message) {
+      public void sendMessage(ReqT message) {
         if (message instanceof RequestVoteRequestProto request) {
           LOG.info(
               "{} [logterm: {}, index: {}] sent {} request to {} at term {}",
@@ -56,16 +56,16 @@ public final class VoteLogInterceptor implements ClientInterceptor, ServerInterc
   }
 
   @Override
-  public <Q, A> ServerCall.Listener<Q> interceptCall(
-      ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+  public <ReqT, RespT> ServerCall.Listener<ReqT> interceptCall(
+      ServerCall<ReqT, RespT> call, Metadata headers, ServerCallHandler<ReqT, RespT> next) {
     if (!RequestVoteCall.isRequestVote(call)) {
       return next.startCall(call, headers);
     }
-    AtomicReference<@Nullable Q> received = new AtomicReference<>();
-    ServerCall<Q, A> logged =
+    AtomicReference<@Nullable ReqT> received = new AtomicReference<>();
+    ServerCall<ReqT, RespT> logged =
         new SimpleForwardingServerCall<>(call) {
           @Override
-          public void sendMessage(A message) {
+          public void sendMessage(RespT message) {
             super.sendMessage(message);
             if (received.get() instanceof RequestVoteRequestProto request
                 && message instanceof RequestVoteReplyProto reply) {
@@ -75,7 +75,7 @@ public final class VoteLogInterceptor implements ClientInterceptor, ServerInterc
         };
     return new SimpleForwardingServerCallListener<>(next.startCall(logged, headers)) {
       @Override
-      public void onMessage(Q message) {
+      public void onMessage(ReqT message) {
         received.set(message);
         super.onMessage(message);
       }

@@ -17,11 +17,14 @@ import org.apache.ratis.statemachine.SnapshotInfo;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The log of a Ratis division, as an observer sees it. Any thread. */
+/**
+ * Reports statistics of a Ratis division's log: size, start index and entries replayed at startup.
+ * Thread-safe.
+ */
 public final class DivisionLog implements SnapshotMetrics.LogStats {
   private static final Logger LOG = LoggerFactory.getLogger(DivisionLog.class);
 
-  /** Ratis's file with the term and the vote. */
+  /** The file in which Ratis stores the term and the vote. */
   private static final String META_FILE = "raft-meta";
 
   private final RaftServer.Division division;
@@ -31,9 +34,9 @@ public final class DivisionLog implements SnapshotMetrics.LogStats {
   private volatile long entriesToReplay;
 
   /**
-   * A log that isn't open yet.
+   * Creates the view of a log that is not open yet.
    *
-   * @param groupDir the division's directory
+   * @param groupDir the division's storage directory
    */
   public DivisionLog(RaftServer.Division division, SnapshotStorage snapshots, Path groupDir) {
     this.division = division;
@@ -41,17 +44,17 @@ public final class DivisionLog implements SnapshotMetrics.LogStats {
     this.logDir = groupDir.resolve(RaftStorageDirectory.CURRENT_DIR_NAME);
   }
 
-  /** What opens it. */
+  /** Opens the Ratis log. */
   public interface Opener {
     void run() throws IOException;
   }
 
   /**
-   * Opens it and takes down how much of it is newer than the store.
+   * Opens the log and records how many entries have to be replayed into the store.
    *
-   * <p>Opening has it join the group, so a leader may have appended before the log can be looked
-   * at, most of all this member if it is alone. What is of a term that it hadn't heard of before
-   * can't have been there.
+   * <p>Opening the log also joins the Raft group, so a leader may append entries before they can be
+   * counted here, especially in a single-member cluster. Entries of a term above the persisted term
+   * must be new, and are excluded.
    */
   public void open(Opener opener) throws IOException {
     long persistedTerm = readPersistedTerm();
@@ -59,7 +62,7 @@ public final class DivisionLog implements SnapshotMetrics.LogStats {
     RaftLog log = division.getRaftLog();
     TermIndex last = log.getLastEntryTermIndex();
     while (last != null && last.getTerm() > persistedTerm) {
-      last = log.getTermIndex(last.getIndex() - 1); // null before the first
+      last = log.getTermIndex(last.getIndex() - 1); // null before the first entry
     }
     entriesToReplay = last == null ? 0 : Math.max(0, last.getIndex() - snapshotIndex());
     LOG.atInfo()
@@ -101,7 +104,7 @@ public final class DivisionLog implements SnapshotMetrics.LogStats {
     return latest == null ? -1 : latest.getIndex();
   }
 
-  /** The newest term that this member had heard of when it stopped. */
+  /** Returns the term in the metadata file, or -1 if there is no file. */
   private long readPersistedTerm() throws IOException {
     Path meta = logDir.resolve(META_FILE);
     if (!Files.exists(meta)) {
@@ -113,7 +116,7 @@ public final class DivisionLog implements SnapshotMetrics.LogStats {
     }
     String term = properties.getProperty("term", "");
     if (!term.matches("\\d{1,18}") || !properties.containsKey("votedFor")) {
-      throw new CorruptDataException(meta + " lacks the term or the vote");
+      throw new CorruptDataException(meta + " is missing the term or the vote");
     }
     return Long.parseLong(term);
   }

@@ -15,15 +15,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A file with the index up to which the Raft log was fsynced. A torn write and later damage to an
- * acknowledged entry can leave the same bytes in the log; only a record made after the fsync tells
- * them apart, and shows that the end of the log is missing.
+ * Records the index up to which the Raft log has been fsynced.
  *
- * <p>The index is written after each fsync of the log and before the entries are acknowledged. It
- * is not fsynced itself, which would double the latency of a write. So it is exact after a process
- * crash, and after a power failure it is a lower bound, as old as the kernel's last writeback.
+ * <p>A torn write and later corruption of an acknowledged entry can leave the same bytes in the
+ * log. Recovery needs this index to distinguish the two, and to detect that the end of the log is
+ * missing.
  *
- * <p>Thread-safe, by its own monitor. Blocks on the disk.
+ * <p>The index is written after each fsync of the log, before the entries are acknowledged. The
+ * file itself is not fsynced, which would double write latency. The index is therefore exact after
+ * a process crash, and a lower bound, as of the kernel's last writeback, after a power failure.
+ *
+ * <p>Thread-safe; guarded by this object's lock. Blocks on disk I/O.
  */
 public final class DurableIndexFile implements AutoCloseable {
   static final String FILE_NAME = "durable-index";
@@ -34,14 +36,14 @@ public final class DurableIndexFile implements AutoCloseable {
 
   private final Path path;
 
-  /** Not a channel, which an interrupt of the log worker would close. */
+  /** Not a FileChannel, which would be closed if the log worker were interrupted. */
   @GuardedBy("this")
   private @Nullable RandomAccessFile file;
 
   @GuardedBy("this")
   private boolean closed;
 
-  /** The file in the directory of the log segments; the first write opens it. */
+  /** Locates the file in the directory of the log segments. The first write opens it. */
   public DurableIndexFile(Path logDirectory) {
     this.path = logDirectory.resolve(FILE_NAME);
   }
@@ -50,7 +52,10 @@ public final class DurableIndexFile implements AutoCloseable {
     return path;
   }
 
-  /** The recorded index; -1 if the file is absent or invalid, which proves nothing of the log. */
+  /**
+   * Returns the recorded index, or -1 if the file is missing or invalid, which does not imply that
+   * the log is corrupt.
+   */
   long read() throws IOException {
     byte[] bytes;
     try {
@@ -73,14 +78,14 @@ public final class DurableIndexFile implements AutoCloseable {
     write(index, false);
   }
 
-  /** Records an index that may be lower, and fsyncs it. */
+  /** Records an index, which may be lower than the current one, and fsyncs it. */
   synchronized void reset(long index) throws IOException {
     write(index, true);
   }
 
   /**
-   * Makes sure that no higher index is on disk. Call before the log is truncated: after a crash, a
-   * higher index would make the truncated entries look lost.
+   * Durably lowers the recorded index to at most {@code index}. Must be called before the log is
+   * truncated: after a crash, a higher index would make the truncated entries appear lost.
    */
   public synchronized void lowerTo(long index) throws IOException {
     if (read() > index) {

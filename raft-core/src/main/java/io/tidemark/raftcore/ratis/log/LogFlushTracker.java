@@ -3,23 +3,29 @@ package io.tidemark.raftcore.ratis.log;
 import io.tidemark.raftcore.failpoint.Failpoint;
 import java.util.concurrent.CompletableFuture;
 
-/** The flush of the Raft log that is in progress. Written by the log worker, read by any thread. */
+/**
+ * Tracks the Raft log flush (write and fsync) that is in progress. Updated by the log worker;
+ * readable from any thread.
+ */
 public final class LogFlushTracker {
   private volatile CompletableFuture<Void> current = CompletableFuture.completedFuture(null);
 
-  /** The log worker is about to write its buffered entries and fsync them. */
+  /** Called before the log worker writes its buffered entries and fsyncs them. */
   public void onFlushStarted() {
     current = new CompletableFuture<>();
     Failpoint.BEFORE_SAVE.hit();
   }
 
-  /** The entries are fsynced, and not yet acknowledged. */
+  /** Called after the entries are fsynced and before they are acknowledged. */
   public void onFlushFinished() {
     Failpoint.AFTER_SAVE.hit();
     current.complete(null);
   }
 
-  /** Completes on the log worker when the flush in progress ends; at once if there is none. */
+  /**
+   * Returns a future that completes on the log worker when the current flush ends. It is already
+   * complete if no flush is in progress.
+   */
   public CompletableFuture<Void> completion() {
     return current.copy();
   }

@@ -9,19 +9,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Lets the log go, one segment after the other. Ratis deletes them on the thread that writes the
- * log, 20 to 100 ms each: a minute's segments in one go kept all members from writing for half a
- * second.
+ * Purges the Raft log one segment at a time.
+ *
+ * <p>Ratis deletes segments on the thread that writes the log, and each deletion takes 20 to 100
+ * ms, so purging many segments in one request stalls writes. This class submits one purge per
+ * segment, which lets appends run in between.
  */
 public final class LogPurger {
   private static final Logger LOG = LoggerFactory.getLogger(LogPurger.class);
 
-  /** Whoever waits longer leaves the rest to the next time. */
+  /**
+   * The time allowed per segment. After a timeout, the remaining segments are left for the next
+   * purge.
+   */
   private static final long SEGMENT_TIMEOUT_SECONDS = 10;
 
   private LogPurger() {}
 
-  /** Deletes the closed segments that end with this entry or before it. Blocks on the disk. */
+  /** Deletes the closed segments that end at or before {@code index}. Blocks on disk I/O. */
   public static void purgeUpTo(RaftServer.Division division, long index) {
     try {
       for (long end : LogRecovery.closedSegmentEndsUpTo(division.getRaftStorage(), index)) {

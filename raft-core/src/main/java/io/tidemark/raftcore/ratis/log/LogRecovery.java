@@ -18,8 +18,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What a member that starts has of its log on disk, beside what its store contains. Before Ratis
- * opens the log.
+ * Validates and repairs the Raft log files against the store at startup, before Ratis opens them.
+ *
+ * <p>Ratis opens whatever segments it finds. It silently accepts a log from which entries are
+ * missing, cannot append to a log that ends before the store, and decodes even the segments that
+ * are already applied. This class rejects the first kind of log, deletes the second, and deletes
+ * applied segments to shorten the start.
  */
 public final class LogRecovery {
   private static final Logger LOG = LoggerFactory.getLogger(LogRecovery.class);
@@ -34,10 +38,10 @@ public final class LogRecovery {
   private LogRecovery() {}
 
   /**
-   * Checks that the log and the store together hold every entry that was fsynced, repairs what a
-   * crash may leave, and deletes the segments that are not needed. Reads the rest of the log.
+   * Checks that the log and the store together contain every fsynced entry, repairs the effects of
+   * a crash, and deletes unneeded segments. Reads all remaining segments.
    *
-   * @param appliedIndex the store's position; negative if it has none
+   * @param appliedIndex the store's applied index; negative for an empty store
    * @param retainedBytes see {@link #deleteAppliedSegments}
    * @throws CorruptDataException if a check fails
    */
@@ -52,8 +56,9 @@ public final class LogRecovery {
   }
 
   /**
-   * Ratis saves each configuration that it applies, and silently falls back to the initial members
-   * if it cannot read the file. A member that began alone would then elect itself.
+   * Checks the file in which Ratis saves the latest applied configuration. If the file is
+   * unreadable, Ratis silently falls back to the initial members, and a member that started as a
+   * single-member cluster would elect itself.
    */
   private static void checkConfiguration(RaftStorage storage, long appliedIndex)
       throws IOException {
@@ -63,32 +68,35 @@ public final class LogRecovery {
     Path file = storage.getStorageDir().getCurrentDir().toPath().resolve("raft-meta.conf");
     try {
       if (!LogEntryProto.parseFrom(Files.readAllBytes(file)).hasConfigurationEntry()) {
-        throw new CorruptDataException(file + " holds no cluster configuration");
+        throw new CorruptDataException(file + " contains no cluster configuration");
       }
     } catch (NoSuchFileException | InvalidProtocolBufferException e) {
       throw new CorruptDataException(file + " is missing or invalid");
     }
   }
 
-  /** The index of a segment's first entry, by its name. */
+  /** Parses the index of a segment's first entry from its file name. */
   static long firstIndex(Path segment) {
     Matcher name = ANY_SEGMENT.matcher(segment.getFileName().toString());
     if (!name.matches()) {
-      throw new IllegalArgumentException("not a segment of a log: " + segment);
+      throw new IllegalArgumentException("not a Raft log segment: " + segment);
     }
     return Long.parseLong(name.group(1));
   }
 
-  /** The index of a closed segment's last entry, by its name; -1 for the open segment. */
+  /**
+   * Parses the index of a closed segment's last entry from its file name. Returns -1 for the open
+   * segment.
+   */
   static long lastIndexByName(Path segment) {
     Matcher closed = CLOSED_SEGMENT.matcher(segment.getFileName().toString());
     return closed.matches() ? Long.parseLong(closed.group(2)) : -1;
   }
 
   /**
-   * The last entries of closed segments, up to an index, the oldest first. While the log is
-   * written: so not by Ratis's own listing, which deletes a segment that was just made and is still
-   * empty.
+   * Returns the last index of each closed segment that ends at or before {@code index}, in
+   * ascending order. Safe while the log is being written, unlike Ratis's own listing, which deletes
+   * a newly created segment that is still empty.
    */
   static List<Long> closedSegmentEndsUpTo(RaftStorage storage, long index) throws IOException {
     try (Stream<Path> files = Files.list(storage.getStorageDir().getCurrentDir().toPath())) {
@@ -103,10 +111,10 @@ public final class LogRecovery {
   }
 
   /**
-   * Refuses a log that begins after the entry that the store needs next, or lacks a segment: files
-   * of the log or of the store are missing, and what was in them would be passed over.
+   * Rejects a log that starts after the next entry to apply, or that has a gap between segments.
+   * Log or store files are then missing, and their entries would be silently skipped.
    *
-   * @param appliedIndex the store's position; negative if it has none
+   * @param appliedIndex the store's applied index; negative for an empty store
    */
   private static void checkNoGap(RaftStorage storage, long appliedIndex) throws IOException {
     List<LogSegmentPath> segments = LogSegmentPath.getLogSegmentPaths(storage);
@@ -129,8 +137,8 @@ public final class LogRecovery {
   }
 
   /**
-   * Checks the checksums of all segments but the newest. Ratis would accept a short segment, and
-   * delete an empty one.
+   * Verifies the checksums of all segments except the newest. Ratis would accept a truncated
+   * segment and delete an empty one.
    */
   private static void checkOlderSegments(RaftStorage storage) throws IOException {
     List<LogSegmentPath> segments = LogSegmentPath.getLogSegmentPaths(storage);
@@ -144,9 +152,9 @@ public final class LogRecovery {
   }
 
   /**
-   * Deletes the log if the store contains all of it and more: a member died after it took in a
-   * snapshot and before its log worker had dropped the log. Ratis would keep the open segment, and
-   * then refuse every entry for the gap before it, for ever.
+   * Deletes the log if it ends before the store's applied index. This happens when a member crashes
+   * after installing a snapshot and before the log worker has discarded the log. Ratis would keep
+   * the open segment and then permanently reject new entries because of the gap.
    */
   private static void deleteIfBehindStore(RaftStorage storage, long last, long appliedIndex)
       throws IOException {
@@ -162,11 +170,9 @@ public final class LogRecovery {
   }
 
   /**
-   * Deletes the segments that the store contains, but for the newest {@code retainedBytes} bytes of
-   * the log: followers may still ask for these. Ratis reads and checks every entry that it finds,
-   * which can take longer than all else that a start does.
-   *
-   * @param appliedIndex the store's position
+   * Deletes fully applied segments, except for the newest {@code retainedBytes} of the log, which
+   * lagging followers may still need. Ratis reads and verifies every entry when it opens the log,
+   * which can dominate the startup time.
    */
   static void deleteAppliedSegments(RaftStorage storage, long appliedIndex, long retainedBytes)
       throws IOException {
@@ -187,7 +193,7 @@ public final class LogRecovery {
     return closed.matches() && Long.parseLong(closed.group(2)) <= appliedIndex;
   }
 
-  /** The oldest first, so that a crash leaves no gap. */
+  /** Deletes segments oldest first, so that a crash leaves no gap. */
   private static void delete(List<LogSegmentPath> segments, RaftStorage storage)
       throws IOException {
     for (LogSegmentPath segment : segments) {

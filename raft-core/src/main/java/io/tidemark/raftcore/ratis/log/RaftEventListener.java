@@ -1,15 +1,22 @@
 package io.tidemark.raftcore.ratis.log;
 
 /**
- * What Ratis tells beside entries. Called on Ratis threads, some under its lock: must not block.
+ * Receives leadership, shutdown and error events from Ratis. Called on Ratis threads, sometimes
+ * under its server lock, so implementations must not block.
  */
 public interface RaftEventListener {
-  /** A leader was elected, became ready, or this member stopped leading. */
+  /**
+   * Called when a leader is elected or becomes ready, or when this member stops being the leader.
+   */
   void onLeadershipChanged();
 
-  /** Ratis closed the group, and nobody here asked for it. May be called more than once. */
+  /** Called when Ratis closes the group unexpectedly. May be called more than once. */
   void onGroupClosed();
 
-  /** Ratis, the log or the store can't go on. */
+  /**
+   * Called when Ratis, the log or the store has failed and the member must stop.
+   *
+   * @param operation the failed operation, such as "writing the log"
+   */
   void onFatalError(String operation, Throwable cause);
 }

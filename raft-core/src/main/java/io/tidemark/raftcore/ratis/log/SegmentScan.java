@@ -9,13 +9,13 @@ import org.apache.ratis.thirdparty.com.google.protobuf.CodedInputStream;
 import org.apache.ratis.thirdparty.com.google.protobuf.CodedOutputStream;
 
 /**
- * The valid prefix of a log segment, found by lengths and checksums alone: a start under load has
- * no time to decode the records twice. Pure.
+ * The valid prefix of a log segment. The scan checks only lengths and checksums, because decoding
+ * the records in addition to Ratis would slow down the start.
  *
- * @param lastIndex the index of the last valid record; one less than the first index if there is
+ * @param lastIndex the index of the last valid record, or the first index minus one if there is
  *     none
- * @param end the offset after that record, in bytes; 0 if the header is not valid
- * @param tail what follows
+ * @param end the byte offset after that record, or 0 if the header is invalid
+ * @param tail the kind of data after the valid prefix
  */
 record SegmentScan(long lastIndex, int end, Tail tail) {
   /** The smallest unit that a disk writes atomically; larger ones are multiples of it. */
@@ -25,19 +25,22 @@ record SegmentScan(long lastIndex, int end, Tail tail) {
   private static final int MAX_VARINT_BYTES = 5;
   private static final int HEADER_BYTES = SegmentedRaftLogFormat.getHeaderLength();
 
-  /** What follows the valid prefix. */
+  /** The kind of data after the valid prefix. */
   enum Tail {
     /** Nothing, or preallocated zeros. */
     EMPTY,
     /** A record that runs past the end of the file. */
     PARTIAL,
-    /** An invalid record with a sector of zeros, as an unwritten one reads; then anything. */
+    /**
+     * An invalid record that contains a sector of zeros, which is how an unwritten sector reads.
+     * Any data may follow.
+     */
     TORN,
-    /** An invalid record or header that an interrupted write can't explain. */
+    /** An invalid record or header that a torn write cannot explain. */
     CORRUPT
   }
 
-  /** Scans a file's bytes. */
+  /** Scans the contents of a segment file. */
   static SegmentScan of(byte[] bytes, long firstIndex) {
     int header = Math.min(bytes.length, HEADER_BYTES);
     int matching = SegmentedRaftLogFormat.matchHeader(bytes, 0, header);
@@ -82,12 +85,15 @@ record SegmentScan(long lastIndex, int end, Tail tail) {
     return new SegmentScan(lastIndex, offset, tail);
   }
 
-  /** Where the valid prefix ends, for an error message. */
+  /** Describes the first invalid record, for an error message. */
   String describe(Path segment) {
     return String.format("log entry %d at byte %d of %s is invalid", lastIndex + 1, end, segment);
   }
 
-  /** A sector that missed the record is zero from where the record enters it to its own end. */
+  /**
+   * Classifies an invalid record as torn if, in any sector that it spans, all bytes from the
+   * record's first byte in that sector to the end of the sector are zero.
+   */
   private static Tail classifyInvalid(byte[] bytes, int from, int to) {
     for (int offset = from; offset < to; ) {
       int sectorEnd = Math.min(bytes.length, (offset / SECTOR_BYTES + 1) * SECTOR_BYTES);

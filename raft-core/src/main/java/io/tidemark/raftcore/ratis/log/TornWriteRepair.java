@@ -16,14 +16,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Repairs a torn write at the end of the Raft log. After a power failure, any sectors of the
- * records that were waiting for an fsync may read as zeros. None of these records was acknowledged,
- * so the log is truncated before the first invalid one. Ratis would reject it for its checksum.
+ * Repairs a torn write at the end of the Raft log.
  *
- * <p>As in etcd's WAL, that record must contain a sector of zeros or run past the end of the file.
- * Beyond etcd, it must also be newer than the {@link DurableIndexFile} and the store, because
- * damage to an acknowledged record can look the same. For the same reason a log that ends before
- * that index is rejected, unless the store contains the missing entries.
+ * <p>After a power failure, any sector of the records that were waiting for an fsync may read as
+ * zeros. Ratis fails to open such a log because of the checksum, although none of these records was
+ * acknowledged. Conversely, it silently drops acknowledged records that are all zeros or run past
+ * the end of the file. This class runs before Ratis opens the log: it truncates a torn write and
+ * rejects any other damage.
+ *
+ * <p>As in etcd's WAL, the first invalid record counts as torn only if it contains a sector of
+ * zeros or runs past the end of the file. Unlike in etcd, it must also be newer than the {@link
+ * DurableIndexFile} and the store, because a corrupt acknowledged record can look the same. For the
+ * same reason, a log that ends before the durable index is rejected unless the store contains the
+ * missing entries.
  */
 public final class TornWriteRepair {
   private static final Logger LOG = LoggerFactory.getLogger(TornWriteRepair.class);
@@ -31,12 +36,12 @@ public final class TornWriteRepair {
   private TornWriteRepair() {}
 
   /**
-   * Truncates a torn write off the newest segment. Before Ratis opens the log; blocks on the disk
-   * for reading one segment.
+   * Truncates a torn write at the end of the newest segment. Must run before Ratis opens the log.
+   * Blocks while it reads that segment.
    *
    * @param appliedIndex the store's applied index
-   * @return the index of the log's last entry; -1 without segments
-   * @throws CorruptDataException if the segment is damaged in another way, or fsynced entries are
+   * @return the index of the last log entry, or -1 if there are no segments
+   * @throws CorruptDataException if the segment is corrupt in another way, or fsynced entries are
    *     missing; the log is left unchanged
    */
   public static long repair(RaftStorage storage, long appliedIndex) throws IOException {
@@ -50,10 +55,12 @@ public final class TornWriteRepair {
         Path newest = segments.get(segments.size() - 1).getPath();
         long first = LogRecovery.firstIndex(newest);
         last = repairSegment(newest, first, appliedIndex, durableIndex);
-        // Also what a killed process wrote last: all that is found will be acknowledged.
+        // A killed process may have left entries that are not fsynced, and this member will
+        // acknowledge every entry that it finds.
         DurableFiles.fsyncFile(newest);
         if (last < LogRecovery.lastIndexByName(newest)) {
-          // Ratis truncates a segment first and renames it afterwards.
+          // Finish an interrupted truncation: Ratis truncates a segment first and renames it
+          // afterwards.
           Files.move(newest, logDir.resolve("log_inprogress_" + first));
         }
       }
@@ -63,7 +70,7 @@ public final class TornWriteRepair {
     }
   }
 
-  /** As above, for one file. Returns the index of its last entry. */
+  /** Repairs one segment file and returns the index of its last entry. */
   static long repairSegment(
       Path segment, long firstIndex, long appliedIndex, DurableIndexFile durableIndex)
       throws IOException {
@@ -102,8 +109,9 @@ public final class TornWriteRepair {
     if (fsyncedIndex >= firstLostIndex) {
       throw new CorruptDataException(
           String.format(
-              "%s, and it is not a torn write: the log was fsynced up to entry %d (a cluster of one"
-                  + " without a backup can give up the entries from %d on by deleting %s)",
+              "%s, and it is not a torn write: the log was fsynced up to entry %d (a"
+                  + " single-member cluster without a backup can discard the entries from %d on by"
+                  + " deleting %s)",
               finding, fsyncedIndex, firstLostIndex, durableIndex.path()));
     }
   }

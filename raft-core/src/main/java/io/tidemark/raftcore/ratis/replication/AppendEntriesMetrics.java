@@ -8,7 +8,7 @@ import org.apache.ratis.metrics.RatisMetricRegistry;
 import org.apache.ratis.metrics.Timekeeper;
 import org.apache.ratis.server.leader.LogAppender;
 
-/** What is counted of the messages to one follower. Thread-safe. */
+/** The metrics of the AppendEntries requests to one follower. Thread-safe. */
 record AppendEntriesMetrics(
     PeerMetrics.Peer peerMetrics,
     Timekeeper entries,
@@ -16,7 +16,7 @@ record AppendEntriesMetrics(
     LongCounter commitNotifications) {
   static AppendEntriesMetrics of(LogAppender appender, PeerMetrics peerMetrics) {
     String follower = appender.getFollowerId().toString();
-    // The registry that the appender has made, and removes when it stops.
+    // Use the appender's own registry, which Ratis removes when the appender stops.
     RatisMetricRegistry registry =
         ((GrpcServerMetrics) RatisReflection.getField(appender, "grpcServerMetrics")).getRegistry();
     return new AppendEntriesMetrics(

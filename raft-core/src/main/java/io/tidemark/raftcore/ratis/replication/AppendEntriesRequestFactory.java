@@ -16,13 +16,15 @@ import org.apache.ratis.server.raftlog.RaftLogIOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes Ratis's requests to one follower, without their call ids.
+ * Builds the AppendEntries requests for one follower. Call IDs are assigned separately, when a
+ * request is sent.
  *
- * <p>They are read from a log that another leader may write by now: whoever sends one has to see
- * <em>afterwards</em> that this leadership still lasts. Thread-safe.
+ * <p>If this member has lost leadership, a new leader may already have overwritten the log that the
+ * entries are read from. The sender must therefore check that it is still the leader <em>after</em>
+ * building a request. Thread-safe.
  */
 final class AppendEntriesRequestFactory {
-  /** Entries are added until a request has so many bytes; one alone may be larger. */
+  /** The maximum size of the entries in one request. A single larger entry is still sent. */
   private static final int MAX_REQUEST_BYTES = 1 << 20;
 
   private final LogAppender appender;
@@ -46,16 +48,18 @@ final class AppendEntriesRequestFactory {
   }
 
   /**
-   * A heartbeat. Doesn't block.
+   * Builds a heartbeat. Does not block.
    *
-   * @param previous an entry that the follower should have; null asks only who leads
+   * @param previous the entry that the follower's log must match, or null to skip the log
+   *     consistency check
    */
   AppendEntriesRequestProto.Builder newHeartbeat(@Nullable TermIndex previous) {
     return newRequest(previous, 0);
   }
 
   /**
-   * Entries from {@code firstIndex} on; null if the log doesn't reach there. May block on the disk.
+   * Builds a request with the entries from {@code firstIndex} on, or returns null if the log does
+   * not contain them. May block on disk I/O.
    */
   AppendEntriesRequestProto.@Nullable Builder newEntriesRequest(long firstIndex)
       throws RaftLogIOException {
@@ -86,14 +90,16 @@ final class AppendEntriesRequestFactory {
   private AppendEntriesRequestProto.Builder newRequest(
       @Nullable TermIndex previous, int entryCount) {
     long committed = log.getLastCommittedIndex();
-    // A follower may take for committed only what this request proves to be the leader's.
+    // The follower may commit only up to the index at which this request proves that its log
+    // matches the leader's.
     long verifiedIndex =
         previous == null ? RaftLog.INVALID_LOG_INDEX : previous.getIndex() + entryCount;
     AppendEntriesRequestProto.Builder request =
         AppendEntriesRequestProto.newBuilder()
             .setLeaderTerm(term)
             .setLeaderCommit(Math.min(committed, verifiedIndex))
-            // Who has a vote must use it; who has none, and began as a follower, must not stand.
+            // Set initializing for non-voters only. The flag keeps a Ratis node in STARTING, where
+            // it neither votes nor campaigns; a promoted learner must see it cleared.
             .setInitializing(!progressFix.isVoter(appender.getFollowerId()))
             .addCommitInfos(CommitInfoProto.newBuilder().setServer(self).setCommitIndex(committed));
     if (previous != null) {

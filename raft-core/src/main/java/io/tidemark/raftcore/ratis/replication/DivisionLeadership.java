@@ -11,7 +11,7 @@ import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
 
-/** The leadership of a Ratis division. */
+/** Reports the role, term and quorum of a Ratis division. Thread-safe. */
 public final class DivisionLeadership implements LeadershipView {
   private final RaftServer.Division division;
   private final LogAppenderRegistry appenders;
@@ -28,15 +28,16 @@ public final class DivisionLeadership implements LeadershipView {
     return division.getInfo().isAlive() && division.getInfo().isLeaderReady();
   }
 
-  /** Whether this member leads, ready or not. */
+  /** Returns whether this member is the leader, even if it is not ready to serve yet. */
   public boolean isLeader() {
     DivisionInfo info = division.getInfo();
     return info.isAlive() && info.isLeader();
   }
 
   /**
-   * Whether this member has a vote, follows the leader of that term, and has an entry of that term.
-   * The leader's requests then cause neither a change of term nor a truncation, which both fsync.
+   * Returns whether this member is a voting follower of the leader of {@code term} and its last
+   * entry is from that term. That leader's requests then cause neither a term change nor a log
+   * truncation, both of which fsync.
    */
   public boolean isFollowerInTerm(long term) {
     DivisionInfo info = division.getInfo();
@@ -51,7 +52,7 @@ public final class DivisionLeadership implements LeadershipView {
     }
   }
 
-  /** This member's id as Ratis knows it. */
+  /** Returns this member's Ratis peer ID. */
   public String peerId() {
     return self;
   }
@@ -71,7 +72,10 @@ public final class DivisionLeadership implements LeadershipView {
     return isQuorum(peer -> peer.equals(self) || acknowledged.test(peer));
   }
 
-  /** Whether the voters that pass the test are a quorum; this member counts only if it passes. */
+  /**
+   * Returns whether the voters that match the predicate form a quorum. Unlike {@link #hasQuorum},
+   * does not count this member implicitly.
+   */
   public boolean isQuorum(Predicate<String> acknowledged) {
     RaftConfiguration configuration = division.getRaftConf();
     Collection<RaftPeer> previous = configuration.getPreviousPeers();
@@ -84,7 +88,7 @@ public final class DivisionLeadership implements LeadershipView {
     return appenders.followers();
   }
 
-  /** The other voters of the current configuration. */
+  /** Returns the peer IDs of the other voters in the current configuration. */
   public List<String> otherVoters() {
     return division.getRaftConf().getCurrentPeers().stream()
         .map(peer -> peer.getId().toString())

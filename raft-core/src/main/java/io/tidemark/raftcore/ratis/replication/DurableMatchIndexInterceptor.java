@@ -15,29 +15,33 @@ import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Has a follower confirm what it has of the leader's log on its disk, no more and no less.
+ * Makes a follower acknowledge exactly the entries that match the leader's log and are fsynced.
  *
- * <p>Ratis confirms entries that come a second time at once, though the first copies may still wait
- * for their sync. And it confirms nothing to a heartbeat: entries whose answer was lost stay
- * uncommitted until further ones come, which under a leader that isn't ready yet is never.
+ * <p>Ratis acknowledges retransmitted entries immediately, even if the first copies still wait for
+ * their fsync, so the leader could commit entries that are not durable on a quorum. This
+ * interceptor caps the match index of each AppendEntries response at the flush index.
+ *
+ * <p>Ratis also reports no match index in a heartbeat response. If an acknowledgement is lost, its
+ * entries stay uncommitted until more entries are sent, which never happens under a leader that is
+ * not ready yet. This interceptor reports the heartbeat's previous log index as the match index.
  * Thread-safe.
  */
 public final class DurableMatchIndexInterceptor implements ServerInterceptor {
   /**
-   * The last entry that is on the disk; it counts none that waits for one of {@link
-   * TruncationFlushIndexGuard}.
+   * The last fsynced index. {@link TruncationFlushIndexGuard} keeps it below any pending
+   * truncation.
    */
   private volatile LongSupplier flushIndex = () -> RaftLog.INVALID_LOG_INDEX;
 
-  /** Nothing is confirmed before. After the division's start. */
+  /** Attaches the log of the started division. Until then, no entry is acknowledged. */
   public void attach(RaftLog log) {
     this.flushIndex = log::getFlushIndex;
   }
 
   /**
-   * The reply with what it may confirm.
+   * Returns the reply with its match index corrected.
    *
-   * @param probe the newest heartbeat of its stream that named an entry
+   * @param probe the latest heartbeat on the reply's stream that had a previous log entry, or null
    */
   static AppendEntriesReplyProto withDurableMatchIndex(
       AppendEntriesReplyProto reply, @Nullable AppendEntriesRequestProto probe, long flushIndex) {
@@ -53,23 +57,23 @@ public final class DurableMatchIndexInterceptor implements ServerInterceptor {
   }
 
   @Override
-  public <Q, A> ServerCall.Listener<Q> interceptCall(
-      ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+  public <ReqT, RespT> ServerCall.Listener<ReqT> interceptCall(
+      ServerCall<ReqT, RespT> call, Metadata headers, ServerCallHandler<ReqT, RespT> next) {
     AtomicReference<@Nullable AppendEntriesRequestProto> probe = new AtomicReference<>();
-    ServerCall<Q, A> correctingCall =
+    ServerCall<ReqT, RespT> correctingCall =
         new SimpleForwardingServerCall<>(call) {
           @Override
           @SuppressWarnings("unchecked")
-          public void sendMessage(A message) {
+          public void sendMessage(RespT message) {
             super.sendMessage(
                 message instanceof AppendEntriesReplyProto reply
-                    ? (A) withDurableMatchIndex(reply, probe.get(), flushIndex.getAsLong())
+                    ? (RespT) withDurableMatchIndex(reply, probe.get(), flushIndex.getAsLong())
                     : message);
           }
         };
     return new SimpleForwardingServerCallListener<>(next.startCall(correctingCall, headers)) {
       @Override
-      public void onMessage(Q message) {
+      public void onMessage(ReqT message) {
         if (message instanceof AppendEntriesRequestProto request
             && request.getEntriesCount() == 0
             && request.hasPreviousLog()) {

@@ -29,16 +29,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends the log to one follower, in Ratis's messages and over Ratis's channels (ADR 11).
+ * Replicates the log to one follower, using Ratis's messages and channels (ADR 11).
  *
- * <p>While the follower keeps up, the thread that has appended or committed an entry sends it, or
- * word of it: waking another one costs more than that. The appender's own thread does what may take
- * long or waits for its time: connecting, heartbeats, older entries, and snapshots.
+ * <p>Ratis's own appender wakes its thread for every append, reply and commit, and the wake-up
+ * costs more than sending the request. While the follower keeps up, this class therefore sends
+ * entries and commit notifications inline, on the thread that appended or committed them. The
+ * appender thread handles only slow or periodic work: connecting, heartbeats, older entries and
+ * snapshots.
  */
 public final class InlineLogAppender extends GrpcLogAppender {
   private static final Logger LOGGER = LoggerFactory.getLogger(InlineLogAppender.class);
 
-  /** For the answer to a chunk of a snapshot; the last one waits for the follower's disk. */
+  /**
+   * The response timeout for a snapshot chunk. The response to the last chunk waits for the
+   * follower's fsync.
+   */
   private static final Duration CHUNK_TIMEOUT = Duration.ofSeconds(12);
 
   private static final int MAX_INLINE_LAG_ENTRIES = 8;
@@ -51,18 +56,21 @@ public final class InlineLogAppender extends GrpcLogAppender {
   private final ReplicationBackoff replicationBackoff = new ReplicationBackoff();
   private final AtomicLong callIds = new AtomicLong();
 
-  /** Replaced by the own thread only, once it has ended. */
+  /** Replaced only by the appender thread, after the previous stream has closed. */
   private volatile @Nullable ReplicationStream stream;
 
-  /** What another thread met while it sent. The own one ends of it, and Ratis makes a successor. */
+  /**
+   * A failure of an inline send. The appender thread rethrows it, and Ratis then creates a new
+   * appender.
+   */
   private volatile @Nullable Throwable failure;
 
   private volatile boolean disconnected;
 
-  /** Own thread. */
+  /** Confined to the appender thread. */
   private final SnapshotRetryPolicy snapshotRetries = new SnapshotRetryPolicy();
 
-  /** Own thread. */
+  /** Confined to the appender thread. */
   private long nextProbeNanos;
 
   public InlineLogAppender(
@@ -89,7 +97,7 @@ public final class InlineLogAppender extends GrpcLogAppender {
     try {
       while (isRunning()) {
         if (failure != null) {
-          throw new IOException("sending failed", failure);
+          throw new IOException("failed to send AppendEntries", failure);
         }
         if (!current.isOpen() && replicationBackoff.remainingNanos() == 0) {
           current = new ReplicationStream(this, requests, metrics);
@@ -118,10 +126,10 @@ public final class InlineLogAppender extends GrpcLogAppender {
     nextProbeNanos = System.nanoTime();
   }
 
-  /** Does what is due; returns for how many nanoseconds nothing else is. */
+  /** Runs one iteration of the appender loop and returns the nanoseconds until the next is due. */
   private long runOnce(ReplicationStream openStream) throws IOException, InterruptedException {
     if (openStream.isStalled()) {
-      openStream.onError(new TimeoutException("entries stay without an answer"));
+      openStream.onError(new TimeoutException("timed out waiting for an AppendEntries response"));
     }
     if (System.nanoTime() - nextProbeNanos >= 0) {
       checkHeartbeatDelay(System.nanoTime() - nextProbeNanos, heartbeatNanos);
@@ -137,8 +145,8 @@ public final class InlineLogAppender extends GrpcLogAppender {
   }
 
   /**
-   * As in etcd, a heartbeat is late when more than two intervals have passed since the previous
-   * one.
+   * Warns about a late heartbeat. As in etcd, a heartbeat is late when more than two intervals have
+   * passed since the previous one.
    */
   private void checkHeartbeatDelay(long delayNanos, long intervalNanos) {
     if (delayNanos > intervalNanos) {
@@ -155,7 +163,10 @@ public final class InlineLogAppender extends GrpcLogAppender {
     }
   }
 
-  /** Sends a snapshot or a request with entries, if one is needed. Blocks. */
+  /**
+   * Sends a snapshot or one batch of entries if the follower needs it, and returns whether there
+   * was work to do. Blocks.
+   */
   private boolean sendSnapshotOrEntries(ReplicationStream openStream)
       throws IOException, InterruptedException {
     SnapshotInfo snapshot = shouldInstallSnapshot();
@@ -167,7 +178,8 @@ public final class InlineLogAppender extends GrpcLogAppender {
     }
     openStream.close();
     sendSnapshot(snapshot);
-    replicationBackoff.recordFailure(); // or not: the next line finds out
+    // Back off even after a success; the next stream probes the follower's log.
+    replicationBackoff.recordFailure();
     return true;
   }
 
@@ -223,7 +235,7 @@ public final class InlineLogAppender extends GrpcLogAppender {
     }
   }
 
-  /** Thread: network, without a lock. */
+  /** Handles an InstallSnapshot response. Called on a network thread without a lock. */
   private void onChunkReply(InstallSnapshotReplyProto reply) {
     getFollower().updateLastRpcResponseTime();
     disconnected = false;
@@ -234,7 +246,11 @@ public final class InlineLogAppender extends GrpcLogAppender {
     }
   }
 
-  /** The log has grown, more is committed, or there is room. Any thread. */
+  /**
+   * Sends a commit notification and new entries inline, or wakes the appender thread if the
+   * follower lags. Called on any thread when the log grows, the commit index advances or a response
+   * frees capacity.
+   */
   @Override
   public void notifyLogAppender() {
     ReplicationStream openStream = stream;
@@ -255,7 +271,8 @@ public final class InlineLogAppender extends GrpcLogAppender {
   }
 
   /**
-   * Whether the follower lacks only the newest entries, not even applied here, which are in memory.
+   * Returns whether the follower lacks only a few recent entries that the leader has not applied
+   * yet, and that are therefore still in memory.
    */
   private boolean isFollowerUpToDate() {
     return getFollower().getNextIndex() > getServer().getInfo().getLastAppliedIndex()
@@ -281,7 +298,7 @@ public final class InlineLogAppender extends GrpcLogAppender {
     signal.signal();
   }
 
-  /** Thread: network, without a lock. */
+  /** Handles an AppendEntries response. Called on a network thread without a lock. */
   void onReply(AppendEntriesReplyProto reply) {
     FollowerInfo follower = getFollower();
     follower.updateLastRpcResponseTime();
@@ -302,20 +319,21 @@ public final class InlineLogAppender extends GrpcLogAppender {
   }
 
   /**
-   * The follower didn't take a request. Under the line's lock.
+   * Handles a rejected AppendEntries request. Called under the stream's lock.
    *
-   * @param firstIndex of that request's entries; -1 without any
+   * @param firstIndex the index of the request's first entry, or -1 if it had none
    */
   void onRejected(long firstIndex, AppendEntriesReplyProto reply) {
     if (reply.getResult() == AppendEntriesReplyProto.AppendResult.INCONSISTENCY) {
       getFollower().setNextIndex(getNextIndexForInconsistency(firstIndex, reply.getNextIndex()));
     }
-    if (!reply.getIsHearbeat()) { // those come more often than the longest pause ends
+    // Ignore heartbeats: they are more frequent than the longest backoff, which would never end.
+    if (!reply.getIsHearbeat()) {
       replicationBackoff.recordFailure();
     }
   }
 
-  /** The line has failed. Under its lock. */
+  /** Handles a stream failure. Called under the stream's lock. */
   void onStreamFailed(Throwable cause) {
     disconnected = true;
     if (replicationBackoff.recordFailure() && isRunning()) {
@@ -329,7 +347,7 @@ public final class InlineLogAppender extends GrpcLogAppender {
     signal.signal();
   }
 
-  /** False from a failure of the stream until the follower's next response. Any thread. */
+  /** Returns false from a stream failure until the follower's next response. Thread-safe. */
   boolean isConnected() {
     return !disconnected;
   }
@@ -340,7 +358,7 @@ public final class InlineLogAppender extends GrpcLogAppender {
     return openStream == null ? 0 : openStream.extraTimeoutMillis();
   }
 
-  /** The id for a request that is sent now. */
+  /** Allocates the call ID for a request that is about to be sent. */
   long allocateCallId() {
     return callIds.getAndIncrement();
   }

@@ -8,7 +8,7 @@ import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftServer;
 import org.jspecify.annotations.Nullable;
 
-/** What this member has heard of the leader's commit index. Thread-safe. */
+/** Tracks the leader's commit index as last seen by this member. Thread-safe. */
 public final class LeaderCommitTracker {
   private final RaftServer.Division division;
   private final DivisionLeadership leadership;
@@ -19,17 +19,18 @@ public final class LeaderCommitTracker {
     this.leadership = leadership;
   }
 
-  /** A commit index and when, by {@link System#nanoTime}, it was heard. */
+  /** A commit index and the {@link System#nanoTime} at which it was received. */
   public record Observation(long commitIndex, long observedAtNanos) {
-    /** How old it is now. */
+    /** Returns the time since the commit index was received. */
     public Duration age() {
       return Duration.ofNanos(Math.max(0, System.nanoTime() - observedAtNanos));
     }
   }
 
   /**
-   * What was last heard, and when. A member that follows nobody keeps what it heard and lets it
-   * age. Call it now and then, so that it is known when a leader is lost.
+   * Refreshes and returns the latest observation. Without a leader, returns the previous
+   * observation, whose age keeps growing. Call periodically, so that the observation is recent when
+   * the leader is lost.
    */
   public Observation observe() {
     long now = System.nanoTime();
@@ -45,7 +46,10 @@ public final class LeaderCommitTracker {
     return current;
   }
 
-  /** Whether {@link #observe} has seen a leader, possibly this member, within {@code period}. */
+  /**
+   * Returns whether {@link #observe} has seen a leader, possibly this member, within {@code
+   * period}.
+   */
   public boolean observedWithin(Duration period) {
     Observation observation = last;
     return observation.commitIndex() >= 0 && observation.age().compareTo(period) < 0;

@@ -13,12 +13,15 @@ import org.apache.ratis.server.leader.LogAppender;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The log appenders of this member's leadership, the newest per follower.
+ * Holds the latest log appender of each follower, and forwards their responses to the {@link
+ * ReadIndexCoordinator}.
  *
- * <p>Ratis makes one appender per follower and leadership, and a new one when it restarts an
- * appender inside a term; call ids start anew with each. So everything is kept by the appender's
- * identity. Appenders of an ended leadership stay until replaced: triggering them does nothing.
- * Thread-safe; called on gRPC threads and under Ratis's server lock.
+ * <p>Ratis creates an appender per follower and term, and replaces it within a term after a
+ * failure. Call IDs restart with each appender, so state is tracked by appender identity rather
+ * than by follower. Appenders of an earlier term stay registered until they are replaced;
+ * triggering a heartbeat on them has no effect.
+ *
+ * <p>Thread-safe; called on gRPC threads and under Ratis's server lock.
  */
 public final class LogAppenderRegistry {
   private final Map<String, TrackedAppender> byFollower = new ConcurrentHashMap<>();
@@ -29,7 +32,10 @@ public final class LogAppenderRegistry {
     this.peerMetrics = peerMetrics;
   }
 
-  /** Counts a failure for each follower that hasn't answered for so long. Thread: timer. */
+  /**
+   * Counts a send failure for each follower that has not responded within the timeout. Called on
+   * the timer thread.
+   */
   public void recordUnresponsiveFollowers(Duration timeout) {
     long now = System.nanoTime();
     for (TrackedAppender tracked : byFollower.values()) {
@@ -39,7 +45,7 @@ public final class LogAppenderRegistry {
     }
   }
 
-  /** Where replies are counted; set before Ratis starts. */
+  /** Sets the coordinator that receives the responses. Must be called before Ratis starts. */
   public void attach(ReadIndexCoordinator readIndexCoordinator) {
     this.readIndexCoordinator = readIndexCoordinator;
   }
@@ -93,7 +99,7 @@ public final class LogAppenderRegistry {
     return byFollower.get(followerId);
   }
 
-  /** One appender; equal only to itself. */
+  /** A registered appender, compared by identity. */
   public static final class TrackedAppender implements HeartbeatTarget {
     private final InlineLogAppender appender;
     private final String id;
@@ -110,8 +116,8 @@ public final class LogAppenderRegistry {
     }
 
     /**
-     * Whether the follower answered within that time, or this appender began within it. Who is
-     * taking entries in has as much longer as these may need.
+     * Returns whether the follower responded, or this appender was created, within the timeout. The
+     * timeout is extended in proportion to the bytes in flight to the follower.
      */
     public boolean respondedWithin(Duration timeout, long nowNanos) {
       long ageMillis = (nowNanos - createdNanos) / 1_000_000;

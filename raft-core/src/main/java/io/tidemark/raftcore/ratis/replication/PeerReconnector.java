@@ -8,14 +8,14 @@ import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.util.PeerProxyMap;
 
 /**
- * Ratis's connections to the other voters while nobody leads.
+ * Resets the gRPC connection backoff to the other voters while there is no leader.
  *
- * <p>gRPC pauses between attempts to connect, for up to two minutes when a member was away for
- * long. A leader's appenders end these pauses; who asks for votes doesn't, and members that find
- * each other again would stay without a leader until the first pause is over.
+ * <p>gRPC's backoff grows to two minutes while a peer is unreachable. Ratis resets it only in the
+ * leader's appenders, not for RequestVote, so after a long outage the cluster would stay without a
+ * leader until a backoff expired. This class resets it on Ratis's client for each voter.
  */
 public final class PeerReconnector {
-  /** Ends the pause of Ratis's client for one member. */
+  /** Resets the connection backoff of Ratis's client for one peer. */
   static final RatisReflection RESET_CONNECT_BACKOFF =
       RatisReflection.method("grpc.server.GrpcServerProtocolClient", "resetConnectBackoff");
 
@@ -27,7 +27,7 @@ public final class PeerReconnector {
     this.proxies = ((GrpcServicesImpl) server.getServerRpc()).getProxies();
   }
 
-  /** Tries at once to connect where the last attempt failed. Doesn't block. */
+  /** Immediately retries the connections whose last attempt failed. Does not block. */
   public void reconnect() {
     for (String voter : leadership.otherVoters()) {
       try {

@@ -4,7 +4,8 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Pauses after attempts that failed in a row: 10 ms at first, half a second at last. Thread-safe.
+ * The backoff after consecutive replication failures: 10 ms at first, then 100 ms, and finally 500
+ * ms. Thread-safe.
  */
 final class ReplicationBackoff {
   private static final int SHORT_DELAY_ATTEMPTS = 20;
@@ -16,7 +17,7 @@ final class ReplicationBackoff {
   @GuardedBy("this")
   private long untilNanos = System.nanoTime();
 
-  /** Begins a pause; tells whether this was the first failure of its row. */
+  /** Starts a backoff period. Returns whether this is the first failure since the last success. */
   synchronized boolean recordFailure() {
     long millis =
         consecutiveFailures < SHORT_DELAY_ATTEMPTS
@@ -26,12 +27,12 @@ final class ReplicationBackoff {
     return ++consecutiveFailures == 1;
   }
 
-  /** The row is over; a pause that has begun goes on. */
+  /** Resets the failure count. A running backoff period is not shortened. */
   synchronized void recordSuccess() {
     consecutiveFailures = 0;
   }
 
-  /** What is left of the pause; 0 without one. */
+  /** Returns the remaining backoff, or 0 if there is none. */
   synchronized long remainingNanos() {
     return Math.max(0, untilNanos - System.nanoTime());
   }

@@ -22,10 +22,12 @@ import org.apache.ratis.util.CodeInjectionForTesting;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Two streams to a follower, for entries and for heartbeats, until one of them fails.
+ * A pair of AppendEntries streams to one follower, one for entries and one for heartbeats. When
+ * either fails, both are closed and the appender creates a new instance.
  *
- * <p>Any thread sends; replies come on network threads. The lock is this object: it guards the
- * streams and the follower's next index, and neither the log nor Ratis's server is locked under it.
+ * <p>Any thread may send; responses arrive on network threads. This object's lock guards the
+ * streams and the follower's next index. Ratis's log lock and server lock are never acquired while
+ * it is held.
  */
 final class ReplicationStream implements StreamObserver<AppendEntriesReplyProto> {
   private static final RatisReflection APPEND_ENTRIES =
@@ -35,10 +37,13 @@ final class ReplicationStream implements StreamObserver<AppendEntriesReplyProto>
           StreamObserver.class,
           boolean.class);
 
-  /** With so many unanswered, readers wait for an answer before they have another one sent. */
+  /** The number of heartbeats in flight at which further ReadIndex heartbeats are dropped. */
   private static final int MAX_READ_INDEX_HEARTBEATS = 2;
 
-  /** Ratis's follower can lose an answer, and then holds back all later ones of that stream. */
+  /**
+   * The time without a response after which the streams are reopened. A Ratis follower can lose a
+   * response, and then withholds all later responses on that stream.
+   */
   private static final long STALL_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(30);
 
   private final InlineLogAppender appender;
@@ -49,19 +54,22 @@ final class ReplicationStream implements StreamObserver<AppendEntriesReplyProto>
   @GuardedBy("this")
   private final Inflights inflights = new Inflights();
 
-  /** The times of those without an answer. As many as the stream takes. */
+  /** The latency timers of the heartbeats in flight. Bounded by the stream's flow control. */
   @GuardedBy("this")
   private final Deque<Timekeeper.Context> heartbeats = new ArrayDeque<>();
 
-  /** Null before they are open, and after their end. */
+  /** Null before the streams are opened and after they are closed. */
   @GuardedBy("this")
   private @Nullable Streams streams;
 
-  /** Refusals of earlier requests say what is known already. */
+  /**
+   * Rejections with a lower call ID are ignored: those requests were sent before the last rejection
+   * was handled.
+   */
   @GuardedBy("this")
   private long firstValidCallId;
 
-  /** When entries were last answered, or began to wait for it. */
+  /** The time of the last response to entries, or of the first send after an idle period. */
   @GuardedBy("this")
   private long waitingSinceNanos;
 
@@ -82,7 +90,7 @@ final class ReplicationStream implements StreamObserver<AppendEntriesReplyProto>
     this.metrics = metrics;
   }
 
-  /** Opens the streams by Ratis's client for the follower. Doesn't wait for a connection. */
+  /** Opens the streams on Ratis's client for the follower. Does not wait for a connection. */
   @SuppressWarnings("unchecked")
   synchronized void open(Object client) {
     streams =
@@ -97,7 +105,10 @@ final class ReplicationStream implements StreamObserver<AppendEntriesReplyProto>
     return streams != null;
   }
 
-  /** Whether entries or a snapshot may go: somebody is there, and little is under way. */
+  /**
+   * Returns whether entries or a snapshot may be sent: the follower has responded on these streams
+   * and the in-flight window is not full.
+   */
   synchronized boolean hasCapacity() {
     return streams != null && responded && inflights.hasCapacity();
   }
@@ -110,7 +121,10 @@ final class ReplicationStream implements StreamObserver<AppendEntriesReplyProto>
     return streams == null ? 0 : inflights.extraTimeoutMillis();
   }
 
-  /** Sends the next entries; false if the log doesn't have them. May block on the disk. */
+  /**
+   * Sends the next batch of entries. Returns false if the log does not contain them. May block on
+   * disk I/O.
+   */
   boolean sendEntries() throws RaftLogIOException {
     long firstIndex = follower.getNextIndex();
     AppendEntriesRequestProto.Builder request = requests.newEntriesRequest(firstIndex);
@@ -118,7 +132,7 @@ final class ReplicationStream implements StreamObserver<AppendEntriesReplyProto>
       return false;
     }
     synchronized (this) {
-      // Another thread may have sent them meanwhile.
+      // Another thread may have sent the same entries in the meantime.
       if (streams != null && inflights.hasCapacity() && follower.getNextIndex() == firstIndex) {
         long callId = appender.allocateCallId();
         AppendEntriesRequestProto requestProto = requests.buildWithCallId(request, callId);
@@ -136,7 +150,8 @@ final class ReplicationStream implements StreamObserver<AppendEntriesReplyProto>
   }
 
   /**
-   * Tells the follower which of the entries that it has confirmed are committed, if that is news.
+   * Sends the commit index, capped at the follower's match index, if it has advanced since the last
+   * notification.
    */
   void sendCommitNotification() {
     RaftLog log = appender.getRaftLog();
@@ -158,7 +173,7 @@ final class ReplicationStream implements StreamObserver<AppendEntriesReplyProto>
   }
 
   /**
-   * A heartbeat that also finds out what the follower has: see {@link
+   * Sends a heartbeat that also probes the follower's match index; see {@link
    * DurableMatchIndexInterceptor}.
    */
   void sendProbe() {
@@ -166,14 +181,18 @@ final class ReplicationStream implements StreamObserver<AppendEntriesReplyProto>
     TermIndex previous = appender.getPrevious(next);
     synchronized (this) {
       if (streams != null && (heartbeats.isEmpty() || streams.heartbeats().isReady())) {
-        // It would overtake entries that are under way, and find them missing.
+        // Omit the previous entry while entries are in flight: the heartbeat could overtake them
+        // and be rejected.
         sendHeartbeat(
             streams, inflights.isEmpty() && follower.getNextIndex() == next ? previous : null);
       }
     }
   }
 
-  /** A heartbeat for readers, unless an answer is due that has them ask again. Doesn't block. */
+  /**
+   * Sends a heartbeat for a ReadIndex round, unless too many are in flight. In that case the next
+   * response makes the round trigger another heartbeat. Does not block.
+   */
   synchronized void sendReadIndexHeartbeat() {
     if (streams != null && heartbeats.size() < MAX_READ_INDEX_HEARTBEATS) {
       sendHeartbeat(streams, null);
@@ -192,7 +211,7 @@ final class ReplicationStream implements StreamObserver<AppendEntriesReplyProto>
   private void send(
       StreamObserver<AppendEntriesRequestProto> stream, AppendEntriesRequestProto request) {
     if (!appender.isRunning()) {
-      return; // what was read may be another leader's
+      return; // the request may contain entries of a newer leader
     }
     CodeInjectionForTesting.execute(
         GrpcServicesImpl.GRPC_SEND_SERVER_REQUEST, appender.getServer().getId(), null, request);
@@ -209,7 +228,7 @@ final class ReplicationStream implements StreamObserver<AppendEntriesReplyProto>
     }
   }
 
-  /** False if the line has ended. */
+  /** Updates the in-flight state from a response. Returns false if the streams are closed. */
   private synchronized boolean recordReply(AppendEntriesReplyProto reply) {
     if (streams == null) {
       return false;
@@ -231,7 +250,10 @@ final class ReplicationStream implements StreamObserver<AppendEntriesReplyProto>
     return true;
   }
 
-  /** The next index stays: the first probe of the next line finds out what has arrived. */
+  /**
+   * Closes both streams. The next index is kept: the first probe on the new streams determines
+   * which entries have arrived.
+   */
   @Override
   public synchronized void onError(Throwable cause) {
     if (streams != null) {
@@ -242,10 +264,13 @@ final class ReplicationStream implements StreamObserver<AppendEntriesReplyProto>
 
   @Override
   public void onCompleted() {
-    onError(new EOFException("the follower ended the stream"));
+    onError(new EOFException("the follower closed the stream"));
   }
 
-  /** What was sent still arrives; answers to it don't count. */
+  /**
+   * Half-closes both streams. Requests in flight are still delivered, but their responses are
+   * ignored.
+   */
   synchronized void close() {
     closeStreams(StreamObserver::onCompleted);
   }

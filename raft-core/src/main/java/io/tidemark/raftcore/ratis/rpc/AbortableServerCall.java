@@ -9,24 +9,29 @@ import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
 import org.apache.ratis.thirdparty.io.grpc.Status;
 
 /**
- * A call that an interceptor may end in the middle. Ratis hears that it was cancelled, and nothing
- * more; what it was about to answer isn't sent. The lock is this object.
+ * A server call that an interceptor can abort while it is in progress. Ratis's listener then
+ * receives one cancellation and no further events, and any response that Ratis still sends is
+ * dropped. Thread-safe; guarded by this object's lock.
  */
-public final class AbortableServerCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
+public final class AbortableServerCall<ReqT, RespT>
+    extends SimpleForwardingServerCall<ReqT, RespT> {
   @GuardedBy("this")
   private boolean aborted;
 
-  public AbortableServerCall(ServerCall<Q, A> call) {
+  public AbortableServerCall(ServerCall<ReqT, RespT> call) {
     super(call);
   }
 
-  /** What an interceptor extends to see the messages. Thread: the call's. */
-  public class AbortableListener extends SimpleForwardingServerCallListener<Q> {
-    public AbortableListener(ServerCallHandler<Q, A> next, Metadata headers) {
+  /** The listener that an interceptor extends to inspect requests. Runs on the call's executor. */
+  public class AbortableListener extends SimpleForwardingServerCallListener<ReqT> {
+    public AbortableListener(ServerCallHandler<ReqT, RespT> next, Metadata headers) {
       super(next.startCall(AbortableServerCall.this, headers));
     }
 
-    /** Ends the call, unless it has ended. */
+    /**
+     * Closes the call with {@code status} and cancels Ratis's listener, unless the call was already
+     * aborted.
+     */
     public final void abort(Status status) {
       if (tryAbort(status)) {
         super.onCancel();
@@ -34,7 +39,7 @@ public final class AbortableServerCall<Q, A> extends SimpleForwardingServerCall<
     }
 
     @Override
-    public void onMessage(Q message) {
+    public void onMessage(ReqT message) {
       if (!isAborted()) {
         super.onMessage(message);
       }
@@ -66,7 +71,7 @@ public final class AbortableServerCall<Q, A> extends SimpleForwardingServerCall<
     return aborted;
   }
 
-  /** Returns whether this was what ended it. */
+  /** Closes the call. Returns false if it was already aborted. */
   private synchronized boolean tryAbort(Status status) {
     if (aborted) {
       return false;
@@ -91,7 +96,7 @@ public final class AbortableServerCall<Q, A> extends SimpleForwardingServerCall<
   }
 
   @Override
-  public synchronized void sendMessage(A message) {
+  public synchronized void sendMessage(RespT message) {
     if (!aborted) {
       super.sendMessage(message);
     }

@@ -12,7 +12,10 @@ import org.apache.ratis.protocol.TransferLeadershipRequest;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
-/** What a member asks of its own Ratis server, numbered without repeats. Thread-safe. */
+/**
+ * Builds the requests that a member submits to its own Ratis server, with unique call IDs.
+ * Thread-safe.
+ */
 public final class LocalRequestFactory {
   private final ClientId clientId = ClientId.randomId();
   private final RaftPeerId peerId;
@@ -24,7 +27,7 @@ public final class LocalRequestFactory {
     this.groupId = groupId;
   }
 
-  /** A number for {@link #newWriteRequest} that none had before. */
+  /** Returns a unique call ID for {@link #newWriteRequest}. */
   public long nextCallId() {
     return callIds.incrementAndGet();
   }
@@ -41,9 +44,9 @@ public final class LocalRequestFactory {
   }
 
   /**
-   * Asks for another leader.
+   * Builds a leadership transfer request.
    *
-   * @param transferee null = this member only steps down
+   * @param transferee the new leader, or null to only step down
    */
   public TransferLeadershipRequest newTransferLeadershipRequest(
       @Nullable RaftPeerId transferee, Duration timeout) {

@@ -11,9 +11,9 @@ import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts what other members' Ratis sends to this one and is answered. Who sends stands in the
- * messages, and is the same for all of a call. Other calls say nothing of that, and are counted
- * where they are made. Thread-safe.
+ * Counts the bytes received and sent, per peer, on incoming Raft RPCs. The peer is identified by
+ * the header of a call's first message. Tidemark's own peer RPCs have no such header and are
+ * counted elsewhere. Thread-safe.
  */
 public final class PeerTrafficInterceptor implements ServerInterceptor {
   private final PeerMetrics peerMetrics;
@@ -23,12 +23,12 @@ public final class PeerTrafficInterceptor implements ServerInterceptor {
   }
 
   @Override
-  public <Q, A> ServerCall.Listener<Q> interceptCall(
-      ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
-    CountingServerCall<Q, A> countingCall = new CountingServerCall<>(call);
+  public <ReqT, RespT> ServerCall.Listener<ReqT> interceptCall(
+      ServerCall<ReqT, RespT> call, Metadata headers, ServerCallHandler<ReqT, RespT> next) {
+    CountingServerCall<ReqT, RespT> countingCall = new CountingServerCall<>(call);
     return new SimpleForwardingServerCallListener<>(next.startCall(countingCall, headers)) {
       @Override
-      public void onMessage(Q message) {
+      public void onMessage(ReqT message) {
         countingCall.recordReceived(message);
         super.onMessage(message);
       }
@@ -44,15 +44,16 @@ public final class PeerTrafficInterceptor implements ServerInterceptor {
     };
   }
 
-  private final class CountingServerCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
-    /** Set by the first message, before anything answers it. */
+  private final class CountingServerCall<ReqT, RespT>
+      extends SimpleForwardingServerCall<ReqT, RespT> {
+    /** Set by the first request, before any response is sent. */
     private volatile PeerMetrics.@Nullable Peer peer;
 
-    CountingServerCall(ServerCall<Q, A> call) {
+    CountingServerCall(ServerCall<ReqT, RespT> call) {
       super(call);
     }
 
-    void recordReceived(Q message) {
+    void recordReceived(ReqT message) {
       PeerMetrics.Peer from = peer;
       if (from == null) {
         String sender = RaftRpcHeaders.senderOf(message);
@@ -66,7 +67,7 @@ public final class PeerTrafficInterceptor implements ServerInterceptor {
     }
 
     @Override
-    public void sendMessage(A message) {
+    public void sendMessage(RespT message) {
       PeerMetrics.Peer to = peer;
       if (to != null) {
         to.recordSent(size(message));

@@ -17,16 +17,18 @@ import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Validates the group, the recipient and the sender of Raft requests before anything else sees
+ * Validates the group, recipient and sender of Raft requests before any other interceptor sees
  * them.
  *
- * <p>A stale DNS record can lead to a member that has taken over another member's IP address. Ratis
- * checks only the group, so the leader would count one member's acknowledgements twice and commit
- * entries that no majority has. The rejection also makes the sender resolve the name again.
+ * <p>Ratis checks only the group. If a stale DNS record points to a member that has taken over
+ * another member's IP address, the leader would count that member's acknowledgements twice and
+ * commit entries without a quorum. This interceptor rejects requests for another recipient, which
+ * also makes the sender resolve the name again.
  *
- * <p>Ratis interns every sender's ID for the life of the JVM, and the metrics keep series for it.
- * Unknown senders cannot all be rejected, because a member that is behind may not know the leader
- * yet. Therefore only the first {@value #MAX_UNKNOWN_SENDERS} are admitted. Thread-safe.
+ * <p>Ratis interns every sender ID for the life of the JVM, and the metrics keep series for it, so
+ * arbitrary IDs would leak memory. Unknown senders cannot all be rejected, because a lagging member
+ * may not have the leader in its member list yet. Therefore only the first {@value
+ * #MAX_UNKNOWN_SENDERS} are admitted. Thread-safe.
  */
 public final class RaftHeaderInterceptor implements ServerInterceptor {
   private static final int MAX_UNKNOWN_SENDERS = 64;
@@ -42,8 +44,9 @@ public final class RaftHeaderInterceptor implements ServerInterceptor {
   /**
    * Creates the interceptor of one member.
    *
-   * @param self this member's Ratis ID
-   * @param isKnownMember whether a Ratis ID is or was a member's; must not block
+   * @param self this member's Ratis peer ID
+   * @param isKnownMember tests whether a peer ID belongs to a current or former member; must not
+   *     block
    */
   public RaftHeaderInterceptor(UUID group, String self, Predicate<String> isKnownMember) {
     this.group = RaftGroupId.valueOf(group).toByteString();
@@ -52,11 +55,11 @@ public final class RaftHeaderInterceptor implements ServerInterceptor {
   }
 
   @Override
-  public <Q, A> ServerCall.Listener<Q> interceptCall(
-      ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
-    return new AbortableServerCall<Q, A>(call).new AbortableListener(next, headers) {
+  public <ReqT, RespT> ServerCall.Listener<ReqT> interceptCall(
+      ServerCall<ReqT, RespT> call, Metadata headers, ServerCallHandler<ReqT, RespT> next) {
+    return new AbortableServerCall<ReqT, RespT>(call).new AbortableListener(next, headers) {
       @Override
-      public void onMessage(Q message) {
+      public void onMessage(ReqT message) {
         RaftRpcRequestProto header = RaftRpcHeaders.header(message);
         String error = header == null ? null : validate(header);
         if (error == null) {

@@ -8,17 +8,22 @@ import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
 import org.jspecify.annotations.Nullable;
 
-/** Who sends a message of Ratis's: it stands in the message, and is the same for all of a call. */
+/**
+ * Extracts the header and the sender from Ratis's server-to-server requests. All messages of a call
+ * have the same sender.
+ */
 public final class RaftRpcHeaders {
   private RaftRpcHeaders() {}
 
-  /** The sender's Ratis id; null if the message isn't one between Ratis servers. */
+  /**
+   * Returns the sender's peer ID, or null if the message is not a Ratis server-to-server request.
+   */
   public static @Nullable String senderOf(@Nullable Object message) {
     RaftRpcRequestProto header = header(message);
     return header == null ? null : header.getRequestorId().toStringUtf8();
   }
 
-  /** The header of a request; null as for {@link #senderOf}. */
+  /** Returns the header, or null if the message is not a Ratis server-to-server request. */
   static @Nullable RaftRpcRequestProto header(@Nullable Object message) {
     if (message instanceof AppendEntriesRequestProto append) {
       return append.getServerRequest();

@@ -7,13 +7,13 @@ import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 
 /**
- * Bytes across the border to Ratis's shaded protobuf, without copies where both sides allow it. The
- * arrays behind are never written again.
+ * Converts between protobuf's {@code ByteString} and Ratis's shaded copy of that class, without
+ * copying where possible. The backing arrays are shared and must not be modified afterwards.
  */
 public final class ShadedByteStrings {
   private ShadedByteStrings() {}
 
-  /** The same bytes for Ratis. */
+  /** Converts a byte string to Ratis's shaded type. */
   public static org.apache.ratis.thirdparty.com.google.protobuf.ByteString toRatis(
       ByteString bytes) {
     ArrayCapture capture = new ArrayCapture(bytes.size());
@@ -26,12 +26,12 @@ public final class ShadedByteStrings {
         capture.array, capture.offset, capture.length);
   }
 
-  /** The same bytes for Ratis. */
+  /** Wraps an array in Ratis's shaded type without copying it. */
   public static org.apache.ratis.thirdparty.com.google.protobuf.ByteString toRatis(byte[] bytes) {
     return org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations.unsafeWrap(bytes);
   }
 
-  /** The same bytes for us. */
+  /** Converts a byte string from Ratis's shaded type. */
   public static ByteString fromRatis(
       org.apache.ratis.thirdparty.com.google.protobuf.ByteString bytes) {
     ArrayCapture capture = new ArrayCapture(bytes.size());
@@ -45,10 +45,10 @@ public final class ShadedByteStrings {
   }
 
   /**
-   * The array behind a byte string: the very one when it is in one piece, else a copy.
+   * Captures the backing array of a contiguous byte string, or copies a fragmented one.
    *
-   * <p>{@link #unshaded} and {@link #shaded} say the same twice: the two {@code ByteOutput} are
-   * abstract classes without a common supertype but Object, and a class can extend only one.
+   * <p>{@link #unshaded} and {@link #shaded} are duplicates because the two {@code ByteOutput}
+   * types are unrelated abstract classes.
    */
   private static final class ArrayCapture {
     private final int size;

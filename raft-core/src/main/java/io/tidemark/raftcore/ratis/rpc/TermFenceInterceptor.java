@@ -13,46 +13,55 @@ import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
 import org.apache.ratis.thirdparty.io.grpc.Status;
 
 /**
- * Keeps messages of different terms from being handled at the same time.
+ * Prevents Raft messages of different terms from being processed concurrently.
  *
- * <p>Ratis judges a leader's entries under its lock, and appends them after letting go of it; a
- * candidate waits for the end of its election in between. A vote that it gives then goes to one who
- * lacks entries that it is about to confirm, and a newer leader's entries are cut off by them.
+ * <p>Ratis validates an AppendEntries request under its server lock, but appends the entries after
+ * releasing the lock; a candidate even waits for its own election to end in between. In that window
+ * the member could vote for a candidate that lacks entries which the member then acknowledges, or
+ * the delayed append could truncate the entries of a newer leader. This interceptor makes a message
+ * wait until all messages of other terms have been processed.
  *
- * <p>Ratis also takes the configuration of a snapshot whose sender it refuses for its term, so such
- * chunks don't get to it. Thread-safe.
+ * <p>Ratis also adopts the configuration in an InstallSnapshot request that it rejects for a stale
+ * term, so this interceptor aborts such requests first. Thread-safe.
  */
 public final class TermFenceInterceptor implements ServerInterceptor {
-  /** A network thread may be who waits. After that the call ends, and its sender tries again. */
+  /**
+   * Short, because the waiting thread may be an event loop. On a timeout the call is aborted and
+   * the sender retries.
+   */
   private static final long WAIT_TIMEOUT_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   private static final long NO_VOTE = -1;
-  private static final Status BUSY = Status.ABORTED.withDescription("busy with another term");
-  private static final Status STALE_TERM = Status.ABORTED.withDescription("that term is over");
+  private static final Status BUSY =
+      Status.ABORTED.withDescription(
+          "timed out waiting for a message of another term to be processed");
+  private static final Status STALE_TERM =
+      Status.ABORTED.withDescription("the sender's term is stale");
 
   private volatile LongSupplier currentTerm = () -> 0;
 
-  /** Of the messages that are being handled. */
+  /** The term of the messages that are being processed. */
   @GuardedBy("this")
   private long activeTerm;
 
   @GuardedBy("this")
   private int activeMessages;
 
-  /** Tells from now on the member's term. */
+  /** Sets the source of this member's current term. */
   public void attach(LongSupplier termSupplier) {
     this.currentTerm = termSupplier;
   }
 
   @Override
-  public <Q, A> ServerCall.Listener<Q> interceptCall(
-      ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
-    return new AbortableServerCall<Q, A>(call).new AbortableListener(next, headers) {
+  public <ReqT, RespT> ServerCall.Listener<ReqT> interceptCall(
+      ServerCall<ReqT, RespT> call, Metadata headers, ServerCallHandler<ReqT, RespT> next) {
+    return new AbortableServerCall<ReqT, RespT>(call).new AbortableListener(next, headers) {
       private long voteTerm = NO_VOTE;
 
       @Override
-      public void onMessage(Q message) {
-        // Those of a past term Ratis refuses under its lock, and tells their sender of the new one.
+      public void onMessage(ReqT message) {
+        // AppendEntries of a stale term needs no fence: Ratis rejects it under its lock and returns
+        // the current term to the sender.
         if (message instanceof AppendEntriesRequestProto entries
             && entries.getLeaderTerm() >= currentTerm.getAsLong()) {
           runFenced(entries.getLeaderTerm(), () -> super.onMessage(message));
@@ -67,7 +76,9 @@ public final class TermFenceInterceptor implements ServerInterceptor {
         }
       }
 
-      /** Where a call of one message is handled. */
+      /**
+       * Fences RequestVote here, because gRPC invokes the handler of a unary call on half-close.
+       */
       @Override
       public void onHalfClose() {
         if (voteTerm == NO_VOTE) {
@@ -77,7 +88,7 @@ public final class TermFenceInterceptor implements ServerInterceptor {
         }
       }
 
-      private void forwardUnlessStale(long leaderTerm, Q chunk) {
+      private void forwardUnlessStale(long leaderTerm, ReqT chunk) {
         if (leaderTerm < currentTerm.getAsLong()) {
           abort(STALE_TERM);
         } else {

@@ -1,6 +1,6 @@
 /**
- * Ratis's messages and calls: helpers that build and inspect them, and the server interceptors that
- * apply to every kind of Raft message.
+ * Helpers that build and inspect Ratis's messages, and the server interceptors that apply to all
+ * kinds of Raft messages.
  */
 @NullMarked
 package io.tidemark.raftcore.ratis.rpc;

@@ -31,15 +31,15 @@ public final class SnapshotMetricsInterceptor implements ServerInterceptor {
   }
 
   @Override
-  public <Q, A> ServerCall.Listener<Q> interceptCall(
-      ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+  public <ReqT, RespT> ServerCall.Listener<ReqT> interceptCall(
+      ServerCall<ReqT, RespT> call, Metadata headers, ServerCallHandler<ReqT, RespT> next) {
     if (!call.getMethodDescriptor().getFullMethodName().equals(INSTALL_SNAPSHOT)) {
       return next.startCall(call, headers);
     }
-    Transfer<Q, A> transfer = new Transfer<>(call);
+    Transfer<ReqT, RespT> transfer = new Transfer<>(call);
     return new SimpleForwardingServerCallListener<>(next.startCall(transfer, headers)) {
       @Override
-      public void onMessage(Q message) {
+      public void onMessage(ReqT message) {
         if (message instanceof InstallSnapshotRequestProto request) {
           transfer.onRequest(request);
         }
@@ -60,8 +60,11 @@ public final class SnapshotMetricsInterceptor implements ServerInterceptor {
     };
   }
 
-  /** One snapshot. Its monitor guards its fields: Ratis may respond on another thread. */
-  private final class Transfer<Q, A> extends SimpleForwardingServerCall<Q, A> {
+  /**
+   * One incoming snapshot transfer. Guarded by its own lock, because Ratis may respond on another
+   * thread.
+   */
+  private final class Transfer<ReqT, RespT> extends SimpleForwardingServerCall<ReqT, RespT> {
     private final long startNanos = System.nanoTime();
     private String sender = "";
     private boolean inFlight;
@@ -69,7 +72,7 @@ public final class SnapshotMetricsInterceptor implements ServerInterceptor {
     private long bytes;
     private int lastChunk = -1;
 
-    Transfer(ServerCall<Q, A> call) {
+    Transfer(ServerCall<ReqT, RespT> call) {
       super(call);
     }
 
@@ -89,7 +92,7 @@ public final class SnapshotMetricsInterceptor implements ServerInterceptor {
     }
 
     @Override
-    public void sendMessage(A message) {
+    public void sendMessage(RespT message) {
       if (message instanceof InstallSnapshotReplyProto reply) {
         onReply(reply);
       }

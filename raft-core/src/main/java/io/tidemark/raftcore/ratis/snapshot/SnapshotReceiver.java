@@ -29,26 +29,31 @@ import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
 import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
 
 /**
- * Brings a snapshot to the disk as it arrives, chunk by chunk, and looks after what Ratis leaves
- * behind when that fails.
+ * Fsyncs an incoming snapshot chunk by chunk, and cleans up after failed transfers.
  *
- * <p>Ratis only writes it. The system would hold a store of gigabytes in memory until somebody asks
- * for it to be durable, and whoever shares the disk then waits for all of it. So the next chunk
- * waits until this one is on the disk, and the sender goes at that pace too. It doesn't wait for
- * long: a leader that hears nobody steps down, and who leads then sends all of it again.
+ * <p>Ratis writes the chunks without an fsync. Gigabytes of dirty pages would accumulate until the
+ * final fsync, which would then stall every other user of the disk. This interceptor makes each
+ * chunk wait for the fsync of the previous one, which also applies backpressure to the sender. The
+ * wait is limited, because a leader that gets no responses steps down and its successor restarts
+ * the transfer.
  *
- * <p>Each attempt has a directory of its own, which nobody deletes when it is given up: the first
- * chunk of the next does. And a snapshot that came, but couldn't be moved to its place, leaves the
- * state machine paused for ever: a fault.
+ * <p>Ratis writes each transfer to its own temporary directory and never deletes that of an aborted
+ * transfer, so this interceptor does when the next transfer starts. If Ratis fails to move a
+ * complete snapshot into place, it leaves the state machine paused permanently; this interceptor
+ * reports that as a fatal error.
  */
 public final class SnapshotReceiver implements ServerInterceptor {
   private static final String INSTALL_SNAPSHOT =
       RaftServerProtocolServiceGrpc.getInstallSnapshotMethod().getFullMethodName();
 
-  /** Chunks of a megabyte. With so many on their way to the disk the next one waits for it. */
+  /**
+   * The number of 1 MiB chunks awaiting an fsync at which the next chunk waits without a timeout.
+   */
   private static final int MAX_UNSYNCED_CHUNKS = 64;
 
-  /** The log, right before a snapshot takes its place. */
+  /**
+   * Truncates the log entries that conflict with a snapshot, just before the snapshot is installed.
+   */
   public interface LogTruncator {
     void truncateConflicting(TermIndex snapshot) throws IOException;
   }
@@ -61,15 +66,15 @@ public final class SnapshotReceiver implements ServerInterceptor {
   private final Executor fsyncExecutor;
 
   /**
-   * Snapshots of a group.
+   * Creates the receiver of one Raft group.
    *
-   * @param groupDir its directory
-   * @param pauseCount how often its state machine was paused so far, each time for a snapshot that
-   *     came
-   * @param onFatalError hears of a snapshot that the state machine was paused for in vain
-   * @param fsyncWaitTimeout how long a chunk waits for the one before it; well below an election
-   *     timeout
-   * @param fsyncExecutor where chunks are brought to the disk
+   * @param groupDir the group's storage directory
+   * @param pauseCount returns how often Ratis has paused the state machine to install a snapshot
+   * @param onFatalError called if the state machine was paused but the snapshot was not moved into
+   *     place
+   * @param fsyncWaitTimeout how long a chunk waits for the fsync of the previous one; must be well
+   *     below the election timeout
+   * @param fsyncExecutor runs the fsyncs
    */
   public SnapshotReceiver(
       Path groupDir,
@@ -87,23 +92,26 @@ public final class SnapshotReceiver implements ServerInterceptor {
   }
 
   @Override
-  public <Q, A> ServerCall.Listener<Q> interceptCall(
-      ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
-    ServerCall.Listener<Q> delegate = next.startCall(call, headers);
+  public <ReqT, RespT> ServerCall.Listener<ReqT> interceptCall(
+      ServerCall<ReqT, RespT> call, Metadata headers, ServerCallHandler<ReqT, RespT> next) {
+    ServerCall.Listener<ReqT> delegate = next.startCall(call, headers);
     if (!call.getMethodDescriptor().getFullMethodName().equals(INSTALL_SNAPSHOT)) {
-      return delegate; // entries have no time for this
+      return delegate; // keep other RPCs free of this overhead
     }
     return new SimpleForwardingServerCallListener<>(delegate) {
-      /** The system tells only once of what it couldn't write: nothing may follow in this call. */
+      /**
+       * The kernel reports a writeback error only once, so all later chunks of the call are
+       * dropped.
+       */
       private boolean fsyncFailed;
 
-      /** All chunks so far, one after the other; fails with the first that does. */
+      /** The fsyncs of all chunks so far, in order. Fails with the first failure. */
       private CompletableFuture<Void> fsyncChain = CompletableFuture.completedFuture(null);
 
       private int unsyncedChunks;
 
       @Override
-      public void onMessage(Q message) {
+      public void onMessage(ReqT message) {
         if (fsyncFailed) {
           return;
         }
@@ -118,9 +126,9 @@ public final class SnapshotReceiver implements ServerInterceptor {
                 .resolve(RaftStorageDirectory.TMP_DIR_NAME)
                 .resolve("snapshot-" + snapshotChunk.getRequestId());
         try {
-          // The last one moves them all to their place.
+          // The last chunk moves the snapshot into place, so it waits for all earlier fsyncs.
           awaitFsync(snapshotChunk.getDone() || unsyncedChunks == MAX_UNSYNCED_CHUNKS);
-          // With earlier chunks there, Ratis has accepted the sender.
+          // The directory exists only if Ratis has accepted earlier chunks from this sender.
           if (snapshotChunk.getDone() && Files.exists(tempDir)) {
             logTruncator.truncateConflicting(TermIndex.valueOf(snapshotChunk.getTermIndex()));
           }
@@ -132,11 +140,12 @@ public final class SnapshotReceiver implements ServerInterceptor {
             Failpoint.AFTER_SAVE_SNAPSHOT.hit();
           }
           unsyncedChunks++;
-          List<Path> files = chunkFiles(snapshotChunk, tempDir); // the chunk itself may go
+          // Capture only the paths, so that the chunk can be garbage collected.
+          List<Path> files = chunkFiles(snapshotChunk, tempDir);
           fsyncChain = fsyncChain.thenRunAsync(() -> fsync(files), fsyncExecutor);
         } catch (IOException e) {
           fsyncFailed = true;
-          throw new UncheckedIOException(e); // ends the call; the sender begins another
+          throw new UncheckedIOException(e); // fails the call; the sender retries
         }
       }
 
@@ -149,9 +158,9 @@ public final class SnapshotReceiver implements ServerInterceptor {
           }
           unsyncedChunks = 0;
         } catch (TimeoutException e) {
-          // The sender needs an answer first.
+          // Continue without the fsync, so that the leader gets a response in time.
         } catch (ExecutionException e) {
-          throw new IOException("a snapshot can't be brought to the disk", e.getCause());
+          throw new IOException("failed to fsync a received snapshot", e.getCause());
         } catch (InterruptedException e) {
           Thread.currentThread().interrupt();
           throw new InterruptedIOException();
@@ -160,20 +169,23 @@ public final class SnapshotReceiver implements ServerInterceptor {
     };
   }
 
-  /** One chunk at a time, as Ratis does: another attempt may be beginning in another call. */
+  /**
+   * Passes a chunk to Ratis and cleans up afterwards. Synchronized, like Ratis's handler, because
+   * another call may be starting a new transfer.
+   */
   private synchronized void handleChunk(
       SnapshotChunkProto snapshotChunk, Path tempDir, Runnable delegate) throws IOException {
     int pausesBefore = pauseCount.getAsInt();
     delegate.run();
     if (!Files.exists(tempDir)) {
-      return; // refused, or complete and moved
+      return; // the chunk was rejected, or the snapshot was moved into place
     }
     if (snapshotChunk.getRequestIndex() == 0) {
       SnapshotStorage.deleteOtherTransfers(tempDir);
     }
     if (pauseCount.getAsInt() != pausesBefore) {
       onFatalError.accept(
-          new IOException("the snapshot in " + tempDir + " can't be moved to its place"));
+          new IOException("failed to move the snapshot in " + tempDir + " into place"));
     }
   }
 
@@ -186,7 +198,8 @@ public final class SnapshotReceiver implements ServerInterceptor {
 
   private static void fsync(List<Path> files) {
     for (Path file : files) {
-      // Refused, or complete and moved: who brings it in looks after the rest.
+      // The file is missing if the chunk was rejected, or if the snapshot was moved into place; the
+      // restore then fsyncs it.
       if (Files.exists(file)) {
         try {
           DurableFiles.fsyncFile(file);

@@ -3,11 +3,12 @@ package io.tidemark.raftcore.ratis.snapshot;
 import java.time.Duration;
 
 /**
- * Bounds what a follower costs that is there, is sent snapshots and never has one in the end: after
- * so many transfers in a row it gets only heartbeats for a while. It isn't given up, since nothing
- * else would bring it back.
+ * Limits snapshot retries to a follower that responds but never completes a transfer. After {@value
+ * #MAX_CONSECUTIVE_FAILURES} consecutive failures, the follower gets only heartbeats for {@link
+ * #BACKOFF} between attempts. Retries never stop, because the follower has no other way to catch
+ * up.
  *
- * <p>Thread: its appender's own. Times are of {@link System#nanoTime}.
+ * <p>Confined to the appender thread. Times are {@link System#nanoTime} values.
  */
 public final class SnapshotRetryPolicy {
   static final int MAX_CONSECUTIVE_FAILURES = 5;
@@ -16,19 +17,19 @@ public final class SnapshotRetryPolicy {
   private int failures;
   private long failedAtNanos;
 
-  /** Whether a transfer may begin. */
+  /** Returns whether a transfer may start. */
   public boolean allowsAttempt(long now) {
     return failures < MAX_CONSECUTIVE_FAILURES || now - failedAtNanos >= BACKOFF.toNanos();
   }
 
-  /** A transfer has failed; tells whether a rest begins. */
+  /** Records a failed transfer and returns whether a backoff starts. */
   public boolean recordFailure(long now) {
     failures = Math.min(failures + 1, MAX_CONSECUTIVE_FAILURES);
     failedAtNanos = now;
     return failures == MAX_CONSECUTIVE_FAILURES;
   }
 
-  /** The follower has a snapshot. */
+  /** Resets the failure count after a successful transfer. */
   public void recordSuccess() {
     failures = 0;
   }

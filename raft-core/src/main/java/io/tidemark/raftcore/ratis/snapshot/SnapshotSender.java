@@ -13,16 +13,19 @@ import org.apache.ratis.thirdparty.io.grpc.stub.StreamObserver;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One attempt to send a snapshot, in Ratis's messages.
+ * Sends one snapshot to a follower over Ratis's InstallSnapshot RPC, in place of Ratis's own
+ * sender.
  *
- * <p>Ratis's own sender notes a chunk after it has sent it: an answer that comes in between ends
- * the transfer, and the follower hears nothing until a time-out. It also keeps each chunk in the
- * heap for that long, answered or not.
+ * <p>Ratis registers a chunk as pending only after sending it. A response that arrives in between
+ * aborts the transfer, and the follower receives nothing until a timeout. Ratis also keeps every
+ * chunk on the heap until that timeout, even after it is acknowledged, which can exhaust the heap.
+ * This class only counts acknowledgements and keeps no reference to a sent chunk.
  *
- * <p>The appender's thread sends; answers come on a network thread. The lock is this object.
+ * <p>The appender thread sends, and responses arrive on a network thread. The state is guarded by
+ * this object's lock.
  */
 public final class SnapshotSender implements StreamObserver<InstallSnapshotReplyProto> {
-  /** One travels while the other is written. */
+  /** Lets one chunk be in transit while the follower writes the previous one. */
   private static final int MAX_INFLIGHT_CHUNKS = 2;
 
   private final Duration replyTimeout;
@@ -36,12 +39,12 @@ public final class SnapshotSender implements StreamObserver<InstallSnapshotReply
   private @Nullable Throwable failure;
 
   /**
-   * A transfer that hasn't begun.
+   * Creates the sender for one transfer.
    *
-   * @param replyTimeout how long the next answer may take
-   * @param shouldContinue asked before each chunk goes, after it was made: it carries the term of
-   *     that time
-   * @param replyListener is told of each answer, on the network thread
+   * @param replyTimeout how long to wait for each response
+   * @param shouldContinue checked after a chunk is built and before it is sent, because a chunk
+   *     carries the term at the time it was built
+   * @param replyListener called for each response, on the network thread
    */
   public SnapshotSender(
       Duration replyTimeout,
@@ -53,10 +56,12 @@ public final class SnapshotSender implements StreamObserver<InstallSnapshotReply
   }
 
   /**
-   * Blocks until the follower has taken all chunks, and ends the stream in any case.
+   * Sends the chunks and blocks until the follower has acknowledged all of them. Always closes the
+   * stream.
    *
-   * @param stream whose answers come to this object
-   * @throws IOException if it hasn't, as far as is known
+   * @param stream a stream that has this object as its response observer
+   * @throws IOException if a chunk is rejected or not acknowledged in time, the stream fails, or
+   *     the sender is stopped
    */
   public void send(
       Iterable<InstallSnapshotRequestProto> chunks,
@@ -81,11 +86,13 @@ public final class SnapshotSender implements StreamObserver<InstallSnapshotReply
   }
 
   /**
-   * Each chunk has the leader's newest configuration, whose entry may come after the snapshot's
-   * last. The receiver would drop it with the next entries that it gets, and go by the one from
-   * before the snapshot until that entry is there. So the last chunk dates it no later than the
-   * snapshot. The others don't: after a transfer that is given up, the log may bring another
-   * configuration for that index, and Ratis wouldn't start with both.
+   * Caps the index of the configuration in the last chunk at the snapshot index.
+   *
+   * <p>Every chunk carries the leader's latest configuration, whose index may be above the snapshot
+   * index. The follower would discard that configuration when it appends the next entries, and use
+   * the one from before the snapshot until the configuration entry arrives. Earlier chunks are left
+   * unchanged: after an aborted transfer, the log may deliver a different configuration for the
+   * capped index, and Ratis fails to start with both.
    */
   private static InstallSnapshotRequestProto capConfigurationIndex(
       InstallSnapshotRequestProto chunk) {
@@ -106,10 +113,11 @@ public final class SnapshotSender implements StreamObserver<InstallSnapshotReply
       while (ackedChunks == before) {
         long remainingNanos = deadline - System.nanoTime();
         if (failure != null) {
-          throw new IOException("chunk " + ackedChunks + " wasn't taken: " + failure, failure);
+          throw new IOException(
+              "chunk " + ackedChunks + " was not acknowledged: " + failure, failure);
         }
         if (remainingNanos <= 0) {
-          throw new IOException("chunk " + ackedChunks + " stays without an answer");
+          throw new IOException("chunk " + ackedChunks + " was not acknowledged in time");
         }
         TimeUnit.NANOSECONDS.timedWait(this, remainingNanos);
       }
@@ -121,7 +129,7 @@ public final class SnapshotSender implements StreamObserver<InstallSnapshotReply
     replyListener.accept(reply);
     switch (reply.getResult()) {
       case SUCCESS, ALREADY_INSTALLED -> recordAck();
-      default -> onError(new IOException("the follower says " + reply.getResult()));
+      default -> onError(new IOException("the follower responded with " + reply.getResult()));
     }
   }
 
@@ -142,6 +150,6 @@ public final class SnapshotSender implements StreamObserver<InstallSnapshotReply
 
   @Override
   public void onCompleted() {
-    onError(new EOFException("the follower ended the stream"));
+    onError(new EOFException("the follower closed the stream"));
   }
 }

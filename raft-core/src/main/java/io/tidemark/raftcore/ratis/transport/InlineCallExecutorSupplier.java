@@ -19,15 +19,18 @@ import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where calls between members are handled: those that every write or read waits for on the network
- * thread that read them, since waking another thread costs more than handling them does.
+ * Chooses the executor for incoming peer RPCs.
  *
- * <p>Votes and snapshots write files, and so go to the pool. So do entries for a member that isn't
- * following anybody yet: it may have to wait for the end of its own election, which waits for the
- * network threads of the others, and these for theirs. The first message of a new leader goes there
- * too, since its term is fsynced. A stream belongs to one term, so it is handled inline once one of
- * its messages has shown that this is the member's current term, and the log has an entry of that
- * term: until then the log may be truncated, which fsyncs the durable index.
+ * <p>Ratis hands every call to a thread pool, and the thread switch costs more than handling an
+ * AppendEntries request. This class runs the RPCs on the critical path of writes and reads inline,
+ * on the event loop.
+ *
+ * <p>Calls that may block still go to the pool. Votes and snapshots write files. AppendEntries to a
+ * member that is not a follower yet may wait for that member's election to end, which depends on
+ * the event loops of the other members and could deadlock with them. The first request of a new
+ * leader fsyncs the term. A stream belongs to one term, so it is handled inline once a request has
+ * shown that its term is the member's current term and the log has an entry of that term. Until
+ * then the log may be truncated, which fsyncs the durable index.
  */
 public final class InlineCallExecutorSupplier
     implements ServerCallExecutorSupplier, ServerInterceptor {
@@ -37,21 +40,27 @@ public final class InlineCallExecutorSupplier
   private final LongPredicate isFollowerInTerm;
   private final Executor blockingExecutor;
 
-  /** Streams between {@link #getExecutor} and {@link #interceptCall}, which share the headers. */
+  /**
+   * Passes each stream from {@link #getExecutor} to {@link #interceptCall}, keyed by the headers
+   * object that both receive.
+   */
   private final Map<Metadata, AppendStream> pendingStreams = new MapMaker().weakKeys().makeMap();
 
   /**
-   * Calls to one member.
+   * Creates the supplier of one member.
    *
-   * @param isFollowerInTerm whether the member follows the leader of a term
-   * @param blockingExecutor for what may wait
+   * @param isFollowerInTerm tests whether the member follows the leader of a term
+   * @param blockingExecutor runs the calls that may block
    */
   public InlineCallExecutorSupplier(LongPredicate isFollowerInTerm, Executor blockingExecutor) {
     this.isFollowerInTerm = isFollowerInTerm;
     this.blockingExecutor = blockingExecutor;
   }
 
-  /** For what may wait: a thread for each such call, and none a minute after the last. */
+  /**
+   * Creates a pool of daemon threads for blocking tasks. It has one thread per running task, and
+   * idle threads exit after a minute.
+   */
   public static ExecutorService newCachedPool(String threadName) {
     return Executors.newCachedThreadPool(
         task -> {
@@ -61,14 +70,15 @@ public final class InlineCallExecutorSupplier
         });
   }
 
-  /** Whether writes or reads wait for such a call. */
+  /** Returns whether an RPC is on the critical path of writes or reads. */
   static boolean isInline(MethodDescriptor<?, ?> method) {
     return isAppendEntries(method) || isInlinePeerRpc(method);
   }
 
   @Override
-  public <Q, A> @Nullable Executor getExecutor(ServerCall<Q, A> call, Metadata metadata) {
-    MethodDescriptor<Q, A> method = call.getMethodDescriptor();
+  public <ReqT, RespT> @Nullable Executor getExecutor(
+      ServerCall<ReqT, RespT> call, Metadata metadata) {
+    MethodDescriptor<ReqT, RespT> method = call.getMethodDescriptor();
     if (isAppendEntries(method)) {
       AppendStream stream = new AppendStream();
       pendingStreams.put(metadata, stream);
@@ -78,16 +88,16 @@ public final class InlineCallExecutorSupplier
   }
 
   @Override
-  public <Q, A> ServerCall.Listener<Q> interceptCall(
-      ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+  public <ReqT, RespT> ServerCall.Listener<ReqT> interceptCall(
+      ServerCall<ReqT, RespT> call, Metadata headers, ServerCallHandler<ReqT, RespT> next) {
     AppendStream stream = pendingStreams.remove(headers);
-    ServerCall.Listener<Q> listener = next.startCall(call, headers);
+    ServerCall.Listener<ReqT> listener = next.startCall(call, headers);
     if (stream == null) {
       return listener;
     }
     return new SimpleForwardingServerCallListener<>(listener) {
       @Override
-      public void onMessage(Q message) {
+      public void onMessage(ReqT message) {
         if (message instanceof AppendEntriesRequestProto request) {
           stream.term = request.getLeaderTerm();
         }

@@ -17,20 +17,26 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Replies that every write or read waits for are handled on the network thread that reads them; see
- * {@link InlineCallExecutorSupplier}.
+ * Handles responses on the critical path of writes and reads inline, on the event loop, to avoid
+ * the thread switch that Ratis's channels would make. This is the client side of {@link
+ * InlineCallExecutorSupplier}.
  *
- * <p>What gRPC says from a thread that is calling it, such as that there is no connection, goes to
- * a pool: Ratis's appender doesn't expect a stream to fail before it has it, and would wait for a
- * dead one for ever. Ratis builds its channels itself and has no setting for any of this. What is
- * arranged here holds for all channels of Ratis's own copy of gRPC in this JVM.
+ * <p>Callbacks that gRPC raises on the calling thread, such as a connection failure, go to a pool
+ * instead. Ratis's appender does not expect a stream to fail while it is being opened, and would
+ * wait on the dead stream forever.
+ *
+ * <p>Ratis builds its channels itself and has no setting for this, so the interceptor is installed
+ * globally, for all channels of Ratis's shaded gRPC in this JVM.
  */
 final class InlineResponseInterceptor implements ClientInterceptor, Executor {
   private static final Logger LOG = LoggerFactory.getLogger(InlineResponseInterceptor.class);
 
   private final Executor pool = InlineCallExecutorSupplier.newCachedPool("tidemark-peer-replies");
 
-  /** Once, before the first channel is built. */
+  /**
+   * Installs the global channel configurator. Must be called once, before the first channel is
+   * built.
+   */
   static void install() {
     InlineResponseInterceptor interceptor = new InlineResponseInterceptor();
     InternalConfigurator configurator =
@@ -53,8 +59,8 @@ final class InlineResponseInterceptor implements ClientInterceptor, Executor {
   }
 
   @Override
-  public <Q, A> ClientCall<Q, A> interceptCall(
-      MethodDescriptor<Q, A> method, CallOptions options, Channel next) {
+  public <ReqT, RespT> ClientCall<ReqT, RespT> interceptCall(
+      MethodDescriptor<ReqT, RespT> method, CallOptions options, Channel next) {
     return next.newCall(
         method, InlineCallExecutorSupplier.isInline(method) ? options.withExecutor(this) : options);
   }

@@ -13,11 +13,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Where one member finds the others: member id to current peer URLs.
+ * Maps member IDs to their current peer URLs, for one member.
  *
- * <p>Ratis never takes a changed address, so it is told none; its channels and ours resolve {@link
- * #target} here by way of {@link PeerNameResolverProvider}, and a change reaches them at once.
- * Thread-safe.
+ * <p>Ratis never updates the address of a peer, so it would keep dialing the old URL after a member
+ * update. It is therefore given a symbolic {@link #target} instead. Ratis's channels and Tidemark's
+ * resolve the target in this address book through {@link PeerNameResolverProvider}, and see a
+ * change immediately. Thread-safe.
  */
 public final class PeerAddressBook implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(PeerAddressBook.class);
@@ -26,18 +27,18 @@ public final class PeerAddressBook implements AutoCloseable {
   private final PeerAddressMapper addressMapper;
   private final Map<String, List<URI>> urls = new ConcurrentHashMap<>();
 
-  /** An empty book that nobody looks into yet. */
+  /** Creates an empty address book. Channels use it only after {@link #register}. */
   public PeerAddressBook(String localMemberId, PeerAddressMapper addressMapper) {
     this.localMemberId = localMemberId;
     this.addressMapper = addressMapper;
   }
 
-  /** From now on the owner's targets lead here. */
+  /** Makes the local member's targets resolve through this address book. */
   public void register() {
     PeerNameResolverProvider.register(this);
   }
 
-  /** Sets a member's peer URLs and tells open channels. */
+  /** Sets a member's peer URLs and notifies open channels of a change. */
   public void put(String memberId, List<URI> peerUrls) {
     List<URI> previous = urls.put(memberId, List.copyOf(peerUrls));
     if (!peerUrls.equals(previous)) {
@@ -49,30 +50,33 @@ public final class PeerAddressBook implements AutoCloseable {
     return localMemberId;
   }
 
-  /** What to dial for a member. */
+  /** Returns the gRPC target with which the local member dials a member. */
   public String target(String memberId) {
     return PeerNameResolverProvider.SCHEME + "://" + localMemberId + "/" + memberId;
   }
 
-  /** Where to dial for a member's peer URLs. */
+  /** Returns the endpoints of a member's peer URLs; empty if the member is unknown. */
   List<PeerNameResolver.Endpoint> endpoints(String memberId) {
     return urls.getOrDefault(memberId, List.of()).stream()
         .map(url -> PeerNameResolver.Endpoint.of(url, addressMapper))
         .toList();
   }
 
-  /** Whether a member has peer URLs, and all of them are Unix sockets. */
+  /** Returns whether a member has peer URLs and all of them are Unix sockets. */
   boolean usesUnixSockets(String memberId) {
     List<URI> known = urls.getOrDefault(memberId, List.of());
     return !known.isEmpty() && known.stream().allMatch(Urls::isUnix);
   }
 
-  /** Whether this member knows the ID as that of a current or former member. */
+  /** Returns whether the ID belongs to a known current or former member. */
   public boolean contains(String memberId) {
     return urls.containsKey(memberId);
   }
 
-  /** Those that can be dialed: peer URLs of an update are stored as they were given. */
+  /**
+   * Returns the URLs that can be dialed. A member update stores peer URLs as given, so some may be
+   * invalid.
+   */
   public static List<URI> dialableUrls(List<String> peerUrls) {
     return peerUrls.stream()
         .map(PeerAddressBook::parseOrEmpty)
@@ -90,12 +94,12 @@ public final class PeerAddressBook implements AutoCloseable {
     try {
       return new URI(text);
     } catch (URISyntaxException e) {
-      LOG.warn("peer URL {} can't be dialed: {}", text, e.getReason());
+      LOG.warn("ignoring invalid peer URL {}: {}", text, e.getReason());
       return URI.create("");
     }
   }
 
-  /** From now on the owner's targets lead nowhere. */
+  /** Unregisters this address book from name resolution. */
   @Override
   public void close() {
     PeerNameResolverProvider.unregister(this);

@@ -29,18 +29,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Bounds what the connections to the peer port hold, so that other clients cannot displace members.
+ * Limits the connections to the peer port and their memory, so that other clients cannot displace
+ * members.
  *
  * <p>A connection is <em>unidentified</em> until it sends the ID of this Raft group. Members do so
- * at once: the ID is in the service name of Tidemark's RPCs, and in the first field of Ratis's
+ * immediately: the ID is in the service name of Tidemark's RPCs, and in the first field of Ratis's
  * requests. This is not authentication; only client certificates provide that.
  *
  * <p>An unidentified connection is closed when it exceeds a small number of bytes or streams, or
- * does not read its responses. A new connection is never rejected, because it may be a candidate's:
- * when the quota is exhausted, another connection is evicted.
+ * does not read its responses. A new connection is never rejected, because it may come from a
+ * candidate: when the quota is exhausted, another connection is evicted.
  *
- * <p>Thread: the peer port's event loop. It must also be the one that accepts, so that an evicted
- * connection has released its file descriptor before the next one is accepted.
+ * <p>Confined to the peer port's event loop. That loop must also accept the connections, so that an
+ * evicted connection releases its file descriptor before the next one is accepted.
  */
 public final class PeerConnectionLimiter implements ProtocolNegotiator {
   private static final Logger LOG = LoggerFactory.getLogger(PeerConnectionLimiter.class);
@@ -63,7 +64,7 @@ public final class PeerConnectionLimiter implements ProtocolNegotiator {
   private final ByteBuf groupBytes;
   private final Set<Connection> identified = new HashSet<>();
 
-  /** Oldest first. */
+  /** Ordered by accept time, oldest first. */
   private final Set<Connection> unidentified = new LinkedHashSet<>();
 
   /**
@@ -113,10 +114,10 @@ public final class PeerConnectionLimiter implements ProtocolNegotiator {
   }
 
   /**
-   * Selects the oldest unidentified connection if it is stale, or else the oldest of the host that
-   * has the most, so that a flood does not interrupt the handshake of a member on another host.
-   * Identified connections can be half-open leftovers, so they yield once they hold three quarters
-   * of the quota.
+   * Selects the connection to evict: the oldest unidentified one if it is stale, or else the oldest
+   * from the host with the most, so that a flood does not interrupt the handshake of a member on
+   * another host. Identified connections may be half-open, so the longest idle one is evicted once
+   * they hold more than three quarters of the quota.
    */
   private Connection selectVictim() {
     if (identified.size() > 3 * unidentified.size()) {
@@ -186,7 +187,10 @@ public final class PeerConnectionLimiter implements ProtocolNegotiator {
       }
     }
 
-    /** Bypasses the pipeline, where HTTP/2 and TLS would wait for the client. */
+    /**
+     * Closes the socket directly, bypassing the pipeline, where HTTP/2 and TLS would wait for the
+     * client.
+     */
     void close() {
       channel.unsafe().close(channel.voidPromise());
       release();
@@ -199,7 +203,10 @@ public final class PeerConnectionLimiter implements ProtocolNegotiator {
     }
   }
 
-  /** Drops the frames that were read together with the one that exceeded a limit. */
+  /**
+   * Identifies a connection from its HTTP/2 frames and enforces its limits. Once a limit is
+   * exceeded, drops the remaining frames of the same read.
+   */
   private final class FrameInspector extends Http2FrameListenerDecorator {
     private final GrpcHttp2ConnectionHandler grpc;
     private final Connection connection;
@@ -240,7 +247,8 @@ public final class PeerConnectionLimiter implements ProtocolNegotiator {
     public int onDataRead(
         ChannelHandlerContext ctx, int streamId, ByteBuf data, int padding, boolean endOfStream)
         throws Http2Exception {
-      // A leader's first request can be megabytes long, so this cannot wait until it is parsed.
+      // Search the raw bytes: a leader's first request can be megabytes long and would exceed the
+      // limit before it is parsed.
       if (!connection.isIdentified && ByteBufUtil.indexOf(groupBytes, data) >= 0) {
         connection.identify();
       }

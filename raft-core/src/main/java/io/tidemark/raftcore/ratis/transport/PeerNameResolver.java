@@ -29,9 +29,9 @@ import org.jspecify.annotations.Nullable;
  * Resolves the peer URLs of one member for one gRPC channel, without blocking.
  *
  * <p>gRPC calls a resolver on whichever thread uses the channel: an event loop, an appender, the
- * timer or the apply thread. So each DNS lookup runs on a thread of its own, at most one per name
- * and channel, and a lookup that hangs delays nothing else. The channel gets every A and AAAA
- * record and tries them in order. It asks for a refresh whenever a connection fails. A name whose
+ * timer or the apply thread. Each DNS lookup therefore runs on its own thread, at most one per name
+ * and channel, so that a hanging lookup delays nothing else. The channel gets every A and AAAA
+ * record, tries them in order, and requests a refresh whenever a connection fails. A name whose
  * lookup fails keeps its last addresses, so that members can reconnect during a DNS outage.
  *
  * <p>All state is confined to the channel's synchronization context.
@@ -50,10 +50,10 @@ class PeerNameResolver extends NameResolver {
   private @Nullable Throwable lastFailure;
 
   /**
-   * Where to dial for a peer URL.
+   * The address to dial for a peer URL.
    *
-   * @param socket the Unix socket, if the URL names one; {@code hostPort} is then not used
-   * @param attributes the name that the peer's certificate must have, if the URL has TLS
+   * @param socket the Unix socket, if the URL names one; {@code hostPort} is then unused
+   * @param attributes for a TLS URL, the name that the peer's certificate must match
    */
   record Endpoint(HostPort hostPort, @Nullable DomainSocketAddress socket, Attributes attributes) {
     static Endpoint of(URI url, PeerAddressMapper addressMapper) {
@@ -69,11 +69,11 @@ class PeerNameResolver extends NameResolver {
   }
 
   /**
-   * A resolver that isn't started.
+   * Creates a resolver.
    *
-   * @param endpoints read at each refresh; must not block
-   * @param usesUnixSockets whether the endpoints are Unix sockets; read at each call, and must not
-   *     block
+   * @param endpoints called on each refresh; must not block
+   * @param usesUnixSockets tests whether the endpoints are Unix sockets; called for each RPC, and
+   *     must not block
    */
   PeerNameResolver(
       String authority,
@@ -97,7 +97,7 @@ class PeerNameResolver extends NameResolver {
     refresh();
   }
 
-  /** The endpoints have changed. Any thread. */
+  /** Schedules a refresh. May be called on any thread. */
   final void onEndpointsChanged() {
     syncContext.execute(this::refresh);
   }
@@ -116,7 +116,7 @@ class PeerNameResolver extends NameResolver {
     resolved.keySet().retainAll(hosts);
     for (String host : hosts) {
       if (NetUtil.isValidIpV4Address(host) || NetUtil.isValidIpV6Address(host)) {
-        lookUp(host).run(); // a literal is only parsed
+        lookUp(host).run(); // an IP literal needs no DNS query
       } else if (inFlight.add(host)) {
         DNS_EXECUTOR.execute(() -> lookUpAndPublish(host));
       }

@@ -14,16 +14,18 @@ import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Leads gRPC from a target to the address book that knows it: {@code member://<who dials>/<hex id>}
- * to that member's own book, {@code member:///<hex id>} to anybody's. The group's configuration
- * holds targets of whoever led first; where that one doesn't run, they are anybody's too.
+ * Resolves gRPC targets of the {@code member} scheme through a {@link PeerAddressBook}.
  *
- * <p>There is one per JVM, because gRPC looks resolvers up globally; it holds the books of the
- * members that run, and nothing else. Member ids are unique per cluster, so several members and
+ * <p>{@code member://<dialer>/<hex id>} uses the address book of the dialing member, and {@code
+ * member:///<hex id>} any address book that contains the ID. The Raft configuration holds the
+ * targets of the first leader; in a JVM where that member does not run, they resolve like the
+ * second form.
+ *
+ * <p>There is one instance per JVM, because gRPC's resolver registry is global. It holds only the
+ * address books of running members. Member IDs are unique per cluster, so several members and
  * clusters can share it. Thread-safe.
  */
 public final class PeerNameResolverProvider extends NameResolverProvider {
-  /** Scheme of the targets. */
   static final String SCHEME = "member";
 
   /** Set for a channel to one peer URL, which needs no address book. */
@@ -41,28 +43,30 @@ public final class PeerNameResolverProvider extends NameResolverProvider {
 
   private PeerNameResolverProvider() {}
 
-  /** The address of a member that a whole group agrees on: it says nothing of who dials. */
+  /**
+   * Returns a target for a member that does not name the dialer, so that all members can use it.
+   */
   public static String sharedTarget(String memberId) {
     return SCHEME + ":///" + memberId;
   }
 
-  /** Begins a channel to whichever member listens on a peer URL. */
+  /** Returns a channel builder for a fixed peer URL. */
   static NettyChannelBuilder channelBuilderFor(URI peerUrl, PeerAddressMapper addressMapper) {
     return NettyChannelBuilder.forTarget(sharedTarget("url"))
         .setNameResolverArg(ENDPOINT, PeerNameResolver.Endpoint.of(peerUrl, addressMapper));
   }
 
-  /** From now on the owner's targets are looked up there. */
+  /** Makes the targets of the address book's member resolve through that address book. */
   static void register(PeerAddressBook addressBook) {
     INSTANCE.addressBooks.put(addressBook.localMemberId(), addressBook);
   }
 
-  /** Ends {@link #register}, unless another book of the same member took over. */
+  /** Removes an address book, unless a newer one of the same member has replaced it. */
   static void unregister(PeerAddressBook addressBook) {
     INSTANCE.addressBooks.remove(addressBook.localMemberId(), addressBook);
   }
 
-  /** Tells open channels of a member's new addresses. */
+  /** Notifies open channels that a member's peer URLs have changed. */
   static void notifyChanged(PeerAddressBook addressBook, String memberId) {
     for (Resolver resolver : INSTANCE.resolvers) {
       if (resolver.dependsOn(addressBook, memberId)) {

@@ -14,8 +14,8 @@ import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslHandler;
 import org.apache.ratis.thirdparty.io.netty.util.AsciiString;
 
 /**
- * gRPC's server-side TLS negotiation, with a log line for each failed handshake; gRPC itself only
- * closes the connection. Thread: the peer port's event loop.
+ * Wraps gRPC's server-side TLS negotiation to log failed handshakes; gRPC itself only closes the
+ * connection. Runs on the peer port's event loop.
  */
 final class PeerTlsNegotiator implements InternalProtocolNegotiator.ProtocolNegotiator {
   private final InternalProtocolNegotiator.ProtocolNegotiator tls;
@@ -49,7 +49,7 @@ final class PeerTlsNegotiator implements InternalProtocolNegotiator.ProtocolNego
           HandshakeFailureLogger.PEER.logFailure(
               channel.remoteAddress(), channel.localAddress(), failure);
         }
-        // One failure is reported as several exceptions.
+        // Remove this handler, because one failure raises several exceptions.
         ctx.pipeline().remove(this);
         ctx.fireExceptionCaught(cause);
       }

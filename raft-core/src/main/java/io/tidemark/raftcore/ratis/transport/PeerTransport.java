@@ -25,11 +25,11 @@ import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslProvider;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How members talk: in plain text, or under TLS with certificates that follow their files. The same
- * for Ratis's connections and for ours, for those that come and those that go.
+ * Provides the plaintext or TLS settings of all peer connections: incoming and outgoing, Ratis's
+ * and Tidemark's. Certificates are reloaded when their files change.
  *
- * <p>Who dials compares the certificate with the host of the peer URL, shows its own, and believes
- * only what the trusted authorities signed. Thread-safe.
+ * <p>With TLS, the dialing member verifies the peer's certificate against the trusted CAs and the
+ * host of the peer URL, and presents its own certificate. Thread-safe.
  */
 public final class PeerTransport implements AutoCloseable {
   static {
@@ -38,7 +38,6 @@ public final class PeerTransport implements AutoCloseable {
 
   private final @Nullable TlsContexts tlsContexts;
 
-  /** Managers and contexts of a transport under TLS. */
   private record TlsContexts(
       CertificateReloader certificates,
       GrpcTlsConfig ratisConfig,
@@ -46,33 +45,33 @@ public final class PeerTransport implements AutoCloseable {
       SslContext serverContext) {}
 
   /**
-   * Reads the certificates; blocks on them.
+   * Loads the TLS files, if peer TLS is configured. Blocks on disk I/O.
    *
-   * @throws IOException when they can't be used
+   * @throws IOException if the TLS files are unreadable or invalid
    */
   public PeerTransport(RaftMemberConfig config) throws IOException {
     TlsConfig tls = config.peerTls();
     this.tlsContexts = tls == null ? null : configureTls(config.name(), tls);
   }
 
-  /** Opens a channel to where a target of the address book leads. */
+  /** Opens a channel to a {@link PeerAddressBook#target}. */
   public ManagedChannel openChannel(String target) {
     return buildChannel(NettyChannelBuilder.forTarget(target));
   }
 
-  /** Opens a channel to whoever listens on a peer URL. Doesn't block on DNS. */
+  /** Opens a channel to a fixed peer URL. Does not block on DNS. */
   public ManagedChannel openChannel(URI peerUrl, PeerAddressMapper addressMapper) {
     return buildChannel(
         PeerNameResolverProvider.channelBuilderFor(peerUrl, addressMapper)
             .overrideAuthority(Urls.serverName(peerUrl)));
   }
 
-  /** What Ratis's own channels need; null for plain text. */
+  /** Returns the TLS configuration for Ratis's channels, or null for plaintext. */
   public @Nullable GrpcTlsConfig ratisTlsConfig() {
     return tlsContexts == null ? null : tlsContexts.ratisConfig();
   }
 
-  /** Negotiates TLS or plaintext on incoming connections. */
+  /** Returns the TLS or plaintext negotiator for incoming connections. */
   public ProtocolNegotiator serverNegotiator() {
     return tlsContexts == null
         ? InternalProtocolNegotiators.serverPlaintext()
@@ -109,7 +108,7 @@ public final class PeerTransport implements AutoCloseable {
           GrpcTlsConfig.newBuilder()
               .setKeyManager(certificates.keyManager())
               .setTrustManager(certificates.trustManager())
-              .setMutualTls(true) // shown to whoever asks
+              .setMutualTls(true) // sends the client certificate on request
               .setSslProvider(SslProvider.JDK)
               .setProtocols(tls.protocols())
               .setCipherSuites(suites);
@@ -133,7 +132,8 @@ public final class PeerTransport implements AutoCloseable {
             .protocols(tls.protocols())
             .ciphers(suites);
     if (certificates.requiresClientCert()) {
-      // A resumed session would not be checked again, whatever was revoked since.
+      // Expire sessions quickly: a resumed session skips the certificate check, even after a
+      // revocation.
       builder
           .trustManager(certificates.trustManager())
           .clientAuth(ClientAuth.REQUIRE)

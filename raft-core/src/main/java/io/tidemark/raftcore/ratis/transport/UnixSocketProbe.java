@@ -11,14 +11,19 @@ import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
 import org.apache.ratis.thirdparty.io.netty.channel.epoll.Epoll;
 
-/** Checks the path of a peer socket before Netty, which would replace any file, binds it. */
+/**
+ * Checks the path of a peer Unix socket before Netty binds it, because Netty would replace any
+ * existing file.
+ */
 public final class UnixSocketProbe {
   private UnixSocketProbe() {}
 
   /**
-   * Deletes the socket that a killed process left at {@code path}, and tries to bind it. Blocks.
+   * Deletes a stale socket that a killed process left at {@code path}, and checks that the path can
+   * be bound. Blocks.
    *
-   * @throws IOException if it can't be bound, another process listens on it, or it is another file
+   * @throws IOException if the bind fails, for example because another process is listening or the
+   *     path is not a socket
    */
   public static void probe(Path path) throws IOException {
     if (!Epoll.isAvailable()) {

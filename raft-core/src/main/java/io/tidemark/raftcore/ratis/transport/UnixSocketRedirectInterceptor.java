@@ -25,10 +25,10 @@ import org.jspecify.annotations.Nullable;
  * Sends the calls of one gRPC channel over a Unix socket if its peer listens on one. Calls to TCP
  * peers pass through unchanged.
  *
- * <p>A channel's socket type is fixed when it is built, and Ratis builds its channels for TCP. So
- * the first call to a Unix peer builds a second channel from the same builder, which has the
- * target, TLS context and limits. It has one event loop, and closes with the first channel's name
- * resolver. Thread-safe; never blocks.
+ * <p>Ratis builds its channels for TCP, and a channel's socket type cannot be changed later, so
+ * Ratis could not reach such a peer. The first call to a Unix peer therefore builds a second
+ * channel from the same builder, with the same target, TLS context and limits. The second channel
+ * has one event loop, and closes with the first channel's name resolver. Thread-safe; never blocks.
  */
 final class UnixSocketRedirectInterceptor implements ClientInterceptor {
   private static final NameResolver.Args.Key<UnixSocketRedirectInterceptor> REDIRECT =
@@ -45,7 +45,10 @@ final class UnixSocketRedirectInterceptor implements ClientInterceptor {
     this.builder = builder;
   }
 
-  /** Must be the last interceptor added, so that the others see each call once. */
+  /**
+   * Adds the interceptor to a channel. It must be added last, so that the other interceptors see
+   * each call once.
+   */
   static void install(ManagedChannelBuilder<?> builder) {
     if (Epoll.isAvailable()) {
       UnixSocketRedirectInterceptor redirect =
@@ -55,10 +58,11 @@ final class UnixSocketRedirectInterceptor implements ClientInterceptor {
   }
 
   /**
-   * Called by each new name resolver of a channel.
+   * Attaches a channel's new name resolver to that channel's interceptor.
    *
-   * @param usesUnixSockets whether the peer currently listens on Unix sockets
-   * @return to be closed when the resolver shuts down; null if the channel has no redirect
+   * @param usesUnixSockets tests whether the peer currently listens on Unix sockets
+   * @return the target, to be closed when the resolver shuts down, or null if the channel has no
+   *     such interceptor
    */
   static @Nullable Target attach(NameResolver.Args args, BooleanSupplier usesUnixSockets) {
     UnixSocketRedirectInterceptor redirect = args.getArg(REDIRECT);
@@ -71,8 +75,8 @@ final class UnixSocketRedirectInterceptor implements ClientInterceptor {
   }
 
   @Override
-  public <Q, A> ClientCall<Q, A> interceptCall(
-      MethodDescriptor<Q, A> method, CallOptions options, Channel next) {
+  public <ReqT, RespT> ClientCall<ReqT, RespT> interceptCall(
+      MethodDescriptor<ReqT, RespT> method, CallOptions options, Channel next) {
     Target current = target;
     if (current == null
         || options.getOption(REDIRECTED)
@@ -83,7 +87,7 @@ final class UnixSocketRedirectInterceptor implements ClientInterceptor {
     if (channel == null) {
       return next.newCall(method, options);
     }
-    // Callers can reset only the first channel's backoff, which would leave this one's growing.
+    // Callers can reset only the first channel's backoff, so reset the second channel's here.
     if (channel.getState(false) == ConnectivityState.TRANSIENT_FAILURE) {
       channel.resetConnectBackoff();
     }
@@ -108,7 +112,7 @@ final class UnixSocketRedirectInterceptor implements ClientInterceptor {
             builder
                 .channelType(EpollDomainSocketChannel.class)
                 .eventLoopGroup(loop)
-                // Netty would warn of TCP options.
+                // Unset the TCP options, or Netty would log warnings.
                 .withOption(ChannelOption.SO_KEEPALIVE, null)
                 .withOption(EpollChannelOption.TCP_USER_TIMEOUT, null)
                 // The second channel's resolver must not replace this target.

@@ -9,14 +9,19 @@ import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.thirdparty.com.google.common.util.concurrent.ForwardingExecutorService;
 
 /**
- * Has a follower make its answers to the leader on the network thread that writes them. Ratis's
- * pool, which would be woken in between, keeps its other tasks: some of them wait for other
- * members.
+ * Makes a follower build its AppendEntries responses on the event loop that writes them.
+ *
+ * <p>Ratis builds each response on its server thread pool, which adds a thread switch to every
+ * write. This class wraps that pool and diverts only the response tasks. All other tasks stay on
+ * the pool, because some of them block on other members.
  */
 public final class AppendReplyExecutor extends ForwardingExecutorService {
   private static final String EXECUTOR_FIELD = "serverExecutor";
 
-  /** Answers are all that Ratis gives the pool by {@code whenCompleteAsync}. */
+  /**
+   * Identifies the response tasks: they are the only ones that Ratis submits to the pool through
+   * {@code whenCompleteAsync}.
+   */
   private static final Class<?> REPLY_TASK_CLASS = replyTaskClass();
 
   private final ExecutorService pool;
@@ -27,7 +32,7 @@ public final class AppendReplyExecutor extends ForwardingExecutorService {
     this.eventLoop = eventLoop;
   }
 
-  /** Before the division's start. */
+  /** Replaces the division's executor. Must be called before the division starts. */
   public static void install(RaftServer.Division division, Executor eventLoop) {
     ExecutorService pool = (ExecutorService) RatisReflection.getField(division, EXECUTOR_FIELD);
     RatisReflection.trySetField(division, EXECUTOR_FIELD, new AppendReplyExecutor(pool, eventLoop));

@@ -3,10 +3,11 @@ package io.tidemark.raftcore.ratis.workaround;
 import org.apache.ratis.server.RaftServer;
 
 /**
- * Gives the thread that applies a signal that lasts.
+ * Fixes lost wake-ups of Ratis's apply thread.
  *
- * <p>With Ratis's own it sleeps for up to 100 ms beside committed entries when their signal comes
- * right before it goes to wait. On two busy cores one wait in thirty found such a signal.
+ * <p>Ratis drops a signal that arrives just before the apply thread starts to wait, so committed
+ * entries can stay unapplied for up to 100 ms. This class replaces the thread's signal with a
+ * {@link StickySignal}.
  */
 public final class ApplySignalFix {
   private static final RatisReflection GET_UPDATER =
@@ -14,7 +15,7 @@ public final class ApplySignalFix {
 
   private ApplySignalFix() {}
 
-  /** After the division's start. */
+  /** Replaces the signal. Must be called after the division has started. */
   public static void install(RaftServer.Division division) {
     Object updater = GET_UPDATER.invoke(RatisReflection.getField(division, "state"));
     RatisReflection.trySetField(updater, "awaitForSignal", new StickySignal(updater.toString()));

@@ -12,14 +12,20 @@ import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A follower's side of the word that an entry is committed: a heartbeat that names the entry and
- * wants no answer. Ratis doesn't see it; a member of an older version answers it like any other.
+ * Advances a follower's commit index when the leader sends a commit notification.
  *
- * <p>It holds whoever sent it, and whenever: a log that has the entry with this term and index is
- * the same as the sender's up to there (Raft, section 5.3). Thread-safe.
+ * <p>Ratis sends the commit index only with the next entries or heartbeat, so a follower would
+ * apply the last write of a burst up to one heartbeat interval late. Tidemark's leader therefore
+ * sends a notification: a heartbeat that names the committed entry and needs no response. This
+ * interceptor handles it without passing it to Ratis. A member of an older version responds to it
+ * like any other heartbeat.
+ *
+ * <p>A notification is valid regardless of its sender and age: a log that contains an entry with
+ * the same term and index is identical to the sender's up to that entry (Log Matching, Raft paper
+ * section 5.3). Thread-safe.
  */
 public final class CommitNotificationInterceptor implements ServerInterceptor {
-  /** Tells a notice from other heartbeats. */
+  /** The call ID that marks a heartbeat as a commit notification. */
   public static final long CALL_ID = -1;
 
   private static final RatisReflection GET_STATE =
@@ -30,17 +36,17 @@ public final class CommitNotificationInterceptor implements ServerInterceptor {
 
   private volatile RaftServer.@Nullable Division division;
 
-  /** From now on notices count. After the division's start. */
+  /** Starts handling notifications. Must be called after the division has started. */
   public void attach(RaftServer.Division startedDivision) {
     this.division = startedDivision;
   }
 
   @Override
-  public <Q, A> ServerCall.Listener<Q> interceptCall(
-      ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+  public <ReqT, RespT> ServerCall.Listener<ReqT> interceptCall(
+      ServerCall<ReqT, RespT> call, Metadata headers, ServerCallHandler<ReqT, RespT> next) {
     return new SimpleForwardingServerCallListener<>(next.startCall(call, headers)) {
       @Override
-      public void onMessage(Q message) {
+      public void onMessage(ReqT message) {
         RaftServer.Division startedDivision = division;
         if (startedDivision != null
             && message instanceof AppendEntriesRequestProto request

@@ -8,13 +8,21 @@ import org.apache.ratis.server.leader.LeaderState;
 import org.apache.ratis.server.raftlog.RaftLog;
 
 /**
- * Puts right what Ratis's leader believes of members that came to it while it led.
+ * Corrects the Ratis leader's progress tracking for followers that were added during its term.
  *
- * <p>It only counts voters as caught up, and only those that came as such: a learner never is, nor
- * is it when it gets its vote, nor a member whose appender was restarted. So it tells a promoted
- * one for ever that it is still being set up, and such a member neither votes nor stands; it waits
- * for a learner that is down before it takes in anybody else; and when that fails, it stops sending
- * to all of them. Thread-safe.
+ * <p>Ratis marks such a follower as caught up only if it joined as a voter. It never marks a
+ * learner, even after promotion, or a member whose appender was restarted. As a result:
+ *
+ * <ul>
+ *   <li>A promoted learner keeps receiving the {@code initializing} flag, and neither votes nor
+ *       campaigns.
+ *   <li>Adding another member waits for a learner that is down.
+ *   <li>When that addition fails, the leader stops replicating to all followers that are not
+ *       marked.
+ * </ul>
+ *
+ * <p>This class marks a follower as caught up once it is in the configuration and responds. It also
+ * repairs the leader's state when an appender is replaced. Thread-safe.
  */
 public final class FollowerProgressFix {
   private static final RatisReflection CATCH_UP =
@@ -26,15 +34,18 @@ public final class FollowerProgressFix {
     this.division = division;
   }
 
-  /** Whether a member has a vote, in the newest configuration or the one it replaces. */
+  /**
+   * Returns whether a member is a voter in the latest configuration, or in the old half of a joint
+   * configuration.
+   */
   public boolean isVoter(RaftPeerId id) {
     return division.getRaftConf().getPeer(id, RaftPeerRole.FOLLOWER) != null;
   }
 
   /**
-   * Lets the appender of a member that is in the configuration already begin at the end of the log,
-   * like that of a new leader; the member then tells what it lacks. Ratis makes an appender anew
-   * when the last one failed, and would have it send a whole snapshot first.
+   * Starts a new appender for an existing member at the end of the log, as a new leader would; the
+   * follower's rejection then reveals which entries it lacks. Ratis starts the replacement of a
+   * failed appender at index 0, which would send a full snapshot.
    */
   public void resumeAtLogEnd(FollowerInfo follower) {
     if (follower.getNextIndex() == RaftLog.LEAST_VALID_LOG_INDEX && isMember(follower)) {
@@ -44,8 +55,9 @@ public final class FollowerProgressFix {
   }
 
   /**
-   * Has the leader count what a new appender's follower confirms. Ratis keeps the followers of a
-   * configuration that lacks the leader itself, also those of appenders that it has replaced since.
+   * Clears the leader's cached follower list, so that acknowledgements to a new appender count
+   * toward the quorum. For a configuration that excludes the leader, Ratis keeps using the cached
+   * followers even after their appenders were replaced.
    */
   public static void resetFollowerInfoCache(LeaderState leader) {
     Object followers = RatisReflection.getField(leader, "followerInfoMap");
@@ -54,7 +66,7 @@ public final class FollowerProgressFix {
     }
   }
 
-  /** A member answered. If it belongs to the configuration, it isn't being brought in any more. */
+  /** Marks a follower that has responded as caught up, if it is in the configuration. */
   public void markCaughtUp(LeaderState leader, FollowerInfo follower) {
     if (!leader.isFollowerBootstrapping(follower)
         || !follower.hasAttemptedToInstallSnapshot()

@@ -6,8 +6,12 @@ import org.apache.ratis.server.leader.FollowerInfo;
 import org.apache.ratis.server.leader.LeaderState;
 
 /**
- * Has Ratis's leader count confirmations on the thread that read one, by its own rule and under its
- * own lock. It would wake a thread for that, which wakes the network's again to tell the followers.
+ * Advances the leader's commit index on the event loop that received an acknowledgement.
+ *
+ * <p>Ratis wakes a separate thread to update the commit index, and that thread wakes the event loop
+ * again to notify the followers, which adds two thread switches to every write. This class calls
+ * Ratis's own commit logic directly, under Ratis's server lock. It falls back to Ratis's thread
+ * during a configuration change or leadership transfer.
  */
 public final class InlineCommitAdvancer {
   private static final String LEADER_STATE_CLASS = "server.impl.LeaderStateImpl";
@@ -22,7 +26,10 @@ public final class InlineCommitAdvancer {
 
   private InlineCommitAdvancer() {}
 
-  /** A follower has confirmed more of the log. Thread: network. */
+  /**
+   * Updates the commit index after a follower's match index has advanced. Called on a network
+   * thread.
+   */
   public static void onMatchIndexAdvanced(
       RaftServer.Division division, LeaderState leader, FollowerInfo follower) {
     if (leader.isFollowerBootstrapping(follower)
@@ -50,8 +57,9 @@ public final class InlineCommitAdvancer {
   }
 
   /**
-   * Whether the configuration is committed and has this member in it. Who commits one may start and
-   * stop threads, or sleep with the lock and close the server.
+   * Returns whether the configuration is committed and includes this member. Committing a
+   * configuration must not run on an event loop: it may start and stop threads, or sleep under the
+   * lock and close the server.
    */
   private static boolean isConfigurationStable(RaftServer.Division division) {
     RaftConfiguration configuration = division.getRaftConf();

@@ -3,10 +3,12 @@ package io.tidemark.raftcore.ratis.workaround;
 import org.apache.ratis.server.RaftServer;
 
 /**
- * A transfer of leadership that failed before it had begun, as to a member that has just died.
+ * Clears a failed leadership transfer from Ratis's state.
  *
- * <p>Ratis keeps it as pending until somebody is elected, and refuses every write until then, which
- * may be for ever.
+ * <p>When a transfer fails immediately, for example because the transferee has just crashed, Ratis
+ * keeps it pending until the next election and rejects all writes in the meantime. That election
+ * may never happen. This class calls Ratis's leader-elected callback, whose only effect is to clear
+ * the pending transfer.
  */
 public final class PendingTransferFix {
   private static final RatisReflection ON_LEADER_ELECTED =
@@ -15,8 +17,8 @@ public final class PendingTransferFix {
   private PendingTransferFix() {}
 
   /**
-   * Has Ratis forget it. That is all that Ratis does when it hears of an election. Does nothing if
-   * no transfer is pending; should another one be, nobody waits for it any longer.
+   * Clears the pending transfer, if any. If a different transfer is pending, Ratis stops waiting
+   * for that one too.
    */
   public static void clearPendingTransfer(RaftServer.Division division) {
     ON_LEADER_ELECTED.invoke(division);

@@ -9,8 +9,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A method that Ratis or its gRPC keeps to itself, and the way to such fields. The version is
- * pinned; with another one, what is missing fails as an {@link IllegalStateException}. Thread-safe.
+ * Gives reflective access to private methods and fields of Ratis and its shaded gRPC. An instance
+ * represents one method. The Ratis version is pinned; with another version, a missing method or
+ * field causes an {@link IllegalStateException}. Thread-safe.
  */
 public final class RatisReflection {
   private static final Logger LOG = LoggerFactory.getLogger(RatisReflection.class);
@@ -22,9 +23,9 @@ public final class RatisReflection {
   }
 
   /**
-   * Looks a method up.
+   * Looks up a method.
    *
-   * @param owner the class that declares it, below {@code org.apache.ratis}
+   * @param owner the name of the declaring class, relative to {@code org.apache.ratis}
    */
   public static RatisReflection method(String owner, String name, Class<?>... parameters) {
     try {
@@ -37,7 +38,7 @@ public final class RatisReflection {
     }
   }
 
-  /** Calls it; what it throws unchecked comes out as it is. */
+  /** Invokes the method. Unchecked exceptions propagate unwrapped. */
   public Object invoke(Object target, Object... arguments) {
     try {
       return method.invoke(target, arguments);
@@ -51,12 +52,12 @@ public final class RatisReflection {
     }
   }
 
-  /** A field of the target. */
+  /** Returns the value of a field of {@code target}. */
   public static Object getField(Object target, String name) {
     return fieldGetter(target, name).get();
   }
 
-  /** The same, for who reads it often. */
+  /** Returns a getter that looks up the field only once, for frequent reads. */
   static Supplier<Object> fieldGetter(Object target, String name) {
     Field field = findField(target.getClass(), name);
     return () -> {
@@ -69,7 +70,8 @@ public final class RatisReflection {
   }
 
   /**
-   * Sets such a field. A final one for speed alone: newer JDKs may protect it, and then it stays.
+   * Sets a field, or logs a warning if the JDK forbids it. Newer JDKs may protect final fields, so
+   * use this on a final field only for an optimization.
    */
   static void trySetField(Object target, String name, @Nullable Object value) {
     try {
@@ -82,13 +84,15 @@ public final class RatisReflection {
     }
   }
 
-  /** The same, for what writes aren't safe without. */
+  /** Sets a field that correctness depends on. Throws if the JDK forbids it. */
   static void setField(Object target, String name, Object value) {
     try {
       findField(target.getClass(), name).set(target, value);
     } catch (IllegalAccessException e) {
       throw new IllegalStateException(
-          "this JVM has to be started with --enable-final-field-mutation=ALL-UNNAMED", e);
+          "failed to replace a final Ratis field; start the JVM with"
+              + " --enable-final-field-mutation=ALL-UNNAMED",
+          e);
     }
   }
 
@@ -107,6 +111,7 @@ public final class RatisReflection {
   }
 
   private static IllegalStateException versionMismatch(ReflectiveOperationException cause) {
-    return new IllegalStateException("not the Ratis that this was built for", cause);
+    return new IllegalStateException(
+        "unsupported Ratis version: an internal method or field is missing or inaccessible", cause);
   }
 }

@@ -12,13 +12,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Closing a Ratis server, on a thread of its own.
+ * Closes a Ratis server on a separate thread, working around a deadlock and two delays.
  *
- * <p>Closing the log can wait for ever: it holds the log's write lock while it waits for the cache
- * eviction thread, which may be waiting for that lock. The wait ends when the closing thread is
- * interrupted, so that is done when it is seen there. The log's worker looks only once a second
- * whether it may end, while it waits for something to write; an interrupt ends that wait too. After
- * the log come connections, for which Ratis waits seconds; that part isn't waited for.
+ * <ul>
+ *   <li>Ratis holds the log's write lock while it waits for the cache eviction thread, which may be
+ *       waiting for that lock. This class interrupts the closing thread when its stack trace shows
+ *       that wait.
+ *   <li>An idle log worker checks for shutdown only once a second. This class interrupts its wait.
+ *   <li>After the log, Ratis takes seconds to close its connections. This class lets that finish in
+ *       the background.
+ * </ul>
  */
 public final class RatisServerCloser {
   private static final Logger LOG = LoggerFactory.getLogger(RatisServerCloser.class);
@@ -26,7 +29,7 @@ public final class RatisServerCloser {
   private static final int MAX_POLLS = 500;
   private static final long CLEANUP_WAIT_MILLIS = 300;
 
-  /** Not public. */
+  /** Referenced by name, because the class is not public. */
   private static final String LOG_WORKER_CLASS =
       "org.apache.ratis.server.raftlog.segmented.SegmentedRaftLogWorker";
 
@@ -47,7 +50,10 @@ public final class RatisServerCloser {
     this.afterClose = afterClose;
   }
 
-  /** Returns whether the log is closed. */
+  /**
+   * Closes the server, and blocks until the log is closed or about 10 s have passed. Returns
+   * whether the log is closed.
+   */
   public boolean run() {
     Thread closer = new Thread(this::close, "tidemark-" + division.getId() + "-ratis-close");
     closer.setDaemon(true);
@@ -85,7 +91,10 @@ public final class RatisServerCloser {
     }
   }
 
-  /** It has been told to end, and does so unless it is asleep: then it holds nothing. */
+  /**
+   * Interrupts the log worker only while it polls its queue, where it has no write in progress. A
+   * busy worker notices the shutdown by itself.
+   */
   private void wakeIdleWorker() {
     Thread worker = logWorker.get();
     if (worker != null && isPolling(worker.getStackTrace())) {
@@ -108,7 +117,7 @@ public final class RatisServerCloser {
     } finally {
       logClosed.countDown();
     }
-    Thread.interrupted(); // ours, from above; the rest may wait undisturbed
+    Thread.interrupted(); // clears an interrupt from unblock()
     try {
       server.close();
     } catch (IOException e) {

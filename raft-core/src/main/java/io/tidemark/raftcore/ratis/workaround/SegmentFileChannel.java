@@ -15,12 +15,17 @@ import org.apache.ratis.server.raftlog.RaftLog;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The file of the open segment, written with the same bytes and syncs but less work for the system.
+ * Wraps the file channel of the open log segment to reduce the kernel's work per fsync. The bytes
+ * written stay the same.
  *
- * <p>Ratis asks for its size before each entry. Linux (since 6.13) gives a file that was asked
- * about a new time at the next write, and then has the inode to write, too: so size and position
- * are remembered. And zeros that are written ahead in one piece become one large page, all of whose
- * blocks each sync walks through: so they go in small pieces. Thread: log worker.
+ * <p>Ratis queries the file size before each entry. Since Linux 6.13, the next write after such a
+ * query updates the file's timestamp, so the inode has to be written too. This class caches the
+ * size and position.
+ *
+ * <p>Ratis also preallocates with one large write of zeros, which becomes one large page cache
+ * entry whose blocks every fsync has to scan. This class splits that write into small ones.
+ *
+ * <p>Confined to the log worker.
  */
 public final class SegmentFileChannel extends FileChannel {
   private static final String CHANNEL_FIELD = "fileChannel";
@@ -40,7 +45,7 @@ public final class SegmentFileChannel extends FileChannel {
   }
 
   /**
-   * What puts one into each new segment of a log, if it runs before each flush.
+   * Returns a task that wraps the channel of each new segment. It must run before each flush.
    *
    * @param fsync false for {@code --unsafe-no-fsync}
    */

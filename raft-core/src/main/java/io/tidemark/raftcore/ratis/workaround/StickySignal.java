@@ -7,11 +7,12 @@ import java.util.concurrent.locks.ReentrantLock;
 import org.apache.ratis.util.AwaitForSignal;
 
 /**
- * A signal that lasts until it was waited for.
+ * A wake-up signal that stays set until a waiter consumes it.
  *
- * <p>Ratis's own is lost when it comes between a thread's last look at what there is to do and its
- * wait: that thread then sleeps for its whole time-out beside entries to send or to apply, a tenth
- * of a second and more. For one waiting thread; any may signal.
+ * <p>Ratis's {@link AwaitForSignal} loses a signal that arrives after a thread has checked for work
+ * and before it starts to wait. The thread then sleeps for its full timeout, 100 ms or more,
+ * although there are entries to send or apply. This subclass remembers the signal. It supports one
+ * waiting thread; any thread may signal.
  */
 public final class StickySignal extends AwaitForSignal {
   private final ReentrantLock lock = new ReentrantLock();
@@ -37,7 +38,10 @@ public final class StickySignal extends AwaitForSignal {
     }
   }
 
-  /** Returns whether there was a signal. Without time to wait none is taken. */
+  /**
+   * Waits for a signal and returns whether one was consumed. With a timeout of zero or less,
+   * returns false and leaves the signal set.
+   */
   @Override
   public boolean await(long time, TimeUnit unit) throws InterruptedException {
     long remainingNanos = unit.toNanos(time);

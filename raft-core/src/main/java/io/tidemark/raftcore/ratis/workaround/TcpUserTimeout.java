@@ -7,22 +7,26 @@ import org.apache.ratis.thirdparty.io.netty.channel.epoll.Epoll;
 import org.apache.ratis.thirdparty.io.netty.channel.epoll.EpollChannelOption;
 
 /**
- * Gives up a connection to a member when nothing that was sent over it arrives any more.
+ * Sets {@code TCP_USER_TIMEOUT} on outgoing peer connections.
  *
- * <p>Who lost power or its network says no farewell. The system tries again and again, after pauses
- * that double up to two minutes, and all that members have to say waits for the end of the last
- * one, though the other has long been back. A new connection is there at once.
+ * <p>Ratis sets no such timeout and does not reconnect when a request times out. A peer that loses
+ * power or is partitioned sends no FIN or RST, and TCP retransmission backs off to two minutes, so
+ * messages stay stuck in the old connection long after the peer is back. With this option the
+ * kernel closes a connection whose data stays unacknowledged for 5 s, and gRPC reconnects.
  */
 public final class TcpUserTimeout {
-  /** As long as etcd lets a member be silent. Links that are only slow get through meanwhile. */
+  /**
+   * Matches etcd's timeout for an idle peer connection. A slow link still gets acknowledgements
+   * within this time.
+   */
   static final int TIMEOUT_MILLIS = (int) TimeUnit.SECONDS.toMillis(5);
 
   private TcpUserTimeout() {}
 
   /**
-   * Arranges it for a channel. Only Linux can; elsewhere they stay until the system gives them up.
+   * Sets the option on a channel. Has no effect without epoll (Linux).
    *
-   * @param builder as gRPC shows it to configurators, which is the part that knows no transport
+   * @param builder the transport-independent builder that gRPC passes to channel configurators
    */
   public static void configure(ManagedChannelBuilder<?> builder) {
     if (Epoll.isAvailable()) {
@@ -30,7 +34,11 @@ public final class TcpUserTimeout {
     }
   }
 
-  /** Ratis builds its channels itself, and gRPC has no way in for this; the version is pinned. */
+  /**
+   * Returns the Netty builder behind the builder that gRPC passes to channel configurators. Uses
+   * reflection on the pinned gRPC version, because Ratis builds its channels itself and gRPC has no
+   * API for this.
+   */
   public static NettyChannelBuilder unwrapNettyBuilder(ManagedChannelBuilder<?> builder) {
     Object transportFactoryBuilder =
         RatisReflection.getField(builder, "clientTransportFactoryBuilder");

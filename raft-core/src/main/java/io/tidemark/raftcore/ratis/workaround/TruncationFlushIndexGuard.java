@@ -18,23 +18,26 @@ import org.apache.ratis.server.raftlog.RaftLogIndex;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sees to it that an old leader's entries are never taken for those that replace them.
+ * Keeps a deposed leader's conflicting entries from being mistaken for the entries that replace
+ * them.
  *
- * <p>Ratis cuts them off in memory at once, and on the disk when the log's worker gets to it. Until
- * then its flush index counts them, and with it what a follower confirms and applies, and what a
- * leader commits. Here that index ends before each cut that waits.
+ * <p>Ratis truncates conflicting entries in memory immediately, but on disk only when the log
+ * worker reaches the queued task. Until then its flush index still covers the old entries, so a
+ * follower could acknowledge and apply, and a leader could commit, new entries that are not
+ * fsynced. This class caps the flush index below every pending truncation.
  *
- * <p>And Ratis keeps them when a snapshot comes that ends among them, to send them to others once
- * it leads. Raft discards such a log (figure 13 of the paper), and so does this.
+ * <p>Ratis also keeps a log that conflicts with the last entry of an installed snapshot, and would
+ * replicate it after becoming the leader. This class truncates such a log, as figure 13 of the Raft
+ * paper requires.
  *
- * <p>As it sees every change of the flush index, it also keeps the {@link DurableIndexFile} and
- * ends each {@link LogFlushTracker}. Thread-safe.
+ * <p>Because it sees every change of the flush index, this class also updates the {@link
+ * DurableIndexFile} and the {@link LogFlushTracker}. Thread-safe.
  */
 public final class TruncationFlushIndexGuard {
   private static final String FLUSH_INDEX = "flushIndex";
   private static final long NO_TRUNCATION = Long.MAX_VALUE;
 
-  /** A worker that was closed answers no more. */
+  /** Bounds the wait, because a closed log worker never completes the truncation. */
   private static final long TRUNCATE_TIMEOUT_SECONDS = 60;
 
   private final RaftServer.Division division;
@@ -42,11 +45,11 @@ public final class TruncationFlushIndexGuard {
   private final DurableIndexFile durableIndex;
   private final LogFlushTracker flushTracker;
 
-  /** The first entry that each cut takes, in the order of the worker's queue. */
+  /** The first removed index of each pending truncation, in the order of the log worker's queue. */
   @GuardedBy("this")
   private final Queue<Long> pendingTruncations = new ArrayDeque<>();
 
-  /** The least of these. */
+  /** The minimum of {@link #pendingTruncations}. */
   private volatile long firstStaleIndex = NO_TRUNCATION;
 
   public TruncationFlushIndexGuard(
@@ -61,9 +64,9 @@ public final class TruncationFlushIndexGuard {
   }
 
   /**
-   * Takes over the flush index of the open log, unless it has.
+   * Wraps the flush index of the open log. Idempotent.
    *
-   * @throws IllegalStateException if the JVM doesn't let it
+   * @throws IllegalStateException if the JVM forbids setting the final field
    */
   public synchronized void install() {
     Object worker = RatisReflection.getField(division.getRaftLog(), "fileLogWorker");
@@ -74,11 +77,12 @@ public final class TruncationFlushIndexGuard {
   }
 
   /**
-   * A truncation is about to be queued. Blocks on an fsync. Thread: appending, under the log's
-   * lock; never an event loop, which appends only to a log that already matches the leader's.
+   * Records a truncation that is about to be queued. Blocks on an fsync. Called on the appending
+   * thread under the log lock; never on an event loop, which appends only to a log that already
+   * matches the leader's.
    */
   public synchronized void onTruncateQueued(long firstIndex) {
-    install(); // entries may come before the start has returned
+    install(); // entries may arrive before startup has called install()
     pendingTruncations.add(firstIndex);
     firstStaleIndex = Math.min(firstStaleIndex, firstIndex);
     lowerDurableIndex(firstIndex - 1);
@@ -112,10 +116,12 @@ public final class TruncationFlushIndexGuard {
   }
 
   /**
-   * Cuts off what contradicts a snapshot's last entry, which is committed whoever sends it. The
-   * rest then ends before the snapshot, and Ratis drops it. Blocks on the disk.
+   * Truncates the log at a snapshot's last index if the local entry there has a different term.
+   * This is safe for any sender, because a snapshot contains only committed entries. The remaining
+   * log ends before the snapshot, so Ratis discards it. Blocks on disk I/O.
    *
-   * @throws IOException if a cut still waits: Ratis would forget it
+   * @throws IOException if a truncation is still pending, because Ratis would drop it when it
+   *     installs the snapshot
    */
   public void truncateConflicting(TermIndex snapshot) throws IOException {
     CompletableFuture<Long> truncation = truncateIfConflicting(snapshot);
@@ -126,10 +132,12 @@ public final class TruncationFlushIndexGuard {
     if (staleIndex == NO_TRUNCATION) {
       return;
     }
-    IOException failure = new IOException("the log isn't cut off at entry " + staleIndex);
+    IOException failure =
+        new IOException("the Raft log has not been truncated at entry " + staleIndex);
     if (truncation != null && staleIndex == snapshot.getIndex()) {
       events.onFatalError(
-          "writing the log", failure); // the worker only logs why, and calls it done
+          // The log worker only logs a failed truncation, and reports it as complete.
+          "writing the log", failure);
     }
     throw failure;
   }
@@ -144,7 +152,10 @@ public final class TruncationFlushIndexGuard {
     }
   }
 
-  /** All that the worker does with its index. It may still be using the old one, so that stays. */
+  /**
+   * Overrides the operations that the log worker uses on its flush index. Delegates to the original
+   * index, because the worker may still hold a reference to it.
+   */
   private final class GuardedFlushIndex extends RaftLogIndex {
     private final RaftLogIndex flushed;
 
@@ -156,20 +167,25 @@ public final class TruncationFlushIndexGuard {
     @Override
     public long get() {
       long lastValidIndex =
-          firstStaleIndex - 1; // first: a cut lowers the index before it lifts this
+          // Read the cap first: a truncation lowers the flush index before it lifts the cap.
+          firstStaleIndex - 1;
       return Math.min(lastValidIndex, flushed.get());
     }
 
     @Override
     public boolean updateIncreasingly(long index, Consumer<Object> log) {
       if (index > flushed.get()) {
-        advanceDurableIndex(index); // first: the flush index lets entries be acknowledged
+        // Record the durable index first: advancing the flush index acknowledges the entries.
+        advanceDurableIndex(index);
       }
       flushTracker.onFlushFinished();
       return flushed.updateIncreasingly(index, log);
     }
 
-    /** The end of a cut; or of a snapshot's install, during which none waits. */
+    /**
+     * Called when a truncation finishes, or when a snapshot is installed, at which point no
+     * truncation is pending.
+     */
     @Override
     public boolean setUnconditionally(long index, Consumer<Object> log) {
       lowerDurableIndex(index);

@@ -1,6 +1,6 @@
 /**
- * Fixes for the safety, liveness and speed of stock Ratis that depend on its private members. They
- * hold for the pinned Ratis version only.
+ * Workarounds for safety, liveness and performance problems in Ratis. They depend on Ratis's
+ * private methods and fields, and are valid only for the pinned Ratis version.
  */
 @NullMarked
 package io.tidemark.raftcore.ratis.workaround;

@@ -7,14 +7,17 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Times are milliseconds; the election timeout is a second. */
+/** Times are in milliseconds, and the election timeout is one second. */
 final class CheckQuorumTimerTest {
   private static final long NEVER = -1_000_000;
 
   private final CheckQuorumTimer timer =
       new CheckQuorumTimer(Duration.ofMillis(100), Duration.ofSeconds(1));
 
-  /** When it says to step down, asked each heartbeat between two times. */
+  /**
+   * Ticks once per heartbeat interval from {@code from} to {@code to}, and returns the times at
+   * which the leader would step down.
+   */
   private List<Long> stepDownTimes(long term, long from, long to, long lastQuorumResponse) {
     List<Long> lost = new ArrayList<>();
     for (long now = from; now <= to; now += 100) {

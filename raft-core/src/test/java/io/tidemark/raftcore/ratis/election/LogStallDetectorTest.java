@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-/** When a leader's disk counts as stalled. */
+/** Tests when a leader's disk is reported as stalled. */
 final class LogStallDetectorTest {
   private final LogStallDetector detector = new LogStallDetector(Duration.ofNanos(1000));
 

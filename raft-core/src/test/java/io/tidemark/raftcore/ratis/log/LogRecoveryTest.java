@@ -15,21 +15,21 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Which segments a start leaves. Each has 100 bytes. */
+/** Tests which log segments are retained at startup. Each segment is 100 bytes. */
 class LogRecoveryTest {
   private static final List<String> SEGMENTS =
       List.of("log_0-9", "log_10-19", "log_20-29", "log_inprogress_30");
 
   @TempDir Path directory;
 
-  @ParameterizedTest(name = "store at {0}, {1} bytes kept: {2} segments left")
+  @ParameterizedTest(name = "applied index {0}, {1} bytes retained: {2} segments remain")
   @CsvSource({
-    "25, 150, 2", // the newest that the store contains only in part stays in any case
+    "25, 150, 2", // a partially applied segment is always retained
     "25, 1, 2",
     "19, 1, 2",
     "18, 1, 3",
     "5, 1, 4",
-    "35, 1, 1", // the open one stays
+    "35, 1, 1", // the open segment is always retained
     "35, 100, 1",
     "35, 101, 2",
     "35, 300, 3",

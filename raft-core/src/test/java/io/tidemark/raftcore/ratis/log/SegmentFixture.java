@@ -9,14 +9,14 @@ import java.util.zip.CRC32C;
 import org.apache.ratis.thirdparty.com.google.protobuf.CodedOutputStream;
 
 /**
- * A log segment, written out: header, two records of 300 bytes and one of 3,000, zeros.
+ * The bytes of a log segment: a header, two records of 300 bytes, one of 3,000 bytes, and zero
+ * padding.
  *
- * @param bytes all of it
- * @param lastRecordStart where the last record begins
- * @param lastRecordEnd where it ends, checksum included
+ * @param lastRecordStart the offset of the last record
+ * @param lastRecordEnd the offset after the last record's checksum
  */
 record SegmentFixture(byte[] bytes, int lastRecordStart, int lastRecordEnd) {
-  /** A segment with so many zeros at its end. */
+  /** Builds a segment that ends with the given number of zeros. */
   static SegmentFixture padded(int zeros) throws IOException {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     out.write("RaftLog1".getBytes(StandardCharsets.US_ASCII));
@@ -29,7 +29,7 @@ record SegmentFixture(byte[] bytes, int lastRecordStart, int lastRecordEnd) {
     return new SegmentFixture(out.toByteArray(), lastRecordStart, lastRecordEnd);
   }
 
-  /** One record: length, content, checksum. */
+  /** Encodes one record: length, content and checksum. */
   static byte[] record(int length) throws IOException {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     byte[] varint = new byte[CodedOutputStream.computeUInt32SizeNoTag(length)];

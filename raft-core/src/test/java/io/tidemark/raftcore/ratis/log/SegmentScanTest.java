@@ -8,7 +8,10 @@ import java.util.Arrays;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Where the records of a segment end, byte by byte. Records have indexes 7, 8 and 9. */
+/**
+ * Tests where the valid prefix of a segment ends and how its tail is classified. The records have
+ * indexes 7, 8 and 9.
+ */
 class SegmentScanTest {
   private static final int FIRST = 7;
   private static final int HEADER = 8;
@@ -51,7 +54,10 @@ class SegmentScanTest {
     assertScan(6, 0, Tail.EMPTY, Arrays.copyOf(Arrays.copyOf(intact, HEADER - 3), PADDING));
   }
 
-  /** Whatever stands behind it, it is refused: an empty log would be deleted. */
+  /**
+   * A bad header must be corrupt whatever follows it, because a segment that counts as empty would
+   * be deleted.
+   */
   @Test
   void foreignHeaderIsCorrupt() {
     SegmentScan corrupt = new SegmentScan(6, 0, Tail.CORRUPT);
@@ -81,7 +87,7 @@ class SegmentScanTest {
     assertEquals(new SegmentScan(8, lastRecordStart, Tail.CORRUPT), SegmentScan.of(bytes, FIRST));
   }
 
-  /** Lengths have 10 bytes at most, and aren't negative. */
+  /** A length is a non-negative varint of at most 10 bytes. */
   @Test
   void invalidLengthIsCorrupt() {
     byte[] endless = intact.clone();
@@ -94,7 +100,7 @@ class SegmentScanTest {
         new SegmentScan(8, lastRecordStart, Tail.CORRUPT), SegmentScan.of(negative, FIRST));
   }
 
-  /** Zeros where a record was don't make what follows them dispensable. */
+  /** A zeroed record must not hide the data that follows it. */
   @Test
   void dataAfterZerosIsCorrupt() {
     byte[] bytes = intact.clone();

@@ -16,7 +16,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What is cut off a log segment, and what isn't, byte by byte. Records have indexes 7, 8 and 9. */
+/**
+ * Tests which damage to a log segment is truncated and which is rejected. The records have indexes
+ * 7, 8 and 9.
+ */
 class TornWriteRepairTest {
   private static final int FIRST = 7;
   private static final int LAST = 9;
@@ -39,7 +42,9 @@ class TornWriteRepairTest {
     lastRecordEnd = bytes.lastRecordEnd();
   }
 
-  /** What is left of the bytes, given the store's applied index and the durable index. */
+  /**
+   * Repairs a segment with the given applied and durable indexes, and returns the resulting bytes.
+   */
   private byte[] repair(byte[] bytes, long applied, long fsynced) throws IOException {
     Files.write(segment, bytes);
     try (DurableIndexFile durable = new DurableIndexFile(directory)) {
@@ -62,7 +67,9 @@ class TornWriteRepairTest {
     assertRejected(bytes, FIRST - 1, FIRST - 1);
   }
 
-  /** The same bytes are a torn write before the fsync, and damage after it. */
+  /**
+   * Asserts that the same bytes count as a torn write before the fsync, and as corruption after it.
+   */
   private void assertTruncatedUnlessFsynced(byte[] bytes) throws IOException {
     assertArrayEquals(Arrays.copyOf(intact, lastRecordStart), repair(bytes, LAST - 1, LAST - 1));
     assertRejected(bytes, LAST - 1, LAST);

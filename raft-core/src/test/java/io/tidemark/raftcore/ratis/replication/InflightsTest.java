@@ -13,7 +13,9 @@ class InflightsTest {
     inflights.add(new Inflights.Request(callId, 100 + callId, bytes, () -> 0));
   }
 
-  /** How many requests of that size go, with call ids from the first on. */
+  /**
+   * Sends requests with consecutive call IDs until the window is full, and returns their number.
+   */
   private int fill(long firstCallId, long bytes) {
     int sent = 0;
     for (; inflights.hasCapacity(); sent++) {
@@ -44,7 +46,7 @@ class InflightsTest {
     assertEquals(101, inflights.onReject(1));
     assertEquals(0, inflights.extraTimeoutMillis());
     assertEquals(1, fill(20, 1));
-    inflights.onAck(2); // given up with the refusal
+    inflights.onAck(2); // already discarded by the rejection
     assertEquals(0, fill(21, 1));
     assertEquals(-1, inflights.onReject(19)); // a heartbeat
   }

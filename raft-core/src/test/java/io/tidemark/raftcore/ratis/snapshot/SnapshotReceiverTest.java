@@ -26,7 +26,10 @@ import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A snapshot of which a part didn't come to the disk is never taken for whole. */
+/**
+ * Tests the fsync, backpressure and cleanup of incoming snapshots. A snapshot must never be
+ * installed after a failed fsync.
+ */
 class SnapshotReceiverTest {
   private static final Duration TIMEOUT = Duration.ofMillis(20);
 
@@ -43,7 +46,7 @@ class SnapshotReceiverTest {
     ServerCall.Listener<InstallSnapshotRequestProto> call = call();
     Path tempDir = Files.createDirectories(groupDir.resolve("tmp/snapshot-id/cp-1_2"));
     Files.writeString(tempDir.resolve("a"), "a");
-    Files.createDirectory(tempDir.resolve("b")); // can't be written to
+    Files.createDirectory(tempDir.resolve("b")); // a directory makes the fsync fail
     call.onMessage(chunkOf("a"));
     call.onMessage(chunkOf("moved already"));
     call.onMessage(chunkOf("b"));
@@ -55,7 +58,10 @@ class SnapshotReceiverTest {
     assertEquals(4, forwarded.size());
   }
 
-  /** A leader that hears nobody for an election timeout would begin again. */
+  /**
+   * Blocking every chunk would leave the leader without responses for an election timeout, and the
+   * transfer would restart.
+   */
   @Test
   void slowDiskBlocksOnlyLastChunk() throws Exception {
     List<Runnable> fsyncs = new ArrayList<>();
@@ -72,7 +78,8 @@ class SnapshotReceiverTest {
     last.getSnapshotChunkBuilder().setDone(true);
     Thread lastChunkThread = new Thread(() -> call.onMessage(last.build()));
     lastChunkThread.start();
-    while (lastChunkThread.getState() != Thread.State.WAITING) { // that is, without an end
+    // WAITING means a wait without a timeout
+    while (lastChunkThread.getState() != Thread.State.WAITING) {
       assertTrue(lastChunkThread.isAlive());
       Thread.onSpinWait();
     }
@@ -89,7 +96,7 @@ class SnapshotReceiverTest {
     Path old = Files.createDirectories(groupDir.resolve("tmp/snapshot-old/cp-1_1"));
     Files.writeString(old.resolve("a"), "a");
     call().onMessage(chunkOf("a"));
-    assertTrue(Files.exists(old), "a refused chunk begins nothing");
+    assertTrue(Files.exists(old), "a rejected chunk must not start a transfer");
     Path tempDir = Files.createDirectories(groupDir.resolve("tmp/snapshot-id/cp-1_2"));
     Files.writeString(tempDir.resolve("a"), "a");
     call().onMessage(chunkOf("a"));
@@ -142,7 +149,7 @@ class SnapshotReceiverTest {
         .build();
   }
 
-  /** A call whose answers nobody reads. */
+  /** A call that discards its responses. */
   private static final class NoopServerCall
       extends ServerCall<InstallSnapshotRequestProto, InstallSnapshotReplyProto> {
     @Override

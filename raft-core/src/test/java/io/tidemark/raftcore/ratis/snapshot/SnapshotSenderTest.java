@@ -19,7 +19,10 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A transfer counts as done when every chunk was taken, whenever the answers come. */
+/**
+ * Tests that a transfer succeeds only when every chunk is acknowledged, regardless of the timing of
+ * the responses.
+ */
 class SnapshotSenderTest {
   private static final List<InstallSnapshotRequestProto> FIVE_CHUNKS =
       Collections.nCopies(5, InstallSnapshotRequestProto.getDefaultInstance());
@@ -44,7 +47,7 @@ class SnapshotSenderTest {
   @CsvSource({"0, 2", "2, 4", "4, 5"})
   void timesOutWithAtMostTwoChunksInFlight(int acked, int totalSent) {
     assertEquals(
-        "chunk " + acked + " stays without an answer",
+        "chunk " + acked + " was not acknowledged in time",
         failure(
             chunk -> {
               if (chunk < acked) {
@@ -58,7 +61,9 @@ class SnapshotSenderTest {
   @ValueSource(ints = {0, 3, 4})
   void rejectedChunkFailsTransfer(int rejected) {
     assertEquals(
-        "chunk " + rejected + " wasn't taken: java.io.IOException: the follower says NOT_LEADER",
+        "chunk "
+            + rejected
+            + " was not acknowledged: java.io.IOException: the follower responded with NOT_LEADER",
         failure(
             chunk ->
                 reply(
@@ -70,7 +75,7 @@ class SnapshotSenderTest {
   @Test
   void earlyEndOfStreamFailsTransfer() {
     assertEquals(
-        "chunk 0 wasn't taken: java.io.EOFException: the follower ended the stream",
+        "chunk 0 was not acknowledged: java.io.EOFException: the follower closed the stream",
         failure(chunk -> sender.onCompleted()));
   }
 
@@ -82,7 +87,7 @@ class SnapshotSenderTest {
 
   @ParameterizedTest
   @CsvSource({"true, 6, 6", "true, 7, 7", "true, 8, 7", "false, 8, 8"})
-  void theLastConfigurationIsNoLaterThanTheSnapshot(
+  void capsConfigurationIndexOfLastChunkAtSnapshotIndex(
       boolean done, long configurationIndex, long expectedIndex) throws Exception {
     InstallSnapshotRequestProto.Builder request = InstallSnapshotRequestProto.newBuilder();
     request.getSnapshotChunkBuilder().setDone(done).getTermIndexBuilder().setIndex(7);

@@ -10,7 +10,10 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 class AppendReplyExecutorTest {
-  /** Handing leadership to a silent member waits three seconds for it. */
+  /**
+   * Other tasks must stay on the pool: a leadership transfer to an unresponsive member blocks for
+   * three seconds.
+   */
   @Test
   void runsOnlyRepliesOnEventLoop() throws Exception {
     List<Runnable> eventLoopTasks = new ArrayList<>();

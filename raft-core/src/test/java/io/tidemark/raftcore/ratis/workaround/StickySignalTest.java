@@ -19,7 +19,7 @@ final class StickySignalTest {
     signal.signal();
     signal.signal();
     assertTrue(signal.await(1, TimeUnit.HOURS));
-    assertFalse(signal.await(1, TimeUnit.MILLISECONDS), "two signals are one");
+    assertFalse(signal.await(1, TimeUnit.MILLISECONDS), "signals are coalesced");
     signal.signal();
     signal.await();
     assertFalse(signal.await(1, TimeUnit.MILLISECONDS));
@@ -52,7 +52,7 @@ final class StickySignalTest {
     assertEquals(true, woken.get());
   }
 
-  /** When this fails, Ratis keeps its signals itself, and ours can go. */
+  /** If this test fails, Ratis no longer loses signals and {@link StickySignal} can be removed. */
   @Test
   void isNeededAsLongAsRatisLosesSignals() throws Exception {
     AwaitForSignal ratisSignal = new AwaitForSignal("test");

@@ -16,14 +16,14 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** The one way to have the system drop packets without a word is a queue that is full. */
+/** Simulates a dead peer with a full accept queue, which makes the kernel drop packets silently. */
 class TcpUserTimeoutTest {
   @BeforeAll
   static void installConfigurator() throws ClassNotFoundException {
     Class.forName(PeerTransport.class.getName());
   }
 
-  /** Without {@link TcpUserTimeout} it would take 30 s. */
+  /** Without {@link TcpUserTimeout}, the connection would fail only after 30 s. */
   @Test
   @Timeout(20)
   void unacknowledgedConnectionTimesOut() throws Exception {
