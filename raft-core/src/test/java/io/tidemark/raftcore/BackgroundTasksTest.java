@@ -14,15 +14,16 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What members do of their own accord, in a cluster. */
+/** Tests auto-compaction and the corruption check in a three-member cluster. */
 @Timeout(120)
 class BackgroundTasksTest {
   @TempDir Path directory;
 
   @Test
   void autoCompactsOnAllMembersAcrossLeaderChange() throws Exception {
-    BackgroundTasksConfig second = BackgroundTasksConfig.NONE.withRetention(Duration.ofSeconds(1));
-    try (TestCluster cluster = new TestCluster(directory, 3, second).startAll()) {
+    BackgroundTasksConfig oneSecondRetention =
+        BackgroundTasksConfig.NONE.withRetention(Duration.ofSeconds(1));
+    try (TestCluster cluster = new TestCluster(directory, 3, oneSecondRetention).startAll()) {
       int leader = cluster.awaitLeader(-1);
       awaitCompaction(cluster, leader, 0);
       long before = cluster.member(leader).compactRevision();
@@ -40,11 +41,11 @@ class BackgroundTasksTest {
 
   @Test
   void matchingHashesRaiseNoAlarm() throws Exception {
-    BackgroundTasksConfig often =
+    BackgroundTasksConfig frequentChecks =
         BackgroundTasksConfig.NONE
             .withRetention(Duration.ofSeconds(1))
             .withHashChecks(Duration.ofMillis(1), Duration.ofMillis(1));
-    try (TestCluster cluster = new TestCluster(directory, 3, often).startAll()) {
+    try (TestCluster cluster = new TestCluster(directory, 3, frequentChecks).startAll()) {
       int leader = cluster.awaitLeader(-1);
       for (int i = 0; i < 5; i++) {
         awaitCompaction(cluster, i % 3, cluster.member(leader).compactRevision());
@@ -57,7 +58,7 @@ class BackgroundTasksTest {
     }
   }
 
-  /** Writes until every member has compacted further than to a revision. */
+  /** Writes until every member has compacted beyond the given revision. */
   private static void awaitCompaction(TestCluster cluster, int writer, long beyond)
       throws Exception {
     for (int i = 0; i < 3; i++) {

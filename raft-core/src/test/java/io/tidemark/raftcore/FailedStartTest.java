@@ -15,14 +15,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Whichever step of a start fails, nothing stays open: no thread runs on, and the next start in the
- * same JVM finds store, log and port free.
+ * Tests that a failed start releases everything, whichever step fails: no thread keeps running, and
+ * the next start in the same JVM can open the store, the log and the port.
  */
 @Timeout(60)
 final class FailedStartTest {
   @TempDir Path directory;
 
-  /** Each file is needed by another step, in their order. */
+  /** Each file is read by a different startup step; they are listed in startup order. */
   @ParameterizedTest
   @ValueSource(
       strings = {"owner", "kv/CURRENT", "kv/store-1/CURRENT", "raft-meta", "incarnation", "log"})
@@ -35,13 +35,14 @@ final class FailedStartTest {
       Files.write(file, "damaged\n".getBytes(StandardCharsets.US_ASCII));
 
       String name = cluster.initialMembers().get(0).name();
-      TestCluster.await("the end of the run before", () -> threadsOf(name).isEmpty());
+      TestCluster.await("the threads of the previous run to exit", () -> threadsOf(name).isEmpty());
       assertThrows(Exception.class, () -> cluster.start(0));
-      TestCluster.await("the end of all threads", () -> threadsOf(name).isEmpty());
+      TestCluster.await("all threads to exit", () -> threadsOf(name).isEmpty());
 
       Files.write(file, intact);
       cluster.start(0);
-      TestCluster.await("what was written before", () -> cluster.member(0).revision() == revision);
+      TestCluster.await(
+          "the earlier write to be recovered", () -> cluster.member(0).revision() == revision);
       assertEquals(revision + 1, cluster.putSync(0, "k", "2"));
       assertEquals(List.of(), List.copyOf(cluster.fatalErrors));
     }

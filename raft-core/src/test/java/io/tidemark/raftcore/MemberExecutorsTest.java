@@ -16,7 +16,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
-/** An error on any of a member's threads reaches the member. */
+/**
+ * Tests that errors thrown on any member executor reach the error handler and that exceptions are
+ * logged.
+ */
 class MemberExecutorsTest {
   private final BlockingQueue<Error> errors = new LinkedBlockingQueue<>();
   private final MemberExecutors executors = new MemberExecutors("t", errors::add);

@@ -9,7 +9,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A cluster of one. */
+/** Tests writes, reads and a restart in a single-member cluster. */
 class SingleMemberClusterTest {
   @TempDir Path directory;
 

@@ -21,7 +21,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Writes, barriers, leader change and restart over three members. */
+/** Tests writes, read barriers, leader changes and restarts in a three-member cluster. */
 class ThreeMemberClusterTest {
   @TempDir Path directory;
 
@@ -32,7 +32,9 @@ class ThreeMemberClusterTest {
       for (int i = 0; i < 3; i++) {
         assertEquals(++revision, cluster.putSync(i, "key", "by " + i));
         assertEquals(
-            "by " + i, cluster.readSerializable(i, "key"), "own write is readable at once");
+            "by " + i,
+            cluster.readSerializable(i, "key"),
+            "a member reads its own write immediately");
         for (int reader = 0; reader < 3; reader++) {
           assertEquals("by " + i, cluster.read(reader, "key"));
         }
@@ -42,7 +44,7 @@ class ThreeMemberClusterTest {
   }
 
   @Test
-  void manyConcurrentWritesGetEachTheirOwnRevision() throws Exception {
+  void concurrentWritesGetDistinctRevisions() throws Exception {
     try (TestCluster cluster = new TestCluster(directory, 3).startAll()) {
       List<CompletableFuture<ProposalResult>> writes = new ArrayList<>();
       for (int n = 0; n < 3000; n++) {
@@ -56,7 +58,7 @@ class ThreeMemberClusterTest {
       assertInstanceOf(ReadBarrierResult.Passed.class, cluster.readBarrier(0));
       assertEquals(3001, cluster.member(0).revision());
       long applied = cluster.committedIndex(0);
-      assertTrue(applied < 1500, "commands share entries, but there are " + applied);
+      assertTrue(applied < 1500, "expected commands to be batched; entries: " + applied);
     }
   }
 
@@ -77,7 +79,7 @@ class ThreeMemberClusterTest {
     }
   }
 
-  /** Until a transfer is over, no write passes. */
+  /** Writes are blocked while a leadership transfer is in progress. */
   @Test
   void transferToDeadMemberBarelyDelaysWrites() throws Exception {
     try (TestCluster cluster = new TestCluster(directory, 3).startAll()) {
@@ -89,18 +91,19 @@ class ThreeMemberClusterTest {
       long begin = System.nanoTime();
       assertEquals(2, cluster.putSync(leader, "meanwhile", "x"));
       Duration took = Duration.ofNanos(System.nanoTime() - begin);
-      assertTrue(took.toSeconds() < 7, "it waited as long as the transfer may take: " + took);
+      assertTrue(took.toSeconds() < 7, "the write waited for the full transfer timeout: " + took);
       TestCluster.await(
-          "a refusal at once", () -> cluster.member(leader).transferLeadership(deadId).isDone());
+          "the transfer to be rejected immediately",
+          () -> cluster.member(leader).transferLeadership(deadId).isDone());
       assertEquals(LeadershipTransferResult.TIMED_OUT, transfer(cluster, leader, deadId));
     }
   }
 
-  /** As many do when the other one has just died. */
+  /** Transfers often fail immediately when the target has just crashed. */
   @Test
   void writesSucceedAfterTransferFailsImmediately() throws Exception {
     RaftLimits limits = RaftLimits.defaults(1 << 20);
-    Duration election = Duration.ofSeconds(4); // for so long the dead one may still be asked
+    Duration election = Duration.ofSeconds(4); // the crashed member is a valid target for this long
     try (TestCluster cluster = new TestCluster(directory, 3, limits, election).startAll()) {
       int leader = cluster.awaitLeader(-1);
       int dead = (leader + 1) % 3;
@@ -156,15 +159,17 @@ class ThreeMemberClusterTest {
       int follower = (leader + 1) % 3;
       long leaderId = cluster.member(leader).status().memberId();
       TestCluster.await(
-          "followers to know", () -> cluster.member(follower).status().leaderId() == leaderId);
+          "the follower to learn the leader",
+          () -> cluster.member(follower).status().leaderId() == leaderId);
       cluster.isolate(follower);
       TestCluster.await(
-          "the age to grow",
+          "the leader commit age to grow",
           () -> cluster.member(follower).status().leaderCommitAge().toMillis() > 1500);
       TestCluster.await("the leader to be lost", () -> !cluster.member(follower).hasLeader());
       assertEquals(0, cluster.member(follower).status().leaderId());
       cluster.heal();
-      TestCluster.await("a leader again", () -> cluster.member(follower).hasLeader());
+      TestCluster.await(
+          "the follower to find a leader again", () -> cluster.member(follower).hasLeader());
     }
   }
 

@@ -34,8 +34,8 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
 
 /**
- * Members of different versions: what an older one left is taken over, and what a newer one wrote
- * stops a member with a text that names both versions, before it has changed anything.
+ * Tests mixed versions. Data of an older version is upgraded. Data of a newer version stops the
+ * member, before it changes anything, with a message that names both versions.
  */
 @Timeout(120)
 final class VersionCompatibilityTest {
@@ -44,7 +44,7 @@ final class VersionCompatibilityTest {
 
   @TempDir Path directory;
 
-  /** Upgraded one after the other, and the last one with a follower's work in between. */
+  /** Upgrades the members one at a time, with writes while each is down. */
   @Test
   void upgradesOlderStoreFormatInRollingRestart() throws Exception {
     try (TestCluster cluster = new TestCluster(directory, 3).startAll()) {
@@ -83,14 +83,15 @@ final class VersionCompatibilityTest {
       }
       put(store, FORMAT, new byte[] {3});
       cluster.start(0);
-      TestCluster.await("what was there", () -> cluster.member(0).revision() == revision);
+      TestCluster.await(
+          "the earlier write to be recovered", () -> cluster.member(0).revision() == revision);
       assertEquals(revision + 1, cluster.putSync(0, "k", "2"));
     }
   }
 
-  /** It came from a newer leader, and the member was stopped before it had looked at it. */
+  /** The snapshot came from a newer leader, and the member stopped before installing it. */
   @Test
-  void aSnapshotOfANewerFormatIsNeverTheLiveStore() throws Exception {
+  void doesNotInstallSnapshotOfNewerFormat() throws Exception {
     try (TestCluster cluster = new TestCluster(directory, 1).startAll()) {
       cluster.putSync(0, "k", "1");
       cluster.stop(0);
@@ -106,7 +107,7 @@ final class VersionCompatibilityTest {
           rejected.toString().contains("has format 04, and this version reads formats 01 to 03"),
           rejected::toString);
       assertEquals(live, liveStore(cluster.directoryOf(0)));
-      put(received, FORMAT, new byte[] {3}); // as after an upgrade of the program
+      put(received, FORMAT, new byte[] {3}); // simulates upgrading the binary
       cluster.start(0);
       assertEquals("1", cluster.read(0, "k"));
       assertTrue(!live.equals(liveStore(cluster.directoryOf(0))));
@@ -114,28 +115,28 @@ final class VersionCompatibilityTest {
   }
 
   @Test
-  void anEntryOfANewerVersionStopsTheMember() throws Exception {
+  void entryOfNewerVersionStopsMember() throws Exception {
     try (TestCluster cluster = new TestCluster(directory, 1).startAll()) {
       long revision = cluster.putSync(0, "k", "1");
       byte[] entry = EntryCodec.encode(new BatchId(77, 1, 1), List.<ByteString>of()).toByteArray();
       entry[0] = 2;
-      // As a newer leader would append it: a forwarded entry of this format is rejected.
+      // Append directly, as a newer leader would: a forwarded entry in this format is rejected.
       Field core = RaftMember.class.getDeclaredField("core");
       core.setAccessible(true);
       var unused = ((MemberCore) core.get(cluster.member(0))).node.submit(entry);
-      TestCluster.await("the fault", () -> !cluster.fatalErrors.isEmpty());
-      String fault = cluster.fatalErrors.remove();
+      TestCluster.await("the fatal error", () -> !cluster.fatalErrors.isEmpty());
+      String fatalError = cluster.fatalErrors.remove();
       assertTrue(
-          fault.contains("applying entry ")
-              && fault.contains("entry format version 2, this build reads 1"),
-          fault);
+          fatalError.contains("applying entry ")
+              && fatalError.contains("entry format version 2, this build reads 1"),
+          fatalError);
       assertEquals(revision, cluster.member(0).revision());
       ProposalResult rejected = cluster.put(0, "k", ByteString.EMPTY).get(20, TimeUnit.SECONDS);
       assertTrue(!(rejected instanceof ProposalResult.Applied), rejected::toString);
       cluster.stop(0);
-      cluster.start(0); // the log still has it
-      TestCluster.await("the same fault", () -> !cluster.fatalErrors.isEmpty());
-      assertEquals(fault, cluster.fatalErrors.remove());
+      cluster.start(0); // the entry is still in the log
+      TestCluster.await("the same fatal error", () -> !cluster.fatalErrors.isEmpty());
+      assertEquals(fatalError, cluster.fatalErrors.remove());
     }
   }
 
@@ -162,7 +163,7 @@ final class VersionCompatibilityTest {
     }
   }
 
-  /** Term, index, revision 2, never compacted, bytes. */
+  /** Encodes the store's state record: term, index, revision 2, no compaction, and a size of 0. */
   private static byte[] state(long term, long index) {
     return ByteBuffer.allocate(40)
         .putLong(term)
@@ -174,21 +175,24 @@ final class VersionCompatibilityTest {
   }
 
   private interface DbEdit {
-    void apply(RocksDB db, List<ColumnFamilyHandle> families) throws RocksDBException;
+    void apply(RocksDB db, List<ColumnFamilyHandle> columnFamilies) throws RocksDBException;
   }
 
   private static void put(Path store, byte[] key, byte[] value) throws Exception {
-    edit(store, (db, families) -> db.put(families.get(0), key, value));
+    edit(store, (db, columnFamilies) -> db.put(columnFamilies.get(0), key, value));
   }
 
-  /** Without what later formats added, and with the revision of each key in {@code live}. */
+  /**
+   * Converts a store to format 1: removes what later formats added and stores each key's revision
+   * in {@code live}.
+   */
   private static void makeFormat1(Path store) throws Exception {
     edit(
         store,
-        (db, families) -> {
+        (db, columnFamilies) -> {
           Map<String, ColumnFamilyHandle> named = new HashMap<>();
-          for (ColumnFamilyHandle family : families) {
-            named.put(new String(family.getName(), StandardCharsets.US_ASCII), family);
+          for (ColumnFamilyHandle columnFamily : columnFamilies) {
+            named.put(new String(columnFamily.getName(), StandardCharsets.US_ASCII), columnFamily);
           }
           try (RocksIterator cur = db.newIterator(named.get("cur"))) {
             for (cur.seekToFirst(); cur.isValid(); cur.next()) {
@@ -197,8 +201,8 @@ final class VersionCompatibilityTest {
           }
           db.dropColumnFamily(named.get("count"));
           db.dropColumnFamily(named.get("settled"));
-          db.delete(families.get(0), RUNS);
-          db.put(families.get(0), FORMAT, new byte[] {1});
+          db.delete(columnFamilies.get(0), RUNS);
+          db.put(columnFamilies.get(0), FORMAT, new byte[] {1});
         });
   }
 
@@ -210,13 +214,13 @@ final class VersionCompatibilityTest {
         descriptors.add(new ColumnFamilyDescriptor(name));
       }
     }
-    List<ColumnFamilyHandle> families = new ArrayList<>();
+    List<ColumnFamilyHandle> columnFamilies = new ArrayList<>();
     try (DBOptions options = new DBOptions().setAtomicFlush(true);
-        RocksDB db = RocksDB.open(options, store.toString(), descriptors, families);
+        RocksDB db = RocksDB.open(options, store.toString(), descriptors, columnFamilies);
         FlushOptions flush = new FlushOptions().setWaitForFlush(true)) {
-      dbEdit.apply(db, families);
-      db.flush(flush, families.get(0));
-      families.forEach(ColumnFamilyHandle::close);
+      dbEdit.apply(db, columnFamilies);
+      db.flush(flush, columnFamilies.get(0));
+      columnFamilies.forEach(ColumnFamilyHandle::close);
     }
   }
 }

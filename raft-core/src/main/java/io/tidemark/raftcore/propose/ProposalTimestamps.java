@@ -1,11 +1,12 @@
 package io.tidemark.raftcore.propose;
 
 /**
- * When an entry got from stage to stage, as this member saw it; shared by all its commands. On the
- * clock of {@link System#nanoTime}.
+ * The local {@link System#nanoTime} readings at which an entry passed each stage of the write path.
+ * Shared by all commands of the entry.
  *
- * @param sentNanos when it was first handed to a leader: its commands waited until then
- * @param applyStartNanos when this member began to apply it: by then a majority had it on disk
- * @param applyEndNanos when it could be read here
+ * @param sentNanos when the entry was first submitted to a leader, which ends the queueing of its
+ *     commands
+ * @param applyStartNanos when this member began to apply the entry, which was committed by then
+ * @param applyEndNanos when its effects became visible to local reads
  */
 public record ProposalTimestamps(long sentNanos, long applyStartNanos, long applyEndNanos) {}

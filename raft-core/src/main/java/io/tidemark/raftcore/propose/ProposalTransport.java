@@ -5,16 +5,18 @@ import io.tidemark.raftcore.peer.SubmitResult;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** The way to the leader. Calls don't block. */
+/** Sends proposals to the leader. No method blocks. */
 public interface ProposalTransport {
-  /** The leader this member knows of, itself included. */
+  /**
+   * Returns the peer ID of the current leader, which may be this member, or null if there is none.
+   */
   @Nullable String leader();
 
   /**
-   * Tries once to get an entry into the log of {@code leader}.
+   * Makes one attempt to append an entry to the log of {@code leader}.
    *
-   * @param timeoutNanos how long the answer is of interest
-   * @return never exceptional
+   * @param timeoutNanos how long to wait for the response
+   * @return a future that never completes exceptionally
    */
   CompletableFuture<SubmitResult> send(String leader, ByteString entry, long timeoutNanos);
 }

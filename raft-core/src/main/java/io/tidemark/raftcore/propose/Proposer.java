@@ -28,19 +28,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Coalesces commands into entries, gets each entry applied once, and completes the callers from
- * this member's own apply.
+ * Batches commands into Raft entries, submits each entry until it has been applied exactly once,
+ * and completes the callers' futures from this member's own apply.
  *
- * <p>An idle proposer sends at once; while entries are in flight, the next one fills ({@link
- * BatchingPolicy}). An entry whose attempt failed, or whose leader was lost, is sent again when
- * there is a leader: the state machine tells a second copy by its {@link ProposalDeduplicator},
- * which this proposer never outruns. Every command ends at its deadline: "not started" if it can't
- * be in any log, else "unknown". A command that was rejected only because of the others in its
- * entry is proposed again.
+ * <p>An idle proposer sends immediately; while entries are in flight, the next batch fills up (see
+ * {@link BatchingPolicy}). After a failed attempt or a leader change, an entry is resent as soon as
+ * there is a leader. The state machine's {@link ProposalDeduplicator} discards duplicates, and the
+ * proposer never runs ahead of its deduplication window. A command that times out completes as
+ * {@code NotStarted} if it cannot be in any log, and as {@code Unknown} otherwise. A command that
+ * was rejected only because its entry exceeded the apply budget is proposed again.
  *
- * <p>Queue bound: bytes; policy: refuse with "too many requests". Thread-safe; {@link #propose}
- * doesn't block. Callers' futures complete in apply order on each executor: the one that they name,
- * or the completion executor.
+ * <p>The queue is bounded in bytes; when it is full, proposals are rejected with "too many
+ * requests" (backpressure). Thread-safe; {@link #propose} does not block. Futures complete in apply
+ * order on each executor, which is either the caller's or the completion executor.
  */
 public final class Proposer {
   private static final Logger LOG = LoggerFactory.getLogger(Proposer.class);
@@ -73,7 +73,7 @@ public final class Proposer {
   @GuardedBy("lock")
   private final BatchingPolicy batchingPolicy;
 
-  /** Whether the thread will look again by itself. */
+  /** Whether the proposer thread is in a timed wait and will wake up without a signal. */
   @GuardedBy("lock")
   private boolean lingering;
 
@@ -87,12 +87,13 @@ public final class Proposer {
   private boolean stopped;
 
   /**
-   * A proposer that isn't started yet.
+   * Creates a proposer, which sends nothing until {@link #start} is called.
    *
-   * @param name the member's name, for the thread
-   * @param incarnationId this run of the member: its id and incarnation; the sequence is ignored
-   * @param maxEntryBytes the largest entry that a leader takes
-   * @param errorHandler hears of what ended the thread; commands are taken, but never sent after it
+   * @param name the member's name, used in the thread name
+   * @param incarnationId the member ID and incarnation of this run; the sequence number is ignored
+   * @param maxEntryBytes the size of the largest entry that a leader accepts
+   * @param errorHandler notified if the proposer thread dies; later commands are accepted but never
+   *     sent
    */
   public Proposer(
       String name,
@@ -119,19 +120,19 @@ public final class Proposer {
     this.thread.setDaemon(true);
   }
 
-  /** Starts the thread. */
+  /** Starts the proposer thread. */
   public void start() {
     thread.start();
   }
 
-  /** Takes a command. The future never completes exceptionally. */
+  /** Proposes an encoded command. The future never completes exceptionally. */
   public CompletableFuture<ProposalResult> propose(ByteString encoded) {
     return propose(encoded, completionExecutor);
   }
 
   /**
-   * As above; if the command is applied, the future completes on the thread of {@code
-   * callbackExecutor}.
+   * Like {@link #propose(ByteString)}, but if the command is applied, the future completes on
+   * {@code callbackExecutor}.
    */
   public CompletableFuture<ProposalResult> propose(ByteString encoded, Executor callbackExecutor) {
     lock.lock();
@@ -154,7 +155,6 @@ public final class Proposer {
     }
   }
 
-  /** What it has now. */
   public ProposerStats stats() {
     lock.lock();
     try {
@@ -165,10 +165,11 @@ public final class Proposer {
   }
 
   /**
-   * An entry was applied here. Thread: apply.
+   * Completes the proposals of an applied entry, if it came from this proposer. Called on the apply
+   * thread.
    *
-   * @param startNanos when applying it began, on the clock of {@link System#nanoTime}
-   * @param endNanos when it was over
+   * @param startNanos the {@link System#nanoTime} at which applying began
+   * @param endNanos the {@link System#nanoTime} at which it ended
    */
   public void onApplied(AppliedEntry entry, long startNanos, long endNanos) {
     BatchId id = entry.id();
@@ -193,10 +194,10 @@ public final class Proposer {
   }
 
   /**
-   * The store was replaced by a snapshot: what is inside, nobody will see applied. The rest is
-   * still on its way. Thread: apply.
+   * Completes the batches contained in a newly installed snapshot, because this member will never
+   * apply them. Other batches stay in flight. Called on the apply thread.
    *
-   * @param storedResults what the restored store knows of a batch
+   * @param storedResults looks up a batch's results in the restored store
    */
   public void onRestored(Function<BatchId, Optional<List<CommandResult>>> storedResults) {
     List<ProposalBatch> all;
@@ -225,7 +226,10 @@ public final class Proposer {
     }
   }
 
-  /** A leader came, went or became ready: what is parked may have a way now. */
+  /**
+   * Resends waiting batches, and batches sent to a former leader. Called when the leader changes or
+   * becomes ready.
+   */
   public void onLeaderEvent() {
     String leader = transport.leader();
     lock.lock();
@@ -238,7 +242,7 @@ public final class Proposer {
         } else if (batch.state == ProposalBatch.State.SENDING
             && leader != null
             && !leader.equals(batch.target)) {
-          // The old leader may never answer.
+          // The old leader may never respond.
           batch.markMaybeAppended();
           sendable.add(batch);
         }
@@ -249,7 +253,7 @@ public final class Proposer {
     }
   }
 
-  /** Called several times a second: ends what is overdue and tries again what was refused. */
+  /** Fails timed-out proposals and retries rejected batches. Called several times a second. */
   public void tick() {
     DeferredCompletions completions = new DeferredCompletions();
     long now = System.nanoTime();
@@ -265,7 +269,7 @@ public final class Proposer {
     onLeaderEvent();
   }
 
-  /** From now on commands are refused; those on their way go on. */
+  /** Rejects new proposals. Those already accepted continue. */
   public void close() {
     lock.lock();
     try {
@@ -275,7 +279,7 @@ public final class Proposer {
     }
   }
 
-  /** Ends everything that still waits, and the thread. */
+  /** Fails all pending proposals and stops the proposer thread. */
   public void stop() {
     DeferredCompletions completions = new DeferredCompletions();
     lock.lock();
@@ -342,7 +346,10 @@ public final class Proposer {
     }
   }
 
-  /** Has the thread look for the next entry, if there will be one and it doesn't do so anyway. */
+  /**
+   * Wakes the proposer thread if a batch can be formed now, or later while the thread is not
+   * already in a timed wait.
+   */
   @GuardedBy("lock")
   private void signalIfReady() {
     long nanos = batchingPolicy.nanosUntilNextBatch(nextSequence);
@@ -365,7 +372,7 @@ public final class Proposer {
   private void send(ProposalBatch batch) {
     String leader = transport.leader();
     if (leader == null) {
-      return; // parked until a leader event
+      return; // retried on the next leader event or tick
     }
     ByteString entry = encode(batch);
     long now = System.nanoTime();
@@ -393,7 +400,10 @@ public final class Proposer {
             .thenAccept(result -> onSubmitResult(batch, attempt, result)));
   }
 
-  /** What is thrown on the way, for want of memory say, may come before or after the sending. */
+  /**
+   * Sends an entry. An exception such as {@link OutOfMemoryError} may occur before or after the
+   * send, so it counts as an unknown outcome.
+   */
   private CompletableFuture<SubmitResult> send(String leader, ByteString entry, long timeoutNanos) {
     try {
       return transport.send(leader, entry, timeoutNanos);
@@ -406,7 +416,10 @@ public final class Proposer {
     }
   }
 
-  /** Only the proposer thread encodes, so the commands' bytes are still there or the entry is. */
+  /**
+   * Returns the encoded entry, sealing the batch on first use. Only the proposer thread calls this,
+   * so either the commands' bytes or the cached entry is present.
+   */
   private ByteString encode(ProposalBatch batch) {
     List<ByteString> encoded;
     lock.lock();

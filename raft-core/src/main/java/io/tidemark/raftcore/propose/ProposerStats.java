@@ -1,9 +1,9 @@
 package io.tidemark.raftcore.propose;
 
 /**
- * What a proposer has at one moment.
+ * A snapshot of the proposer's backlog.
  *
- * @param commands taken and not over
- * @param queuedBytes bytes of those that stand in no entry yet
+ * @param commands the number of commands accepted but not yet completed
+ * @param queuedBytes the size of the commands that are not yet in a batch
  */
 public record ProposerStats(int commands, long queuedBytes) {}

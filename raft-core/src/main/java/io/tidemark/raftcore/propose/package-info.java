@@ -1,8 +1,9 @@
 /**
- * The way of a command into the log: coalescing, submitting or forwarding, deadlines, outcomes.
+ * The write path from a command to a Raft entry: batching, submitting or forwarding, retries,
+ * deadlines and results.
  *
- * <p>Must not know how the log is replicated. Owned by the proposer thread; callers only enqueue,
- * the completion thread only completes.
+ * <p>Independent of how the log is replicated. The proposer thread forms and sends batches; callers
+ * only enqueue, and the completion thread only completes futures.
  */
 @NullMarked
 package io.tidemark.raftcore.propose;

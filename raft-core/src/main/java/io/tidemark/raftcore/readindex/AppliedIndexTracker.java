@@ -7,10 +7,11 @@ import java.util.PriorityQueue;
 import java.util.concurrent.Executor;
 
 /**
- * The index up to which this member's store is readable, and those who wait for more.
+ * Tracks this member's applied index and runs actions that wait for a given index, like etcd's
+ * {@code applyWait}.
  *
- * <p>Advanced on the apply thread in O(1) when nobody waits for what was reached. Actions run on
- * the completion executor, or at once on the caller when the index was reached before. Thread-safe.
+ * <p>The apply thread advances the index in O(1). Actions run on the completion executor, or inline
+ * on the calling thread if the index has already been reached. Thread-safe.
  */
 public final class AppliedIndexTracker {
   private final Executor completionExecutor;
@@ -20,18 +21,20 @@ public final class AppliedIndexTracker {
   @GuardedBy("this")
   private final PriorityQueue<Waiter> waiters = new PriorityQueue<>();
 
-  /** Starts at the store's position. */
+  /** Creates a tracker that starts at the store's applied index. */
   public AppliedIndexTracker(long applied, Executor completionExecutor) {
     this.applied = applied;
     this.completionExecutor = completionExecutor;
   }
 
-  /** The highest readable index. */
+  /** Returns the applied index. */
   public long get() {
     return applied;
   }
 
-  /** Everything up to {@code index} is readable. Thread: apply. */
+  /**
+   * Records that all entries up to {@code index} are visible to reads. Called on the apply thread.
+   */
   public void advance(long index) {
     applied = index;
     if (minWaiterIndex <= index) {
@@ -39,7 +42,7 @@ public final class AppliedIndexTracker {
     }
   }
 
-  /** Runs the action once everything up to {@code index} is readable. It must not block. */
+  /** Runs an action once the applied index has reached {@code index}. The action must not block. */
   public void whenReached(long index, Runnable action) {
     boolean reached;
     synchronized (this) {
@@ -52,7 +55,7 @@ public final class AppliedIndexTracker {
     if (reached) {
       action.run();
     } else if (applied >= index) {
-      runReached(); // an advance may have passed by before it could see the waiter
+      runReached(); // a concurrent advance() may have missed the new waiter
     }
   }
 

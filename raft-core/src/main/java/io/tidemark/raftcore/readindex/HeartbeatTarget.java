@@ -1,16 +1,23 @@
 package io.tidemark.raftcore.readindex;
 
 /**
- * The leader's line to one follower, for one leadership or less. Two lines to the same follower are
- * different objects; compare by identity.
+ * The leader's replication stream to one follower, as used for ReadIndex heartbeats. It lasts at
+ * most one term. A replacement stream to the same follower is a different object, so instances are
+ * compared by identity.
  */
 public interface HeartbeatTarget {
-  /** The follower's peer id. */
+  /** Returns the follower's peer ID. */
   String id();
 
-  /** The id that the next request on this line will carry. Rises by one per request. */
+  /**
+   * Returns the call ID of the next AppendEntries request on this stream. It increases by one per
+   * request.
+   */
   long nextCallId();
 
-  /** Asks for a heartbeat now. May be lost when a request is just being sent. Doesn't block. */
+  /**
+   * Requests an immediate heartbeat, without blocking. The trigger may be lost if a request is
+   * being sent concurrently.
+   */
   void triggerHeartbeat();
 }

@@ -3,25 +3,21 @@ package io.tidemark.raftcore.readindex;
 import java.util.List;
 import java.util.function.Predicate;
 
-/**
- * What {@link ReadIndexCoordinator} needs to know of this member's leadership. Calls don't block.
- */
+/** The leader state that {@link ReadIndexCoordinator} reads. No method blocks. */
 public interface LeadershipView {
-  /** Whether this member leads and has committed an entry of its own term. */
+  /** Returns whether this member is the leader and has committed an entry of its own term. */
   boolean isLeaderReady();
 
-  /** The current term. */
   long term();
 
-  /** The highest committed index. */
   long commitIndex();
 
   /**
-   * Whether this member and those for which {@code acknowledged} holds are a majority of the
-   * voters, and of the previous voters too while the configuration changes.
+   * Returns whether this member and the peers that match {@code acknowledged} form a majority of
+   * the voters. During joint consensus they must also form a majority of the old voters.
    */
   boolean hasQuorum(Predicate<String> acknowledged);
 
-  /** The current lines to the followers. */
+  /** Returns the current replication streams to the followers. */
   List<HeartbeatTarget> followers();
 }

@@ -1,10 +1,12 @@
 package io.tidemark.raftcore.readindex;
 
-/** No index can be given: this member doesn't lead, or lost its leadership meanwhile. */
+/**
+ * Indicates that a request needs the leader and this member is not, or is no longer, the leader.
+ */
 public final class NotLeaderException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
-  /** Without a stack trace: it is an answer, not a defect. */
+  /** Creates the exception without a stack trace, since it is an expected outcome. */
   public NotLeaderException() {
     super("not the leader", null, false, false);
   }

@@ -2,19 +2,18 @@ package io.tidemark.raftcore.readindex;
 
 import io.tidemark.api.errors.EtcdError;
 
-/** What became of a read barrier. */
+/** The outcome of a read barrier. */
 public sealed interface ReadBarrierResult {
-  /** One method per kind. */
+  /** Visits each result type. */
   interface Visitor<R> {
     R passed(Passed passed);
 
     R failed(Failed failed);
   }
 
-  /** Calls the method for this kind. */
   <R> R accept(Visitor<R> visitor);
 
-  /** The store now shows everything that was committed when the barrier was asked for. */
+  /** The local store now reflects every entry that was committed when the barrier was requested. */
   record Passed(long index) implements ReadBarrierResult {
     @Override
     public <R> R accept(Visitor<R> visitor) {
@@ -22,7 +21,7 @@ public sealed interface ReadBarrierResult {
     }
   }
 
-  /** No leader confirmed an index, or this member didn't catch up, in time. */
+  /** No read index was obtained and applied before the timeout, or the member has stopped. */
   record Failed(EtcdError error) implements ReadBarrierResult {
     @Override
     public <R> R accept(Visitor<R> visitor) {

@@ -15,16 +15,19 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The member's side of the read barrier: all that wait share the next question for an index, then
- * wait for this member's apply.
+ * Batches a member's linearizable reads into ReadIndex requests, like etcd's {@code
+ * linearizableReadLoop}. All waiting reads share the next request and then wait until this member
+ * has applied the returned index.
  *
- * <p>A barrier's question always leaves after the barrier was asked for; the answer to that one or
- * to any later one will do. Questions leave one at a time, but none waits for a slow answer longer
- * than half a second. A question that fails is asked again at the next leader event or tick, until
- * the deadline of those who wait. Thread-safe; never blocks.
+ * <p>A read may use the response to any request that was sent after the read arrived. One request
+ * is in flight at a time, unless its response takes more than 500 ms. A failed request is retried
+ * on the next leader event or tick, until the reads time out. Thread-safe; never blocks.
  */
 public final class ReadIndexBatcher {
-  /** As in etcd, which asks anew after so long. */
+  /**
+   * Another request is sent after this long without a response, like etcd's {@code
+   * readIndexRetryTime}.
+   */
   private static final long RETRY_TIMEOUT_NANOS = 500_000_000;
 
   private final ReadIndexSource source;
@@ -35,32 +38,32 @@ public final class ReadIndexBatcher {
   private final LongAdder slow = new LongAdder();
   private final LongAdder failed = new LongAdder();
 
-  /** Who has no index yet, in the order they came. */
+  /** The reads that have no read index yet, in arrival order. */
   @GuardedBy("this")
   private final Deque<Waiter> awaitingIndex = new ArrayDeque<>();
 
   @GuardedBy("this")
   private final Deque<Waiter> byDeadline = new ArrayDeque<>();
 
-  /** The number of the newest question; they count from 1. */
+  /** The ID of the latest request. IDs start at 1. */
   @GuardedBy("this")
   private long lastRequestId;
 
   @GuardedBy("this")
   private long lastRequestNanos;
 
-  /** Whether the newest question is out and may still be answered soon. */
+  /** Whether the latest request is in flight and has not exceeded the retry timeout. */
   @GuardedBy("this")
   private boolean requestInFlight;
 
-  /** The newest question failed: no use asking before something changes. */
+  /** Set when the latest request fails. Nothing is sent until the next tick or leader event. */
   @GuardedBy("this")
   private boolean backingOff;
 
   @GuardedBy("this")
   private @Nullable EtcdError closeError;
 
-  /** Barriers that last at most {@code timeout}. */
+  /** Creates a batcher whose barriers fail after {@code timeout}. */
   public ReadIndexBatcher(
       ReadIndexSource source,
       AppliedIndexTracker appliedIndex,
@@ -82,7 +85,7 @@ public final class ReadIndexBatcher {
     this.nanoClock = nanoClock;
   }
 
-  /** Asks for a barrier. The future never completes exceptionally. */
+  /** Requests a read barrier. The future never completes exceptionally. */
   public CompletableFuture<ReadBarrierResult> readBarrier() {
     long deadlineNanos = nanoClock.getAsLong() + timeoutNanos;
     Waiter waiter;
@@ -98,12 +101,14 @@ public final class ReadIndexBatcher {
     return waiter.future;
   }
 
-  /** A leader came or became ready. */
+  /** Ends any backoff. Called when a leader is elected or becomes ready. */
   public void onLeaderEvent() {
     maybeSend(true);
   }
 
-  /** Called several times a second: ends what is overdue, asks again what failed or is slow. */
+  /**
+   * Fails timed-out barriers and retries failed or slow requests. Called several times a second.
+   */
   public void tick() {
     long now = nanoClock.getAsLong();
     List<Waiter> expired = new ArrayList<>();
@@ -120,7 +125,7 @@ public final class ReadIndexBatcher {
     maybeSend(true);
   }
 
-  /** Fails all that wait and all that come. */
+  /** Fails all pending and future barriers. */
   public void close() {
     List<Waiter> all;
     synchronized (this) {
@@ -132,12 +137,12 @@ public final class ReadIndexBatcher {
     fail(all, EtcdError.STOPPED);
   }
 
-  /** Questions that took longer than half a second to be answered, since the start. */
+  /** Returns the number of ReadIndex requests since startup that took more than 500 ms. */
   public long slowReadIndexes() {
     return slow.sum();
   }
 
-  /** Barriers that ended without having passed, since the start. */
+  /** Returns the number of barriers that have failed since startup. */
   public long failedReads() {
     return failed.sum();
   }
@@ -166,9 +171,9 @@ public final class ReadIndexBatcher {
   }
 
   /**
-   * A question is over.
+   * Handles the completion of a ReadIndex request.
    *
-   * @param index null if it failed
+   * @param index the read index, or null if the request failed
    */
   private void onResponse(long requestId, @Nullable Long index) {
     List<Waiter> batch = new ArrayList<>();
@@ -178,7 +183,7 @@ public final class ReadIndexBatcher {
         backingOff = index == null;
       }
       if (index == null) {
-        return; // asked again at the next event or tick
+        return; // retried on the next leader event or tick
       }
       for (Waiter head = awaitingIndex.peek();
           head != null && head.requestId <= requestId;
@@ -204,7 +209,7 @@ public final class ReadIndexBatcher {
   private static final class Waiter {
     final CompletableFuture<ReadBarrierResult> future = new CompletableFuture<>();
 
-    /** The first one that leaves after this came. */
+    /** The ID of the first request sent after this read arrived. */
     final long requestId;
 
     final long deadlineNanos;

@@ -10,12 +10,13 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The leader's side of the read barrier: an index is given out only after a majority has answered,
- * in the leader's term, a request that was made after the round began.
+ * The leader's side of ReadIndex (Raft dissertation, section 6.4). The commit index is returned
+ * only after a quorum has acknowledged, in the leader's term, an AppendEntries request that was
+ * sent after the round began.
  *
- * <p>One round is in flight and one is forming; everybody who asks while a round is in flight
- * shares the forming one. No clock is involved, so a leader that slept or was cut off gives out
- * nothing. Thread-safe; never blocks; futures complete on the caller's or on Ratis's reply thread.
+ * <p>One round is in flight at a time; all requests that arrive meanwhile share the next round. No
+ * clock or leader lease is involved, so a paused or partitioned leader never returns a stale index.
+ * Thread-safe; never blocks. Futures complete on the calling thread or on a Ratis reply thread.
  */
 public final class ReadIndexCoordinator {
   private final LeadershipView leadershipView;
@@ -26,15 +27,15 @@ public final class ReadIndexCoordinator {
   @GuardedBy("this")
   private @Nullable CompletableFuture<Long> nextRound;
 
-  /** Rounds about the given leadership. */
   public ReadIndexCoordinator(LeadershipView leadershipView) {
     this.leadershipView = leadershipView;
   }
 
   /**
-   * Asks for an index.
+   * Requests a read index.
    *
-   * @return the index, or a {@link NotLeaderException}
+   * @return a future with the index; fails with {@link NotLeaderException} if this member is not a
+   *     ready leader
    */
   public CompletableFuture<Long> readIndex() {
     DeferredResults results = new DeferredResults();
@@ -53,7 +54,7 @@ public final class ReadIndexCoordinator {
     return future;
   }
 
-  /** A reply came in on a line. */
+  /** Handles a follower's reply to an AppendEntries request or heartbeat. */
   public void onReply(HeartbeatTarget heartbeatTarget, boolean success, long term, long callId) {
     DeferredResults results = new DeferredResults();
     synchronized (this) {
@@ -66,7 +67,8 @@ public final class ReadIndexCoordinator {
         return;
       }
       if (callId - firstCallId < 0) {
-        // A line that waits for answers lets triggers pass.
+        // This ack is for a request sent before the round began. A stream that is waiting for acks
+        // may have dropped the trigger, so trigger another heartbeat.
         heartbeatTarget.triggerHeartbeat();
         return;
       }
@@ -77,7 +79,7 @@ public final class ReadIndexCoordinator {
     results.run();
   }
 
-  /** A line was opened, or replaced inside this term. */
+  /** Adds a new or replaced replication stream to the current round. */
   public void onFollowerAdded(HeartbeatTarget heartbeatTarget) {
     synchronized (this) {
       Round round = current;
@@ -89,7 +91,9 @@ public final class ReadIndexCoordinator {
     heartbeatTarget.triggerHeartbeat();
   }
 
-  /** This member no longer leads, or no longer knows. */
+  /**
+   * Fails the current and the next round, because this member is no longer known to be the leader.
+   */
   public void onLeadershipLost() {
     DeferredResults results = new DeferredResults();
     synchronized (this) {
@@ -99,7 +103,8 @@ public final class ReadIndexCoordinator {
   }
 
   /**
-   * Called now and then: triggers lines that haven't answered, gives up when leadership is gone.
+   * Triggers heartbeats to the followers that have not acknowledged the current round, or fails the
+   * round if leadership was lost. Called periodically.
    */
   public void tick() {
     DeferredResults results = new DeferredResults();

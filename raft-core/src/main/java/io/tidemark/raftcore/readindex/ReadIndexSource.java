@@ -2,9 +2,15 @@ package io.tidemark.raftcore.readindex;
 
 import java.util.concurrent.CompletableFuture;
 
-/** Who gives out confirmed indexes: this member's rounds, or the leader over the peer port. */
+/**
+ * Obtains a read index from the leader: from the local {@link ReadIndexCoordinator}, or by peer
+ * RPC.
+ */
 @FunctionalInterface
 public interface ReadIndexSource {
-  /** Asks once. Exceptional when nobody could answer now; the caller asks again. */
+  /**
+   * Sends one ReadIndex request. The future fails if no leader can serve it now; the caller then
+   * retries.
+   */
   CompletableFuture<Long> readIndex();
 }

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What members write down of what they applied is the same on all, also after a crash. */
+/** Tests that all members dump identical applied entries, including after a crash. */
 class AppliedEntryDumperTest {
   private static final Pattern INDEX = Pattern.compile("\\{\"index\":(\\d+)[,}].*");
 
@@ -58,13 +58,14 @@ class AppliedEntryDumperTest {
           first::toString);
       for (int i = 1; i < 3; i++) {
         Map<Long, String> other = lines(cluster, i);
-        other.keySet().retainAll(first.keySet()); // the last ones may not have come everywhere
+        // the last entries may not be applied everywhere yet
+        other.keySet().retainAll(first.keySet());
         other.forEach((index, line) -> assertEquals(first.get(index), line));
       }
     }
   }
 
-  /** By index; an entry that was applied again must have done the same. */
+  /** Returns a member's dump by index, and checks that replayed entries had the same effect. */
   private Map<Long, String> lines(TestCluster cluster, int member) throws IOException {
     Path file = directory.resolve(cluster.initialMembers().get(member).name() + ".jsonl");
     Map<Long, String> lines = new TreeMap<>();

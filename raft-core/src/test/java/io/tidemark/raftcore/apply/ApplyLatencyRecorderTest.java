@@ -19,7 +19,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
-/** What the log says of entries that take long, by a clock that the test reads out. */
+/** Tests the logging of slow applies, with timestamps supplied by the test. */
 class ApplyLatencyRecorderTest {
   private static final ByteString ENTRY = EntryCodec.encode(new BatchId(1, 1, 1), List.of());
   private static final long SLOW = TimeUnit.MILLISECONDS.toNanos(200);
@@ -67,7 +67,7 @@ class ApplyLatencyRecorderTest {
   void slowAppliesAreLoggedAndCounted() {
     recorder.enableLogging();
     recordApplies(5, TimeUnit.MILLISECONDS.toNanos(100));
-    assertEquals(List.of(), appender.list, "as long as is wanted");
+    assertEquals(List.of(), appender.list, "applies at the threshold are not logged");
     recordApplies(3, SLOW);
     assertEquals(3, appender.list.size());
     assertEquals(3, metrics.slowApplies());

@@ -39,8 +39,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * What watchers of a member see when a snapshot replaces its store: a real store, another one that
- * is ahead of it, and the threads of a running member. The test's thread is the apply thread.
+ * Tests what watchers see when a snapshot replaces a member's store. Uses two real stores, one
+ * ahead of the other, and a running watch dispatcher. The test thread acts as the apply thread.
  */
 class WatchAcrossSnapshotRestoreTest {
   private static final ByteString WATCHED = ByteString.copyFromUtf8("watched");
@@ -71,7 +71,7 @@ class WatchAcrossSnapshotRestoreTest {
       putOnBoth(WATCHED);
     }
     await("five events", () -> live.revisions().size() == 5);
-    await("all in step", () -> watch.stats().synced() == 3);
+    await("all watchers to be synced", () -> watch.stats().synced() == 3);
   }
 
   @AfterEach
@@ -82,10 +82,10 @@ class WatchAcrossSnapshotRestoreTest {
     behind.replica.close();
   }
 
-  /** The dispatcher is held in the middle of its work, so that nothing moves at the swap. */
+  /** The dispatcher is blocked during the restore, so that the watchers' state can be inspected. */
   @Test
-  void noWatcherIsSyncedAtTheSwapAndNoneMissesOrRepeatsAnything() {
-    long last = restoreWhileTheDispatcherIsHeld(499, 0);
+  void restoreMakesWatchersUnsyncedWithoutLosingOrRepeatingEvents() {
+    long last = restoreWhileDispatcherIsBlocked(499, 0);
     assertEquals(0, watch.stats().synced());
     assertEquals(3, watch.stats().unsynced());
     assertEquals(1, metrics.meter("tidemark_snapshot_installs").getCount());
@@ -96,8 +96,8 @@ class WatchAcrossSnapshotRestoreTest {
     }
     long end = last;
     await("the last event", () -> live.last() == end);
-    await("all in step again", () -> watch.stats().synced() == 3);
-    // Revision 7 was the doorman's.
+    await("all watchers to be synced again", () -> watch.stats().synced() == 3);
+    // Revision 7 is the put that blocked the dispatcher.
     assertEquals(
         LongStream.rangeClosed(2, end).filter(r -> r != 7).boxed().toList(), live.revisions());
     assertEquals(LongStream.rangeClosed(FUTURE_REVISION, end).boxed().toList(), future.revisions());
@@ -107,28 +107,28 @@ class WatchAcrossSnapshotRestoreTest {
 
   @Test
   void cancelsCompactedWatcherOnceAndKeepsFutureWatcher() {
-    long last = restoreWhileTheDispatcherIsHeld(499, 300);
+    long last = restoreWhileDispatcherIsBlocked(499, 300);
     assertEquals(0, watch.stats().synced());
     blocker.release();
-    await("a cancel", () -> !live.cancels().isEmpty());
+    await("the watcher to be canceled", () -> !live.cancels().isEmpty());
     while (last < FUTURE_REVISION - 1) {
       last = behind.publish(WATCHED);
     }
     WatchReader witness = new WatchReader(WatchSpec.of(KeyRange.single(WATCHED), last));
-    long silent = last;
-    await("a newcomer's event", () -> witness.last() == silent);
+    long lastBeforeFuture = last;
+    await("the new watcher's event", () -> witness.last() == lastBeforeFuture);
     assertEquals(List.of(), future.revisions());
     long end = behind.publish(WATCHED);
-    await("the first event of the future", () -> future.last() == end);
+    await("the first event of the future-revision watcher", () -> future.last() == end);
     assertEquals(List.of(FUTURE_REVISION), future.revisions());
     assertEquals(List.of(), future.cancels());
     assertEquals(List.of(300L), live.cancels());
     assertEquals(List.of(2L, 3L, 4L, 5L, 6L), live.revisions());
   }
 
-  /** A hash or a backup may read for longer than the next snapshot takes to come. */
+  /** A hash or a backup may keep a view open across more than one snapshot installation. */
   @Test
-  void aStoreThatIsStillReadOutlivesTheNextOne() {
+  void retiredStoreIsKeptWhileViewIsOpen() {
     Path home = directory.resolve("behind");
     try (ReadView view = behind.replica.view()) {
       for (int n = 1; n <= 2; n++) {
@@ -137,16 +137,16 @@ class WatchAcrossSnapshotRestoreTest {
         ahead.replica.checkpoint(snapshot);
         behind.replica.restore(snapshot);
       }
-      await("the second store deleted", () -> !Files.exists(home.resolve("store-2")));
+      await("the second store to be deleted", () -> !Files.exists(home.resolve("store-2")));
       assertTrue(Files.exists(home.resolve("store-1")));
       assertEquals(6, Objects.requireNonNull(view.get(WATCHED, 0)).getModRevision());
     }
-    await("the first store deleted", () -> !Files.exists(home.resolve("store-1")));
+    await("the first store to be deleted", () -> !Files.exists(home.resolve("store-1")));
     assertTrue(Files.exists(home.resolve("store-3")));
   }
 
-  /** Returns the newest revision after the swap. */
-  private long restoreWhileTheDispatcherIsHeld(long revision, long compact) {
+  /** Restores a snapshot while the dispatcher is blocked and returns the restored revision. */
+  private long restoreWhileDispatcherIsBlocked(long revision, long compact) {
     blocker.block();
     putOnBoth(BLOCKER_KEY);
     blocker.awaitHeld();
@@ -173,12 +173,12 @@ class WatchAcrossSnapshotRestoreTest {
   private static void await(String what, BooleanSupplier condition) {
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(20);
     while (!condition.getAsBoolean()) {
-      assertTrue(System.nanoTime() - deadline < 0, () -> "waited in vain for " + what);
+      assertTrue(System.nanoTime() - deadline < 0, () -> "timed out waiting for " + what);
       LockSupport.parkNanos(1_000_000);
     }
   }
 
-  /** One member's copy of the data. */
+  /** A replica to which the test applies commands directly. */
   private final class TestReplica {
     private final LocalReplica replica;
     private long index;
@@ -213,7 +213,7 @@ class WatchAcrossSnapshotRestoreTest {
     }
   }
 
-  /** A stream with one watcher; the test's thread reads it whenever it looks. */
+  /** A watch stream with one watcher. Each accessor first drains the stream on the test thread. */
   private final class WatchReader {
     private final WatchStream stream;
     private final List<Long> revisions = new ArrayList<>();
@@ -259,7 +259,10 @@ class WatchAcrossSnapshotRestoreTest {
     }
   }
 
-  /** A watcher whose transport, against the rules, holds the dispatcher when it is told to. */
+  /**
+   * A watcher whose ready callback blocks the dispatcher on demand, which real callbacks must not
+   * do.
+   */
   private final class DispatcherBlocker {
     private final WatchStream stream;
     private final CountDownLatch held = new CountDownLatch(1);
@@ -280,8 +283,7 @@ class WatchAcrossSnapshotRestoreTest {
     }
 
     void awaitHeld() {
-      WatchAcrossSnapshotRestoreTest.await(
-          "the dispatcher at the door", () -> held.getCount() == 0);
+      WatchAcrossSnapshotRestoreTest.await("the dispatcher to block", () -> held.getCount() == 0);
     }
 
     void release() {

@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** What a schedule asks for goes into the log once, and again if it failed. */
+/** Tests that a due compaction is proposed once, and retried if it fails. */
 class AutoCompactorTest {
   private final List<ByteString> proposed = new ArrayList<>();
   private CompletableFuture<ProposalResult> result = new CompletableFuture<>();
@@ -68,7 +68,8 @@ class AutoCompactorTest {
     result.complete(applied(new CommandResult.Rejected(EtcdError.COMPACTED)));
     compactor.tick();
     ByteString ten = compaction(10);
-    assertEquals(List.of(ten, ten, ten, ten), proposed, "compacted already is as good as done");
+    assertEquals(
+        List.of(ten, ten, ten, ten), proposed, "an already compacted revision counts as success");
   }
 
   @Test

@@ -10,11 +10,11 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 
-/** Which revision is given up when, as etcd's compactor does it. */
+/** Tests when each revision is compacted; the expected times match etcd's compactor. */
 class CompactionScheduleTest {
   private static final Duration MINUTE = Duration.ofMinutes(1);
 
-  /** A schedule by time on a clock that the test moves; ten revisions are written a minute. */
+  /** Drives a periodic schedule with a fake clock and ten writes per minute. */
   private static final class ScheduleDriver {
     private final CompactionSchedule schedule;
     private final List<String> compactions = new ArrayList<>();
@@ -30,7 +30,7 @@ class CompactionScheduleTest {
               .orElseThrow();
     }
 
-    /** Lets time pass, look by look. */
+    /** Advances the clock, polling the schedule at each poll interval. */
     ScheduleDriver advance(Duration time) {
       Duration until = now.plus(time);
       while (now.compareTo(until) < 0) {
@@ -60,7 +60,7 @@ class CompactionScheduleTest {
   }
 
   @Test
-  void anHourIsKeptAndCompactedHourly() {
+  void oneHourRetentionCompactsHourly() {
     ScheduleDriver hour = new ScheduleDriver(Duration.ofHours(1));
     assertEquals(MINUTE.multipliedBy(6), hour.schedule.pollInterval());
     assertEquals(List.of(), hour.advance(MINUTE.multipliedBy(54)).take());
@@ -69,7 +69,7 @@ class CompactionScheduleTest {
   }
 
   @Test
-  void aDayIsKeptAndCompactedHourlyAfterTheFirst() {
+  void oneDayRetentionCompactsHourlyAfterFirstDay() {
     ScheduleDriver day = new ScheduleDriver(Duration.ofHours(24));
     assertEquals(MINUTE.multipliedBy(6), day.schedule.pollInterval());
     assertEquals(List.of("1440m:1"), day.advance(Duration.ofHours(24)).take());
@@ -119,7 +119,7 @@ class CompactionScheduleTest {
   }
 
   @Test
-  void revisionsAreKeptByNumber() {
+  void revisionModeRetainsFixedNumberOfRevisions() {
     CompactionSchedule thousand =
         CompactionSchedule.of(BackgroundTasksConfig.NONE.withRetention(1000), 0, 1).orElseThrow();
     assertEquals(MINUTE.multipliedBy(5), thousand.pollInterval());

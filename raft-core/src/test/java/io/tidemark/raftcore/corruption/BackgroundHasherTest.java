@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Which questions a member answers, with what its store says. */
+/** Tests the responses of {@link BackgroundHasher} against a real store. */
 @Timeout(60)
 class BackgroundHasherTest {
   private static final PeerHashKvResponse HASHING = new PeerHashKvResponse.Retry(true);
@@ -73,7 +73,7 @@ class BackgroundHasherTest {
     }
   }
 
-  /** Asks until the hashing is done. */
+  /** Repeats the request until hashing has finished. */
   private PeerHashKvResponse await(PeerHashKvRequest request) {
     PeerHashKvResponse response = hasher.getOrStart(request);
     while (response.equals(HASHING)) {
@@ -93,7 +93,8 @@ class BackgroundHasherTest {
     put("later");
     assertEquals(expectedHash(2000), await(request));
     compact(2500);
-    assertEquals(hasher.getOrStart(request), await(request), "known for a while");
+    assertEquals(
+        hasher.getOrStart(request), await(request), "the hash stays cached after a compaction");
   }
 
   @Test
@@ -102,7 +103,10 @@ class BackgroundHasherTest {
       put("k" + i);
     }
     assertEquals(HASHING, hasher.getOrStart(new PeerHashKvRequest(3001, -1)));
-    assertEquals(expectedHash(7), await(new PeerHashKvRequest(7, -1)), "later, not never");
+    assertEquals(
+        expectedHash(7),
+        await(new PeerHashKvRequest(7, -1)),
+        "the second request is served after the first");
   }
 
   @Test

@@ -17,7 +17,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import org.junit.jupiter.api.Test;
 
-/** When members are compared, who is asked how often, and whom the alarm names. */
+/**
+ * Tests when the corruption check runs, how it polls members, and for which member it raises the
+ * alarm.
+ */
 class CorruptionCheckerTest {
   private static final PeerHashKvResponse HASHING = new PeerHashKvResponse.Retry(true);
   private static final PeerHashKvResponse BEHIND = new PeerHashKvResponse.Retry(false);
@@ -35,7 +38,7 @@ class CorruptionCheckerTest {
         () -> cluster.now.toNanos());
   }
 
-  /** Three members whose answers the test says. */
+  /** Three members with stubbed responses. */
   private static final class FakeCluster implements HashCheckContext {
     private final Map<Long, Deque<PeerHashKvResponse>> responses = new HashMap<>();
     private final List<String> requests = new ArrayList<>();
@@ -46,7 +49,7 @@ class CorruptionCheckerTest {
     private long revision = 10;
     private long compacted = 5;
 
-    /** What a member answers one time after the other; the last one stays. */
+    /** Sets a member's successive responses. The last one repeats. */
     void stubResponses(long member, PeerHashKvResponse... inOrder) {
       responses.put(member, new ArrayDeque<>(List.of(inOrder)));
     }
@@ -55,7 +58,7 @@ class CorruptionCheckerTest {
       memberIds().forEach(member -> stubResponses(member, new PeerHashKvResponse.Hash(hash)));
     }
 
-    /** Ticks after a minute, and runs what is put off. */
+    /** Advances the clock by a minute, ticks, and runs all scheduled retries. */
     void advanceOneMinute(CorruptionChecker checker) {
       now = now.plus(MINUTE);
       checker.tick();
@@ -124,7 +127,7 @@ class CorruptionCheckerTest {
     assertEquals(List.of("1:10/5", "2:10/5", "3:10/5"), cluster.take());
     cluster.revision = 20;
     cluster.advanceOneMinute(checker);
-    assertEquals(List.of(), cluster.take(), "no compaction, nothing to compare");
+    assertEquals(List.of(), cluster.take(), "no check without a new compaction");
     cluster.compacted = 15;
     cluster.advanceOneMinute(checker);
     assertEquals(List.of("1:20/15", "2:20/15", "3:20/15"), cluster.take());
@@ -173,7 +176,7 @@ class CorruptionCheckerTest {
     cluster.stubAllHashes(1);
     cluster.stubResponses(1, new PeerHashKvResponse.Hash(2));
     cluster.advanceOneMinute(checker);
-    assertEquals(List.of(3L, 1L), cluster.alarms, "also when it is the leader itself");
+    assertEquals(List.of(3L, 1L), cluster.alarms, "the leader itself can be the corrupt member");
   }
 
   @Test
@@ -184,7 +187,8 @@ class CorruptionCheckerTest {
     slow[100] = new PeerHashKvResponse.Hash(9);
     cluster.stubResponses(2, slow);
     cluster.advanceOneMinute(checker);
-    assertEquals(103, cluster.take().size(), "the others once, the slow one a hundred times more");
+    assertEquals(
+        103, cluster.take().size(), "one request per member, plus 100 retries to the slow one");
     assertEquals(List.of(2L), cluster.alarms);
   }
 

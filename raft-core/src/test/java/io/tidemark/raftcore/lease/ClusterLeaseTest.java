@@ -29,7 +29,10 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Renewals through every member, expiry by the leader, and what a new leader knows. */
+/**
+ * Tests lease renewal through every member, expiry by the leader, and lease state after a leader
+ * change.
+ */
 class ClusterLeaseTest {
   @TempDir Path directory;
 
@@ -82,7 +85,7 @@ class ClusterLeaseTest {
     }
   }
 
-  /** One put to an entry and one entry at a time: the last of them is thousands of syncs away. */
+  /** With one put per entry and one entry in flight, the last put is thousands of fsyncs away. */
   @Test
   void renewalBypassesQueuedPuts() throws Exception {
     RaftLimits narrow =
@@ -110,12 +113,12 @@ class ClusterLeaseTest {
       cluster.stop(leader);
       int next = cluster.awaitLeader(leader);
       cluster.awaitRevision(next, 2);
-      TestCluster.await("the lease to end", () -> !leaseExists(cluster, next, 7));
+      TestCluster.await("the lease to expire", () -> !leaseExists(cluster, next, 7));
       long livedMillis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - granted);
-      assertTrue(livedMillis >= 2_900, "it ended after " + livedMillis + " ms");
+      assertTrue(livedMillis >= 2_900, "the lease expired after " + livedMillis + " ms");
       for (RaftMember member : cluster.runningMembers()) {
         cluster.awaitRevision(next, 3);
-        TestCluster.await("the key to go", () -> member.revision() == 3);
+        TestCluster.await("the key to be deleted", () -> member.revision() == 3);
       }
       assertEquals(
           new KeepAliveResult.Renewed(0),
@@ -127,7 +130,7 @@ class ClusterLeaseTest {
   void aRestartedMemberStillHasItsLeases() throws Exception {
     try (TestCluster cluster = new TestCluster(directory, 1).startAll()) {
       grant(cluster, 0, 7, 3600);
-      TestCluster.await("a word of the clock", () -> clock(cluster, 0) > 0);
+      TestCluster.await("a lease clock checkpoint", () -> clock(cluster, 0) > 0);
       long clock = clock(cluster, 0);
       cluster.stop(0);
       cluster.start(0);
@@ -138,7 +141,7 @@ class ClusterLeaseTest {
     }
   }
 
-  /** The leases were never in this member's log, and then it leads. */
+  /** The new leader received the leases in a snapshot and never had them in its log. */
   @Test
   void leaderRestoredFromSnapshotKeepsRemainingTtlAndExpiresLeases() throws Exception {
     try (TestCluster cluster =
@@ -150,14 +153,15 @@ class ClusterLeaseTest {
       grant(cluster, leader, 7, 600);
       grant(cluster, leader, 8, 8);
       TestCluster.await(
-          "two seconds in the log",
+          "the logged lease clock to advance by two seconds",
           () -> millisLeft(cluster, leader, 7, clock(cluster, leader)) <= 598_000);
       ClusterSnapshotTest.writeCheckpoints(cluster, leader, 2);
       long last = cluster.putSync(leader, "last", "l");
       cluster.start(follower);
       cluster.awaitRevision(follower, last);
       TestCluster.await(
-          "an install", () -> cluster.meterCount(follower, "tidemark_snapshot_installs") == 1);
+          "the snapshot to be installed",
+          () -> cluster.meterCount(follower, "tidemark_snapshot_installs") == 1);
       var moved =
           cluster.member(leader).transferLeadership(cluster.initialMembers().get(follower).id());
       assertEquals(follower, cluster.awaitLeader(leader), moved::toString);
@@ -165,8 +169,10 @@ class ClusterLeaseTest {
       long left = millisLeft(cluster, follower, 7, cluster.member(follower).leaseClock());
       long passed = 1 + TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - grantNanos);
       assertTrue(left >= 600_000 - passed && left <= 598_000, left + " ms left after " + passed);
-      assumeTrue(leaseExists(cluster, follower, 8), "the machine was too slow for the rest");
-      TestCluster.await("the short one to end", () -> !leaseExists(cluster, follower, 8));
+      assumeTrue(
+          leaseExists(cluster, follower, 8),
+          "the short lease expired too early for the rest of the test");
+      TestCluster.await("the short lease to expire", () -> !leaseExists(cluster, follower, 8));
       assertTrue(System.nanoTime() - grantNanos >= TimeUnit.SECONDS.toNanos(8));
     }
   }
@@ -177,7 +183,10 @@ class ClusterLeaseTest {
     }
   }
 
-  /** Either may be first in the log; a renewal that was asked for afterwards finds nothing. */
+  /**
+   * A concurrent renewal and revoke may commit in either order. A renewal sent after the revoke
+   * finds no lease.
+   */
   @Test
   void renewalDoesNotResurrectRevokedLease() throws Exception {
     try (TestCluster cluster = new TestCluster(directory, 3).startAll()) {

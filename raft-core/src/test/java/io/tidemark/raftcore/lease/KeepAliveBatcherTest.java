@@ -37,7 +37,7 @@ class KeepAliveBatcherTest {
     return requests.stream().map(ids -> ids.length).toList();
   }
 
-  /** Grants each lease of a question its id as the time to live. */
+  /** Responds to a request with each lease's ID as its TTL. */
   private void respond(int index) {
     responses.get(index).complete(requests.get(index));
   }

@@ -17,16 +17,19 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Random lives of leases under changing, sleeping and silent leaders, with a time that the test
- * moves, against what a client may rely on: a lease lives for its time after the sending of its
- * last answered renewal, and is over soon after that once somebody leads.
+ * Randomized model test of leases under leader changes, stalls and lost entries, with a fake clock.
+ * Checks the client's guarantees: a lease lives for its TTL from the time its last acknowledged
+ * renewal was sent, and expires soon after that while there is a leader.
  */
 class LeaseModelTest {
   private static final int SEEDS = Integer.getInteger("lease.seeds", 30);
   private static final long FIRST_SEED = Long.getLong("lease.seed", 1);
   private static final int STEPS = 120;
 
-  /** The clock in the log may be a second behind, and a lease is looked for every 100 ms. */
+  /**
+   * The allowed expiry delay: the logged clock may lag by a second, and expiry is checked every 100
+   * ms.
+   */
   private static final long LATE_MILLIS = 1_300;
 
   @TempDir Path directory;
@@ -42,14 +45,17 @@ class LeaseModelTest {
     assertTrue(expired > SEEDS, "leases expired: " + expired);
   }
 
-  /** What a client knows of its lease, in milliseconds of the test's time. */
+  /** The client's model of a lease. Times are in milliseconds of the fake clock. */
   private static final class ExpectedLease {
     final long ttl;
 
-    /** It must live until then. */
+    /** The lease must not expire before this time. */
     long validUntil;
 
-    /** Time under a leader since anything may have renewed it, and what may have cost it time. */
+    /**
+     * The time with a leader since the last possible renewal. It may exceed the TTL by {@code
+     * allowance}.
+     */
     long millisWithLeader;
 
     long allowance = LATE_MILLIS;
@@ -136,7 +142,10 @@ class LeaseModelTest {
       }
     }
 
-    /** What the old leader has on its way is lost, or comes too late, or just in time. */
+    /**
+     * Changes the leader. The old leader's entries in flight are committed either just in time or
+     * in a later term.
+     */
     private void changeLeader() {
       List<LessorHarness.SubmittedEntry> inFlight = List.copyOf(harness.submitted);
       harness.submitted.clear();
@@ -151,7 +160,7 @@ class LeaseModelTest {
       if (random.nextInt(3) > 0) {
         becomeLeader();
       }
-      // Of an older term: whatever they say, nothing may come of it.
+      // These entries are from an older term and must have no effect.
       inFlight.forEach(submittedEntry -> harness.apply(submittedEntry.entry()));
     }
 
@@ -166,7 +175,7 @@ class LeaseModelTest {
       long millis = 300 + random.nextInt(3_000);
       harness.stall(millis);
       harness.commitAll();
-      // It waits for renewals before it believes its clock again.
+      // After a stall, the lessor defers expiries so that renewals can arrive.
       leases.values().forEach(expected -> expected.allowance += 1_000);
     }
 
@@ -202,12 +211,12 @@ class LeaseModelTest {
                 if (harness.leaseExists(entry.getKey())) {
                   assertTrue(
                       expected.millisWithLeader <= expected.ttl + expected.allowance,
-                      () -> what + " lives on");
+                      () -> what + " has not expired");
                   return false;
                 }
                 assertTrue(
                     harness.millis() >= expected.validUntil,
-                    () -> what + " is gone, held until " + expected.validUntil);
+                    () -> what + " expired early; valid until " + expected.validUntil);
                 expired++;
                 return true;
               });

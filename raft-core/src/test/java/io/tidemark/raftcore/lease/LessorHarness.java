@@ -29,7 +29,10 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/** A keeper over a real machine, with a log and a time that the test moves by hand. */
+/**
+ * Runs a {@link Lessor} against a real state machine, with a fake log and a fake clock that the
+ * test controls.
+ */
 final class LessorHarness implements LeaderLog, LeaseExecutor, LeaseState, AutoCloseable {
   static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(1);
 
@@ -56,7 +59,7 @@ final class LessorHarness implements LeaderLog, LeaseExecutor, LeaseState, AutoC
     lessor = new Lessor(this, this, clock, electionTimeout, new BatchId(7, 8, 0), this, metrics);
   }
 
-  /** An entry that the keeper wants in the log. */
+  /** An entry that the lessor has submitted. */
   record SubmittedEntry(ByteString entry, long term, CompletableFuture<SubmitResult> result) {
     List<Command> commands() {
       return EntryCodec.decode(entry).commands();
@@ -72,28 +75,28 @@ final class LessorHarness implements LeaderLog, LeaseExecutor, LeaseState, AutoC
 
   private record DelayedTask(long at, Runnable task) {}
 
-  /** This member leads from now on, or -1, doesn't. */
+  /** Makes this member the leader of the given term, or a follower if the term is -1. */
   void setLeaderTerm(long newTerm) {
     term = newTerm;
     lessor.wakeUp();
     runTasks();
   }
 
-  /** Time passes in ticks, as on a member that isn't held up. */
+  /** Advances the clock with regular ticks, as on a member that does not stall. */
   void advanceTicking(long millis) {
     for (long left = millis; left > 0; left -= Lessor.TICK_MILLIS) {
       stall(Math.min(left, Lessor.TICK_MILLIS));
     }
   }
 
-  /** Time passes, and this member sleeps. Then it ticks. */
+  /** Advances the clock in one jump, as in a process pause, and then ticks. */
   void stall(long millis) {
     advanceClock(millis);
     tasks.add(lessor::tick);
     runTasks();
   }
 
-  /** Time passes, less than a tick. */
+  /** Advances the clock and runs due tasks, without a tick. */
   void advanceWithoutTick(long millis) {
     advanceClock(millis);
     runTasks();
@@ -106,7 +109,7 @@ final class LessorHarness implements LeaderLog, LeaseExecutor, LeaseState, AutoC
     due.forEach(d -> tasks.add(d.task));
   }
 
-  /** Applies what the keeper has sent, and what that leads to, until nothing comes any more. */
+  /** Commits submitted entries until the lessor submits no more. */
   void commitAll() {
     runTasks();
     while (!submitted.isEmpty()) {
@@ -114,7 +117,7 @@ final class LessorHarness implements LeaderLog, LeaseExecutor, LeaseState, AutoC
     }
   }
 
-  /** Passes time and lets every entry through. */
+  /** Advances the clock with regular ticks and commits every submitted entry. */
   void advanceCommitting(long millis) {
     for (long left = millis; left > 0; left -= Lessor.TICK_MILLIS) {
       stall(Math.min(left, Lessor.TICK_MILLIS));
@@ -122,7 +125,7 @@ final class LessorHarness implements LeaderLog, LeaseExecutor, LeaseState, AutoC
     }
   }
 
-  /** The entry is committed and applied here. */
+  /** Applies a submitted entry and reports it as applied to the lessor. */
   List<CommandResult> commit(SubmittedEntry entry) {
     List<CommandResult> outcomes = apply(entry.entry);
     entry.result.complete(SubmitResult.APPLIED);
@@ -130,7 +133,7 @@ final class LessorHarness implements LeaderLog, LeaseExecutor, LeaseState, AutoC
     return outcomes;
   }
 
-  /** An entry that came from somewhere, perhaps of another leader's term. */
+  /** Applies an entry from any source, possibly from another leader's term. */
   List<CommandResult> apply(ByteString entry) {
     AppliedEntry applied = stateMachine.apply(Math.max(term, 0), ++index, entry);
     if (applied.leases().clock() >= 0) {
@@ -153,7 +156,7 @@ final class LessorHarness implements LeaderLog, LeaseExecutor, LeaseState, AutoC
     apply(new Command.LeaseGrant(LeaseGrantRequest.newBuilder().setID(id).setTTL(ttl).build()));
   }
 
-  /** So many keys with a lease, in one entry. */
+  /** Puts {@code keys} keys attached to a lease, in one entry. */
   void put(String prefix, int keys, long lease) {
     Command[] puts = new Command[keys];
     for (int key = 0; key < keys; key++) {
@@ -167,7 +170,7 @@ final class LessorHarness implements LeaderLog, LeaseExecutor, LeaseState, AutoC
     apply(puts);
   }
 
-  /** The test's time. */
+  /** Returns the fake clock's time in milliseconds. */
   long millis() {
     return TimeUnit.NANOSECONDS.toMillis(nanos);
   }
@@ -192,7 +195,7 @@ final class LessorHarness implements LeaderLog, LeaseExecutor, LeaseState, AutoC
     return stateMachine.alarms().isActive(AlarmType.CORRUPT);
   }
 
-  /** Raises an alarm, or takes it back. */
+  /** Activates or deactivates an alarm. */
   void alarm(AlarmType type, AlarmAction action) {
     apply(
         new Command.Alarm(

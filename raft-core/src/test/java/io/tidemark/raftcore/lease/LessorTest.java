@@ -88,13 +88,13 @@ class LessorTest {
     long arrival = harness().clock.now();
     harness().lessor.renew(new long[] {5});
     harness().stall(300);
-    assertEquals(1, harness().submitted.size(), "it waits for the entry that is on its way");
+    assertEquals(1, harness().submitted.size(), "the renewal waits for the entry in flight");
     harness().commitAll();
     assertEquals(
         arrival, Objects.requireNonNull(harness().stateMachine.leases().find(5)).renewedAt());
   }
 
-  /** The harness's clock stands still, so a renewal that waited for a timer would not complete. */
+  /** The fake clock does not advance, so a renewal that waited for a timer would never complete. */
   @Test
   void sequentialRenewalsTakeOneCommitEach() {
     harness().setLeaderTerm(1);
@@ -122,7 +122,8 @@ class LessorTest {
     harness().runTasks();
     assertEquals(1, harness().submitted.size());
     harness().commit(harness().submitted.remove());
-    assertEquals(1, harness().submitted.size(), "the next entry follows the commit at once");
+    assertEquals(
+        1, harness().submitted.size(), "the next entry is submitted immediately after the commit");
     LeaseRenewals renewals =
         assertInstanceOf(Command.RenewLeases.class, harness().submitted.element().commands().get(0))
             .renewals();
@@ -135,7 +136,7 @@ class LessorTest {
   void checkpointsClockEverySecondWhileLeasesExist() {
     harness().setLeaderTerm(1);
     harness().advanceCommitting(5000);
-    assertEquals(0, harness().stateMachine.leases().clock(), "no lease, no entry");
+    assertEquals(0, harness().stateMachine.leases().clock(), "no checkpoints without leases");
     harness().grant(5, 60);
     long from = harness().clock.now();
     for (int second = 0; second < 5; second++) {
@@ -155,7 +156,7 @@ class LessorTest {
     harness().stall(30_000);
     harness().setLeaderTerm(3);
     harness().advanceCommitting(3900);
-    assertTrue(harness().leaseExists(5), "what nobody led isn't counted");
+    assertTrue(harness().leaseExists(5), "time without a leader is not counted");
     harness().advanceCommitting(1400);
     assertFalse(harness().leaseExists(5), "4 s were left, and the log was at most 1 s behind");
   }
@@ -167,7 +168,7 @@ class LessorTest {
     harness().advanceCommitting(400_000 / 100);
     harness().setLeaderTerm(-1);
     harness().grant(5, 2);
-    // Another leader tells a clock far ahead, without having seen the grant.
+    // Another leader logs a much later clock without having seen the grant.
     harness().apply(new Command.RenewLeases(new LeaseRenewals(0, 900_000, List.of())));
     harness().setLeaderTerm(3);
     harness().advanceCommitting(1900);
@@ -183,16 +184,18 @@ class LessorTest {
     assertTrue(harness().clock.now() >= 700_000);
   }
 
-  /** known-bugs: revokes from a stalled leader accepted. */
+  /**
+   * Guards against a known etcd bug: lease revocations from a stalled former leader were accepted.
+   */
   @Test
-  void anExpiryOfAStalledLeaderDoesNothingToARenewedLease() {
+  void expiryFromStalledLeaderDoesNotRevokeRenewedLease() {
     harness().setLeaderTerm(1);
     harness().grant(5, 2);
     harness().advanceCommitting(200);
     harness().advanceTicking(2500);
     LessorHarness.SubmittedEntry held = harness().submitted.remove();
     assertEquals(1, harness().stateMachine.leases().size());
-    // While it waits the lease is renewed by another leader, whose entries come first.
+    // Meanwhile another leader renews the lease, and its entries are committed first.
     harness().setLeaderTerm(-1);
     long now = harness().clock.now();
     harness()
@@ -206,9 +209,11 @@ class LessorTest {
     assertTrue(harness().leaseExists(5));
   }
 
-  /** known-bugs: keepalive racing revoke. */
+  /**
+   * Guards against a known etcd bug: a keep-alive racing with the revocation of an expired lease.
+   */
   @Test
-  void aRenewalThatIsInTheLogFirstWins() throws Exception {
+  void renewalCommittedBeforeExpiryWins() throws Exception {
     harness().setLeaderTerm(1);
     harness().grant(5, 2);
     harness().advanceCommitting(1900);
@@ -227,7 +232,7 @@ class LessorTest {
     assertTrue(harness().leaseExists(5));
   }
 
-  /** And the other way round: who is too late hears so. */
+  /** The opposite order of the race: a late renewal is notified that the lease has expired. */
   @Test
   void renewalAfterExpiryReturnsZeroTtl() throws Exception {
     harness().setLeaderTerm(1);
@@ -246,7 +251,7 @@ class LessorTest {
     harness().advanceCommitting(1000);
     harness().stall(3000);
     harness().commitAll();
-    assertTrue(harness().leaseExists(5), "it may have slept through the renewal");
+    assertTrue(harness().leaseExists(5), "a renewal may have been delayed by the stall");
     CompletableFuture<long[]> response = harness().lessor.renew(new long[] {5});
     harness().advanceCommitting(100);
     assertArrayEquals(new long[] {2}, response.get());
@@ -256,7 +261,7 @@ class LessorTest {
     assertFalse(harness().leaseExists(5));
   }
 
-  /** Whatever it does first after a pause, a look that was due or an answer that came meanwhile. */
+  /** The first step after a stall may be a queued poll or a submit result, not a tick. */
   @Test
   void stalledLeaderProposesNoExpiryBeforeNextTick() {
     harness().setLeaderTerm(1);
@@ -287,7 +292,7 @@ class LessorTest {
     assertFalse(harness().leaseExists(5));
   }
 
-  /** More than ten thousand a second, and time in between for what else there is. */
+  /** Over 10,000 leases expire per second, with gaps between the entries for other work. */
   @Test
   void massExpiryIsBatchedAndRateLimited() {
     expireTogether(2000);
@@ -297,7 +302,7 @@ class LessorTest {
       assertTrue(entry.expiries().size() <= 128);
       entries++;
       harness().commit(entry);
-      assertEquals(0, harness().submitted.size(), "11 ms have to pass");
+      assertEquals(0, harness().submitted.size(), "the next expiry entry is due in 11 ms");
       harness().advanceWithoutTick(11);
     }
     assertEquals(16, entries);
@@ -320,7 +325,7 @@ class LessorTest {
     assertEquals(1, harness().submitted.size());
   }
 
-  /** Leases that are over, with the first entry about them on its way. */
+  /** Grants leases that expire together, and advances until the first expiry entry is in flight. */
   private void expireTogether(int leases) {
     harness().setLeaderTerm(1);
     for (int id = 1; id <= leases; id++) {
@@ -332,7 +337,7 @@ class LessorTest {
   }
 
   @Test
-  void anExpiryThatGotLostIsTriedAgain() {
+  void retriesLostExpiry() {
     harness().setLeaderTerm(1);
     harness().grant(5, 2);
     harness().advanceCommitting(1900);
@@ -344,7 +349,7 @@ class LessorTest {
   }
 
   @Test
-  void aGrantIsLoggedEvenIfTheFirstEntryGotLost() {
+  void logsGrantTimeAfterLostEntry() {
     harness().setLeaderTerm(1);
     harness().grant(5, 2);
     harness().stall(100);
@@ -367,12 +372,15 @@ class LessorTest {
     assertEquals(4, harness().stateMachine.leases().size());
     harness().stall(400);
     harness().commit(harness().submitted.remove());
-    assertEquals(2, harness().stateMachine.leases().size(), "2200 keys are enough for one entry");
+    assertEquals(
+        2, harness().stateMachine.leases().size(), "2200 keys use up the budget of one entry");
     harness().advanceCommitting(Lessor.TICK_MILLIS);
     assertEquals(0, harness().stateMachine.leases().size());
   }
 
-  /** Applying refuses to end leases then, so that proposing it would go on for ever. */
+  /**
+   * The state machine rejects expiries under this alarm, so proposing them would repeat endlessly.
+   */
   @Test
   void corruptAlarmSuspendsExpiryUntilDisarmed() {
     harness().setLeaderTerm(1);
@@ -392,7 +400,10 @@ class LessorTest {
     assertFalse(harness().leaseExists(5) || harness().leaseExists(6));
   }
 
-  /** What was on its way when the alarm was raised is refused, and comes again after it. */
+  /**
+   * An expiry in flight when the alarm is raised is rejected, and is retried after the alarm is
+   * disarmed.
+   */
   @Test
   void retriesExpiryRejectedByCorruptAlarm() {
     harness().setLeaderTerm(1);
@@ -409,7 +420,7 @@ class LessorTest {
     assertFalse(harness().leaseExists(5));
   }
 
-  /** Ending leases makes room, so a full store must not keep them. */
+  /** Lease expiry frees space, so an exceeded quota must not block it. */
   @Test
   void noSpaceAlarmDoesNotBlockExpiry() {
     harness().setLeaderTerm(1);
@@ -420,10 +431,11 @@ class LessorTest {
   }
 
   /**
-   * The first logging of a grant is no renewal, and neither is a question for a lease that is gone.
+   * Logging a grant's start time does not count as a renewal, nor does a keep-alive for an unknown
+   * lease.
    */
   @Test
-  void everyRenewalOfALivingLeaseIsCountedOnce() {
+  void countsEachRenewalOfExistingLeaseOnce() {
     harness().setLeaderTerm(1);
     harness().grant(5, 2);
     harness().advanceCommitting(1000);
@@ -436,7 +448,7 @@ class LessorTest {
     assertEquals(1, harness().metrics.revoked());
   }
 
-  /** That clock may have been ahead of the log's, or behind it. */
+  /** The renewal carries the follower's clock, which may be ahead of or behind the logged clock. */
   @Test
   void failsRenewalQueuedBeforeBecomingLeader() {
     harness().grant(5, 60);
@@ -447,26 +459,26 @@ class LessorTest {
 
   @ParameterizedTest
   @CsvSource({"600, 600", "1000, 1000", "3000, 1000", "50000, 1000"})
-  void newLeaderDefersExpiryByElectionTimeoutUpToOneSecond(int electionMillis, int heldMillis) {
+  void newLeaderDefersExpiryByElectionTimeoutUpToOneSecond(int electionMillis, int graceMillis) {
     try (LessorHarness harness =
         new LessorHarness(directory.resolve("held"), Duration.ofMillis(electionMillis))) {
       harness.setLeaderTerm(1);
       harness.grant(5, 2);
       harness.advanceCommitting(1900);
-      harness.lessor.renew(new long[] {6}); // has the log know that little is left
+      harness.lessor.renew(new long[] {6}); // checkpoints the clock just before lease 5 expires
       harness.advanceCommitting(100);
       harness.setLeaderTerm(-1);
       harness.setLeaderTerm(3);
-      harness.advanceCommitting(heldMillis - 100);
+      harness.advanceCommitting(graceMillis - 100);
       assertTrue(harness.leaseExists(5));
       harness.advanceCommitting(200);
       assertFalse(harness.leaseExists(5));
     }
   }
 
-  /** Theirs has run on while nobody led. */
+  /** The followers' clocks kept running while there was no leader. */
   @Test
-  void aNewLeadersFirstEntrySetsTheClockOfItsFollowers() {
+  void firstEntryOfNewLeaderResetsFollowerClocks() {
     harness().setLeaderTerm(1);
     harness().grant(5, 60);
     harness().advanceCommitting(3000);
@@ -480,14 +492,14 @@ class LessorTest {
   @ParameterizedTest
   @ValueSource(ints = {50, 100, 190, 500})
   void leasesExpireWithShortElectionTimeout(int millis) {
-    try (LessorHarness quick =
+    try (LessorHarness shortTimeout =
         new LessorHarness(directory.resolve("quick"), Duration.ofMillis(millis))) {
-      quick.setLeaderTerm(1);
-      quick.grant(5, 2);
-      quick.advanceCommitting(1900);
-      assertTrue(quick.leaseExists(5));
-      quick.advanceCommitting(400);
-      assertFalse(quick.leaseExists(5));
+      shortTimeout.setLeaderTerm(1);
+      shortTimeout.grant(5, 2);
+      shortTimeout.advanceCommitting(1900);
+      assertTrue(shortTimeout.leaseExists(5));
+      shortTimeout.advanceCommitting(400);
+      assertFalse(shortTimeout.leaseExists(5));
     }
   }
 
@@ -506,7 +518,7 @@ class LessorTest {
   }
 
   @Test
-  void renewalsOfALostLeadershipFail() {
+  void failsRenewalsOnLeadershipLoss() {
     CompletableFuture<long[]> never = harness().lessor.renew(new long[] {5});
     harness().runTasks();
     assertThrows(ExecutionException.class, never::get);

@@ -27,7 +27,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Members come, get a vote and go, and Ratis's configuration follows the table. */
+/**
+ * Tests adding, promoting and removing members, and that the Ratis configuration follows the member
+ * table.
+ */
 @Timeout(120)
 public final class ClusterMembershipTest {
   private static final long B = 0xB0;
@@ -80,7 +83,9 @@ public final class ClusterMembershipTest {
     return more;
   }
 
-  /** A follower may have answered for an entry that the leader has yet to apply. */
+  /**
+   * A follower may already have responded to a client for an entry that the leader has not applied.
+   */
   @Test
   void leaderValidatesChangeAgainstAllCommittedEntries() throws Exception {
     try (TestCluster cluster = new TestCluster(directory, 1).startAll()) {
@@ -101,19 +106,19 @@ public final class ClusterMembershipTest {
       RaftMember leader, MemberChange committed, MemberChange next) throws Exception {
     try (DelayedApply late = new DelayedApply()) {
       var unused = leader.propose(new Command.ChangeMembers(committed));
-      TestCluster.await("the commit", late::wasHit);
+      TestCluster.await("the change to be committed", late::wasHit);
       return leader.validateMemberChange(next).get(20, TimeUnit.SECONDS);
     }
   }
 
   @Test
-  void oneMemberBecomesThreeAndOneAgain() throws Exception {
+  void growsToThreeMembersAndShrinksToOne() throws Exception {
     try (TestCluster cluster = new TestCluster(directory, 1).startAll()) {
       RaftMember a = cluster.member(0);
       cluster.putSync(0, "k", "1");
       PeerInfo newB = cluster.allocateMember(B);
       applyChange(a, add(newB, false));
-      cluster.putSync(0, "k", "2"); // nobody waits for a member that hasn't come
+      cluster.putSync(0, "k", "2"); // an added member that has not started does not block writes
       RaftMember b = cluster.join(newB, cluster.initialMembers());
       assertTrue(b.awaitReady(READY));
       assertEquals("2", cluster.read(1, "k"));
@@ -125,14 +130,16 @@ public final class ClusterMembershipTest {
       assertTrue(c.isLearner());
       MemberChange promote = new MemberChange.Promote(C, true);
       TestCluster.await(
-          "the learner in sync", () -> a.validateMemberChange(promote).join().isEmpty());
+          "the learner to catch up", () -> a.validateMemberChange(promote).join().isEmpty());
       applyChange(c, promote);
       assertFalse(c.isLearner());
       cluster.putSync(2, "k", "3");
 
       long initialMember = cluster.initialMembers().get(0).id();
       applyChange(b, new MemberChange.Remove(initialMember, true));
-      TestCluster.await("the founder's farewell", () -> cluster.removed.contains(initialMember));
+      TestCluster.await(
+          "the initial member to detect its removal",
+          () -> cluster.removed.contains(initialMember));
       cluster.stop(0);
       cluster.putSync(1, "k", "4");
       assertEquals(List.of(B, C), ids(b));
@@ -140,7 +147,7 @@ public final class ClusterMembershipTest {
       assertEquals(List.of(B, C), ids(c));
 
       applyChange(c, new MemberChange.Remove(C, true));
-      TestCluster.await("the last one's farewell", () -> cluster.removed.contains(C));
+      TestCluster.await("member C to detect its removal", () -> cluster.removed.contains(C));
       cluster.stop(2);
       cluster.putSync(1, "k", "5");
       assertEquals("5", cluster.read(1, "k"));
@@ -158,7 +165,7 @@ public final class ClusterMembershipTest {
       applyChange(cluster.member(0), add(newMember, true));
       RaftMember b = cluster.join(newMember, cluster.initialMembers());
       assertTrue(b.awaitReady(READY));
-      TestCluster.await("its vote", () -> !b.isLearner());
+      TestCluster.await("the learner to be promoted", () -> !b.isLearner());
       cluster.putSync(1, "k", "2");
       assertEquals("2", cluster.read(0, "k"));
       assertEquals(List.of(), List.copyOf(cluster.fatalErrors));
@@ -176,7 +183,7 @@ public final class ClusterMembershipTest {
       MemberChange.Remove healthy =
           new MemberChange.Remove(cluster.initialMembers().get(1).id(), true);
       TestCluster.await(
-          "the dead one's silence",
+          "the stopped member to count as inactive",
           () -> a.validateMemberChange(healthy).join().equals(Optional.of(EtcdError.UNHEALTHY)));
       applyChange(a, new MemberChange.Remove(dead, true));
       PeerInfo newMember = cluster.allocateMember(B);
@@ -189,9 +196,10 @@ public final class ClusterMembershipTest {
       assertTrue(b.awaitReady(READY));
       cluster.putSync(3, "k", "2");
       assertEquals("2", cluster.read(0, "k"));
-      // The removed one comes back and hears of it.
+      // The removed member restarts and detects its removal.
       cluster.start(2);
-      TestCluster.await("the late farewell", () -> cluster.removed.contains(dead));
+      TestCluster.await(
+          "the restarted member to detect its removal", () -> cluster.removed.contains(dead));
       assertEquals(List.of(), List.copyOf(cluster.fatalErrors));
     }
   }

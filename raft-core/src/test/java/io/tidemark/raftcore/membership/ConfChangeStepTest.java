@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** One step at a time from the configuration to the member table. */
+/** Tests the single steps that move the Raft configuration towards the member table. */
 final class ConfChangeStepTest {
   private static final long A = 1;
   private static final long B = -2;

@@ -10,7 +10,7 @@ import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** What the leader forbids, and in which order it looks. */
+/** Tests which membership changes the leader rejects, and the order of its checks. */
 final class ConfChangeValidatorTest {
   private static final Optional<EtcdError> ALLOWED = Optional.empty();
 
@@ -26,7 +26,7 @@ final class ConfChangeValidatorTest {
     return voter(id).toBuilder().setIsLearner(true).build();
   }
 
-  /** A group whose leader is 1. */
+  /** A group whose leader is member 1. */
   private record FakeGroup(Set<Long> active, Set<Long> synced) implements ReadOnlyReplicationGroup {
     @Override
     public boolean isLeaderReady() {
@@ -107,7 +107,8 @@ final class ConfChangeValidatorTest {
   void removeRequiresActiveQuorumOfRemainingMembers() {
     Member[] three = {voter(1), voter(2), voter(3)};
     assertEquals(ALLOWED, validate(remove(3), Set.of(2L, 3L), three));
-    assertEquals(ALLOWED, validate(remove(3), Set.of(2L), three), "a dead one");
+    assertEquals(
+        ALLOWED, validate(remove(3), Set.of(2L), three), "an inactive member can be removed");
     assertEquals(error(EtcdError.UNHEALTHY), validate(remove(2), Set.of(2L), three));
     assertEquals(error(EtcdError.UNHEALTHY), validate(remove(1), Set.of(2L), three), "itself");
     assertEquals(ALLOWED, validate(new MemberChange.Remove(2, false), Set.of(2L), three));
@@ -128,7 +129,10 @@ final class ConfChangeValidatorTest {
       assertEquals(ALLOWED, validate(change, both, both, three));
     }
     assertEquals(error(EtcdError.UNHEALTHY), validate(add(true, true), Set.of(2L), both, three));
-    assertEquals(ALLOWED, validate(remove(3), Set.of(2L), Set.of(), three), "a dead one");
+    assertEquals(
+        ALLOWED,
+        validate(remove(3), Set.of(2L), Set.of(), three),
+        "an inactive member can be removed");
     assertEquals(ALLOWED, validate(add(false, false), both, Set.of(), three));
   }
 

@@ -13,7 +13,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** When a learner counts as caught up, and what keeps it from its vote. */
+/** Tests when a learner counts as caught up and what prevents its promotion. */
 final class LearnerAutoPromoterTest implements ReadOnlyReplicationGroup {
   private static final long SELF = 1;
 
@@ -60,9 +60,9 @@ final class LearnerAutoPromoterTest implements ReadOnlyReplicationGroup {
   void learnerMustReachLeaderIndexOfPreviousTick() {
     addLeaderAndLearner();
     tick(100, 100);
-    assertEquals(List.of(), proposed, "one look says nothing of its pace");
+    assertEquals(List.of(), proposed, "the first tick only sets the target index");
     tick(300, 99);
-    assertEquals(List.of(), proposed, "not what the leader held before");
+    assertEquals(List.of(), proposed, "the learner is behind the leader's previous last index");
     tick(500, 299);
     assertEquals(List.of(), proposed);
     tick(700, 500);
@@ -76,7 +76,7 @@ final class LearnerAutoPromoterTest implements ReadOnlyReplicationGroup {
     tick(1, 1);
     tick(1, 1);
     assertEquals(promoted(2), proposed);
-    result.complete(false); // refused, or lost
+    result.complete(false); // rejected or lost
     result = new CompletableFuture<>();
     tick(1, 1);
     assertEquals(promoted(2, 2), proposed);
@@ -90,7 +90,7 @@ final class LearnerAutoPromoterTest implements ReadOnlyReplicationGroup {
     tick(1, 1);
     isLeader = true;
     tick(5, 1);
-    assertEquals(List.of(), proposed, "what was seen before doesn't count");
+    assertEquals(List.of(), proposed, "targets from an earlier leadership are discarded");
     tick(5, 5);
     assertEquals(promoted(2), proposed);
   }
@@ -118,7 +118,7 @@ final class LearnerAutoPromoterTest implements ReadOnlyReplicationGroup {
     addMember(4, false, "");
     tick(1, 1);
     tick(1, 1);
-    assertEquals(List.of(), proposed, "two of four voters would have started");
+    assertEquals(List.of(), proposed, "only two of four voters would have started");
     table.set(2, table.get(2).toBuilder().setName("c").build());
     tick(1, 1);
     assertEquals(promoted(2), proposed);

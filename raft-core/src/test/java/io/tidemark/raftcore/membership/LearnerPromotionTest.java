@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a leader believes of members that came as learners while it led. */
+/** Tests the leader's handling of members that joined as learners during its term. */
 @Timeout(120)
 final class LearnerPromotionTest {
   private static final long B = 0xB0;
@@ -37,7 +37,7 @@ final class LearnerPromotionTest {
   private static void promote(RaftMember member, long id) throws Exception {
     MemberChange promote = new MemberChange.Promote(id, true);
     TestCluster.await(
-        "the learner in sync", () -> member.validateMemberChange(promote).join().isEmpty());
+        "the learner to catch up", () -> member.validateMemberChange(promote).join().isEmpty());
     applyChange(member, promote);
   }
 
@@ -53,7 +53,9 @@ final class LearnerPromotionTest {
       promote(cluster.member(0), B);
       long initialMember = cluster.initialMembers().get(0).id();
       applyChange(cluster.member(0), new MemberChange.Remove(initialMember, false));
-      TestCluster.await("the founder's farewell", () -> cluster.removed.contains(initialMember));
+      TestCluster.await(
+          "the initial member to detect its removal",
+          () -> cluster.removed.contains(initialMember));
       cluster.stop(0);
       assertEquals(3, cluster.putSync(1, "k", "2"));
       assertEquals(List.of(B), ids(b));
@@ -82,7 +84,7 @@ final class LearnerPromotionTest {
     }
   }
 
-  /** A member that comes and isn't heard of again costs the learner nothing. */
+  /** Adding a member that is unreachable for the leader must not disturb an existing learner. */
   @Test
   void failedMemberAddDoesNotAffectLearner() throws Exception {
     try (TestCluster cluster = new TestCluster(directory, 1).startAll()) {
@@ -94,8 +96,8 @@ final class LearnerPromotionTest {
       List<PeerInfo> others =
           List.of(cluster.initialMembers().get(0), cluster.addedMembers().get(0));
       RaftMember c = cluster.join(third, others);
-      TestCluster.await("the leader's refusals", () -> cluster.droppedMessages() > 0);
-      // Ratis gives up after its staging timeout, and tries again when the table is looked at.
+      TestCluster.await("the leader's messages to be dropped", () -> cluster.droppedMessages() > 0);
+      // Ratis aborts the change after its staging timeout; the reconciler then retries it.
       long until = System.nanoTime() + Duration.ofMillis(7_500).toNanos();
       long revision = 0;
       while (System.nanoTime() - until < 0) {

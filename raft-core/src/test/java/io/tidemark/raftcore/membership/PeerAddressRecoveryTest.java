@@ -16,7 +16,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Members that lost all that their stores hadn't flushed find each other, whoever founded them. */
+/**
+ * Tests that members find each other after a crash that loses their unflushed state, even if all
+ * initial members have been removed.
+ */
 @Timeout(120)
 final class PeerAddressRecoveryTest {
   private static final Duration READY = Duration.ofSeconds(30);
@@ -37,7 +40,8 @@ final class PeerAddressRecoveryTest {
       assertTrue(cluster.join(third, others).awaitReady(READY));
       applyChange(cluster.member(1), new MemberChange.Remove(initialMember.id(), false));
       TestCluster.await(
-          "the founder's farewell", () -> cluster.removed.contains(initialMember.id()));
+          "the initial member to detect its removal",
+          () -> cluster.removed.contains(initialMember.id()));
       cluster.stop(0);
       long revision = cluster.putSync(1, "k", "2");
       cluster.awaitRevision(2, revision);

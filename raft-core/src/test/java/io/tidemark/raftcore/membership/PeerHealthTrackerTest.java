@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** When the health interval of a peer starts, and how long it is. */
+/** Tests when a peer's health interval starts and how long it lasts. */
 final class PeerHealthTrackerTest {
   private static final List<Long> PEERS = List.of(2L, 3L);
 

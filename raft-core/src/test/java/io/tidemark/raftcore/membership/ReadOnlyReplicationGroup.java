@@ -4,7 +4,10 @@ import java.util.Collection;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
-/** A group that is asked how its members do, and never changed. */
+/**
+ * Base for fake {@link ReplicationGroup}s that report peer state and do not support configuration
+ * changes.
+ */
 interface ReadOnlyReplicationGroup extends ReplicationGroup {
   @Override
   default boolean isConnected(long id) {

@@ -49,7 +49,9 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What clients that are not members can make one member of three keep on its peer port. */
+/**
+ * Tests the limits on the resources that non-member clients can consume on a member's peer port.
+ */
 @Timeout(60)
 final class PeerPortLimitsTest {
   private static final int MAX_CONNECTIONS = 128;
@@ -103,7 +105,7 @@ final class PeerPortLimitsTest {
   }
 
   @Test
-  void identifiedConnectionsYieldInTheOrderOfTheirLastUse() throws Exception {
+  void evictsLeastRecentlyUsedIdentifiedConnection() throws Exception {
     Socket active = connectAsMember();
     Socket idle = connectAsMember();
     for (int i = 0; i < MAX_CONNECTIONS; i++) {
@@ -143,7 +145,7 @@ final class PeerPortLimitsTest {
 
   @Test
   @Tag("long")
-  void staleConnectionsOfManyHostsYieldBeforeHandshakesOfOneHost() throws Exception {
+  void evictsStaleConnectionsOfManyHostsBeforeHandshakesOfOneHost() throws Exception {
     Socket oldest = connectHttp2();
     for (int i = 1; i < MAX_CONNECTIONS; i++) {
       handshake(connect("127.0.1." + i));
@@ -291,7 +293,7 @@ final class PeerPortLimitsTest {
     ping(socket);
   }
 
-  /** A round trip. It uses SETTINGS, because gRPC limits the rate of PING frames. */
+  /** Performs a round trip with a SETTINGS frame, because gRPC rate-limits PING frames. */
   private static void ping(Socket socket) throws IOException {
     socket.getOutputStream().write(frame(SETTINGS, 0, new byte[0]));
     DataInputStream in = new DataInputStream(socket.getInputStream());
@@ -323,7 +325,7 @@ final class PeerPortLimitsTest {
     }
   }
 
-  /** A gRPC request's headers as HPACK literals (RFC 7541, section 6.2.2). */
+  /** Encodes the headers of a gRPC request as HPACK literals (RFC 7541, section 6.2.2). */
   private static byte[] headers(int stream, String method) {
     ByteArrayOutputStream block = new ByteArrayOutputStream();
     for (String field :

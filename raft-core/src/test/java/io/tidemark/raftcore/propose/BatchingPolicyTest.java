@@ -20,7 +20,7 @@ class BatchingPolicyTest {
       new BatchingPolicy(RaftLimits.defaults(1 << 20), queue, inFlight);
   private long sequence = 1;
 
-  /** An entry that was sent now. */
+  /** Returns a batch that has just been sent. */
   private ProposalBatch entry(int commands) {
     List<PendingProposal> proposals = new ArrayList<>();
     for (int n = 0; n < commands; n++) {
@@ -31,7 +31,7 @@ class BatchingPolicyTest {
     return batch;
   }
 
-  /** Entries that took longer and longer; the last ends in twenty minutes. */
+  /** Records entries with increasing latency. The last one finishes 20 minutes from now. */
   private void simulateCongestion(int commands) {
     for (int n = 1; n <= 20; n++) {
       ProposalBatch batch = entry(commands);
@@ -63,7 +63,7 @@ class BatchingPolicyTest {
     for (int n = 0; n < 63; n++) {
       queue.add(deadlines.register(ByteString.EMPTY, Runnable::run));
     }
-    assertEquals(0, untilNext(), "there is enough of it");
+    assertEquals(0, untilNext(), "a deep queue does not linger");
   }
 
   @Test

@@ -34,11 +34,14 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Commands as large as they come, many at once, depose nobody and use nothing up. */
+/**
+ * Tests that many concurrent maximum-size commands neither cause a leader change nor exhaust a
+ * resource.
+ */
 class LargeProposalsTest {
   private static final int MAX_REQUEST_BYTES = 5 << 19;
 
-  /** Long enough for a busy disk: this is about sizes, not about speed. */
+  /** Long enough for a busy disk, since these tests are about size, not speed. */
   private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(4);
 
   @TempDir Path directory;
@@ -80,7 +83,9 @@ class LargeProposalsTest {
     }
   }
 
-  /** Whoever proposes, whatever it checked before: a larger entry would depose the leader. */
+  /**
+   * The proposer enforces the limit itself, because a larger entry would make the leader step down.
+   */
   @Test
   void acceptsLargestEntryAndRejectsLarger() throws Exception {
     int maxCommandBytes = RaftLimits.MAX_ENTRY_BYTES - EntryCodec.overheadBytes();
@@ -107,7 +112,7 @@ class LargeProposalsTest {
   @Test
   void theLeaderAppendsNoInvalidForwardedEntry() throws Exception {
     BatchId id = new BatchId(7, 1, 1);
-    // A wrong request gets its own error when it is applied.
+    // An invalid client request must be accepted here; it is rejected individually at apply time.
     Command badUrl = new Command.ChangeMembers(new MemberChange.Update(7, List.of("no url")));
     ByteString valid = EntryCodec.encode(id, List.of(badUrl.encode(), put(1).encode()));
     Command leaderOnly = new Command.RenewLeases(new LeaseRenewals(1, -1, List.of()));
@@ -145,7 +150,7 @@ class LargeProposalsTest {
     }
   }
 
-  /** Together the responses exceed what one entry may produce; each one alone does not. */
+  /** Together the responses exceed the apply budget of one entry; each one alone does not. */
   @Test
   void noCommandFailsBecauseOfTheOthersInItsEntry() throws Exception {
     try (TestCluster cluster = new TestCluster(directory, 1).startAll()) {

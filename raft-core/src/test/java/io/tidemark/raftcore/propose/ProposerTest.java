@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Coalescing, refusals, unknown outcomes and deadlines, with a leader made of a queue. */
+/** Tests batching, rejections, unknown outcomes and deadlines against a fake leader. */
 class ProposerTest {
   private static final int ENTRY_BYTES = 20_000;
 
@@ -51,7 +51,7 @@ class ProposerTest {
   }
 
   @Test
-  void commandsThatComeWhileEntriesAreInFlightShareTheNextOne() throws Exception {
+  void batchesCommandsWhileEntriesAreInFlight() throws Exception {
     Proposer proposer = start(Duration.ofSeconds(30));
     List<CompletableFuture<ProposalResult>> results = new ArrayList<>();
     results.add(proposer.propose(put("first")));
@@ -62,7 +62,8 @@ class ProposerTest {
     for (int n = 0; n < 10; n++) {
       results.add(proposer.propose(put("more" + n)));
     }
-    assertNull(fakeLeader.sent.poll(50, TimeUnit.MILLISECONDS), "two are in flight");
+    assertNull(
+        fakeLeader.sent.poll(50, TimeUnit.MILLISECONDS), "two entries are already in flight");
     first.applyAndRespond(proposer);
     SentEntry third = fakeLeader.next();
     assertEquals(10, third.commandBatch.commands().size());
@@ -105,7 +106,7 @@ class ProposerTest {
   @Test
   void anEntryIsSentAgainUntilItIsApplied() throws Exception {
     Proposer proposer = start(Duration.ofSeconds(30));
-    CompletableFuture<ProposalResult> rejected = proposer.propose(put("refused"));
+    CompletableFuture<ProposalResult> rejected = proposer.propose(put("rejected"));
     fakeLeader.next().result.complete(SubmitResult.REJECTED);
     SentEntry again = fakeLeader.nextAfterLeaderEvent(proposer);
     again.result.complete(SubmitResult.UNKNOWN);
@@ -145,7 +146,7 @@ class ProposerTest {
   }
 
   @Test
-  void aCommandThatEndsBeforeItWasSentIsNeverSent() throws Exception {
+  void doesNotSendCommandThatTimedOutWhileQueued() throws Exception {
     Proposer proposer = start(Duration.ofMillis(500));
     fakeLeader.present = false;
     CompletableFuture<ProposalResult> early = proposer.propose(put("early"));
@@ -179,7 +180,7 @@ class ProposerTest {
   }
 
   @Test
-  void sequencesNeverOutrunTheWindow() throws Exception {
+  void sequenceStaysWithinDeduplicationWindow() throws Exception {
     Proposer proposer = start(Duration.ofSeconds(30));
     var oldest = proposer.propose(put("oldest"));
     SentEntry stuck = fakeLeader.next();
@@ -190,14 +191,16 @@ class ProposerTest {
       next.applyAndRespond(proposer);
     }
     var waiting = proposer.propose(put("waiting"));
-    assertNull(fakeLeader.sent.poll(50, TimeUnit.MILLISECONDS), "the oldest holds the window");
+    assertNull(
+        fakeLeader.sent.poll(50, TimeUnit.MILLISECONDS),
+        "the oldest entry blocks the deduplication window");
     stuck.applyAndRespond(proposer);
     fakeLeader.next().applyAndRespond(proposer);
     assertDone(oldest);
     assertDone(waiting);
   }
 
-  /** The leader commits at once; it is this member that doesn't get round to applying. */
+  /** The leader commits immediately, but this member falls behind in applying. */
   @Test
   void appliesBackpressureWhileApplyLags() throws Exception {
     Proposer proposer = start(Duration.ofSeconds(30), 2_500);
@@ -213,7 +216,7 @@ class ProposerTest {
     CompletableFuture<ProposalResult> last = proposer.propose(command);
     while (!last.isDone()) {
       accepted.add(last);
-      assertTrue(accepted.size() < 100, "no bound");
+      assertTrue(accepted.size() < 100, "the queue is unbounded");
       SentEntry sentEntry = fakeLeader.sent.poll(20, TimeUnit.MILLISECONDS);
       if (sentEntry != null) {
         sentEntry.result.complete(SubmitResult.APPLIED);
@@ -253,7 +256,7 @@ class ProposerTest {
         proposer.propose(large).get(1, TimeUnit.SECONDS));
   }
 
-  /** Ratis would depose the leader for it. */
+  /** Such an entry would make the Ratis leader step down. */
   @Test
   void rejectsCommandLargerThanMaxEntry() throws Exception {
     Proposer proposer = start(Duration.ofSeconds(30), ENTRY_BYTES);
@@ -268,7 +271,7 @@ class ProposerTest {
     assertEquals(1, proposer.stats().commands());
   }
 
-  /** Such as for want of memory outside the heap. */
+  /** Sending can fail, for example, when direct memory is exhausted. */
   @Test
   void sendFailureAffectsOnlyThatEntry() throws Exception {
     Proposer proposer = start(Duration.ofSeconds(30));
@@ -363,7 +366,7 @@ class ProposerTest {
     /** Thrown once instead of sending. */
     volatile @Nullable Error failure;
 
-    /** Thrown when somebody asks who leads. */
+    /** Thrown by {@link #leader}. */
     volatile @Nullable Error leaderLookupFailure;
 
     @Override
@@ -387,7 +390,10 @@ class ProposerTest {
       return result;
     }
 
-    /** Leader events until something is sent: one may come before the last answer was taken in. */
+    /**
+     * Repeats the leader event until an entry is sent, because an event may arrive before the last
+     * response has been processed.
+     */
     SentEntry nextAfterLeaderEvent(Proposer proposer) throws InterruptedException {
       for (int attempt = 0; attempt < 500; attempt++) {
         proposer.onLeaderEvent();

@@ -10,7 +10,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** When a barrier passes, without a leader and without a store. */
+/** Tests when a read barrier passes, with a fake leader and no store. */
 class ReadIndexBatcherTest {
   private final List<CompletableFuture<Long>> requests = new ArrayList<>();
   private final AppliedIndexTracker applied = new AppliedIndexTracker(4, Runnable::run);
@@ -44,7 +44,7 @@ class ReadIndexBatcherTest {
     assertEquals(1, requests.size());
     requests.get(0).complete(3L);
     assertEquals(new ReadBarrierResult.Passed(3), first.join());
-    assertFalse(second.isDone(), "its question leaves after it came");
+    assertFalse(second.isDone(), "the read needs a request sent after it arrived");
     assertEquals(2, requests.size());
     requests.get(1).complete(4L);
     assertEquals(new ReadBarrierResult.Passed(4), second.join());
@@ -70,10 +70,10 @@ class ReadIndexBatcherTest {
     assertEquals(2, requests.size());
     requests.get(0).complete(3L);
     assertEquals(new ReadBarrierResult.Passed(3), first.join());
-    assertFalse(second.isDone(), "the first question left before it came");
+    assertFalse(second.isDone(), "the first request was sent before the read arrived");
     requests.get(1).complete(4L);
     assertEquals(new ReadBarrierResult.Passed(4), second.join());
-    assertFalse(third.isDone(), "the second question left before it came");
+    assertFalse(third.isDone(), "the second request was sent before the read arrived");
     assertEquals(3, requests.size());
     requests.get(2).complete(4L);
     assertEquals(new ReadBarrierResult.Passed(4), third.join());
@@ -87,7 +87,7 @@ class ReadIndexBatcherTest {
     CompletableFuture<ReadBarrierResult> second = batcher.readBarrier();
     requests.get(1).complete(4L);
     assertEquals(new ReadBarrierResult.Passed(4), first.join());
-    assertFalse(second.isDone(), "its question leaves after it came");
+    assertFalse(second.isDone(), "the read needs a request sent after it arrived");
     requests.get(0).completeExceptionally(new NotLeaderException());
     assertEquals(3, requests.size());
     requests.get(2).complete(3L);

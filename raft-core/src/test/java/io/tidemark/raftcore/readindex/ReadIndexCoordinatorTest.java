@@ -10,7 +10,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.Test;
 
-/** Which replies confirm a round, without Ratis. */
+/** Tests which replies count towards the quorum of a ReadIndex round, without Ratis. */
 class ReadIndexCoordinatorTest {
   private final FakeFollower b = new FakeFollower("b");
   private final FakeFollower c = new FakeFollower("c");
@@ -18,18 +18,18 @@ class ReadIndexCoordinatorTest {
   private final ReadIndexCoordinator coordinator = new ReadIndexCoordinator(leadership);
 
   @Test
-  void onlyARequestMadeAfterTheRoundBeganConfirms() {
+  void countsOnlyRequestsSentAfterRoundBegan() {
     b.next = 7;
     leadership.commitIndex = 40;
     CompletableFuture<Long> round = coordinator.readIndex();
     leadership.commitIndex = 41;
     coordinator.onReply(b, true, 3, 6);
-    assertFalse(round.isDone(), "that request was made before");
-    assertEquals(2, b.triggers, "the old reply triggers again");
+    assertFalse(round.isDone(), "that request was sent before the round began");
+    assertEquals(2, b.triggers, "a stale reply triggers another heartbeat");
     coordinator.onReply(b, false, 3, 7);
     coordinator.onReply(b, true, 2, 7);
     coordinator.onReply(new FakeFollower("b"), true, 3, 7);
-    assertFalse(round.isDone(), "refused, of another term, of another line");
+    assertFalse(round.isDone(), "failed replies and those of another term or stream do not count");
     coordinator.onReply(b, true, 3, 7);
     assertEquals(40, round.join());
   }
@@ -45,7 +45,7 @@ class ReadIndexCoordinatorTest {
     assertEquals(5, running.join());
     assertFalse(queued.isDone());
     coordinator.onReply(b, true, 3, 0);
-    assertFalse(queued.isDone(), "its round began with call 1");
+    assertFalse(queued.isDone(), "the queued round began with call 1");
     coordinator.onReply(b, true, 3, 1);
     assertEquals(9, queued.join());
   }

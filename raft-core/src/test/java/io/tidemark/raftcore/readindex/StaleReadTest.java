@@ -15,7 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A leader that is cut off answers nothing until it hears of the others again. */
+/** Tests that a partitioned leader serves no linearizable read until the partition heals. */
 class StaleReadTest {
   @TempDir Path directory;
 
@@ -48,7 +48,7 @@ class StaleReadTest {
       for (CompletableFuture<ReadBarrierResult> barrier : barriers) {
         assertFalse(
             barrier.isDone() && barrier.join() instanceof ReadBarrierResult.Passed,
-            "a cut-off leader passed a barrier");
+            "a partitioned leader passed a read barrier");
       }
       cluster.heal();
       for (CompletableFuture<ReadBarrierResult> barrier : barriers) {
