@@ -22,11 +22,11 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One member of a simulated cluster: a real store, which applies the common log at its own pace,
- * and the watchers on it. Nothing of it runs but by the steps of the test.
+ * One member of a simulated cluster: a real store that applies the shared log independently of the
+ * others, and its watchers. It runs only when the test steps it.
  */
 final class SimulatedWatchMember implements HistorySource, AutoCloseable {
-  /** One entry of the common log: some commands, or a compaction. */
+  /** One entry of the shared log, holding either commands or a compaction. */
   record Entry(
       List<RevisionBatch> expected, List<List<InMemoryWatchHistory.Op>> commands, long compact) {}
 
@@ -57,8 +57,8 @@ final class SimulatedWatchMember implements HistorySource, AutoCloseable {
         new MvccWatchHistory(this),
         limits,
         nanoClock,
-        fault -> {
-          throw new AssertionError(fault);
+        error -> {
+          throw new AssertionError(error);
         });
   }
 
@@ -98,7 +98,7 @@ final class SimulatedWatchMember implements HistorySource, AutoCloseable {
   void removeClient(VerifyingWatchClient client) {
     clients.remove(client);
     client.stream().close();
-    assertTrue(client.readAll().isEmpty(), "a closed stream speaks");
+    assertTrue(client.readAll().isEmpty(), "a closed stream returned messages");
   }
 
   private int appliedCount() {
@@ -117,7 +117,7 @@ final class SimulatedWatchMember implements HistorySource, AutoCloseable {
     }
     Entry entry = log.get(index);
     try (WriteTxn batch = store.begin(1, index)) {
-      entry.commands().forEach(ops -> runUntilIdle(batch, ops));
+      entry.commands().forEach(ops -> applyCommand(batch, ops));
       if (entry.compact() > 0) {
         batch.compact(entry.compact());
       }
@@ -131,7 +131,7 @@ final class SimulatedWatchMember implements HistorySource, AutoCloseable {
     }
   }
 
-  private static void runUntilIdle(WriteTxn batch, List<InMemoryWatchHistory.Op> ops) {
+  private static void applyCommand(WriteTxn batch, List<InMemoryWatchHistory.Op> ops) {
     for (InMemoryWatchHistory.Op op : ops) {
       if (op.value() == null) {
         batch.deleteRange(KeyRange.single(WatchTestHarness.bytes(op.key())), kv -> {});
@@ -150,7 +150,10 @@ final class SimulatedWatchMember implements HistorySource, AutoCloseable {
     }
   }
 
-  /** Removes at once what was compacted: when the store's thread gets to it isn't in the seed. */
+  /**
+   * Waits for physical compaction, because the timing of its background thread does not follow from
+   * the seed.
+   */
   private void awaitPhysicalCompaction(long revision) {
     try {
       store.physicalCompaction(revision).get();
@@ -159,7 +162,7 @@ final class SimulatedWatchMember implements HistorySource, AutoCloseable {
     }
   }
 
-  /** Replaces the store by a copy of another member's, if that one is ahead. */
+  /** Replaces the store with a checkpoint of another member, if that member is ahead. */
   void installSnapshotFrom(SimulatedWatchMember other) {
     if (other.appliedCount() <= appliedCount()) {
       return;
@@ -169,7 +172,7 @@ final class SimulatedWatchMember implements HistorySource, AutoCloseable {
     MvccStore old = store;
     store = MvccStore.open(copy, MvccLimits.defaults());
     watch.restore();
-    assertEquals(0, watch.stats().synced(), "synced at the swap");
+    assertEquals(0, watch.stats().synced(), "synced watchers right after the restore");
     old.close();
   }
 
@@ -177,7 +180,7 @@ final class SimulatedWatchMember implements HistorySource, AutoCloseable {
     return snapshotInstalls;
   }
 
-  /** Stops and starts again; all streams end. */
+  /** Restarts the member, which closes all its streams. */
   void restart() {
     List.copyOf(clients).forEach(this::removeClient);
     runUntilIdle();
@@ -198,12 +201,12 @@ final class SimulatedWatchMember implements HistorySource, AutoCloseable {
     return catchUpWorker.doWork();
   }
 
-  /** Lets everything run without anybody reading. */
+  /** Runs the dispatcher and the catch-up worker until idle, without reading from any stream. */
   void runUntilIdle() {
     while (stepDispatcher() + stepCatchUpWorker() > 0) {}
   }
 
-  /** Applies everything; everybody reads until nothing happens any more. */
+  /** Applies the whole log, then runs and reads all streams until idle. */
   void applyAndDrainAll() {
     while (isBehind()) {
       apply();
@@ -222,7 +225,7 @@ final class SimulatedWatchMember implements HistorySource, AutoCloseable {
     WatchStats now = watch.stats();
     assertEquals(now.watchers(), now.synced() + now.unsynced() + now.victims());
     long queued = clients.stream().mapToLong(client -> client.stream().sendQueue().bytes()).sum();
-    assertEquals(queued, now.queuedBytes(), "I8: accounted bytes");
+    assertEquals(queued, now.queuedBytes(), "queuedBytes must equal the sum over all send queues");
   }
 
   void checkNoLeaks() {
@@ -230,7 +233,7 @@ final class SimulatedWatchMember implements HistorySource, AutoCloseable {
     assertEquals(
         List.of(0, 0, 0, 0, 0),
         List.of(end.streams(), end.watchers(), end.synced(), end.unsynced(), end.victims()),
-        () -> "I8: drifted " + end);
+        () -> "gauges are not zero after all streams closed: " + end);
     assertEquals(0, end.queuedBytes());
     assertEquals(0, end.pendingEvents());
   }
@@ -241,7 +244,9 @@ final class SimulatedWatchMember implements HistorySource, AutoCloseable {
     store.close();
   }
 
-  /** The stream this probe reads is one of this member's, and wasn't ended by a restart. */
+  /**
+   * Returns whether the client is connected to this member and was not disconnected by a restart.
+   */
   boolean hasClient(@Nullable VerifyingWatchClient client) {
     return client != null && clients.contains(client);
   }

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Falling behind and catching up: bounds, fairness and what is read how often. */
+/** Tests unsynced and victim watchers: memory limits, fairness and the number of disk reads. */
 final class SlowWatcherTest {
   private static final KeyRange A = WatchTestHarness.key("a");
   private static final KeyRange B = WatchTestHarness.key("b");
@@ -52,7 +52,7 @@ final class SlowWatcherTest {
     }
     harness.put("a", "x".repeat(900));
     harness.put("a", "x".repeat(900));
-    harness.put("a", "x".repeat(5_000)); // larger than a list may be: goes alone
+    harness.put("a", "x".repeat(5_000)); // This exceeds the batch limit, so it forms its own batch.
     harness.put("a", "1");
     harness.putRepeatedly("z", 40);
     harness.stepDispatcher();
@@ -61,12 +61,13 @@ final class SlowWatcherTest {
     assertEquals(
         List.of(
             "created 0 @54",
-            // Two lists of catching up, as both wait and are small.
+            // Two small catch-up batches are queued together and coalesced.
             "events 0 @10 x18",
             "events 0 @11 x1",
             "events 0 @12 x1",
             "events 0 @13 x1",
-            // Read to the end: nothing else matches, so the header is the present revision.
+            // The scan reaches the end without another match, so the header has the current
+            // revision.
             "events 0 @54 x1"),
         stream.readAll());
   }
@@ -93,7 +94,7 @@ final class SlowWatcherTest {
     client.create(WatchTestHarness.watch(A, 0));
     harness.runAndRead();
     for (int i = 0; i < 5; i++) {
-      harness.put("a", "x".repeat(10_000)); // three of them are below 32 KiB, four are not
+      harness.put("a", "x".repeat(10_000)); // Three of these fit into 32 KiB, but four do not.
       harness.runUntilIdle();
     }
     client.progress();
@@ -119,7 +120,8 @@ final class SlowWatcherTest {
     assertEquals(List.of(0, 0, 1), List.of(full.synced(), full.unsynced(), full.victims()));
     assertTrue(full.queuedBytes() <= 4_096);
     while (harness.store.stats().queuedBytes() > 2_048) {
-      assertEquals(0, harness.stepDispatcher(), "nothing to do before the queue is below half");
+      assertEquals(
+          0, harness.stepDispatcher(), "victims must not resume before the queue is half empty");
       stream.read();
     }
     harness.checkComplete();
@@ -136,11 +138,11 @@ final class SlowWatcherTest {
     stream.create(WatchTestHarness.watch(B, 0));
     harness.runAndRead();
     harness.putRepeatedly("a", 200);
-    harness.runUntilIdle(); // nobody reads: the stream is full
+    harness.runUntilIdle(); // The client does not read, so the send queue fills up.
     var first = harness.store.slowestWatchers();
     var second = harness.store.slowestWatchers();
     harness.stepDispatcher();
-    assertSame(first, second, "one question is open at a time");
+    assertSame(first, second, "concurrent requests share one future");
     SlowWatcherInfo victim = first.join().get(0);
     assertEquals(1, first.join().size());
     assertEquals(new SlowWatcherInfo(0, "test", A, true, victim.minRev()), victim);
@@ -180,7 +182,8 @@ final class SlowWatcherTest {
     harness.put("b", "1");
     harness.runUntilIdle();
     List<String> read = stream.readAll();
-    assertEquals(7, read.indexOf("events 1 @52 x1"), "after 64 KiB of the other");
+    assertEquals(
+        7, read.indexOf("events 1 @52 x1"), "served after the other watcher's 64 KiB quantum");
     assertEquals(51, read.size());
   }
 
@@ -219,7 +222,7 @@ final class SlowWatcherTest {
     harness.runAndRead();
     harness.put("a", "x".repeat(900));
     harness.runUntilIdle();
-    // Each transport takes one more message and then no other.
+    // Each transport reads one more message and then stalls.
     stopped.forEach(stream -> assertEquals("events 0 @2 x1", stream.read()));
     for (int i = 0; i < 20; i++) {
       harness.put("a", "x".repeat(900));
@@ -231,7 +234,7 @@ final class SlowWatcherTest {
     stopped.forEach(stream -> assertEquals(21, stream.watcher(0).events.size()));
   }
 
-  /** Their transports are ready, but have no room for so large a list. */
+  /** The transports are polling, but lack the capacity for a batch this large. */
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void batchesDeferredByTransportAreBounded(boolean closeHolders) {
@@ -312,7 +315,7 @@ final class SlowWatcherTest {
         harness.runUntilIdle();
         stream.read();
         rounds++;
-        assertTrue(rounds < 20, bytes + " bytes starve");
+        assertTrue(rounds < 20, bytes + "-byte batch was starved");
       }
       harness.checkComplete();
       assertEquals(6 + rounds, stream.watcher(1).events.size());
@@ -363,7 +366,7 @@ final class SlowWatcherTest {
     harness.put("b", "1");
     harness.put("a", "x".repeat(5_000));
     harness.put("a", "1");
-    harness.compact(4); // before the dispatcher had its turn
+    harness.compact(4); // Compact before the dispatcher runs.
     harness.runUntilIdle();
     assertEquals(
         List.of("compacted 0 4", "events 1 @2 x1", "events 2 @2 x1"),
@@ -373,7 +376,7 @@ final class SlowWatcherTest {
     assertEquals(2, harness.store.stats().synced());
   }
 
-  /** One deletion of ten keys, of whose values a member can hold one. */
+  /** One revision deletes ten keys, and the memory limit fits only one of their previous values. */
   @Test
   void oversizedRevisionCancelsOnlyWatchersThatExceedMemoryLimit() {
     WatchTestHarness harness = withRing(300);
@@ -414,7 +417,9 @@ final class SlowWatcherTest {
     assertEquals(List.of("canceled 1 @13"), stream.readAll());
   }
 
-  /** The fragments of a revision are adjacent, whatever else the stream has to send. */
+  /**
+   * The fragments of a revision must be consecutive, even if the stream has other messages to send.
+   */
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void oversizedRevisionIsStreamedToClientsThatReassembleFragments(boolean requested) {
@@ -435,18 +440,18 @@ final class SlowWatcherTest {
       harness.stepCatchUpWorker();
       harness.stepDispatcher();
     }
-    assertEquals(List.of("piece 0 x2"), stream.readAll());
+    assertEquals(List.of("fragment 0 x2"), stream.readAll());
     harness.put("z", "1");
     stream.create(WatchTestHarness.watch(B, 0));
     harness.stepDispatcher();
     assertEquals(List.of(), stream.readAll());
     harness.runUntilIdle();
-    assertEquals(List.of("piece 0 x2", "events 0 @2 x5", "created 2 @3"), stream.readAll());
+    assertEquals(List.of("fragment 0 x2", "events 0 @2 x5", "created 2 @3"), stream.readAll());
     harness.checkComplete();
     assertEquals(1, stream.watcher(1).events.size());
   }
 
-  /** Of the revisions before it, some are left out by the history and some come empty. */
+  /** The history skips some of the preceding revisions and returns others as empty batches. */
   @ParameterizedTest
   @ValueSource(ints = {1, 3, 4, 12})
   void oversizedRevisionCancelsWatcherAfterDeliveringEarlierEvents(int unwatchedRevisions) {
@@ -468,7 +473,7 @@ final class SlowWatcherTest {
     assertEquals(1, stream.watcher(1).events.size());
   }
 
-  /** Each range has all thirty keys; a turn may take 1,024 matches. */
+  /** Every range contains all 30 keys, and one iteration is limited to 1,024 matches. */
   @ParameterizedTest
   @ValueSource(ints = {34, 35, 200})
   void overlappingRangesAreMatchedIncrementally(int ranges) {
@@ -490,8 +495,10 @@ final class SlowWatcherTest {
       maxEventsPerIteration = Math.max(maxEventsPerIteration, queued - before);
       before = queued;
     }
-    // A turn finishes one stretch, goes on live, and reads one stretch itself.
-    assertTrue(maxEventsPerIteration <= 3 * 1_024, "events in one turn: " + maxEventsPerIteration);
+    // One iteration can complete a catch-up task, notify synced watchers and run an inline
+    // catch-up.
+    assertTrue(
+        maxEventsPerIteration <= 3 * 1_024, "events in one iteration: " + maxEventsPerIteration);
     harness.checkComplete();
     for (int i = 0; i < ranges; i++) {
       assertEquals(60, stream.watcher(i).events.size());
@@ -517,7 +524,7 @@ final class SlowWatcherTest {
       stream.create(WatchTestHarness.watch(A, 2 + i % 3));
     }
     harness.checkComplete();
-    // The first stretch is handed out for whoever is in line; from then on they go together.
+    // The first task covers only the watchers queued so far; all later scans are shared.
     assertTrue(
         harness.store.stats().revisionsReadFromDisk() < 1_100,
         () -> harness.store.stats().toString());
@@ -535,7 +542,7 @@ final class SlowWatcherTest {
     harness.putRepeatedly("a", 500);
     harness.runUntilIdle();
     behind.create(WatchTestHarness.watch(A, 1));
-    harness.stepDispatcher(); // handed to a cursor thread, which doesn't run
+    harness.stepDispatcher(); // This submits a catch-up task, which the test does not run yet.
     harness.put("b", "1");
     harness.stepDispatcher();
     assertEquals("events 0 @502 x1", live.read());
@@ -548,7 +555,7 @@ final class SlowWatcherTest {
     VerifyingWatchClient stream = harness.newClient();
     stream.create(WatchTestHarness.watch(A, 0));
     harness.runAndRead();
-    harness.putRepeatedly("a", 100); // the dispatcher had no turn meanwhile
+    harness.putRepeatedly("a", 100); // The dispatcher does not run in between.
     harness.stepDispatcher();
     assertEquals(1, harness.store.stats().unsynced());
     harness.checkComplete();
@@ -569,7 +576,7 @@ final class SlowWatcherTest {
     harness.compact(101);
     harness.runUntilIdle();
     assertEquals(1, harness.store.stats().watchers());
-    // What was queued before stays true and is delivered, then the end.
+    // Events queued before the compaction are still delivered, followed by the cancellation.
     List<String> read = slow.readAll();
     assertEquals("compacted 0 101", read.get(read.size() - 1));
     harness.put("b", "1");

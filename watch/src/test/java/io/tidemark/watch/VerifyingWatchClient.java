@@ -22,24 +22,28 @@ import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client that checks each message it reads: ordered, unique, reliable, atomic, resumable and
- * bookmarkable, as far as one stream can show. Every header is taken as a bookmark.
+ * A test client that checks each message against etcd's watch guarantees (ordered, unique,
+ * reliable, atomic, resumable and bookmarkable), as far as one stream can show them. It treats
+ * every header revision as a bookmark.
  */
 final class VerifyingWatchClient implements WatchMessage.Visitor<String> {
-  /** One watcher as its client sees it. */
+  /** The client-side state of one watcher. */
   static final class ObservedWatcher {
     final WatchSpec spec;
     final long createdRevision;
     final List<Event> events = new ArrayList<>();
 
-    /** For each event, whether it arrived with a previous value. */
+    /** For each event, whether it arrived with a {@code prev_kv}. */
     final List<Boolean> hadPrevKv = new ArrayList<>();
 
     private final List<Event> fragments = new ArrayList<>();
     private long lastProgress;
     long nextRevision;
 
-    /** The compact revision that ended it; the highest number when something else did. */
+    /**
+     * The compact revision that canceled the watcher, {@code Long.MAX_VALUE} if it failed for
+     * another reason, or 0 while it is active.
+     */
     long compactRevision;
 
     ObservedWatcher(WatchSpec spec, long createdRevision) {
@@ -48,13 +52,13 @@ final class VerifyingWatchClient implements WatchMessage.Visitor<String> {
       this.nextRevision = firstRevision();
     }
 
-    /** The first revision that the watcher covers. */
+    /** Returns the first revision that the watcher covers. */
     long firstRevision() {
       return spec.startRevision() == 0 ? createdRevision + 1 : spec.startRevision();
     }
   }
 
-  /** A create request, and what was readable when it was made. */
+  /** A create request and the member's revision when it was sent. */
   private record PendingCreate(WatchSpec spec, long revision) {}
 
   private final InMemoryWatchHistory model;
@@ -65,7 +69,9 @@ final class VerifyingWatchClient implements WatchMessage.Visitor<String> {
   private final Deque<Long> pendingCancels = new ArrayDeque<>();
   private final Map<Long, ObservedWatcher> watchers = new HashMap<>();
 
-  /** There may be something to read: the stream called, or gave something the last time. */
+  /**
+   * Whether a poll may return a message: the stream has signaled, or the last poll returned one.
+   */
   private volatile boolean readable;
 
   private long fragmentedWatchId = -1;
@@ -78,7 +84,8 @@ final class VerifyingWatchClient implements WatchMessage.Visitor<String> {
   }
 
   /**
-   * A client of a member that may be behind the model, and may have compacted previous values away.
+   * Creates a client of a member that may lag behind the model and may have compacted previous
+   * values.
    */
   VerifyingWatchClient(
       InMemoryWatchHistory model, WatchHistory member, WatchableStore store, Runnable onOutbound) {
@@ -120,12 +127,18 @@ final class VerifyingWatchClient implements WatchMessage.Visitor<String> {
     return watchers;
   }
 
-  /** Reads one message and says what it was; null when there is none or nobody called. */
+  /**
+   * Reads one message and returns its description, or null if there is none or the stream has not
+   * signaled.
+   */
   @Nullable String read() {
     return read(size -> true);
   }
 
-  /** As above, with room for some lists only; those refused are asked for again the next time. */
+  /**
+   * Reads like {@link #read()} with limited capacity. A rejected batch is polled again by the next
+   * read.
+   */
   @Nullable String read(LongPredicate hasCapacity) {
     if (!readable) {
       return null;
@@ -147,7 +160,7 @@ final class VerifyingWatchClient implements WatchMessage.Visitor<String> {
     return message.accept(this);
   }
 
-  /** Reads all there is. */
+  /** Reads all available messages. */
   List<String> readAll() {
     List<String> read = new ArrayList<>();
     for (String message = read(); message != null; message = read()) {
@@ -156,19 +169,20 @@ final class VerifyingWatchClient implements WatchMessage.Visitor<String> {
     return read;
   }
 
-  /** Nothing may be missing once everything is quiet. */
+  /** Asserts that no response or event is missing. Call only when the store is idle. */
   void checkComplete() {
-    assertTrue(pendingCreates.isEmpty(), () -> "I7: unanswered creates " + pendingCreates);
+    assertTrue(
+        pendingCreates.isEmpty(), () -> "create requests without a response: " + pendingCreates);
     watchers.forEach(
         (id, watcher) -> {
           if (watcher.compactRevision == 0) {
             List<Event> missing = model.events(watcher.spec, watcher.nextRevision, Long.MAX_VALUE);
-            assertEquals(List.of(), missing, () -> "missing at the end by watcher " + id);
+            assertEquals(List.of(), missing, () -> "events never delivered to watcher " + id);
           }
         });
   }
 
-  /** What the judge of real clusters says about this stream. */
+  /** Verifies this stream with the {@code WatchChecker} that the integration tests also use. */
   void verifyAgainstLog(EventLog log, long until) {
     assertEquals(List.of(), recorder.violations(log, until), "violations");
   }
@@ -178,14 +192,16 @@ final class VerifyingWatchClient implements WatchMessage.Visitor<String> {
     checkNoFragmentPending(-1);
     PendingCreate pending = nextCreate();
     WatchSpec spec = pending.spec();
-    assertTrue(message.revision() >= pending.revision(), "created before what was readable");
+    assertTrue(
+        message.revision() >= pending.revision(),
+        "created revision is below the revision at request time");
     if (spec.watchId() != 0) {
       assertEquals(spec.watchId(), message.watchId());
     }
-    assertTrue(message.watchId() != -1, "id -1 was handed out");
+    assertTrue(message.watchId() != -1, "reserved watch ID -1 was assigned");
     ObservedWatcher old =
         watchers.put(message.watchId(), new ObservedWatcher(spec, message.revision()));
-    assertTrue(old == null, () -> "id " + message.watchId() + " is taken");
+    assertTrue(old == null, () -> "watch ID " + message.watchId() + " is already in use");
     recorder.created(spec, message);
     return "created " + message.watchId() + " @" + message.revision();
   }
@@ -194,13 +210,14 @@ final class VerifyingWatchClient implements WatchMessage.Visitor<String> {
   public String rejected(WatchMessage.Rejected message) {
     checkNoFragmentPending(-1);
     nextCreate();
-    return "refused @" + message.revision() + " " + message.reason();
+    return "rejected @" + message.revision() + " " + message.reason();
   }
 
   @Override
   public String canceled(WatchMessage.Canceled message) {
     fragmentedWatchId = -1;
-    assertTrue(pendingCancels.remove(message.watchId()), "canceled without being asked");
+    assertTrue(
+        pendingCancels.remove(message.watchId()), "canceled response without a cancel request");
     watchers.remove(message.watchId());
     recorder.canceled(message);
     return "canceled " + message.watchId() + " @" + message.revision();
@@ -213,9 +230,13 @@ final class VerifyingWatchClient implements WatchMessage.Visitor<String> {
     ObservedWatcher watcher = activeWatcher(message.watchId());
     assertTrue(
         watcher.nextRevision < message.compactRevision(),
-        () -> "ended at " + watcher.nextRevision + " by compaction " + message.compactRevision());
+        () ->
+            "watcher at revision "
+                + watcher.nextRevision
+                + " was canceled by compaction at "
+                + message.compactRevision());
     assertTrue(message.revision() > 0, "header 0");
-    assertEquals(member.compactRevision(), message.compactRevision(), "not the present compaction");
+    assertEquals(member.compactRevision(), message.compactRevision(), "compact revision is stale");
     watcher.compactRevision = message.compactRevision();
     compactCancels++;
     recorder.compacted(message);
@@ -241,10 +262,9 @@ final class VerifyingWatchClient implements WatchMessage.Visitor<String> {
     }
     if (message.fragment()) {
       assertTrue(
-          watcher.spec.fragment() || stream.unrequestedFragmentsAllowed,
-          "a piece nobody asked for");
+          watcher.spec.fragment() || stream.unrequestedFragmentsAllowed, "unrequested fragment");
       fragmentedWatchId = id;
-      return "piece " + id + " x" + message.events().size();
+      return "fragment " + id + " x" + message.events().size();
     }
     fragmentedWatchId = -1;
     List<Event> expected = model.events(watcher.spec, watcher.nextRevision, message.revision());
@@ -255,7 +275,7 @@ final class VerifyingWatchClient implements WatchMessage.Visitor<String> {
         watcher.fragments,
         () ->
             "watcher " + id + " from " + watcher.nextRevision + " to header " + message.revision());
-    assertTrue(!expected.isEmpty(), "an empty list");
+    assertTrue(!expected.isEmpty(), "empty event batch");
     recorder.events(message, watcher.fragments);
     watcher.events.addAll(watcher.fragments);
     watcher.fragments.clear();
@@ -268,10 +288,11 @@ final class VerifyingWatchClient implements WatchMessage.Visitor<String> {
     checkNoFragmentPending(-1);
     long revision = message.revision();
     assertTrue(revision > 0, "progress 0");
-    assertTrue(revision >= lastProgressAll, "I5: progress behind that of the whole stream");
+    assertTrue(revision >= lastProgressAll, "progress is below the last stream-wide progress");
     highestProgress = Math.max(highestProgress, revision);
     if (message.watchId() == WatchMessage.ALL_WATCHERS_ID) {
-      assertEquals(highestProgress, revision, "I5: progress of the whole stream went back");
+      assertEquals(
+          highestProgress, revision, "stream-wide progress is below an earlier progress revision");
       lastProgressAll = revision;
       watchers.values().stream()
           .filter(watcher -> watcher.compactRevision == 0)
@@ -283,7 +304,10 @@ final class VerifyingWatchClient implements WatchMessage.Visitor<String> {
     return "progress " + message.watchId() + " @" + revision;
   }
 
-  /** Compaction may have removed a previous value, and nothing else. */
+  /**
+   * Fills in the {@code prev_kv} fields that compaction may have removed; no other difference is
+   * tolerated.
+   */
   private void restoreCompactedPrevKv(List<Event> expected, List<Event> fragments) {
     if (expected.size() != fragments.size()) {
       return;
@@ -298,36 +322,37 @@ final class VerifyingWatchClient implements WatchMessage.Visitor<String> {
   }
 
   private void checkBookmark(ObservedWatcher watcher, long revision) {
-    assertTrue(revision >= watcher.lastProgress, "I5: progress went back");
+    assertTrue(revision >= watcher.lastProgress, "progress revision decreased");
     watcher.lastProgress = revision;
-    assertTrue(revision >= watcher.nextRevision - 1, "I5: progress behind what was delivered");
-    assertTrue(revision >= watcher.createdRevision, "progress behind created");
+    assertTrue(revision >= watcher.nextRevision - 1, "progress is below the delivered events");
+    assertTrue(revision >= watcher.createdRevision, "progress is below the created revision");
     assertTrue(
         revision >= watcher.spec.startRevision(),
-        () -> "20221: progress " + revision + " before the start of " + watcher.spec);
+        () -> "etcd issue 20221: progress " + revision + " before the start of " + watcher.spec);
     assertEquals(
         List.of(),
         model.events(watcher.spec, watcher.nextRevision, revision),
-        () -> "15220: progress " + revision + " ahead of events");
+        () -> "etcd issue 15220: progress " + revision + " ahead of events");
     watcher.nextRevision = Math.max(watcher.nextRevision, revision + 1);
   }
 
   private void checkNoFragmentPending(long id) {
     if (pendingCancels.contains(fragmentedWatchId)) {
-      fragmentedWatchId = -1; // the rest went with the watcher
+      fragmentedWatchId = -1; // The cancel discarded the remaining fragments.
     }
     assertTrue(
-        fragmentedWatchId == -1 || fragmentedWatchId == id, "something between pieces of a list");
+        fragmentedWatchId == -1 || fragmentedWatchId == id,
+        "another message arrived between the fragments of a batch");
   }
 
   private ObservedWatcher activeWatcher(long id) {
-    ObservedWatcher watcher = requirePresent(watchers.get(id), "message of unknown watcher " + id);
-    assertEquals(0, watcher.compactRevision, "I7: message after the end");
+    ObservedWatcher watcher = requirePresent(watchers.get(id), "message for unknown watcher " + id);
+    assertEquals(0, watcher.compactRevision, "message after the watcher was canceled");
     return watcher;
   }
 
   private PendingCreate nextCreate() {
-    return requirePresent(pendingCreates.poll(), "created without being asked");
+    return requirePresent(pendingCreates.poll(), "created response without a create request");
   }
 
   private static <T> T requirePresent(@Nullable T value, String message) {

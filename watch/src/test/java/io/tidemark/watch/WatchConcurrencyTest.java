@@ -16,18 +16,21 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 
-/** The real threads together: a writer, the dispatcher, the cursors and a transport. */
+/**
+ * Tests watches with real threads: a writer, the dispatcher, the catch-up workers and a transport.
+ */
 final class WatchConcurrencyTest {
   private static final int WRITES = 10_000;
 
   @Test
   void everyStreamSeesEverythingInOrder() throws InterruptedException {
     InMemoryWatchHistory model = new InMemoryWatchHistory();
-    AtomicReference<Throwable> fault = new AtomicReference<>();
+    AtomicReference<Throwable> fatalError = new AtomicReference<>();
     WatchLimits limits =
         new WatchLimits(
             1 << 20, 512, 16_384, 1 << 20, 1 << 24, 4_096, 100, 1 << 20, Duration.ofMillis(100));
-    WatchableStore store = new WatchableStore("test", model, limits, System::nanoTime, fault::set);
+    WatchableStore store =
+        new WatchableStore("test", model, limits, System::nanoTime, fatalError::set);
     ExecutorService transport =
         Executors.newFixedThreadPool(2, task -> new Thread(task, "tidemark-test-transport"));
     List<Reader> readers = new ArrayList<>();
@@ -51,7 +54,7 @@ final class WatchConcurrencyTest {
           store.restore();
         }
       }
-      // The last write ends each reader.
+      // The last write matches every watcher, so that each reader can finish.
       store.notify(
           List.of(
               Objects.requireNonNull(
@@ -63,7 +66,7 @@ final class WatchConcurrencyTest {
                           new InMemoryWatchHistory.Op("k3", "end"))))));
       long last = model.revision();
       for (Reader reader : readers) {
-        reader.awaitRevision(last, fault);
+        reader.awaitRevision(last, fatalError);
       }
       readers.forEach(reader -> assertNull(reader.failure.get()));
       readers.forEach(reader -> reader.client.checkComplete());
@@ -72,12 +75,12 @@ final class WatchConcurrencyTest {
       transport.shutdown();
       assertTrue(transport.awaitTermination(10, TimeUnit.SECONDS));
     }
-    assertNull(fault.get());
+    assertNull(fatalError.get());
     assertEquals(0, store.stats().queuedBytes());
     assertEquals(0, store.stats().streams());
   }
 
-  /** Polls on the transport's threads, one task at a time, whenever it is called back. */
+  /** Polls a stream on the transport's threads, one task at a time, whenever the stream signals. */
   private static final class Reader {
     private final VerifyingWatchClient client;
     private final ExecutorService transport;
@@ -116,13 +119,14 @@ final class WatchConcurrencyTest {
       }
     }
 
-    void awaitRevision(long revision, AtomicReference<Throwable> fault)
+    void awaitRevision(long revision, AtomicReference<Throwable> fatalError)
         throws InterruptedException {
       synchronized (client) {
         until = revision;
         checkDone();
       }
-      assertTrue(done.await(60, TimeUnit.SECONDS), () -> "still waiting, fault " + fault.get());
+      assertTrue(
+          done.await(60, TimeUnit.SECONDS), () -> "timed out; fatal error: " + fatalError.get());
     }
   }
 }

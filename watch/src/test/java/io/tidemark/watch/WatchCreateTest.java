@@ -12,7 +12,7 @@ import io.tidemark.watch.model.WatchStats;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Creating and cancelling watchers: ids, starts, refusals and the order of answers. */
+/** Tests creating and canceling watchers: IDs, start revisions, rejections and response order. */
 final class WatchCreateTest {
   private static final KeyRange A = WatchTestHarness.key("a");
   private static final KeyRange ALL = KeyRange.from(WatchTestHarness.bytes("\0"));
@@ -26,7 +26,7 @@ final class WatchCreateTest {
   }
 
   @Test
-  void idsCountFromZeroAndSkipThoseInUse() {
+  void assignedIdsStartAtZeroAndSkipIdsInUse() {
     stream.create(WatchTestHarness.watch(A, 0));
     stream.create(WatchTestHarness.watch(A, 0, 1));
     stream.create(WatchTestHarness.watch(A, 0, 2));
@@ -38,7 +38,7 @@ final class WatchCreateTest {
   }
 
   @Test
-  void anIdThatWasFreedIsNotChosenAgainByTheCounter() {
+  void freedIdIsNotReassigned() {
     stream.create(WatchTestHarness.watch(A, 0));
     stream.cancel(0);
     stream.create(WatchTestHarness.watch(A, 0));
@@ -60,12 +60,12 @@ final class WatchCreateTest {
     stream.create(WatchTestHarness.watch(A, 0));
     assertEquals(
         List.of(
-            "refused @1 mvcc: watcher range is empty",
-            "refused @1 mvcc: watcher range is empty",
+            "rejected @1 mvcc: watcher range is empty",
+            "rejected @1 mvcc: watcher range is empty",
             "created 5 @1",
-            "refused @1 mvcc: duplicate watch ID provided on the WatchStream",
-            "refused @1 etcdserver: mvcc: required revision has been compacted",
-            "refused @1 mvcc: duplicate watch ID provided on the WatchStream",
+            "rejected @1 mvcc: duplicate watch ID provided on the WatchStream",
+            "rejected @1 etcdserver: mvcc: required revision has been compacted",
+            "rejected @1 mvcc: duplicate watch ID provided on the WatchStream",
             "created 0 @1"),
         responses());
     harness.put("a", "1");
@@ -86,18 +86,19 @@ final class WatchCreateTest {
   }
 
   @Test
-  void startZeroCoversExactlyWhatComesAfterTheHeader() {
-    harness.putRepeatedly("a", 3); // not dispatched yet: registration counts, not dispatch
+  void startRevisionZeroBeginsAfterTheHeaderRevision() {
+    // These are not dispatched yet, but the watcher starts after the store's revision at creation.
+    harness.putRepeatedly("a", 3);
     stream.create(WatchTestHarness.watch(A, 0));
     harness.put("a", "next");
-    // The request is carried out when revision 5 is readable.
+    // The dispatcher handles the request when revision 5 is readable.
     assertEquals(List.of("created 0 @5"), responses());
     harness.put("a", "6");
     assertEquals(List.of("events 0 @6 x1"), responses());
   }
 
   @Test
-  void aStartInThePastIsReplayedThenLive() {
+  void pastStartRevisionReplaysHistoryThenBecomesSynced() {
     harness.putRepeatedly("a", 3);
     harness.runUntilIdle();
     stream.create(WatchTestHarness.watch(A, 2));
@@ -108,7 +109,7 @@ final class WatchCreateTest {
   }
 
   @Test
-  void aStartInTheFutureIsSilentTillThen() {
+  void futureWatcherGetsNoEventsBeforeItsStartRevision() {
     stream.create(WatchTestHarness.watch(A, 5));
     harness.putRepeatedly("a", 3);
     assertEquals(List.of("created 0 @4"), responses());
@@ -137,7 +138,7 @@ final class WatchCreateTest {
     assertEquals(
         List.of(
             "created 9 @6",
-            "refused @6 mvcc: duplicate watch ID provided on the WatchStream",
+            "rejected @6 mvcc: duplicate watch ID provided on the WatchStream",
             "compacted 9 4"),
         responses());
     stream.cancel(9);
@@ -147,7 +148,7 @@ final class WatchCreateTest {
 
   @Test
   void rejectsWatchersBeyondMemoryLimit() {
-    String rejected = "refused @2 etcdserver: too many requests";
+    String rejected = "rejected @2 etcdserver: too many requests";
     WatchTestHarness full = new WatchTestHarness(WatchLimits.forHeapSize(6 * Watcher.bytes(A)));
     full.put("a", "1");
     VerifyingWatchClient first = full.newClient();
@@ -192,7 +193,7 @@ final class WatchCreateTest {
   }
 
   @Test
-  void cancelPurgesWhatIsQueuedSoThatAReusedIdStartsClean() {
+  void cancelPurgesQueuedEventsBeforeIdIsReused() {
     stream.create(WatchTestHarness.watch(A, 0, 7));
     assertEquals(List.of("created 7 @1"), responses());
     harness.putRepeatedly("a", 3);
@@ -213,8 +214,8 @@ final class WatchCreateTest {
     disk.putRepeatedly("a", 60);
     disk.stepDispatcher();
     reader.create(WatchTestHarness.watch(A, 1, 7));
-    disk.stepDispatcher(); // handed to a cursor thread
-    disk.stepCatchUpWorker(); // read, not taken in yet
+    disk.stepDispatcher(); // This submits a catch-up task.
+    disk.stepCatchUpWorker(); // The task completes, but the dispatcher has not collected it yet.
     reader.cancel(7);
     reader.create(WatchTestHarness.watch(WatchTestHarness.key("b"), 0, 7));
     disk.runAndRead();
@@ -290,9 +291,9 @@ final class WatchCreateTest {
         new InMemoryWatchHistory.Op("d", big),
         new InMemoryWatchHistory.Op("e", big));
     harness.runUntilIdle();
-    // 5 events of 201 bytes against pieces below 600 bytes.
+    // Five events of 201 bytes are split into fragments below 600 bytes.
     assertEquals(
-        List.of("events 2 @2 x5", "piece 1 x2", "piece 1 x2", "events 1 @2 x5"), responses());
+        List.of("events 2 @2 x5", "fragment 1 x2", "fragment 1 x2", "events 1 @2 x5"), responses());
   }
 
   @Test
@@ -322,7 +323,8 @@ final class WatchCreateTest {
     stream.create(WatchTestHarness.watch(A, 0));
     assertEquals(false, stream.stream().acceptsRequests());
     harness.runUntilIdle();
-    assertEquals(false, stream.stream().acceptsRequests(), "answers are bounded as well");
+    assertEquals(
+        false, stream.stream().acceptsRequests(), "unread responses count toward the limit");
     stream.read();
     assertTrue(stream.stream().acceptsRequests());
   }

@@ -7,7 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** No event that follows a loss of permission is delivered, whichever path it would take. */
+/** Tests that no event after a loss of permission is delivered, on any delivery path. */
 final class WatchPermissionCheckerTest {
   private final WatchTestHarness harness = new WatchTestHarness(WatchTestHarness.SMALL_LIMITS);
   private boolean permitted = true;
@@ -41,7 +41,7 @@ final class WatchPermissionCheckerTest {
     assertEquals(0, harness.store.stats().watchers());
   }
 
-  /** The catch-up reads the store, which can be ahead of what the dispatcher has seen. */
+  /** The catch-up task reads the store, which can be ahead of the dispatcher. */
   @Test
   void revocationCancelsUnsyncedWatcherDuringCatchUp() {
     harness.putRepeatedly("b", 40);

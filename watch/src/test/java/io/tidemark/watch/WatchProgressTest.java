@@ -9,7 +9,7 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Progress, asked for and by time. */
+/** Tests requested and periodic progress notifications. */
 final class WatchProgressTest {
   private static final KeyRange A = WatchTestHarness.key("a");
   private static final KeyRange B = WatchTestHarness.key("b");
@@ -51,7 +51,8 @@ final class WatchProgressTest {
     harness.put("b", "1");
     harness.stepDispatcher();
     stream.progress();
-    harness.put("b", "2"); // readable and published, not dispatched when the request is carried out
+    // This revision is published, but not yet dispatched when the request is handled.
+    harness.put("b", "2");
     harness.stepDispatcher();
     assertEquals("progress -1 @2", stream.read());
   }
@@ -59,7 +60,8 @@ final class WatchProgressTest {
   @Test
   void noProgressUntilCreatedRevisionIsNotified() {
     harness.model.write(
-        List.of(new InMemoryWatchHistory.Op("a", "1"))); // readable, not published yet
+        // This revision is readable, but not yet published.
+        List.of(new InMemoryWatchHistory.Op("a", "1")));
     stream.create(WatchTestHarness.watch(A, 0));
     stream.progress();
     assertEquals(List.of("created 0 @2"), responses());
@@ -160,7 +162,8 @@ final class WatchProgressTest {
     harness.put("a", "1");
     harness.stepDispatcher();
     stream.progress();
-    stream.create(WatchTestHarness.watch(B, 1)); // its event 2 comes after its created message
+    // This watcher's event at revision 2 follows its created response.
+    stream.create(WatchTestHarness.watch(B, 1));
     assertEquals(List.of("created 1 @3", "events 0 @3 x1", "events 1 @3 x1"), responses());
   }
 
@@ -193,7 +196,7 @@ final class WatchProgressTest {
     responses();
     harness.put("a", "1");
     harness.runUntilIdle();
-    for (int i = 0; i < 2; i++) { // the event makes up for the first tick
+    for (int i = 0; i < 2; i++) { // The event suppresses the first periodic notification.
       harness.advanceClock(Duration.ofMillis(1_101));
       harness.runUntilIdle();
     }

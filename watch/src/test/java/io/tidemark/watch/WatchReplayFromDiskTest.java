@@ -27,7 +27,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Catching up from a store on disk: the same events as live, across compaction and restart. */
+/**
+ * Tests that catching up from disk yields the same events as a synced watcher receives, across
+ * compaction and restart.
+ */
 final class WatchReplayFromDiskTest {
   private static final KeyRange ALL = KeyRange.from(WatchTestHarness.bytes("\0"));
 
@@ -63,8 +66,8 @@ final class WatchReplayFromDiskTest {
             new MvccWatchHistory(source),
             WatchTestHarness.SMALL_LIMITS,
             () -> 0,
-            fault -> {
-              throw new AssertionError(fault);
+            error -> {
+              throw new AssertionError(error);
             });
     catchUpWorker = watch.newCatchUpWorker();
   }
@@ -94,7 +97,7 @@ final class WatchReplayFromDiskTest {
     watch.onCompaction(revision);
   }
 
-  /** Random commands over few keys; several in one entry. */
+  /** Writes entries of up to three random commands over a few keys. */
   private void write(Random random, int entries) {
     for (int i = 0; i < entries; i++) {
       apply(
@@ -150,7 +153,7 @@ final class WatchReplayFromDiskTest {
   }
 
   @Test
-  void replayFromDiskEqualsWhatWasSeenLive() throws InvalidProtocolBufferException {
+  void replayFromDiskMatchesSyncedWatcher() throws InvalidProtocolBufferException {
     for (KeyRange range :
         List.of(ALL, WatchTestHarness.key("key3"), WatchTestHarness.range("key2", "key5"))) {
       for (boolean prevKv : List.of(false, true)) {
@@ -207,7 +210,7 @@ final class WatchReplayFromDiskTest {
     while (watch.dispatcher().doWork() > 0) {}
     WatchStream stream = watch.newWatchStream(() -> {});
     stream.create(spec(ALL, 5, false));
-    watch.dispatcher().doWork(); // handed to a cursor thread
+    watch.dispatcher().doWork(); // This submits a catch-up task.
     apply(entry -> entry.compact(10));
     catchUpWorker.doWork();
     watch.dispatcher().doWork();

@@ -16,8 +16,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Everything one stream delivered, as its client would have got it over the wire, for the judge
- * that also judges real clusters. Pieces of a split list are recorded as one list.
+ * Records the messages of one stream as {@code WatchResponse}s, for the {@code WatchChecker} that
+ * the integration tests also use. The fragments of a batch are recorded as one response.
  */
 final class WatchResponseRecorder {
   private record Watch(WatchCreateRequest request, long id, List<WatchResponse> responses) {}
@@ -63,9 +63,9 @@ final class WatchResponseRecorder {
   }
 
   /**
-   * What the judge objects to.
+   * Returns the violations that the checker finds.
    *
-   * @param until revision up to which the watches that are still open must have everything
+   * @param until the revision up to which open watches must have received all events
    */
   List<Violation> violations(EventLog log, long until) {
     List<Violation> all = new ArrayList<>();

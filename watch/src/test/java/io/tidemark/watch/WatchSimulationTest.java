@@ -14,10 +14,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Random histories with random schedules, thread-free: writes, compactions, snapshot installs, slow
- * readers, cancels, reused ids, progress and closed streams. What each stream reads is checked
- * against the model by its probe. {@code -Dwatch.seed=n} runs one seed, {@code -Dwatch.seeds=n}
- * that many.
+ * A single-threaded simulation of random histories and schedules: writes, compactions, snapshot
+ * installs, slow readers, cancels, reused IDs, progress requests and closed streams. A {@link
+ * VerifyingWatchClient} checks each stream against the model. {@code -Dwatch.seed=n} runs one seed,
+ * and {@code -Dwatch.seeds=n} runs n seeds.
  */
 final class WatchSimulationTest {
   private static final int STEPS = 700;
@@ -28,7 +28,7 @@ final class WatchSimulationTest {
     simulate(Integer.getInteger("watch.seeds", 300), Long.MAX_VALUE);
   }
 
-  /** Many revisions are too large to be read at once, so they are streamed in fragments. */
+  /** Many revisions exceed the memory limit, so they are streamed in fragments. */
   @Test
   @Tag("simulation")
   void watchGuaranteesHoldWithStreamedRevisions() {
@@ -76,16 +76,19 @@ final class WatchSimulationTest {
         checkStats();
       }
       harness.checkComplete();
-      assertEquals(0, harness.store.stats().queuedBytes(), "I8: bytes of empty queues");
-      WatchStats quiet = harness.store.stats();
-      assertEquals(quiet.watchers(), quiet.synced(), () -> "behind though quiet: " + quiet);
+      assertEquals(0, harness.store.stats().queuedBytes(), "queuedBytes after all queues drained");
+      WatchStats idle = harness.store.stats();
+      assertEquals(
+          idle.watchers(),
+          idle.synced(),
+          () -> "watchers are not synced although the store is idle: " + idle);
       clients.forEach(client -> client.stream().close());
       harness.runUntilIdle();
       WatchStats end = harness.store.stats();
       assertEquals(
           List.of(0, 0, 0, 0, 0),
           List.of(end.streams(), end.watchers(), end.synced(), end.unsynced(), end.victims()),
-          () -> "I8: drifted " + end);
+          () -> "gauges are not zero after all streams closed: " + end);
       assertEquals(0, end.queuedBytes());
       assertEquals(0, end.pendingEvents());
       assertEquals(0, harness.model.openSnapshots());
@@ -95,7 +98,8 @@ final class WatchSimulationTest {
       WatchStats now = harness.store.stats();
       assertEquals(now.watchers(), now.synced() + now.unsynced() + now.victims());
       long queued = clients.stream().mapToLong(client -> client.stream().sendQueue().bytes()).sum();
-      assertEquals(queued, now.queuedBytes(), "I8: accounted bytes");
+      assertEquals(
+          queued, now.queuedBytes(), "queuedBytes must equal the sum over all send queues");
     }
 
     private void step() {
@@ -164,7 +168,7 @@ final class WatchSimulationTest {
         long id = ids.get(random.nextInt(ids.size()));
         client.cancel(id);
         if (random.nextBoolean()) {
-          // The same id at once for something else: nothing of the old watcher may show up.
+          // Reuse the ID immediately for another key; no message of the old watcher may appear.
           WatchSpec reuse = WatchTestHarness.watch(WatchTestHarness.key("kz"), 0, id == 0 ? 7 : id);
           client.create(reuse);
         }
@@ -189,7 +193,7 @@ final class WatchSimulationTest {
         harness.model.compact(Math.max(harness.model.compactRevision(), now - random.nextInt(30)));
       }
       harness.store.restore();
-      assertEquals(0, harness.store.stats().synced(), "synced at the swap");
+      assertEquals(0, harness.store.stats().synced(), "synced watchers right after the restore");
     }
 
     private void openStream() {
@@ -207,7 +211,7 @@ final class WatchSimulationTest {
         VerifyingWatchClient client = clients.remove(random.nextInt(clients.size()));
         harness.removeClient(client);
         client.stream().close();
-        assertTrue(client.readAll().isEmpty(), "a closed stream speaks");
+        assertTrue(client.readAll().isEmpty(), "a closed stream returned messages");
       }
     }
 

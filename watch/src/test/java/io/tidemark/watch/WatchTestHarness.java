@@ -11,7 +11,10 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/** A watchable store without threads: tests decide who takes the next turn and what time it is. */
+/**
+ * A {@link WatchableStore} without threads. Tests step the dispatcher and the catch-up worker and
+ * control the clock.
+ */
 final class WatchTestHarness {
   static final WatchLimits SMALL_LIMITS =
       new WatchLimits(1 << 20, 16, 4_096, 1 << 20, 1 << 24, 1_024, 5, 600, Duration.ofSeconds(1));
@@ -21,7 +24,7 @@ final class WatchTestHarness {
   final WatchDispatcher watchDispatcher;
   private final CatchUpWorker catchUpWorker;
   private final List<VerifyingWatchClient> clients = new ArrayList<>();
-  private long now = Long.MAX_VALUE - 1_000; // close to where nanosecond clocks wrap
+  private long now = Long.MAX_VALUE - 1_000; // Start just before the nanosecond clock overflows.
 
   WatchTestHarness(WatchLimits limits) {
     this(limits, new InMemoryWatchHistory());
@@ -35,8 +38,8 @@ final class WatchTestHarness {
             model,
             limits,
             () -> now,
-            fault -> {
-              throw new AssertionError(fault);
+            error -> {
+              throw new AssertionError(error);
             });
     this.watchDispatcher = store.dispatcher();
     this.catchUpWorker = store.newCatchUpWorker();
@@ -48,7 +51,7 @@ final class WatchTestHarness {
     return client;
   }
 
-  /** The stream is closed: nothing more is expected of it. */
+  /** Stops reading and checking a client whose stream is closed. */
   void removeClient(VerifyingWatchClient client) {
     clients.remove(client);
   }
@@ -61,7 +64,7 @@ final class WatchTestHarness {
     write(new InMemoryWatchHistory.Op(key, null));
   }
 
-  /** Runs one command and publishes it. */
+  /** Applies one command and publishes its revision. */
   void write(InMemoryWatchHistory.Op... ops) {
     RevisionBatch batch = model.write(Arrays.asList(ops));
     if (batch != null) {
@@ -69,7 +72,6 @@ final class WatchTestHarness {
     }
   }
 
-  /** Puts the same key over and over. */
   void putRepeatedly(String key, int times) {
     for (int i = 0; i < times; i++) {
       put(key, "v" + i);
@@ -81,7 +83,7 @@ final class WatchTestHarness {
     store.onCompaction(revision);
   }
 
-  /** The member installs a snapshot that is ahead by some revisions of one key. */
+  /** Simulates the install of a snapshot that is ahead by {@code revisions} puts of one key. */
   void restoreNewerSnapshot(String key, int revisions) {
     for (int i = 0; i < revisions; i++) {
       model.write(List.of(new InMemoryWatchHistory.Op(key, "s" + i)));
@@ -93,22 +95,22 @@ final class WatchTestHarness {
     now += time.toNanos();
   }
 
-  /** One turn of the dispatcher. */
+  /** Runs one iteration of the dispatcher. */
   int stepDispatcher() {
     return watchDispatcher.doWork();
   }
 
-  /** One turn of a cursor thread. */
+  /** Runs one iteration of the catch-up worker. */
   int stepCatchUpWorker() {
     return catchUpWorker.doWork();
   }
 
-  /** Lets everything run without anybody reading. */
+  /** Runs the dispatcher and the catch-up worker until idle, without reading from any stream. */
   void runUntilIdle() {
     while (stepDispatcher() + stepCatchUpWorker() > 0) {}
   }
 
-  /** Lets everything run with everybody reading, until nothing happens any more. */
+  /** Runs and reads all streams until idle. */
   void runAndRead() {
     boolean more = true;
     while (more) {

@@ -15,7 +15,7 @@ import java.util.function.LongUnaryOperator;
 import org.junit.jupiter.api.Test;
 
 final class WatcherIdMapTest {
-  /** Ids in which a fixed way to spread them would see no difference. */
+  /** Uses ID patterns that would collide under a fixed hash function. */
   @Test
   void clientChosenIdsAreEvenlyDistributed() {
     WatchTestHarness harness = new WatchTestHarness(WatchTestHarness.SMALL_LIMITS);
@@ -29,7 +29,8 @@ final class WatcherIdMapTest {
         table.put(new Watcher(stream, choice.applyAsLong(x), spec, x, 1));
       }
       assertTrue(
-          table.longestProbeSequence() < 300, () -> "in a row: " + table.longestProbeSequence());
+          table.longestProbeSequence() < 300,
+          () -> "longest probe sequence: " + table.longestProbeSequence());
     }
   }
 
@@ -43,7 +44,7 @@ final class WatcherIdMapTest {
       Map<Long, Watcher> expected = new HashMap<>();
       WatcherIdMap table = new WatcherIdMap(seed);
       for (int step = 0; step < 2_000; step++) {
-        // Near ids, as servers choose them, and some from anywhere, as clients may.
+        // Mix small IDs, as the server assigns them, with arbitrary ones, as clients may choose.
         long id = random.nextInt(4) == 0 ? random.nextLong() & ~63L : random.nextInt(200);
         if (random.nextBoolean()) {
           assertSame(expected.remove(id), table.remove(id), "seed " + seed);

@@ -21,7 +21,7 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
 
-/** The tree of ranges against a list of ranges. */
+/** Compares the interval tree with a linear scan of its ranges. */
 final class IntervalTreeTest {
   @Provide
   Arbitrary<ByteString> keys() {
@@ -69,7 +69,7 @@ final class IntervalTreeTest {
     assertTrue(tree.isEmpty());
   }
 
-  /** Ranges that come in an order that fits the numbers of a known seed. */
+  /** Inserts ranges in an order that would degenerate a treap whose priorities use a known seed. */
   @Example
   void adversarialInsertionOrderDoesNotDegenerateTree() {
     SplittableRandom random = new SplittableRandom(42);
@@ -83,7 +83,7 @@ final class IntervalTreeTest {
     assertEquals(new HashSet<>(priorities).size(), found.size());
   }
 
-  /** Ordered as its number. */
+  /** Returns a key that sorts in the order of its number. */
   private static ByteString key(int number) {
     return ByteString.copyFrom(
         ByteBuffer.allocate(Integer.BYTES).putInt(number ^ Integer.MIN_VALUE).flip());

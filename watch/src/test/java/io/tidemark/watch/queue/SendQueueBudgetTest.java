@@ -20,16 +20,16 @@ class SendQueueBudgetTest {
   @Test
   void deniesOvercommitUntilWaitersAreNotified() {
     budget.add(150, 0);
-    assertTrue(budget.tryOvercommit(() -> notified.add("borrower")));
+    assertTrue(budget.tryOvercommit(() -> notified.add("overcommitting")));
     budget.add(10, 0);
-    assertFalse(budget.tryOvercommit(() -> notified.add("refused")));
+    assertFalse(budget.tryOvercommit(() -> notified.add("rejected")));
 
     free(20);
-    assertFalse(budget.tryOvercommit(() -> notified.add("borrower")));
+    assertFalse(budget.tryOvercommit(() -> notified.add("overcommitting")));
     assertEquals(List.of(), notified);
 
     free(15);
-    assertEquals(List.of("borrower", "refused"), notified.stream().sorted().toList());
+    assertEquals(List.of("overcommitting", "rejected"), notified.stream().sorted().toList());
     assertFalse(budget.hasWaiters());
   }
 }
