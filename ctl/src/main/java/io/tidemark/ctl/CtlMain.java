@@ -82,9 +82,10 @@ public final class CtlMain {
 
   private CtlMain() {}
 
-  /** Runs one command and ends the process with its exit code. */
+  /** Runs one command and exits the process with its exit code. */
   public static void main(String[] args) {
-    // Libraries log through SLF4J; a command's output is its own. Set before the first logger.
+    // Disables SLF4J logging so that libraries do not write into the command's output. This must
+    // happen before the first logger is created.
     System.setProperty("slf4j.provider", "org.slf4j.helpers.NOP_FallbackServiceProvider");
     System.setProperty("slf4j.internal.verbosity", "ERROR");
     // Registering Netty's Flight Recorder events would slow down every command.
@@ -100,15 +101,16 @@ public final class CtlMain {
   }
 
   /**
-   * Runs one command.
+   * Runs one command without exiting the process.
    *
-   * @param env where defaults of global options come from: {@code TIDEMARKCTL_<OPTION>}
+   * @param env the environment; {@code TIDEMARKCTL_<OPTION>} supplies the default of a global
+   *     option
    * @return the exit code
    */
   public static int run(
       String[] args, Map<String, String> env, InputStream in, PrintStream out, PrintStream err) {
     for (int i = 0; i < args.length; i++) {
-      // The JVM replaces the bytes that it cannot decode, which would name another key.
+      // The JVM replaces undecodable bytes with U+FFFD, so the command would use the wrong key.
       if (args[i].indexOf('\uFFFD') >= 0) {
         err.println(
             "Error: argument "
@@ -130,8 +132,8 @@ public final class CtlMain {
       String[] args, Map<String, String> env, CliContext context) {
     CommandLine root = new CommandLine(new RootCommand(context.options()));
     Map<String, Supplier<Object>> commands = commands(context);
-    // Building picocli's model of every command would take half of a short command's time. Only
-    // help, abbreviations and aliases need all of them.
+    // Building picocli's model for every command would take half of a short command's run time.
+    // Only help, abbreviations and aliases need all of the commands.
     Supplier<Object> selected = commands.get(commandName(root, args));
     for (Supplier<Object> command : selected == null ? commands.values() : List.of(selected)) {
       root.addSubcommand(command.get());
@@ -153,7 +155,10 @@ public final class CtlMain {
     return root;
   }
 
-  /** The first argument after the global options; empty if there is none or help is requested. */
+  /**
+   * Returns the first argument after the global options, or an empty string if there is none or
+   * help is requested.
+   */
   private static String commandName(CommandLine root, String[] args) {
     int i = 0;
     while (i < args.length && args[i].startsWith("-")) {
@@ -166,7 +171,7 @@ public final class CtlMain {
     return i < args.length ? args[i] : "";
   }
 
-  /** The top-level commands by name, in the order in which the help lists them. */
+  /** Returns the top-level commands by name, in the order in which the help lists them. */
   private static Map<String, Supplier<Object>> commands(CliContext context) {
     Map<String, Supplier<Object>> commands = new LinkedHashMap<>();
     commands.put("put", () -> new PutCommand(context));
@@ -176,7 +181,7 @@ public final class CtlMain {
     commands.put("compaction", () -> new CompactionCommand(context));
     commands.put("watch", () -> new WatchCommand(context));
     commands.put("lease", () -> leaseCommand(context));
-    // The arguments after the lock's name belong to the program that it runs.
+    // The arguments after the lock name belong to the child program.
     commands.put("lock", () -> new CommandLine(new LockCommand(context)).setStopAtPositional(true));
     commands.put("elect", () -> new ElectCommand(context));
     commands.put("member", () -> memberCommand(context));
@@ -261,7 +266,7 @@ public final class CtlMain {
     return option.inherited() || option.scopeType() == CommandLine.ScopeType.INHERIT;
   }
 
-  /** Go's {@code --switch=true} and {@code --switch=false}, which the parser does not know. */
+  /** Translates Go's {@code --flag=true} and {@code --flag=false} syntax for the parser. */
   private static String[] normalizeBooleanFlags(String[] args) {
     List<String> normalized = new ArrayList<>();
     boolean parsingOptions = true;

@@ -34,7 +34,7 @@ class CommandArgumentsTest {
     return ByteString.copyFromUtf8(text);
   }
 
-  /** Runs a command that fails before it connects; the result is its exit code and message. */
+  /** Runs a command that fails before it connects, and returns its exit code and error message. */
   private static String runFailing(Map<String, String> env, String... args) {
     ByteArrayOutputStream errors = new ByteArrayOutputStream();
     PrintStream err = new PrintStream(errors, true, StandardCharsets.UTF_8);
@@ -71,6 +71,13 @@ class CommandArgumentsTest {
     assertEquals(notANumber, runFailing("--endpoints", "get", "compaction", "x"));
     assertEquals(notANumber, runFailing("compact", "x"));
     assertEquals(notANumber, runFailing("comp", "x"));
+  }
+
+  @Test
+  void snapshotSaveRejectsMultipleEndpoints() {
+    assertEquals(
+        "128 Error: snapshot must be requested to one selected node, not multiple [a:1 b:2]",
+        runFailing("snapshot", "save", "file", "--endpoints=a:1,b:2"));
   }
 
   @Test

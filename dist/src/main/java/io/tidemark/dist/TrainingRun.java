@@ -20,16 +20,16 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Uses the classes that a member and {@code tidemarkctl} load at their start, so that the JVM can
- * write them to one AOT cache or CDS archive when it exits. {@code bin/train} runs it.
+ * Exercises the classes that a member and {@code tidemarkctl} load at startup, so that the JVM can
+ * write them to one AOT cache or CDS archive when it exits. {@code bin/train} runs this class.
  *
- * <p>Two members run in this JVM, on loopback ports; one restarts from its data directory. This is
- * done once in plaintext and once with TLS for clients and peers.
+ * <p>Two members run in this JVM on loopback ports, and one of them restarts from its data
+ * directory. The run is done once in plaintext and once with TLS for clients and peers.
  */
 public final class TrainingRun {
   private static final long READY_TIMEOUT_SECONDS = 120;
 
-  /** Client and peer URL of member 0, then those of member 1. */
+  /** The client and peer URLs of member 0, followed by those of member 1. */
   private final List<String> urls;
 
   private final Path directory;
@@ -42,9 +42,9 @@ public final class TrainingRun {
   }
 
   /**
-   * Exits with status 0, or 1 if a step failed.
+   * Performs the training run and exits with status 0, or 1 if a step failed.
    *
-   * @param args an empty directory for the members' data
+   * @param args one argument: an empty directory for the members' data
    */
   public static void main(String[] args) {
     Main.setDefaultProperties();
@@ -111,7 +111,10 @@ public final class TrainingRun {
     };
   }
 
-  /** A command that fails, during an election for example, costs the cache only a few classes. */
+  /**
+   * Runs a {@code tidemarkctl} command and ignores its exit code. A failure, for example during an
+   * election, only leaves a few classes out of the cache.
+   */
   private void ctl(String command) {
     String endpoints = "--endpoints=" + urls.get(0) + "," + urls.get(2);
     String[] args =

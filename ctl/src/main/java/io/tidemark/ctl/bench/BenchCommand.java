@@ -23,15 +23,15 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
 /**
- * {@code bench} and its subcommands, one for each kind of {@link BenchWorkload}. Exit status 1 when
- * nothing succeeded.
+ * The {@code bench} command, with one subcommand per {@link BenchWorkload}. Exits with status 1 if
+ * no operation succeeded.
  *
- * <p>The root command declares {@code --endpoints}, a string, and {@code --help} for all
- * subcommands; calls go to the endpoints in turn.
+ * <p>The root command declares {@code --endpoints} (a string) and {@code --help} for all
+ * subcommands. Requests are sent to the endpoints round-robin.
  */
 @Command(
     name = "bench",
-    description = "Loads any server of the etcd v3 API and reports rates and latencies",
+    description = "Benchmark any etcd v3 API server and report throughput and latency.",
     subcommands = {
       KvBenchCommands.PutBenchCommand.class,
       KvBenchCommands.RangeBenchCommand.class,
@@ -52,17 +52,19 @@ import picocli.CommandLine.Spec;
 public final class BenchCommand implements Runnable {
   static final String ENDPOINTS_OPTION = "--endpoints";
 
-  static final String CLIENTS_DESCRIPTION = "concurrent callers (default: ${DEFAULT-VALUE})";
-  static final String FILL_DESCRIPTION = "put every key once before (default: ${DEFAULT-VALUE})";
+  static final String CLIENTS_DESCRIPTION =
+      "Number of concurrent clients (default: ${DEFAULT-VALUE}).";
+  static final String FILL_DESCRIPTION =
+      "Write every key once before the benchmark (default: ${DEFAULT-VALUE}).";
 
   @Spec private CommandSpec spec = CommandSpec.create();
 
   @Override
   public void run() {
-    throw new ParameterException(spec.commandLine(), "bench what? See bench --help");
+    throw new ParameterException(spec.commandLine(), "missing workload; see bench --help");
   }
 
-  /** What the subcommands share. */
+  /** Base class of the subcommands: runs a workload and prints its report. */
   abstract static class WorkloadCommand implements Callable<Integer> {
     @Mixin private BenchOptions options = new BenchOptions();
     @Spec private CommandSpec spec = CommandSpec.create();
@@ -117,12 +119,12 @@ public final class BenchCommand implements Runnable {
     }
   }
 
-  /** What is measured by the puts beside it. */
+  /** Base class of the workloads that measure their effect on the latency of background puts. */
   abstract static class BackgroundPutsCommand extends WorkloadCommand {
     @Option(
         names = "--rate",
         defaultValue = "1000",
-        description = "puts a second (default: ${DEFAULT-VALUE})")
+        description = "Background puts per second (default: ${DEFAULT-VALUE}).")
     private int rate;
 
     int rate() {
@@ -130,17 +132,17 @@ public final class BenchCommand implements Runnable {
     }
   }
 
-  /** The flags of watch loads that may watch elsewhere than they write. */
+  /** Base class of the workloads that can watch and write on different endpoints. */
   abstract static class WatchWorkloadCommand extends WorkloadCommand {
     @Option(
         names = "--watch-endpoints",
-        description = "comma list of endpoints to watch on (default: --endpoints)")
+        description = "Comma-separated endpoints to watch on (default: --endpoints).")
     private @Nullable String watchEndpoints;
 
     @Option(
         names = "--rate",
         defaultValue = "1000",
-        description = "puts a second; 0: closed loop (default: ${DEFAULT-VALUE})")
+        description = "Puts per second; 0 runs a closed loop (default: ${DEFAULT-VALUE}).")
     private int rate;
 
     int rate() {
@@ -152,18 +154,20 @@ public final class BenchCommand implements Runnable {
     }
   }
 
-  @Command(name = "watch", description = "fan-out: every stream gets every event")
+  @Command(
+      name = "watch",
+      description = "Benchmark watch fan-out: every stream receives every event.")
   static final class WatchFanOutCommand extends WatchWorkloadCommand {
     @Option(
         names = "--streams",
         defaultValue = "100",
-        description = "streams that watch the prefix (default: ${DEFAULT-VALUE})")
+        description = "Number of streams that watch the prefix (default: ${DEFAULT-VALUE}).")
     private int streams;
 
     @Option(
         names = "--writers",
         defaultValue = "16",
-        description = "most puts under way (default: ${DEFAULT-VALUE})")
+        description = "Maximum number of puts in flight (default: ${DEFAULT-VALUE}).")
     private int writers;
 
     @Override
@@ -174,7 +178,7 @@ public final class BenchCommand implements Runnable {
 
   @Command(
       name = "watch-latency",
-      description = "time from a put's call to its event at one watcher")
+      description = "Measure the latency from a put to its event at one watcher.")
   static final class WatchLatencyCommand extends WatchWorkloadCommand {
     @Override
     BenchWorkload workload() {
@@ -185,18 +189,18 @@ public final class BenchCommand implements Runnable {
 
   @Command(
       name = "watch-idle",
-      description = "watchers of keys that nobody writes, and what puts feel of them")
+      description = "Measure put latency while idle watchers are registered.")
   static final class WatchIdleCommand extends BackgroundPutsCommand {
     @Option(
         names = "--watchers",
         defaultValue = "10000",
-        description = "watchers of a key each (default: ${DEFAULT-VALUE})")
+        description = "Number of watchers, one key each (default: ${DEFAULT-VALUE}).")
     private int watchers;
 
     @Option(
         names = "--streams",
         defaultValue = "100",
-        description = "streams that they share (default: ${DEFAULT-VALUE})")
+        description = "Number of watch streams (default: ${DEFAULT-VALUE}).")
     private int streams;
 
     @Override
@@ -208,19 +212,19 @@ public final class BenchCommand implements Runnable {
   @Command(
       name = "watch-move",
       description =
-          "idle watchers that lose their connections and come back at --watch-endpoints, and what"
-              + " puts feel of it")
+          "Measure how fast idle watchers reconnect to --watch-endpoints after a disconnect,"
+              + " and put latency meanwhile.")
   static final class WatchMoveCommand extends WatchWorkloadCommand {
     @Option(
         names = "--watchers",
         defaultValue = "100000",
-        description = "watchers of a key each (default: ${DEFAULT-VALUE})")
+        description = "Number of watchers, one key each (default: ${DEFAULT-VALUE}).")
     private int watchers;
 
     @Option(
         names = "--streams",
         defaultValue = "1000",
-        description = "streams that they share (default: ${DEFAULT-VALUE})")
+        description = "Number of watch streams (default: ${DEFAULT-VALUE}).")
     private int streams;
 
     @Override
@@ -232,13 +236,13 @@ public final class BenchCommand implements Runnable {
   @Command(
       name = "watch-stall",
       description =
-          "streams that stop reading for the measured time and then go on, and what puts feel of"
-              + " it")
+          "Stall watch streams for --duration, then measure their catch-up rate and put"
+              + " latency meanwhile.")
   static final class WatchStallCommand extends BackgroundPutsCommand {
     @Option(
         names = "--streams",
         defaultValue = "1000",
-        description = "streams that watch the prefix (default: ${DEFAULT-VALUE})")
+        description = "Number of streams that watch the prefix (default: ${DEFAULT-VALUE}).")
     private int streams;
 
     @Override
@@ -250,19 +254,20 @@ public final class BenchCommand implements Runnable {
   @Command(
       name = "watch-behind",
       description =
-          "watchers that begin many revisions ago, in turn and for 30 s each at most,"
-              + " and what puts feel of it")
+          "Measure the catch-up rate of watchers that start at an old revision (one at a"
+              + " time, at most 30 s each), and put latency meanwhile.")
   static final class WatchBehindCommand extends BackgroundPutsCommand {
     @Option(
         names = "--revisions",
         defaultValue = "100000",
-        description = "how far behind it begins (default: ${DEFAULT-VALUE})")
+        description =
+            "Number of revisions that a watcher starts behind (default: ${DEFAULT-VALUE}).")
     private int revisions;
 
     @Option(
         names = "--matching-one-in",
         defaultValue = "1",
-        description = "one in so many of them matches (default: ${DEFAULT-VALUE})")
+        description = "One in this many revisions matches the watch (default: ${DEFAULT-VALUE}).")
     private int matchingOneIn;
 
     @Override
@@ -271,7 +276,9 @@ public final class BenchCommand implements Runnable {
     }
   }
 
-  @Command(name = "backup", description = "backups of the first member, and what puts feel of it")
+  @Command(
+      name = "backup",
+      description = "Measure put latency while snapshots are downloaded from the first endpoint.")
   static final class BackupCommand extends BackgroundPutsCommand {
     @Option(
         names = "--fill",

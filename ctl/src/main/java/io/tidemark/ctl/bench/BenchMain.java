@@ -4,7 +4,7 @@ import picocli.CommandLine;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ScopeType;
 
-/** {@link BenchCommand} as a program of its own. */
+/** Runs {@link BenchCommand} as a standalone program. */
 public final class BenchMain {
   private BenchMain() {}
 
@@ -20,14 +20,14 @@ public final class BenchMain {
             OptionSpec.builder("-h", "--help")
                 .type(boolean.class)
                 .usageHelp(true)
-                .description("show this help")
+                .description("Show this help.")
                 .scopeType(ScopeType.INHERIT)
                 .build())
         .addOption(
             OptionSpec.builder(BenchCommand.ENDPOINTS_OPTION)
                 .type(String.class)
                 .defaultValue("127.0.0.1:2379")
-                .description("comma list of host:port (default: ${DEFAULT-VALUE})")
+                .description("Comma-separated host:port list (default: ${DEFAULT-VALUE}).")
                 .scopeType(ScopeType.INHERIT)
                 .build());
     return commandLine;

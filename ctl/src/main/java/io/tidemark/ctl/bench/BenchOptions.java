@@ -12,67 +12,67 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The flags that every load takes. Filled in by the command line parser. */
+/** The options common to all workloads. Populated by picocli. */
 final class BenchOptions {
   @Option(
       names = "--duration",
       defaultValue = "10s",
       converter = DurationConverter.class,
-      description = "measured time, as 500ms, 10s or 2m (default: ${DEFAULT-VALUE})")
+      description = "Measurement time, such as 500ms, 10s or 2m (default: ${DEFAULT-VALUE}).")
   Duration duration = Duration.ZERO;
 
   @Option(
       names = "--warmup",
       defaultValue = "3s",
       converter = DurationConverter.class,
-      description = "time before that, discarded (default: ${DEFAULT-VALUE})")
+      description = "Warm-up time before the measurement (default: ${DEFAULT-VALUE}).")
   Duration warmup = Duration.ZERO;
 
   @Option(
       names = "--value-bytes",
       defaultValue = "256",
-      description = "length of a value (default: ${DEFAULT-VALUE})")
+      description = "Value size in bytes (default: ${DEFAULT-VALUE}).")
   int valueBytes;
 
   @Option(
       names = "--key-space",
       defaultValue = "10000",
-      description = "number of different keys (default: ${DEFAULT-VALUE})")
+      description = "Number of distinct keys (default: ${DEFAULT-VALUE}).")
   int keySpace;
 
   @Option(
       names = "--prefix",
       defaultValue = "bench/",
-      description = "what every key begins with (default: ${DEFAULT-VALUE})")
+      description = "Prefix of all keys (default: ${DEFAULT-VALUE}).")
   String prefix = "";
 
   @Option(
       names = "--seed",
       defaultValue = "1",
-      description = "for keys and values (default: ${DEFAULT-VALUE})")
+      description = "Random seed for keys and values (default: ${DEFAULT-VALUE}).")
   long seed;
 
   @Option(
       names = "--connections",
       defaultValue = "2",
-      description = "connections per endpoint (default: ${DEFAULT-VALUE})")
+      description = "Connections per endpoint (default: ${DEFAULT-VALUE}).")
   int connections;
 
   @Option(
       names = "--loops",
       defaultValue = "1",
-      description = "event loop threads of the client (default: ${DEFAULT-VALUE})")
+      description = "Number of client event loop threads (default: ${DEFAULT-VALUE}).")
   int loops;
 
   @Option(
       names = "--zipf",
-      description = "choose keys by Zipf's law, few of them often, instead of all alike")
+      description = "Choose keys from a Zipf distribution instead of uniformly.")
   boolean zipf;
 
-  @Option(names = "--json", description = "print one JSON object")
+  @Option(names = "--json", description = "Print the report as one JSON object.")
   boolean json;
 
-  @Option(names = "--html", description = "file for a page with plots")
+  @Option(names = "--html", description = "Write an HTML report with plots to this file.")
   @Nullable Path html;
 
   BenchRunner newRunner(List<BenchEndpoint> endpoints) {

@@ -4,11 +4,11 @@ import io.tidemark.ctl.bench.workload.BenchWorkload;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** The subcommands of {@code bench} for keys. */
+/** The key-value subcommands of {@code bench}. */
 final class KvBenchCommands {
   private KvBenchCommands() {}
 
-  /** The flags of all that callers do. */
+  /** Base class with the concurrency and rate options. */
   abstract static class KvWorkloadCommand extends BenchCommand.WorkloadCommand {
     @Option(names = "--callers", defaultValue = "1", description = BenchCommand.CLIENTS_DESCRIPTION)
     private int callers;
@@ -17,8 +17,8 @@ final class KvBenchCommands {
         names = "--rate",
         defaultValue = "0",
         description =
-            "operations a second, timed from when they are due; 0: each when the caller's last has"
-                + " ended (default: ${DEFAULT-VALUE})")
+            "Operations per second, with latency measured from the scheduled start; 0 runs a"
+                + " closed loop (default: ${DEFAULT-VALUE}).")
     private int rate;
 
     BenchWorkload.Concurrency concurrency() {
@@ -26,12 +26,12 @@ final class KvBenchCommands {
     }
   }
 
-  /** The flags of what reads. */
+  /** Base class with the options of the workloads that read. */
   abstract static class ReadWorkloadCommand extends KvWorkloadCommand {
     @Option(
         names = "--consistency",
         defaultValue = "l",
-        description = "l (linearizable) or s (serializable) reads")
+        description = "Read consistency: l (linearizable) or s (serializable).")
     private String consistency = "";
 
     @Option(
@@ -45,14 +45,14 @@ final class KvBenchCommands {
     @Option(
         names = "--fill-from",
         defaultValue = "0",
-        description = "number of keys that are there already (default: ${DEFAULT-VALUE})")
+        description = "Number of existing keys that --fill skips (default: ${DEFAULT-VALUE}).")
     private int fillFrom;
 
     boolean isSerializable() {
       return switch (consistency) {
         case "l" -> false;
         case "s" -> true;
-        default -> throw new IllegalArgumentException("--consistency is l or s");
+        default -> throw new IllegalArgumentException("--consistency must be l or s");
       };
     }
 
@@ -67,7 +67,7 @@ final class KvBenchCommands {
     }
   }
 
-  @Command(name = "put", description = "puts of random keys")
+  @Command(name = "put", description = "Benchmark puts of random keys.")
   static final class PutBenchCommand extends KvWorkloadCommand {
     @Override
     BenchWorkload workload() {
@@ -75,12 +75,12 @@ final class KvBenchCommands {
     }
   }
 
-  @Command(name = "range", description = "reads of random keys")
+  @Command(name = "range", description = "Benchmark reads of random keys.")
   static final class RangeBenchCommand extends ReadWorkloadCommand {
     @Option(
         names = "--limit",
         defaultValue = "0",
-        description = "keys per read; 0: the single key (default: ${DEFAULT-VALUE})")
+        description = "Maximum keys per read; 0 reads a single key (default: ${DEFAULT-VALUE}).")
     private int limit;
 
     @Override
@@ -89,12 +89,14 @@ final class KvBenchCommands {
     }
   }
 
-  @Command(name = "list", description = "all keys, page by page, with their number")
+  @Command(
+      name = "list",
+      description = "Benchmark paginated listing of all keys, with the key count.")
   static final class ListBenchCommand extends ReadWorkloadCommand {
     @Option(
         names = "--limit",
         defaultValue = "500",
-        description = "keys per page (default: ${DEFAULT-VALUE})")
+        description = "Keys per page (default: ${DEFAULT-VALUE}).")
     private int limit;
 
     @Override
@@ -103,7 +105,9 @@ final class KvBenchCommands {
     }
   }
 
-  @Command(name = "txn", description = "read-modify-write guarded by mod revision")
+  @Command(
+      name = "txn",
+      description = "Benchmark read-modify-write transactions guarded by the mod revision.")
   static final class TxnBenchCommand extends ReadWorkloadCommand {
     @Override
     BenchWorkload workload() {
@@ -111,12 +115,12 @@ final class KvBenchCommands {
     }
   }
 
-  @Command(name = "mixed", description = "reads and puts of random keys")
+  @Command(name = "mixed", description = "Benchmark a mix of reads and puts of random keys.")
   static final class MixedBenchCommand extends ReadWorkloadCommand {
     @Option(
         names = "--reads",
         defaultValue = "80",
-        description = "how many of a hundred are reads (default: ${DEFAULT-VALUE})")
+        description = "Percentage of operations that are reads (default: ${DEFAULT-VALUE}).")
     private int reads;
 
     @Override

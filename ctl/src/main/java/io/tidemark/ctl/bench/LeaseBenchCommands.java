@@ -5,30 +5,30 @@ import java.time.Duration;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** The subcommands of {@code bench} for leases. */
+/** The lease subcommands of {@code bench}. */
 final class LeaseBenchCommands {
   private LeaseBenchCommands() {}
 
   @Command(
       name = "lease-keepalive",
-      description = "leases with a key each, kept alive; none may end meanwhile")
+      description = "Benchmark lease keep-alives; an expired lease counts as an error.")
   static final class KeepAliveCommand extends BenchCommand.WorkloadCommand {
     @Option(
         names = "--leases",
         defaultValue = "10000",
-        description = "leases with a key each (default: ${DEFAULT-VALUE})")
+        description = "Number of leases, one key each (default: ${DEFAULT-VALUE}).")
     private int leases;
 
     @Option(
         names = "--streams",
         defaultValue = "16",
-        description = "keep-alive streams (default: ${DEFAULT-VALUE})")
+        description = "Number of keep-alive streams (default: ${DEFAULT-VALUE}).")
     private int streams;
 
     @Option(
         names = "--ttl",
         defaultValue = "60",
-        description = "time to live in seconds (default: ${DEFAULT-VALUE})")
+        description = "Lease TTL in seconds (default: ${DEFAULT-VALUE}).")
     private long ttl;
 
     @Option(
@@ -36,8 +36,8 @@ final class LeaseBenchCommands {
         defaultValue = "20s",
         converter = DurationConverter.class,
         description =
-            "time between two renewals of a lease; 0s: as many as possible"
-                + " (default: ${DEFAULT-VALUE})")
+            "Interval between keep-alives of a lease; 0s sends as fast as possible (default:"
+                + " ${DEFAULT-VALUE}).")
     private Duration interval = Duration.ZERO;
 
     @Override
@@ -46,7 +46,9 @@ final class LeaseBenchCommands {
     }
   }
 
-  @Command(name = "lease-churn", description = "grant a lease, put a key under it, revoke it")
+  @Command(
+      name = "lease-churn",
+      description = "Benchmark granting a lease, attaching a key and revoking the lease.")
   static final class ChurnCommand extends BenchCommand.WorkloadCommand {
     @Option(names = "--callers", defaultValue = "1", description = BenchCommand.CLIENTS_DESCRIPTION)
     private int callers;
@@ -59,20 +61,21 @@ final class LeaseBenchCommands {
 
   @Command(
       name = "lease-expire",
-      description = "leases with a key each that end together, and what puts feel of it")
+      description =
+          "Measure the expiry rate of leases that expire together, and put latency meanwhile.")
   static final class ExpireCommand extends BenchCommand.BackgroundPutsCommand {
     @Option(
         names = "--leases",
         defaultValue = "10000",
-        description = "leases with a key each (default: ${DEFAULT-VALUE})")
+        description = "Number of leases, one key each (default: ${DEFAULT-VALUE}).")
     private int leases;
 
     @Option(
         names = "--ttl",
         defaultValue = "60",
         description =
-            "seconds until they end: time for granting, warm-up and the window before"
-                + " (default: ${DEFAULT-VALUE})")
+            "Seconds until the leases expire; must cover granting them, --warmup and"
+                + " --duration (default: ${DEFAULT-VALUE}).")
     private long ttl;
 
     @Override

@@ -1,6 +1,6 @@
 /**
- * The command line of {@code tidemarkctl bench}, a load generator for any server of the etcd v3
- * API. Neither this package nor its subpackages start or stop servers.
+ * The command line of {@code tidemarkctl bench}, a load generator for any etcd v3 API server.
+ * Neither this package nor its subpackages start or stop servers.
  */
 @NullMarked
 package io.tidemark.ctl.bench;

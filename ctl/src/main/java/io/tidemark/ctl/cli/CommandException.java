@@ -1,10 +1,12 @@
 package io.tidemark.ctl.cli;
 
-/** Ends a command with a message for the user and an exit code. */
+/**
+ * Terminates a command with an error message and an exit code. The exit codes are those of etcdctl.
+ */
 public final class CommandException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
-  /** The server refused, or could not do it. */
+  /** The exit code for a general error, such as a request that the server rejected or failed. */
   public static final int ERROR = 1;
 
   public static final int BAD_CONNECTION = 2;

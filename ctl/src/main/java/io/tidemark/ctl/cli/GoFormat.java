@@ -10,7 +10,10 @@ import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Texts as Go's standard formatting writes them, which users' scripts know. Pure. */
+/**
+ * Formats and parses values as Go does, so that scripts written for etcdctl keep working.
+ * Stateless.
+ */
 public final class GoFormat {
   private static final long NANOS_PER_SECOND = 1_000_000_000L;
 
@@ -20,7 +23,9 @@ public final class GoFormat {
 
   private GoFormat() {}
 
-  /** Bytes in double quotes; what is not printable is escaped. */
+  /**
+   * Returns the bytes in double quotes with non-printable characters escaped, like Go's {@code %q}.
+   */
   public static String quote(ByteString bytes) {
     StringBuilder text = new StringBuilder("\"");
     int offset = 0;
@@ -80,7 +85,7 @@ public final class GoFormat {
     };
   }
 
-  /** The length of the valid UTF-8 sequence at {@code offset}, or 0 when there is none. */
+  /** Returns the length of the valid UTF-8 sequence at {@code offset}, or 0 if there is none. */
   private static int utf8Length(ByteString bytes, int offset) {
     int lead = bytes.byteAt(offset) & 0xff;
     int length = lead < 0x80 ? 1 : lead < 0xc2 ? 0 : lead < 0xe0 ? 2 : lead < 0xf0 ? 3 : 4;
@@ -96,7 +101,7 @@ public final class GoFormat {
     }
   }
 
-  /** Bytes as {@code \x61\x62}. */
+  /** Formats bytes as hex escapes, such as {@code \x61\x62}. */
   public static String formatHex(ByteString bytes) {
     StringBuilder text = new StringBuilder();
     for (byte b : bytes) {
@@ -105,7 +110,10 @@ public final class GoFormat {
     return text.toString();
   }
 
-  /** A duration such as {@code 4.852378ms} or {@code 1m0.5s}. */
+  /**
+   * Formats a duration like Go's {@code time.Duration}, such as {@code 4.852378ms} or {@code
+   * 1m0.5s}.
+   */
   public static String formatDuration(Duration duration) {
     long nanos = duration.toNanos();
     if (nanos == 0) {
@@ -130,7 +138,12 @@ public final class GoFormat {
     return duration.toHours() > 0 ? duration.toHours() + "h" + text : text;
   }
 
-  /** A duration option such as {@code 5s} or {@code 1m30s}. */
+  /**
+   * Parses a Go duration such as {@code 5s} or {@code 1m30s}.
+   *
+   * @param option the option name, for the error message
+   * @throws CommandException if {@code text} is not a valid duration
+   */
   public static Duration parseDuration(String option, String text) {
     Matcher part = DURATION_PART.matcher(text);
     BigDecimal nanos = BigDecimal.ZERO;
@@ -159,7 +172,7 @@ public final class GoFormat {
     return value == 0 ? "0" : BigDecimal.valueOf(value, scale).stripTrailingZeros().toPlainString();
   }
 
-  /** A size in powers of 1000 with two digits, such as {@code 25 kB} or {@code 1.6 MB}. */
+  /** Formats a size in SI units, such as {@code 25 kB} or {@code 1.6 MB}. */
   public static String formatSize(long bytes) {
     if (bytes < 10) {
       return bytes + " B";
@@ -167,7 +180,7 @@ public final class GoFormat {
     String[] units = {"B", "kB", "MB", "GB", "TB", "PB", "EB"};
     int exponent = (int) Math.floor(Math.log10((double) bytes) / 3);
     double value = Math.floor((double) bytes / Math.pow(1000, exponent) * 10 + 0.5) / 10;
-    // Halves go to the even neighbour.
+    // Rounds half to even, as Go does.
     return String.format(
         Locale.ROOT,
         value < 10 ? "%.1f %s" : "%.0f %s",

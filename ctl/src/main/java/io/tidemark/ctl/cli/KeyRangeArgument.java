@@ -3,15 +3,20 @@ package io.tidemark.ctl.cli;
 import com.google.protobuf.ByteString;
 
 /**
- * A key or a range of keys as the wire knows it.
+ * A key or key range in the representation of the etcd API.
  *
- * @param key first key
- * @param end key after the last one; empty for a single key, one zero byte for no end
+ * @param key the first key
+ * @param end the exclusive range end; empty for a single key, a zero byte for an unbounded range
  */
 public record KeyRangeArgument(ByteString key, ByteString end) {
   private static final ByteString ZERO = ByteString.copyFrom(new byte[] {0});
 
-  /** By etcdctl's rules: {@code [key, end)}, all keys with a prefix, or all keys from one on. */
+  /**
+   * Builds a range by etcdctl's rules: {@code [key, end)}, all keys with a prefix, or all keys
+   * greater than or equal to {@code key}.
+   *
+   * @throws CommandException if the arguments conflict
+   */
   public static KeyRangeArgument of(String key, String end, boolean prefix, boolean fromKey) {
     if (prefix && fromKey) {
       throw CommandException.badArguments(
@@ -31,13 +36,13 @@ public record KeyRangeArgument(ByteString key, ByteString end) {
     return new KeyRangeArgument(first, fromKey ? ZERO : prefixEnd(first));
   }
 
-  /** As {@code role get} shows a permission. */
+  /** Formats the range of a permission for {@code role get}. */
   public static String formatPermission(ByteString key, ByteString end) {
     boolean prefix = !key.isEmpty() && prefixEnd(key).equals(end);
     return format(key, end) + (prefix ? " (prefix " + key.toStringUtf8() + ")" : "");
   }
 
-  /** A single key as it is, a range in brackets. */
+  /** Formats a single key unchanged and a range in interval notation. */
   public static String format(ByteString key, ByteString end) {
     String first = key.toStringUtf8();
     if (end.isEmpty()) {
@@ -46,7 +51,10 @@ public record KeyRangeArgument(ByteString key, ByteString end) {
     return "[" + first + ", " + (end.equals(ZERO) ? "<open ended>" : end.toStringUtf8() + ")");
   }
 
-  /** The smallest key above all keys with the prefix. */
+  /**
+   * Returns the smallest key greater than all keys with the prefix, or a zero byte if there is
+   * none.
+   */
   public static ByteString prefixEnd(ByteString prefix) {
     byte[] bytes = prefix.toByteArray();
     for (int i = bytes.length - 1; i >= 0; i--) {

@@ -3,7 +3,7 @@ package io.tidemark.ctl.cli;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 
-/** What the user reads when a call fails. Pure. */
+/** Maps a failed RPC to an error message and an exit code. Stateless. */
 public final class RpcErrorFormatter {
   private static final String SERVER_PREFIX = "etcdserver: ";
 

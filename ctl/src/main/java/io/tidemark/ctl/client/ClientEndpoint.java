@@ -5,13 +5,13 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * One address of the cluster.
+ * One client endpoint of the cluster.
  *
- * @param text as the user wrote it
- * @param host name or address, without brackets
+ * @param text the endpoint as the user wrote it
+ * @param host the host name or IP address, without brackets
  * @param port 1 to 65,535
- * @param tls whether the user asked for TLS by {@code https://}
- * @param plaintext whether the user asked for plain text by {@code http://}
+ * @param tls whether the scheme is {@code https://}
+ * @param plaintext whether the scheme is {@code http://}
  */
 public record ClientEndpoint(String text, String host, int port, boolean tls, boolean plaintext) {
   private static final int MAX_PORT = 65_535;
@@ -51,7 +51,7 @@ public record ClientEndpoint(String text, String host, int port, boolean tls, bo
     return new ClientEndpoint(text, host, port, tls, plaintext);
   }
 
-  /** Host and port as an authority of a URL. */
+  /** Returns {@code host:port}, with an IPv6 address in brackets. */
   public String authority() {
     return (host.contains(":") ? "[" + host + "]" : host) + ":" + port;
   }

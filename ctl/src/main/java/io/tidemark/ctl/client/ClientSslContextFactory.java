@@ -13,7 +13,7 @@ import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import javax.net.ssl.SSLContext;
 
-/** TLS as the global options want it, for calls and for pages. */
+/** Builds the TLS contexts for gRPC and HTTP from the global options. */
 final class ClientSslContextFactory {
   private ClientSslContextFactory() {}
 
@@ -42,7 +42,7 @@ final class ClientSslContextFactory {
       }
       return builder.build();
     } catch (IOException | GeneralSecurityException | IllegalArgumentException e) {
-      throw CommandException.badArguments("cannot use the TLS files: " + e.getMessage());
+      throw CommandException.badArguments("failed to load the TLS files: " + e.getMessage());
     }
   }
 }

@@ -22,15 +22,18 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A channel to some endpoints, closed at the end of the command. Calls block the main thread and
- * fail with gRPC's {@link io.grpc.StatusRuntimeException}.
+ * A gRPC channel to one or more endpoints that lives for the duration of a command. RPCs block the
+ * calling thread and fail with {@link io.grpc.StatusRuntimeException}.
  */
 public final class ClusterConnection implements AutoCloseable {
   static {
     NameResolverRegistry.getDefaultRegistry().register(new EndpointResolverProvider());
   }
 
-  /** Who is refused so soon with a new token isn't refused for its age. */
+  /**
+   * A fresh token that is rejected within this time has not expired, so another refresh would not
+   * help.
+   */
   private static final long IMMEDIATE_REJECTION_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private static final long RETRY_BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
@@ -53,12 +56,15 @@ public final class ClusterConnection implements AutoCloseable {
     this.timeout = timeout;
   }
 
-  /** Opens a channel that uses the first endpoint that answers; connecting itself is lazy. */
+  /**
+   * Opens a channel that uses the first reachable endpoint. The channel connects lazily, unless a
+   * user must be authenticated.
+   */
   public static ClusterConnection open(GlobalOptions options, List<ClientEndpoint> endpoints) {
     boolean tls = options.usesTls(endpoints.get(0));
     for (ClientEndpoint clientEndpoint : endpoints) {
       if (options.usesTls(clientEndpoint) != tls) {
-        throw CommandException.badArguments("endpoints mix TLS and plain text");
+        throw CommandException.badArguments("cannot mix TLS and plaintext endpoints");
       }
     }
     NettyChannelBuilder builder =
@@ -78,7 +84,7 @@ public final class ClusterConnection implements AutoCloseable {
         managedChannel, authenticate(managedChannel, options, timeout), timeout);
   }
 
-  /** Without authentication there are no tokens, and none is needed. */
+  /** Authenticates the user. Returns null if no user was given or authentication is disabled. */
   private static @Nullable TokenAuthInterceptor authenticate(
       ManagedChannel managedChannel, GlobalOptions options, Duration timeout) {
     String user = options.userName();
@@ -96,19 +102,19 @@ public final class ClusterConnection implements AutoCloseable {
     }
   }
 
-  /** For calls without a deadline. */
+  /** Returns the channel. It applies no deadline; see {@link #withCommandTimeout}. */
   public Channel channel() {
     return channel;
   }
 
-  /** The stub with the command's time-out, counted from now. */
+  /** Returns the stub with a deadline of {@code --command-timeout} from now. */
   public <S extends AbstractStub<S>> S withCommandTimeout(S stub) {
     return stub.withDeadlineAfter(timeout.toNanos(), TimeUnit.NANOSECONDS);
   }
 
   /**
-   * Makes a call for a command that may outlive its token: again, with a new one, whenever the old
-   * one has ended meanwhile.
+   * Runs an RPC, and repeats it with a new auth token whenever the token has expired. For commands
+   * that may outlive their token.
    */
   public <T> T callWithTokenRefresh(Supplier<T> call) {
     for (boolean refreshed = false; ; refreshed = true) {
@@ -128,10 +134,11 @@ public final class ClusterConnection implements AutoCloseable {
   }
 
   /**
-   * Makes an idempotent call for a command that may outlive a member: like {@link
-   * #callWithTokenRefresh}, and again after each transient failure, such as a broken connection.
+   * Runs an idempotent RPC like {@link #callWithTokenRefresh}, and also retries transient failures
+   * such as a broken connection. For commands that must survive a member restart.
    *
-   * @param shouldRetry evaluated after each transient failure, which is thrown if it returns false
+   * @param shouldRetry evaluated after each transient failure; if it returns false, the failure is
+   *     thrown
    */
   public <T> T callWithRetry(BooleanSupplier shouldRetry, Supplier<T> call) {
     while (true) {
@@ -145,7 +152,7 @@ public final class ClusterConnection implements AutoCloseable {
           throw error;
         }
       }
-      // gRPC's own backoff grows to two minutes, which is longer than most leases last.
+      // gRPC's reconnect backoff grows to two minutes, which is longer than most lease TTLs.
       managedChannel.resetConnectBackoff();
       LockSupport.parkNanos(RETRY_BACKOFF_NANOS);
     }
@@ -165,8 +172,8 @@ public final class ClusterConnection implements AutoCloseable {
   }
 
   /**
-   * Turns the cancel reason of a watch into the error that makes {@link #callWithTokenRefresh}
-   * authenticate again, if the reason is the token. Returns normally otherwise.
+   * Throws if a watch was canceled because its token was rejected, so that {@link
+   * #callWithTokenRefresh} authenticates again.
    */
   public void throwIfTokenRejected(String cancelReason) {
     if (authInterceptor != null && TokenAuthInterceptor.isTokenRejected(cancelReason)) {

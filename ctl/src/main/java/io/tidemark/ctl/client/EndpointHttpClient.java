@@ -10,13 +10,15 @@ import javax.net.ssl.HttpsURLConnection;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
-/** Pages that members serve over HTTP, with the TLS that calls have. Blocks. Thread-safe. */
+/**
+ * Sends HTTP GET requests to members, with the same TLS settings as gRPC. Blocking and thread-safe.
+ */
 public final class EndpointHttpClient {
   private static final int MAX_RESPONSE_BYTES = 8 << 20;
 
   private final GlobalOptions options;
 
-  /** Made when it is wanted first, and kept: with it connections are kept too. */
+  /** Created lazily and cached, so that HTTPS connections can be reused. */
   private @Nullable SSLContext sslContext;
 
   public EndpointHttpClient(GlobalOptions options) {
@@ -24,8 +26,8 @@ public final class EndpointHttpClient {
   }
 
   /**
-   * The text of a page; null when there is none: the member is down, doesn't know the path, or
-   * isn't trusted.
+   * Returns the response body, truncated to 8 MiB, or null if the member is unreachable, is not
+   * trusted or does not respond with 200 OK.
    */
   public @Nullable String get(ClientEndpoint clientEndpoint, String path, Duration timeout) {
     try {

@@ -16,13 +16,13 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Gives a channel all endpoints that its target lists, comma-separated; the channel uses the first
- * that answers.
+ * A gRPC name resolver for a target that lists comma-separated endpoints. The channel uses the
+ * first reachable endpoint.
  */
 final class EndpointResolverProvider extends NameResolverProvider {
   static final String SCHEME = "tidemark-endpoints";
 
-  /** The target of a channel to these endpoints. */
+  /** Returns the channel target for these endpoints. */
   static String target(List<ClientEndpoint> endpoints) {
     String list =
         endpoints.stream().map(ClientEndpoint::authority).collect(Collectors.joining(","));

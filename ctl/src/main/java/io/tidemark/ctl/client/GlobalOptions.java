@@ -4,7 +4,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ScopeType;
 
-/** Options that every command takes, before or after its name. */
+/** The options that every command accepts, before or after the command name. */
 public final class GlobalOptions {
   @Option(
       names = {"-h", "--help"},
@@ -17,7 +17,7 @@ public final class GlobalOptions {
       names = "--endpoints",
       defaultValue = "127.0.0.1:2379",
       scope = ScopeType.INHERIT,
-      description = "Members, comma-separated (default: ${DEFAULT-VALUE}).")
+      description = "Comma-separated client endpoints (default: ${DEFAULT-VALUE}).")
   public String endpoints = "127.0.0.1:2379";
 
   @Option(
@@ -27,69 +27,69 @@ public final class GlobalOptions {
       description = "Output format: simple, fields, json or table.")
   public String writeOut = "simple";
 
-  @Option(names = "--hex", scope = ScopeType.INHERIT, description = "Print bytes in hex.")
+  @Option(names = "--hex", scope = ScopeType.INHERIT, description = "Print keys and values in hex.")
   public boolean hex;
 
   @Option(
       names = "--command-timeout",
       defaultValue = "5s",
       scope = ScopeType.INHERIT,
-      description = "Time-out of a short command (default: ${DEFAULT-VALUE}).")
+      description = "Timeout for short-running commands (default: ${DEFAULT-VALUE}).")
   public String commandTimeout = "5s";
 
   @Option(
       names = "--dial-timeout",
       defaultValue = "2s",
       scope = ScopeType.INHERIT,
-      description = "Time-out of connecting (default: ${DEFAULT-VALUE}).")
+      description = "Timeout for establishing a connection (default: ${DEFAULT-VALUE}).")
   String dialTimeout = "2s";
 
   @Option(
       names = "--cacert",
       defaultValue = "",
       scope = ScopeType.INHERIT,
-      description = "Authorities that may sign the servers' certificates.")
+      description = "CA bundle for verifying server certificates.")
   String caCert = "";
 
   @Option(
       names = "--cert",
       defaultValue = "",
       scope = ScopeType.INHERIT,
-      description = "This client's certificate.")
+      description = "TLS client certificate file.")
   String cert = "";
 
   @Option(
       names = "--key",
       defaultValue = "",
       scope = ScopeType.INHERIT,
-      description = "Its private key.")
+      description = "TLS client private key file.")
   String key = "";
 
   @Option(
       names = "--insecure-skip-tls-verify",
       scope = ScopeType.INHERIT,
-      description = "Accept any server certificate (for tests only).")
+      description = "Skip server certificate verification (for testing only).")
   boolean insecureSkipTlsVerify;
 
   @Option(
       names = "--insecure-transport",
       scope = ScopeType.INHERIT,
       hidden = true,
-      description = "Accepted; TLS is used for https:// endpoints and when TLS files are given.")
+      description = "Ignored; TLS is used for https:// endpoints and when TLS files are given.")
   boolean insecureTransport;
 
   @Option(
       names = "--user",
       defaultValue = "",
       scope = ScopeType.INHERIT,
-      description = "NAME[:PASSWORD].")
+      description = "User for authentication, as NAME[:PASSWORD].")
   String user = "";
 
   @Option(
       names = "--password",
       defaultValue = "",
       scope = ScopeType.INHERIT,
-      description = "Password, if not part of --user.")
+      description = "Password for authentication, if not included in --user.")
   String password = "";
 
   boolean usesTls(ClientEndpoint clientEndpoint) {
@@ -97,7 +97,7 @@ public final class GlobalOptions {
         || (!clientEndpoint.plaintext() && !(caCert.isEmpty() && cert.isEmpty() && key.isEmpty()));
   }
 
-  /** The user's name, or null when none was given. */
+  /** Returns the user name, or null if none was given. */
   @Nullable String userName() {
     if (user.isEmpty()) {
       return null;

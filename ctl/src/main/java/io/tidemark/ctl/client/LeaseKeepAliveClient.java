@@ -10,16 +10,22 @@ import io.tidemark.api.etcdserverpb.LeaseKeepAliveRequest;
 import io.tidemark.api.etcdserverpb.LeaseKeepAliveResponse;
 import java.util.Objects;
 
-/** One renewal of a lease. */
+/** Sends single lease keep-alives, each on a new stream. */
 public final class LeaseKeepAliveClient {
   private LeaseKeepAliveClient() {}
 
-  /** The answer; blocks for the command's time-out at most, unless it has to log in again. */
+  /**
+   * Sends one keep-alive and returns the response. Blocks for up to the command timeout, or longer
+   * if the auth token must be refreshed.
+   */
   public static LeaseKeepAliveResponse keepAliveOnce(ClusterConnection clusterConnection, long id) {
     return clusterConnection.callWithTokenRefresh(() -> send(newStub(clusterConnection), id));
   }
 
-  /** Like {@link #keepAliveOnce}, but retries transient failures until {@code deadline}. */
+  /**
+   * Sends one keep-alive like {@link #keepAliveOnce}, but retries transient failures until {@code
+   * deadline}.
+   */
   public static LeaseKeepAliveResponse keepAliveBefore(
       Deadline deadline, ClusterConnection clusterConnection, long id) {
     return clusterConnection.callWithRetry(
@@ -42,7 +48,9 @@ public final class LeaseKeepAliveClient {
       call.write(LeaseKeepAliveRequest.newBuilder().setID(id).build());
       LeaseKeepAliveResponse response = call.read();
       if (response == null) {
-        throw Status.UNAVAILABLE.withDescription("no answer").asRuntimeException();
+        throw Status.UNAVAILABLE
+            .withDescription("keep-alive stream closed without a response")
+            .asRuntimeException();
       }
       return response;
     } catch (StatusException e) {

@@ -15,8 +15,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A user's token, sent with each call. It ends by its age, and a signed one with any change of
- * users and roles; then another is needed. Thread-safe.
+ * Attaches a user's auth token to every RPC. A token expires after its TTL, and a JWT is also
+ * invalidated by any change to users or roles; {@link #refreshToken} then obtains a new one.
+ * Thread-safe.
  */
 final class TokenAuthInterceptor implements ClientInterceptor {
   private static final Metadata.Key<String> TOKEN =
@@ -27,7 +28,7 @@ final class TokenAuthInterceptor implements ClientInterceptor {
   private final Duration timeout;
   private volatile String token;
 
-  /** Logs in over a channel that adds no token. */
+  /** Authenticates over {@code channel}, which must not attach a token itself. Blocks. */
   TokenAuthInterceptor(Channel channel, String user, String password, Duration timeout) {
     this.channel = channel;
     this.request = AuthenticateRequest.newBuilder().setName(user).setPassword(password).build();
@@ -43,9 +44,10 @@ final class TokenAuthInterceptor implements ClientInterceptor {
   }
 
   /**
-   * Whether an error calls for a new token.
+   * Returns whether an error means that the token must be refreshed.
    *
-   * @param text a status description, or a watch's cancel reason, which ends with one
+   * @param text a status description, or a watch cancel reason, which ends with a status
+   *     description
    */
   static boolean isTokenRejected(@Nullable String text) {
     return text != null
@@ -53,17 +55,17 @@ final class TokenAuthInterceptor implements ClientInterceptor {
             || text.endsWith(EtcdError.AUTH_OLD_REVISION.message()));
   }
 
-  /** Gets another token, for the calls that begin from now on. */
+  /** Obtains a new token for subsequent RPCs. */
   void refreshToken() {
     token = authenticate();
   }
 
   @Override
-  public <Q, A> ClientCall<Q, A> interceptCall(
-      MethodDescriptor<Q, A> method, CallOptions options, Channel next) {
+  public <ReqT, RespT> ClientCall<ReqT, RespT> interceptCall(
+      MethodDescriptor<ReqT, RespT> method, CallOptions options, Channel next) {
     return new ForwardingClientCall.SimpleForwardingClientCall<>(next.newCall(method, options)) {
       @Override
-      public void start(Listener<A> listener, Metadata headers) {
+      public void start(Listener<RespT> listener, Metadata headers) {
         headers.put(TOKEN, token);
         super.start(listener, headers);
       }

@@ -17,7 +17,10 @@ import java.io.PrintStream;
 import java.util.List;
 import java.util.Locale;
 
-/** What commands share: options, streams, and the way to the cluster. Main thread only. */
+/**
+ * The state shared by all commands: global options and standard streams, with factories for
+ * connections and printers. Confined to the main thread.
+ */
 public record CliContext(GlobalOptions options, InputStream in, PrintStream out, PrintStream err) {
 
   public List<ClientEndpoint> endpoints() {
@@ -61,7 +64,9 @@ public record CliContext(GlobalOptions options, InputStream in, PrintStream out,
   }
 
   /**
-   * Prints an answer in the formats that need no layout of its own: as JSON, or by {@code simple}.
+   * Prints a response that supports only the json and simple formats.
+   *
+   * @param simple prints the response in the simple format
    */
   public void printMessage(Message message, Runnable simple) {
     switch (options.writeOut.toLowerCase(Locale.ROOT)) {

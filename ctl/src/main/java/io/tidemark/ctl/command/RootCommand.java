@@ -4,7 +4,7 @@ import io.tidemark.ctl.client.GlobalOptions;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-/** The program itself: global options and the list of commands. */
+/** The root {@code tidemarkctl} command, which holds the global options. */
 @Command(name = "tidemarkctl", description = "A command-line client for Tidemark.")
 public final class RootCommand {
   @Mixin final GlobalOptions options;

@@ -4,8 +4,8 @@ import io.tidemark.server.TidemarkVersion;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 
-/** {@code version}. */
-@Command(name = "version", description = "Show the version.")
+/** The {@code version} command. */
+@Command(name = "version", description = "Print the tidemarkctl and API versions.")
 public final class VersionCommand implements Callable<Integer> {
   private static final String API_VERSION = "3.7";
 

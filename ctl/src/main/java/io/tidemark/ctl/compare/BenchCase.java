@@ -11,11 +11,11 @@ import java.util.function.BiFunction;
 import java.util.function.Function;
 
 /**
- * One line of the comparison: a load, and which members it goes through.
+ * One row of the comparison: a workload and the members that receive its requests.
  *
- * @param description for the results table; {@code %s} stands for the size of the values
- * @param valueBytes size of the values; 0 for that of {@code --value-bytes}
- * @param warmupWorkload what members are warmed up by: the load, or a smaller one where it takes
+ * @param description the text for the results table; {@code %s} stands for the value size
+ * @param valueBytes the value size, or 0 to use {@code --value-bytes}
+ * @param warmupWorkload the workload for the warm-up: the same one, or a smaller one if it takes
  *     minutes
  */
 record BenchCase(
@@ -26,7 +26,7 @@ record BenchCase(
     Routing routing,
     BiFunction<BenchCluster, Integer, BenchWorkload> workload,
     BiFunction<BenchCluster, Integer, BenchWorkload> warmupWorkload) {
-  /** The rows of the README, as {@code --rows} takes them. */
+  /** The rows shown in the README, in the syntax of {@code --rows}. */
   static final List<String> DEFAULTS =
       List.of(
           "benchmark-put-256@spread",
@@ -38,7 +38,7 @@ record BenchCase(
           "range-lin-256@spread",
           "watch-fanout@spread",
           "watch-quiet-leader@leader",
-          // Last, so that the storage work it leaves behind slows no other row.
+          // Runs last, so that the background storage work it causes does not slow down other rows.
           "benchmark-put-large-256@spread");
 
   private static final String GET_DESCRIPTION = "linearizable gets of %s";
@@ -71,7 +71,7 @@ record BenchCase(
     this(name, name, LoadGeneratorKind.TIDEMARKCTL, 0, routing, workload, workload);
   }
 
-  /** The same with the load for warming up. */
+  /** Returns a copy that runs the warm-up workload. */
   BenchCase forWarmup() {
     return new BenchCase(
         name, description, generator, valueBytes, routing, warmupWorkload, warmupWorkload);
@@ -82,7 +82,7 @@ record BenchCase(
         name, description, generator, valueBytes, routing, workload, smaller.workload);
   }
 
-  /** The load when {@code leader} leads the cluster. */
+  /** Returns the workload for a cluster whose leader has the index {@code leader}. */
   BenchWorkload workloadFor(BenchCluster cluster, int leader) {
     return workload.apply(cluster, leader);
   }
@@ -95,14 +95,14 @@ record BenchCase(
     return withDescription(text + ", " + clients + (clients == 1 ? " client" : " clients"));
   }
 
-  /** The keys of this row, given those of the command line. */
+  /** Returns the key space from the command line, with this row's value size if it has one. */
   BenchKeySpace keys(BenchKeySpace defaults) {
     return valueBytes == 0
         ? defaults
         : new BenchKeySpace(defaults.prefix(), defaults.size(), valueBytes, 1);
   }
 
-  /** The workload in words: operation, value size, concurrency and the members that are called. */
+  /** Describes the operation, value size, concurrency and routing for the results table. */
   String describe(BenchKeySpace defaults) {
     int bytes = keys(defaults).valueBytes();
     String size = bytes > 0 && bytes % 1024 == 0 ? bytes / 1024 + " KiB" : bytes + " B";
@@ -113,7 +113,7 @@ record BenchCase(
     return new BenchCase(name, description, generator, valueBytes, other, workload, warmupWorkload);
   }
 
-  /** As on the command line. */
+  /** Returns the name in the syntax of {@code --rows}, such as {@code put-1@leader}. */
   String fullName() {
     return name + "@" + routing.name().toLowerCase(Locale.ROOT);
   }
@@ -123,9 +123,9 @@ record BenchCase(
   }
 
   /**
-   * All lines in the order of the report.
+   * Returns all rows in report order.
    *
-   * @param rate puts a second where latency of events is measured
+   * @param rate puts per second for the watch latency rows and for background puts
    */
   static List<BenchCase> all(Routing routing, int rate) {
     List<BenchCase> cases = new ArrayList<>();
@@ -156,7 +156,10 @@ record BenchCase(
     return cases;
   }
 
-  /** Runs for a fixed time, which etcd's benchmark can do only once it knows the rate. */
+  /**
+   * Returns the row that runs without warm-up. It uses {@code tidemarkctl bench}, because etcd's
+   * benchmark tool can run for a fixed time only after the throughput has been measured.
+   */
   static BenchCase cold() {
     return fixed(
             "cold-put-" + HIGH_CONCURRENCY, Routing.SPREAD, new BenchWorkload.Put(HIGH_CONCURRENCY))
@@ -175,7 +178,8 @@ record BenchCase(
           fixed("txn-" + n, routing, new BenchWorkload.Txn(n, false))
               .withDescription(TXN_DESCRIPTION, n));
     }
-    // The tool puts the value "data", and watches through the members that it writes to.
+    // etcd's benchmark tool always puts the value "data", and watches on the endpoints that it
+    // writes to.
     cases.add(
         watch("watch-fanout", routing, routing, FANOUT_STREAMS, FANOUT_WRITERS, 0)
             .withDescription("watch events of 4 B to 1,000 streams", FANOUT_WRITERS));
@@ -198,7 +202,9 @@ record BenchCase(
         warmupWorkload);
   }
 
-  /** Watches, leases, backups and what befalls a cluster, most of them beside puts. */
+  /**
+   * Returns the watch, lease, backup and cluster event rows. Most of them measure background puts.
+   */
   private static List<BenchCase> featureCases(Routing routing, int rate) {
     BenchCase behind =
         fixed("watch-behind", routing, new BenchWorkload.WatchBehind(REVISIONS_BEHIND, 1, rate));
@@ -211,7 +217,7 @@ record BenchCase(
         watch("watch-latency-leader", routing, Routing.LEADER, 1, HIGH_CONCURRENCY, rate),
         watch("watch-latency-follower", routing, Routing.FOLLOWER, 1, HIGH_CONCURRENCY, rate),
         watch("watch-quiet-leader", routing, Routing.LEADER, 1, HIGH_CONCURRENCY, QUIET_RATE)
-            .withDescription("from a put of %s to its event, " + QUIET_RATE + " puts/s"),
+            .withDescription("put-to-event latency, values of %s, " + QUIET_RATE + " puts/s"),
         watch("watch-quiet-follower", routing, Routing.FOLLOWER, 1, HIGH_CONCURRENCY, QUIET_RATE),
         watch("watch-busy-leader", routing, Routing.LEADER, 1, HIGH_CONCURRENCY, HALF_LOAD_RATE),
         watch(

@@ -8,7 +8,10 @@ import java.util.Map;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.Stream;
 
-/** All runs of one line: the i-th of each contender make a pair. Either list may be empty. */
+/**
+ * All runs of one row. The i-th etcd run and the i-th Tidemark run form a pair. Either list may be
+ * empty.
+ */
 record BenchCaseResult(
     BenchCase benchCase,
     String description,
@@ -34,7 +37,7 @@ record BenchCaseResult(
     return metrics;
   }
 
-  /** The ratio Tidemark to etcd, pair by pair. */
+  /** Returns the statistics of the per-pair ratios of Tidemark to etcd. */
   MinMedianMax ratio(String metric) {
     return MinMedianMax.ofRatios(values(tidemark, metric), values(etcd, metric));
   }
@@ -75,7 +78,10 @@ record BenchCaseResult(
     return json;
   }
 
-  /** One line of the summary table. Errors are named here too, since they distort a rate. */
+  /**
+   * Returns a row of the summary table. It includes error counts, because errors distort
+   * throughput.
+   */
   String toSummary() {
     return tableRow(
         description + (errors(etcd) + errors(tidemark) == 0 ? "" : " (" + errorCounts() + ")"),
@@ -87,7 +93,7 @@ record BenchCaseResult(
         formatMedians("rss_mebibytes", 0));
   }
 
-  /** One line of the details table. */
+  /** Returns a row of the details table. */
   String toDetails() {
     return tableRow(
         "`" + benchCase.fullName() + "`",
@@ -131,7 +137,10 @@ record BenchCaseResult(
             MinMedianMax.of(values(runs, metric)).median());
   }
 
-  /** What puts feel of the row's other load; empty where there is none. */
+  /**
+   * Returns each run's ratio of background put p99 to the baseline; empty if the row has no
+   * background puts.
+   */
   private static List<Double> putP99Ratios(List<BenchRunResult> runs) {
     return runs.stream()
         .map(run -> run.report().notes().get(BenchReport.P99_RATIO))
@@ -144,7 +153,7 @@ record BenchCaseResult(
     return runs.isEmpty() ? "-" : MinMedianMax.of(putP99Ratios(runs)).toText();
   }
 
-  /** Runs whose rate is that of a part of the work. */
+  /** Counts the runs that timed out, whose throughput covers only part of the work. */
   private static long incompleteRuns(List<BenchRunResult> runs) {
     return runs.stream()
         .filter(run -> run.report().notes().containsKey(BenchReport.REVISIONS_LEFT))
@@ -162,7 +171,7 @@ record BenchCaseResult(
     }
     if (incompleteRuns(etcd) + incompleteRuns(tidemark) > 0) {
       remarks
-          .append("  cut short ")
+          .append("  incomplete runs ")
           .append(incompleteRuns(etcd))
           .append('/')
           .append(incompleteRuns(tidemark));

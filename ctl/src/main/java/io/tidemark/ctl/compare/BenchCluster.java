@@ -14,7 +14,10 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** The members of one contender on this machine. Blocking; one thread at a time. */
+/**
+ * A local cluster of one system under test, with one process per member. Methods block. Not
+ * thread-safe.
+ */
 final class BenchCluster implements AutoCloseable {
   private static final String HOST = "127.0.0.1";
   private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(5);
@@ -33,10 +36,10 @@ final class BenchCluster implements AutoCloseable {
   private final List<BenchEndpoint> endpoints = new ArrayList<>();
   private final List<BenchMemberProcess> members = new ArrayList<>();
 
-  /** Processor time of members that were replaced. */
+  /** The CPU time used by members that have been replaced. */
   private double removedMembersCpuSeconds;
 
-  /** One that isn't started. */
+  /** Creates the cluster without starting its members. */
   BenchCluster(SystemUnderTest system, Path directory, int basePort, BenchClusterConfig config) {
     this.system = system;
     this.directory = directory;
@@ -51,7 +54,10 @@ final class BenchCluster implements AutoCloseable {
     }
   }
 
-  /** Starts the members: clients on {@code basePort} and the next ones, peers ten above. */
+  /**
+   * Starts the members. Client ports are consecutive from {@code basePort}; each peer port is the
+   * client port plus 10.
+   */
   static BenchCluster start(
       SystemUnderTest system, Path directory, int basePort, BenchClusterConfig config) {
     BenchCluster cluster = new BenchCluster(system, directory, basePort, config);
@@ -62,7 +68,7 @@ final class BenchCluster implements AutoCloseable {
       }
     } catch (IOException e) {
       cluster.close();
-      throw new BenchException("preparing " + directory + ": " + e.getMessage(), e);
+      throw new BenchException("failed to create " + directory + ": " + e.getMessage(), e);
     } catch (BenchException e) {
       cluster.close();
       throw e;
@@ -78,9 +84,9 @@ final class BenchCluster implements AutoCloseable {
   }
 
   /**
-   * The same flags for everybody.
+   * Returns the command line of a member. Both systems get the same flags.
    *
-   * @param clusterState new, or existing for who joins
+   * @param clusterState {@code new}, or {@code existing} for a member that joins
    */
   static List<String> command(
       SystemUnderTest system,
@@ -125,13 +131,13 @@ final class BenchCluster implements AutoCloseable {
     return List.copyOf(endpoints);
   }
 
-  /** Makes root, with a password, and asks everybody to sign in from now on. */
+  /** Creates the root user, enables authentication and adds the credentials to the endpoints. */
   void enableAuth() {
     ROOT.enableAuth(endpoints.get(0));
     endpoints.replaceAll(each -> each.withCredentials(ROOT));
   }
 
-  /** Waits until all members agree on a leader and answer linearizable reads. */
+  /** Waits until all members agree on a leader and serve linearizable reads. */
   void awaitReady() throws InterruptedException {
     long deadline = System.nanoTime() + READY_TIMEOUT_NANOS;
     while (true) {
@@ -152,14 +158,18 @@ final class BenchCluster implements AutoCloseable {
     }
   }
 
-  /** The number of the member that all members call leader. Failure: they don't agree. */
+  /**
+   * Returns the index of the leader.
+   *
+   * @throws BenchException if the members do not agree on a leader
+   */
   int leaderIndex() {
     int leader = -1;
     long leaderId = 0;
     for (int i = 0; i < endpoints.size(); i++) {
       BenchMemberStatus status = BenchMemberStatus.fetch(endpoints.get(i), PROBE_TIMEOUT);
       if (status.leaderId() == 0 || (leaderId != 0 && leaderId != status.leaderId())) {
-        throw new BenchException(system.name() + ": no leader that all members agree on");
+        throw new BenchException(system.name() + ": the members do not agree on a leader");
       }
       leaderId = status.leaderId();
       if (status.isLeader()) {
@@ -186,41 +196,42 @@ final class BenchCluster implements AutoCloseable {
     }
   }
 
-  /** All members together. */
+  /** Returns the total resource usage of all members. */
   ProcessUsage usage() {
     return members.stream()
         .map(BenchMemberProcess::usage)
         .reduce(new ProcessUsage(removedMembersCpuSeconds, 0), ProcessUsage::plus);
   }
 
-  /** Kills one member, as a crash would. */
+  /** Kills one member with SIGKILL to simulate a crash. */
   void kill(int member) {
     members.get(member).kill();
   }
 
-  /** Starts a member that was killed, on the data it has. */
+  /** Restarts a killed member with its existing data directory. */
   void restart(int member) {
     members.set(member, members.get(member).restart());
   }
 
-  /** Gives up the history and waits until the leader has deleted it. */
+  /** Compacts to the current revision and waits for the physical compaction on the leader. */
   void compact() {
     BenchAdminClient.compact(endpoints.get(leaderIndex()));
   }
 
-  /** Has the next member lead, and waits until all agree on it. */
+  /** Transfers leadership to the next member and waits until all members agree on the leader. */
   void moveLeader() throws InterruptedException {
     int leader = leaderIndex();
     BenchAdminClient.moveLeader(endpoints.get(leader), memberId(nextMember(leader)));
     awaitReady();
   }
 
-  /** Replaces a follower by a new member without data and waits until that has caught up. */
+  /** Replaces a follower with a new, empty member and waits until the new member has caught up. */
   void replaceFollower() throws InterruptedException {
     int leader = leaderIndex();
     int replaced = nextMember(leader);
     removedMembersCpuSeconds +=
-        members.get(replaced).usage().cpuSeconds(); // it ends once it is removed
+        // Read before the removal, because a removed member exits.
+        members.get(replaced).usage().cpuSeconds();
     BenchAdminClient.removeMember(endpoints.get(leader), memberId(replaced));
     members.get(replaced).close();
     deleteRecursively(directory.resolve("m" + replaced));
@@ -237,18 +248,18 @@ final class BenchCluster implements AutoCloseable {
     return BenchMemberStatus.fetch(endpoints.get(member), PROBE_TIMEOUT).memberId();
   }
 
-  /** Deletes a directory with everything in it. */
+  /** Deletes a directory recursively. */
   static void deleteRecursively(Path directory) {
     try (Stream<Path> paths = Files.walk(directory)) {
       for (Path path : paths.sorted(Comparator.reverseOrder()).toList()) {
         Files.delete(path);
       }
     } catch (IOException e) {
-      throw new BenchException("deleting " + directory + ": " + e.getMessage(), e);
+      throw new BenchException("failed to delete " + directory + ": " + e.getMessage(), e);
     }
   }
 
-  /** At once and without asking; for the shutdown hook. */
+  /** Kills all members with SIGKILL. Called by the shutdown hook. */
   void kill() {
     members.forEach(BenchMemberProcess::kill);
   }

@@ -3,11 +3,12 @@ package io.tidemark.ctl.compare;
 import java.util.List;
 
 /**
- * What the clusters of both contenders have in common.
+ * The configuration shared by the etcd and Tidemark clusters.
  *
- * @param members of each cluster, at least 1
- * @param flags for every member
- * @param secured under TLS with certificates that the members make themselves
+ * @param members the number of members per cluster, at least 1
+ * @param flags extra command-line flags for every member
+ * @param secured whether clients connect over TLS with self-signed certificates ({@code
+ *     --auto-tls})
  */
 record BenchClusterConfig(int members, List<String> flags, boolean secured) {
   BenchClusterConfig {

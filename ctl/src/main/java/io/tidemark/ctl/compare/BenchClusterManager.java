@@ -4,7 +4,10 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
-/** The clusters of this process, which end with it, however it ends. */
+/**
+ * Owns the clusters that this process starts. Stops them on close, or kills them from a shutdown
+ * hook.
+ */
 final class BenchClusterManager implements AutoCloseable {
   private final List<BenchCluster> running = new CopyOnWriteArrayList<>();
   private final Thread shutdownHook =

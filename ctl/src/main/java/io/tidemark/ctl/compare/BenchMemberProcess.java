@@ -6,7 +6,10 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/** One member, a child of this process. Blocking; main thread and shutdown hook only. */
+/**
+ * A member running as a child process. Methods block. Used only by the main thread and the shutdown
+ * hook.
+ */
 final class BenchMemberProcess implements AutoCloseable {
   private static final long STOP_TIMEOUT_SECONDS = 15;
 
@@ -22,7 +25,7 @@ final class BenchMemberProcess implements AutoCloseable {
     this.process = process;
   }
 
-  /** Starts {@code command} with both outputs behind what {@code log} has. */
+  /** Starts {@code command}, appending its standard output and standard error to {@code log}. */
   static BenchMemberProcess start(String name, List<String> command, Path log) {
     try {
       ProcessBuilder builder = new ProcessBuilder(command);
@@ -32,11 +35,11 @@ final class BenchMemberProcess implements AutoCloseable {
       builder.redirectInput(ProcessBuilder.Redirect.from(Path.of("/dev/null").toFile()));
       return new BenchMemberProcess(name, command, log, builder.start());
     } catch (IOException e) {
-      throw new BenchException("starting " + name + ": " + e.getMessage(), e);
+      throw new BenchException("failed to start " + name + ": " + e.getMessage(), e);
     }
   }
 
-  /** Waits for its end and starts another with the same command. */
+  /** Waits for the process to exit and starts a new one with the same command. */
   BenchMemberProcess restart() {
     close();
     return start(name, command, log);
@@ -46,20 +49,27 @@ final class BenchMemberProcess implements AutoCloseable {
     return process.pid();
   }
 
-  /** Nothing once it has ended: who ended it, or waits for it, has the failure to tell. */
+  /**
+   * Returns the resource usage, or zero if the process has exited. Callers detect an unexpected
+   * exit by other means.
+   */
   ProcessUsage usage() {
     return ProcessUsage.of(process.pid());
   }
 
-  /** Waits {@code millis} for something that must not happen. Failure: it has ended. */
+  /**
+   * Waits for {@code millis} while checking that the process keeps running.
+   *
+   * @throws BenchException if the process has exited
+   */
   void requireAlive(long millis) throws InterruptedException {
     if (process.waitFor(millis, TimeUnit.MILLISECONDS)) {
       throw new BenchException(
-          name + " ended with status " + process.exitValue() + "; its log is " + log);
+          name + " exited with status " + process.exitValue() + "; see " + log);
     }
   }
 
-  /** Asks it to end. */
+  /** Sends SIGTERM without waiting for the process to exit. */
   void terminate() {
     process.destroy();
   }

@@ -6,14 +6,14 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * One measured run of one contender.
+ * One measured run against one system.
  *
- * @param serverCpuSeconds processor time of all members in the window
- * @param serverRssBytes resident memory of all members when the window closed
- * @param idleClusterCpuSeconds processor time of the waiting contender's members in the window
- * @param otherProcessCpuSeconds processor time of everybody else on the machine in the window: what
- *     makes a run doubtful
- * @param leaderChanged somebody else led after the run
+ * @param serverCpuSeconds the CPU time of all members in the measurement window
+ * @param serverRssBytes the resident memory of all members at the end of the window
+ * @param idleClusterCpuSeconds the CPU time of the other, idle cluster in the window
+ * @param otherProcessCpuSeconds the CPU time of all other processes in the window; a high value
+ *     makes the run unreliable
+ * @param leaderChanged whether the leader after the run differed from the leader before it
  */
 record BenchRunResult(
     BenchReport report,
@@ -27,17 +27,20 @@ record BenchRunResult(
     return report.operations() == 0 ? 0 : serverCpuSeconds * 1e6 / report.operations();
   }
 
-  /** How many cores everybody else kept busy. */
+  /** Returns the average number of cores that other processes used. */
   double otherProcessCores() {
     return otherProcessCpuSeconds / report.seconds();
   }
 
-  /** How many cores the other cluster kept busy while it waited for its turn. */
+  /** Returns the average number of cores that the idle cluster used. */
   double idleClusterCores() {
     return idleClusterCpuSeconds / report.seconds();
   }
 
-  /** How many cores the client kept busy: near one for each of its loops, it is the limit. */
+  /**
+   * Returns the average number of cores that the client used. A value near one per event loop means
+   * that the client is the bottleneck.
+   */
   double clientCores() {
     return report.clientCpuSeconds() / report.seconds();
   }

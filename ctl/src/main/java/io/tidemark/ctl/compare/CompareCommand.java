@@ -30,15 +30,15 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code compare}: Tidemark beside etcd on this machine. */
+/** The {@code compare} command, which benchmarks Tidemark against etcd on the local machine. */
 @Command(
     name = "compare",
     mixinStandardHelpOptions = true,
-    description = "Measures members of etcd and as many of Tidemark in interleaved pairs")
+    description = "Benchmark an etcd cluster and a Tidemark cluster in interleaved pairs of runs.")
 final class CompareCommand implements Callable<Integer> {
   private static final int TIDEMARK_PORT_OFFSET = 50;
 
-  /** Peers listen ten ports above the clients. */
+  /** Peer ports are 10 above the client ports, which limits the cluster size. */
   private static final int MAX_MEMBERS = 9;
 
   private static final int DEFAULT_FAILOVERS = 3;
@@ -46,14 +46,17 @@ final class CompareCommand implements Callable<Integer> {
 
   @Spec private CommandSpec spec = CommandSpec.create();
 
-  @Option(names = "--pairs", defaultValue = "3", description = "default: ${DEFAULT-VALUE}")
+  @Option(
+      names = "--pairs",
+      defaultValue = "3",
+      description = "Number of etcd/Tidemark run pairs per row (default: ${DEFAULT-VALUE}).")
   private int pairs;
 
   @Option(
       names = "--duration",
       defaultValue = "3s",
       converter = DurationConverter.class,
-      description = "measured time of each run (default: ${DEFAULT-VALUE})")
+      description = "Measurement time of each run (default: ${DEFAULT-VALUE}).")
   private Duration duration = Duration.ZERO;
 
   @Option(
@@ -61,7 +64,8 @@ final class CompareCommand implements Callable<Integer> {
       defaultValue = "500ms",
       converter = DurationConverter.class,
       description =
-          "time before that, discarded; tidemarkctl bench only (default: ${DEFAULT-VALUE})")
+          "Warm-up time before each run; tidemarkctl bench rows only (default:"
+              + " ${DEFAULT-VALUE}).")
   private Duration warmup = Duration.ZERO;
 
   @Option(
@@ -69,8 +73,8 @@ final class CompareCommand implements Callable<Integer> {
       defaultValue = "36s",
       converter = DurationConverter.class,
       description =
-          "Tidemark runs each row this long before anything is measured"
-              + " (default: ${DEFAULT-VALUE})")
+          "JIT warm-up time per row for Tidemark, before the measured pairs (default:"
+              + " ${DEFAULT-VALUE}).")
   private Duration jitWarmup = Duration.ZERO;
 
   @Option(
@@ -78,103 +82,115 @@ final class CompareCommand implements Callable<Integer> {
       split = ",",
       defaultValue = "leader",
       description =
-          "who takes the calls: leader, follower, spread, or a comma list"
-              + " (default: ${DEFAULT-VALUE})")
+          "Members that receive the requests: leader, follower, spread, or a comma-separated"
+              + " list (default: ${DEFAULT-VALUE}).")
   private List<Routing> through = List.of();
 
   @Option(
       names = "--rows",
       split = ",",
       description =
-          "rows to measure (default: those of the README); put-1@follower overrides --through")
+          "Rows to measure (default: the rows in the README). A suffix, as in"
+              + " put-1@follower, overrides --through.")
   private List<String> caseNames = List.of();
 
   @Option(
       names = "--list",
-      description = "print the names of all rows, or of those in --rows, and exit")
+      description = "Print the names of all rows, or of those in --rows, and exit.")
   private boolean list;
 
   @Option(
       names = "--members",
       defaultValue = "3",
-      description = "of each cluster, at most 9 (default: ${DEFAULT-VALUE})")
+      description = "Members per cluster, at most 9 (default: ${DEFAULT-VALUE}).")
   private int members;
 
   @Option(
       names = "--leader-kills",
       description =
-          "at the end, measure this many failovers (default: 3; 0 with --rows or fewer than 3 members)")
+          "Number of leader failovers to measure at the end (default: 3; 0 with --rows or"
+              + " fewer than 3 members).")
   private @Nullable Integer leaderKills;
 
-  @Option(names = "--etcd-only", description = "leave Tidemark out")
+  @Option(names = "--etcd-only", description = "Measure only etcd.")
   private boolean etcdOnly;
 
-  @Option(names = "--tidemark-only", description = "leave etcd out")
+  @Option(names = "--tidemark-only", description = "Measure only Tidemark.")
   private boolean tidemarkOnly;
 
   @Option(
       names = "--secured",
-      description = "clients talk TLS, with certificates of the members' own, and sign in as root")
+      description = "Connect over TLS with self-signed certificates and authenticate as root.")
   private boolean secured;
 
-  @Option(names = "--value-bytes", defaultValue = "256", description = "default: ${DEFAULT-VALUE}")
+  @Option(
+      names = "--value-bytes",
+      defaultValue = "256",
+      description = "Value size in bytes (default: ${DEFAULT-VALUE}).")
   private int valueBytes;
 
   @Option(
       names = "--key-space",
       defaultValue = "10000",
-      description = "number of keys (default: ${DEFAULT-VALUE})")
+      description = "Number of distinct keys (default: ${DEFAULT-VALUE}).")
   private int keySpace;
 
   @Option(
       names = "--rate",
       defaultValue = "500",
-      description = "puts a second for event latency (default: ${DEFAULT-VALUE})")
+      description =
+          "Puts per second for the watch-latency rows and for background puts (default:"
+              + " ${DEFAULT-VALUE}).")
   private int rate;
 
   @Option(
       names = "--base-port",
       defaultValue = "26000",
-      description = "etcd listens from here on, Tidemark 50 above (default: ${DEFAULT-VALUE})")
+      description =
+          "First port for etcd; Tidemark's ports start 50 higher (default: ${DEFAULT-VALUE}).")
   private int basePort;
 
   @Option(
       names = "--benchmark",
       defaultValue = ".tools/etcd-3.7/benchmark",
-      description = "etcd's benchmark tool (default: ${DEFAULT-VALUE})")
+      description = "Path to etcd's benchmark tool (default: ${DEFAULT-VALUE}).")
   private String benchmark = "";
 
   @Option(
       names = "--etcd",
       defaultValue = ".tools/etcd-3.7/etcd",
-      description = "program (default: ${DEFAULT-VALUE})")
+      description = "Path to the etcd executable (default: ${DEFAULT-VALUE}).")
   private String etcd = "";
 
   @Option(
       names = "--tidemark",
       defaultValue = "scripts/tidemark",
-      description = "program (default: ${DEFAULT-VALUE})")
+      description = "Path to the Tidemark executable (default: ${DEFAULT-VALUE}).")
   private String tidemark = "";
 
   @Option(
       names = "--dir",
-      description = "parent of the data, on a real disk (default: a temporary directory)")
+      description =
+          "Parent of the data directories; must not be on tmpfs (default: a temporary"
+              + " directory).")
   private @Nullable Path parent;
 
-  @Option(names = "--keep", description = "keep data and logs")
+  @Option(names = "--keep", description = "Keep the data directories and logs.")
   private boolean keep;
 
-  @Option(names = "--out", description = "file for the results as JSON")
+  @Option(names = "--out", description = "Write the results to this file as JSON.")
   private @Nullable Path out;
 
   @Option(
       names = "--page",
-      description = "file for the results as Markdown, with more details than are printed")
+      description = "Write the results to this file as Markdown, with additional details.")
   private @Nullable Path page;
 
   @Parameters(
       paramLabel = "MEMBER FLAGS",
-      description = "after --: more flags for the members of both, such as --election-timeout=3000")
+      description =
+          "After --: extra flags for the members of both clusters, such as"
+              + " --election-timeout=3000.")
   private List<String> memberFlags = List.of();
 
   @Override
@@ -241,10 +257,13 @@ final class CompareCommand implements Callable<Integer> {
       throw new ParameterException(spec.commandLine(), "--pairs and --jit-warmup must be above 0");
     }
     if (etcdOnly && tidemarkOnly) {
-      throw new ParameterException(spec.commandLine(), "nothing is left to measure");
+      throw new ParameterException(
+          spec.commandLine(), "--etcd-only and --tidemark-only are mutually exclusive");
     }
     if (members < 1 || members > MAX_MEMBERS || (failoverCount() > 0 && members < 3)) {
-      throw new ParameterException(spec.commandLine(), "not with " + members + " members");
+      throw new ParameterException(
+          spec.commandLine(),
+          "--members must be 1 to 9, and at least 3 with --leader-kills; got " + members);
     }
     return cases;
   }
@@ -259,7 +278,11 @@ final class CompareCommand implements Callable<Integer> {
   private static void requireDisk(Path directory) throws IOException {
     String type = Files.getFileStore(directory).type();
     if (type.equals("tmpfs") || type.equals("ramfs")) {
-      throw new BenchException(directory + " is in memory (" + type + "); give a disk with --dir");
+      throw new BenchException(
+          directory
+              + " is on an in-memory file system ("
+              + type
+              + "); use --dir to choose a directory on disk");
     }
   }
 
@@ -302,12 +325,12 @@ final class CompareCommand implements Callable<Integer> {
       runner.warmUp(cases, jitWarmup);
       for (BenchCase benchCase : cases) {
         results.add(runner.run(benchCase, pairs));
-        // After every row, so that a run that is cut short leaves something.
+        // Saves after every row, so that an aborted comparison leaves partial results.
         save(new ComparisonReport(conditions, results, List.of()));
       }
       results.add(cold);
       save(new ComparisonReport(conditions, results, List.of()));
-      // Last, because a restarted member is cold again.
+      // Failovers run last, because a restarted member loses its JIT warm-up.
       List<FailoverTimes> failovers =
           failoverCount() == 0 ? List.of() : runner.measureFailovers(failoverCount());
       ComparisonReport report = new ComparisonReport(conditions, results, failovers);

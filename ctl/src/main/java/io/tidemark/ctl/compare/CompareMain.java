@@ -3,7 +3,7 @@ package io.tidemark.ctl.compare;
 import io.tidemark.ctl.bench.client.BenchException;
 import picocli.CommandLine;
 
-/** {@code scripts/compare}. */
+/** The entry point of {@code scripts/compare}. */
 public final class CompareMain {
   private CompareMain() {}
 
@@ -13,15 +13,15 @@ public final class CompareMain {
 
   static CommandLine commandLine() {
     return new CommandLine(new CompareCommand())
-        // The script gives defaults before what the user typed.
+        // The script passes defaults before the user's arguments, which must override them.
         .setOverwrittenOptionsAllowed(true)
         .setCaseInsensitiveEnumValuesAllowed(true)
         .setExecutionExceptionHandler(
-            (failure, line, parsed) -> {
+            (failure, commandLine, parsed) -> {
               if (!(failure instanceof BenchException)) {
                 throw failure;
               }
-              line.getErr().println("compare: " + failure.getMessage());
+              commandLine.getErr().println("compare: " + failure.getMessage());
               return 1;
             });
   }

@@ -17,11 +17,11 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs lines against clusters that are already up. The contender that waits is idle. Blocking; main
- * thread only.
+ * Runs benchmark cases against running clusters, one cluster at a time while the other is idle.
+ * Methods block. Confined to the main thread.
  */
 final class ComparisonRunner {
-  /** etcd gets a shorter warm-up, since it has no code to compile. */
+  /** etcd gets a shorter warm-up, because it needs no JIT compilation. */
   static final Duration ETCD_WARMUP = Duration.ofSeconds(2);
 
   private final @Nullable BenchCluster etcd;
@@ -46,7 +46,7 @@ final class ComparisonRunner {
     this.progress = progress;
   }
 
-  /** Waits for the clusters and asks their clients to sign in from now on. */
+  /** Waits for the clusters to be ready and enables authentication. */
   void enableAuth() throws InterruptedException {
     for (BenchCluster cluster : clusters()) {
       cluster.awaitReady();
@@ -54,7 +54,7 @@ final class ComparisonRunner {
     }
   }
 
-  /** Waits for the clusters and fills the key space. */
+  /** Waits for the clusters to be ready and fills the key space. */
   void fill() throws InterruptedException {
     for (BenchCluster cluster : clusters()) {
       cluster.awaitReady();
@@ -66,8 +66,8 @@ final class ComparisonRunner {
   }
 
   /**
-   * Runs every line for a while and forgets the results. From the last to the first: the last ones
-   * change the leader and replace a member, and those have to get warm, too.
+   * Runs every case and discards the results. Cases run in reverse order, because the last ones
+   * move the leader and replace a member, and the new leader and member also need a warm-up.
    */
   void warmUp(List<BenchCase> cases, Duration perCase) throws InterruptedException {
     for (int i = cases.size() - 1; i >= 0; i--) {
@@ -87,8 +87,8 @@ final class ComparisonRunner {
           benchCase, cluster, BenchPhases.of(Duration.ZERO, duration), MeasurementListener.noop());
       return;
     }
-    // Several runs, each sized by the rate of the one before. No run is longer than a measured
-    // one, so a wrong estimate costs little.
+    // Splits the warm-up into several runs, each sized from the throughput of the previous one. No
+    // run is planned longer than a measured run, so a wrong estimate costs little.
     long end = System.nanoTime() + duration.toNanos();
     for (long remainingNanos = duration.toNanos();
         remainingNanos > 0;
@@ -105,16 +105,16 @@ final class ComparisonRunner {
     }
   }
 
-  /** One run of puts against each cluster, before Tidemark has had any warm-up. */
+  /** Measures one run of puts against each cluster, before Tidemark has had any warm-up. */
   BenchCaseResult runCold() throws InterruptedException {
     if (etcd != null) {
-      // Our client is a JVM too, and its compilation must not be charged to the first cluster.
+      // Warms up the client JVM, so that its JIT compilation is not charged to the first cluster.
       warmUp(BenchCase.cold(), etcd, benchPhases.measured());
     }
     return run(BenchCase.cold(), 1, BenchPhases.of(Duration.ZERO, benchPhases.measured()));
   }
 
-  /** Kills each cluster's leader so many times, in turn. */
+  /** Kills each cluster's leader {@code times} times, alternating between the clusters. */
   List<FailoverTimes> measureFailovers(int times) throws InterruptedException {
     return FailoverTimes.measure(clusters(), times, keys);
   }
@@ -132,7 +132,8 @@ final class ComparisonRunner {
         BenchRunResult result = measure(benchCase, cluster, runPhases);
         (cluster == etcd ? etcdRuns : tidemarkRuns).add(result);
         logProgress(
-            "%s %s %d/%d: %.0f op/s, p50 %.2f ms, p99 %.2f ms, %d errors, others use %.1f cores%s",
+            "%s %s %d/%d: %.0f op/s, p50 %.2f ms, p99 %.2f ms, %d errors, other processes"
+                + " %.1f cores%s",
             benchCase.title(),
             cluster.system().name(),
             pair + 1,
@@ -199,7 +200,7 @@ final class ComparisonRunner {
     progress.flush();
   }
 
-  /** Reads the members' use of the machine at both ends of the window. */
+  /** Samples CPU and memory usage at the start and end of the measurement window. */
   private static final class UsageRecorder implements MeasurementListener {
     private final BenchCluster measured;
     private final @Nullable BenchCluster idle;

@@ -21,19 +21,23 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * Runs a load with etcd's {@code tools/benchmark}. Blocking; main thread only.
+ * Runs a workload with etcd's {@code tools/benchmark}. Methods block. Confined to the main thread.
  *
- * <p>The tool takes a number of requests, not a duration. Each run is therefore sized by the rate
- * of the previous run of the same load against the same members.
+ * <p>The tool takes a request count, not a duration. Each run is therefore sized from the
+ * throughput of the previous run of the same workload against the same members.
  */
 final class EtcdBenchmarkRunner {
   private static final int MAX_CONNECTIONS = 8;
   private static final int KEY_BYTES = 24;
 
-  /** The first run's size per client: small enough for a server that has just started. */
+  /**
+   * The request count per client in the first run, small enough for a server that has just started.
+   */
   private static final int INITIAL_REQUESTS_PER_CLIENT = 10;
 
-  /** Added to the expected duration of a run. The tool itself retries without a deadline. */
+  /**
+   * The timeout on top of a run's expected duration. The tool itself retries without a deadline.
+   */
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
   private static final String WATCH_EVENTS = "Watch events received summary:";
@@ -43,17 +47,18 @@ final class EtcdBenchmarkRunner {
   private final Path directory;
   private final Map<List<String>, Double> requestsPerSecond = new HashMap<>();
 
-  /** The tool's output of the latest run is kept in {@code directory}. */
+  /** Creates a runner that keeps the output of the latest run in {@code directory}. */
   EtcdBenchmarkRunner(String program, Path directory) {
     this.program = program;
     this.directory = directory;
   }
 
   /**
-   * Runs the load for about {@code duration}; the first run of a load is short instead.
+   * Runs the workload for about {@code duration}. The first run of a workload is a short
+   * calibration run instead.
    *
-   * @param listener opened before the tool starts and closed after it has exited
-   * @throws BenchException if the tool fails, hangs or completes no request
+   * @param listener notified before the tool starts and after it exits
+   * @throws BenchException if the tool fails, times out or completes no request
    */
   BenchReport run(
       BenchWorkload workload,
@@ -82,7 +87,7 @@ final class EtcdBenchmarkRunner {
     return report;
   }
 
-  /** The tool's arguments, except for the number of requests. */
+  /** Returns the tool's arguments, except for the request count. */
   static List<String> arguments(
       BenchWorkload workload, List<BenchEndpoint> endpoints, BenchKeySpace keys) {
     List<String> arguments = new ArrayList<>(subcommand(workload, keys));
@@ -114,7 +119,8 @@ final class EtcdBenchmarkRunner {
     if (workload instanceof BenchWorkload.Watch watch) {
       return List.of("watch", "--streams=" + watch.streams(), "--watch-per-stream=1");
     }
-    throw new IllegalArgumentException("etcd's benchmark has no load like " + workload);
+    throw new IllegalArgumentException(
+        "etcd's benchmark does not support the workload " + workload);
   }
 
   private static int clients(BenchWorkload workload) {
@@ -152,11 +158,14 @@ final class EtcdBenchmarkRunner {
       }
       return Files.readString(out);
     } catch (IOException e) {
-      throw new BenchException("running " + program + ": " + e.getMessage(), e);
+      throw new BenchException("failed to run " + program + ": " + e.getMessage(), e);
     }
   }
 
-  /** Reads the tool's summary. Watch events get no latency, since the tool does not measure it. */
+  /**
+   * Parses the tool's summary. Watch runs report zero latency, because the tool does not measure
+   * event latency.
+   */
   static BenchReport parse(String workload, String output, double clientCpuSeconds) {
     int events = output.indexOf(WATCH_EVENTS);
     String summary = output.substring(Math.max(0, events));
@@ -191,7 +200,10 @@ final class EtcdBenchmarkRunner {
         List.of());
   }
 
-  /** The number after a label; 0 if the label is absent, as high percentiles are in a small run. */
+  /**
+   * Returns the number after a label, or 0 if the label is absent. Small runs omit the high
+   * percentiles.
+   */
   private static double numberAfter(String summary, String label) {
     Matcher number = Pattern.compile("  " + Pattern.quote(label) + "([-+.e\\d]+)").matcher(summary);
     return number.find() ? Double.parseDouble(number.group(1)) : 0;

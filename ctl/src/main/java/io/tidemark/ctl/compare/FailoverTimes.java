@@ -12,14 +12,17 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * How long a cluster took no writes after its leader was killed.
+ * The times for which a cluster accepted no writes after its leader was killed.
  *
- * @param seconds one figure for each death, in order
+ * @param seconds one value per failover, in order
  */
 record FailoverTimes(SystemUnderTest system, List<Double> seconds) {
   private static final Duration FAILOVER_TIMEOUT = Duration.ofMinutes(1);
 
-  /** Kills the leaders of all clusters in turn, {@code times} each, and starts them again. */
+  /**
+   * Kills and restarts the leader of each cluster {@code times} times, alternating between the
+   * clusters.
+   */
   static List<FailoverTimes> measure(List<BenchCluster> clusters, int times, BenchKeySpace keys)
       throws InterruptedException {
     List<FailoverTimes> failovers =

@@ -1,10 +1,10 @@
 package io.tidemark.ctl.compare;
 
-/** The program that generates a row's load. */
+/** The load generator that runs a row of the comparison. */
 enum LoadGeneratorKind {
-  /** etcd's {@code tools/benchmark}, on the Go client that most applications use. */
+  /** etcd's {@code tools/benchmark}, which is built on the Go client that most applications use. */
   BENCHMARK("etcd `benchmark`"),
-  /** The loads of {@code tidemarkctl bench}, which leave more of the CPU to the servers. */
+  /** {@code tidemarkctl bench}, which uses less client CPU time and leaves more to the servers. */
   TIDEMARKCTL("`tidemarkctl bench`");
 
   private final String markdown;

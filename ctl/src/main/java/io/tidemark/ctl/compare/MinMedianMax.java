@@ -7,9 +7,11 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
-/** Median, least and greatest of a few figures. All 0 when there is none. */
+/** The median, minimum and maximum of a sample. All are 0 for an empty sample. */
 record MinMedianMax(double median, double min, double max) {
-  /** The median of an even number of figures is the mean of the two in the middle. */
+  /**
+   * Computes the statistics. For an even count, the median is the mean of the two middle values.
+   */
   static MinMedianMax of(List<Double> values) {
     if (values.isEmpty()) {
       return new MinMedianMax(0, 0, 0);
@@ -22,8 +24,8 @@ record MinMedianMax(double median, double min, double max) {
   }
 
   /**
-   * The spread of {@code numerators.get(i) / denominators.get(i)}; a pair with nothing to divide by
-   * is left out, and so is a figure without a partner.
+   * Computes the statistics of {@code numerators.get(i) / denominators.get(i)}. Skips unpaired
+   * values and pairs whose denominator is not positive.
    */
   static MinMedianMax ofRatios(List<Double> numerators, List<Double> denominators) {
     List<Double> ratios = new ArrayList<>();
@@ -43,7 +45,7 @@ record MinMedianMax(double median, double min, double max) {
     return json;
   }
 
-  /** For the table: median and, in brackets, both ends. */
+  /** Formats the statistics as {@code median (min-max)}. */
   String toText() {
     return String.format(Locale.ROOT, "%.2f (%.2f-%.2f)", median, min, max);
   }

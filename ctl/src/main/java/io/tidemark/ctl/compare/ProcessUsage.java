@@ -6,16 +6,19 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * What a process has used, from {@code /proc}.
+ * The resource usage of a process, read from {@code /proc}.
  *
- * @param cpuSeconds user and system time of all its threads since its start
- * @param rssBytes resident now
+ * @param cpuSeconds the user and system CPU time of all threads since the process started
+ * @param rssBytes the current resident set size
  */
 record ProcessUsage(double cpuSeconds, long rssBytes) {
-  /** The kernel tells user space times in hundredths, whatever its own tick. */
+  /** USER_HZ: the kernel reports CPU times in units of 10 ms, regardless of its own tick rate. */
   private static final double TICKS_PER_SECOND = 100;
 
-  /** Fields after the command: state is the third field of the line, user time the fourteenth. */
+  /**
+   * The index of utime (field 14 in proc(5)) in the fields after the command, which start at field
+   * 3.
+   */
   private static final int USER_TIME = 14 - 3;
 
   private static final int SYSTEM_TIME = 15 - 3;
@@ -26,7 +29,7 @@ record ProcessUsage(double cpuSeconds, long rssBytes) {
   private static final int IDLE = 4;
   private static final int IOWAIT = 5;
 
-  /** Nothing for a process that has ended, also while its files are read. */
+  /** Returns the usage of a process, or zero if it exits before or during the read. */
   static ProcessUsage of(long pid) {
     Path proc = Path.of("/proc", Long.toString(pid));
     try {
@@ -40,7 +43,7 @@ record ProcessUsage(double cpuSeconds, long rssBytes) {
     }
   }
 
-  /** CPU time of all children of this process that have exited, in seconds. */
+  /** Returns the CPU time of all exited children of this process, in seconds. */
   static double childrenCpuSeconds() {
     try {
       return parseCpuSeconds(
@@ -50,7 +53,7 @@ record ProcessUsage(double cpuSeconds, long rssBytes) {
     }
   }
 
-  /** Processor time that anybody on this machine has used since it started, in seconds. */
+  /** Returns the CPU time used on the whole machine since boot, in seconds. */
   static double machineCpuSeconds() {
     try {
       return parseMachineCpuSeconds(Files.readString(Path.of("/proc/stat")));
@@ -59,7 +62,10 @@ record ProcessUsage(double cpuSeconds, long rssBytes) {
     }
   }
 
-  /** Of the first line all but the idle and waiting time and what guests used, counted before. */
+  /**
+   * Sums the first line of {@code /proc/stat}, except for idle and iowait time, and guest time,
+   * which user time already includes.
+   */
   static double parseMachineCpuSeconds(String stat) {
     String[] fields = stat.substring(0, stat.indexOf('\n')).trim().split(" +", -1);
     long ticks = 0;
@@ -70,7 +76,8 @@ record ProcessUsage(double cpuSeconds, long rssBytes) {
   }
 
   private static double parseCpuSeconds(String stat, int user, int system) {
-    // The command in brackets may hold blanks and brackets; the last one ends it.
+    // The command name is in parentheses and may itself contain spaces and parentheses, so it ends
+    // at the last closing parenthesis.
     String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1);
     return (Long.parseLong(fields[user]) + Long.parseLong(fields[system])) / TICKS_PER_SECOND;
   }

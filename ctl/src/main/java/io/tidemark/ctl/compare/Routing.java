@@ -3,7 +3,7 @@ package io.tidemark.ctl.compare;
 import io.tidemark.ctl.bench.client.BenchEndpoint;
 import java.util.List;
 
-/** Which members take the calls. */
+/** Selects the members that receive the benchmark's requests. */
 enum Routing {
   LEADER,
   FOLLOWER,
@@ -17,7 +17,10 @@ enum Routing {
     };
   }
 
-  /** The endpoints to call when {@code leader} leads; the follower is the next member. */
+  /**
+   * Returns the endpoints to use when the leader has the index {@code leader}. The follower is the
+   * member after the leader.
+   */
   List<BenchEndpoint> selectEndpoints(List<BenchEndpoint> members, int leader) {
     return switch (this) {
       case LEADER -> List.of(members.get(leader));

@@ -5,10 +5,10 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 
 /**
- * A program that can be a member and takes etcd's flags.
+ * A server to benchmark, etcd or Tidemark. Both accept etcd's flags.
  *
- * @param name in results and directories
- * @param program path or name of the executable
+ * @param name the name used in results and directory names
+ * @param program the path or name of the executable
  */
 record SystemUnderTest(String name, String program) {
   static final String ETCD = "etcd";
@@ -18,7 +18,7 @@ record SystemUnderTest(String name, String program) {
     return name.equals(ETCD) ? "etcd" : "Tidemark";
   }
 
-  /** The product and its release, such as {@code etcd 3.7.4}, from {@code --version}. */
+  /** Returns the product name and version from {@code --version}, such as {@code etcd 3.7.4}. */
   String version() {
     String label = productName() + " Version: ";
     try {
@@ -29,9 +29,11 @@ record SystemUnderTest(String name, String program) {
           .filter(line -> line.startsWith(label))
           .map(line -> productName() + " " + line.substring(label.length()))
           .findFirst()
-          .orElseThrow(() -> new BenchException(program + " --version printed: " + output));
+          .orElseThrow(
+              () ->
+                  new BenchException(program + " --version printed unexpected output: " + output));
     } catch (IOException e) {
-      throw new BenchException("running " + program + ": " + e.getMessage(), e);
+      throw new BenchException("failed to run " + program + ": " + e.getMessage(), e);
     }
   }
 }

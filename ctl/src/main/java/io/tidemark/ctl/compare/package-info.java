@@ -2,9 +2,9 @@
  * Benchmarks Tidemark against etcd on one machine: starts a cluster of each, runs the same
  * workloads in interleaved pairs, and reports the ratios.
  *
- * <p>Lives here: local processes, the order of the runs, the arithmetic of pairs. Must not live
- * here: the loads themselves ({@code io.tidemark.ctl.bench}). Everything runs on the main thread;
- * only processes started here are ever signalled.
+ * <p>This package manages the local processes, the order of the runs and the statistics. The
+ * workloads themselves are in {@code io.tidemark.ctl.bench}. Everything runs on the main thread,
+ * and only processes that this package started are ever signaled.
  */
 @NullMarked
 package io.tidemark.ctl.compare;

@@ -3,11 +3,11 @@ package io.tidemark.ctl.output;
 import java.time.Duration;
 
 /**
- * Whether one endpoint answers.
+ * The result of a health check of one endpoint.
  *
- * @param endpoint as the user wrote it
- * @param took time until the answer
- * @param error what went wrong; empty when healthy
+ * @param endpoint the endpoint as the user wrote it
+ * @param took the duration of the check
+ * @param error the reason for the failure; empty if the endpoint is healthy
  */
 public record EndpointHealth(String endpoint, Duration took, String error) {
   public boolean isHealthy() {

@@ -4,23 +4,23 @@ import io.tidemark.api.etcdserverpb.StatusResponse;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one endpoint said of itself.
+ * The status of one endpoint.
  *
- * @param endpoint as the user wrote it
- * @param status its answer to Status
- * @param lag how far it is behind; null when the member does not tell
+ * @param endpoint the endpoint as the user wrote it
+ * @param status the response to the Status RPC
+ * @param lag the replication lag, or null if the member does not report it
  */
 public record EndpointStatus(String endpoint, StatusResponse status, @Nullable Lag lag) {
 
   /**
-   * How far a member's own copy is, beside what the leader had committed when last heard. The
-   * distance is worth only as much as that news is fresh.
+   * A member's replication lag relative to the last commit index that it received from the leader.
+   * The lag may be out of date by {@code ageMillis}.
    *
-   * @param appliedRevision revision of its store
-   * @param dispatchedRevision revision up to which its watchers were served
-   * @param leaderCommit the leader's commit index as last heard
-   * @param entries log entries from what it has applied to that index
-   * @param ageMillis time since the leader was last heard
+   * @param appliedRevision the current revision of the member's store
+   * @param dispatchedRevision the revision up to which events were dispatched to watchers
+   * @param leaderCommit the last commit index received from the leader
+   * @param entries the number of log entries between the applied index and {@code leaderCommit}
+   * @param ageMillis the time since the last contact with the leader
    */
   public record Lag(
       long appliedRevision,
@@ -33,7 +33,7 @@ public record EndpointStatus(String endpoint, StatusResponse status, @Nullable L
     return status.getLeader() != 0 && status.getLeader() == status.getHeader().getMemberId();
   }
 
-  /** Share of the database that a defragmentation would give back, in percent. */
+  /** Returns the percentage of the database size that defragmentation would reclaim. */
   long unusedPercent() {
     return status.getDbSize() == 0 ? 0 : 100 - status.getDbSizeInUse() * 100 / status.getDbSize();
   }

@@ -25,7 +25,7 @@ import java.io.PrintStream;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** Every field on a line of its own: {@code "Name" : value}. */
+/** The {@code fields} output format: one {@code "Name" : value} line per field. */
 public final class FieldsPrinter implements Printer {
   private final PrintStream out;
 

@@ -10,9 +10,9 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * Messages as Go's JSON encoder writes the structs generated from them: field names of the .proto
- * file, numbers as numbers, bytes in base64, enums by number, nothing for zero values, and a oneof
- * as an object of its own. Pure.
+ * Encodes protobuf messages as Go's {@code encoding/json} encodes the generated structs: .proto
+ * field names, unquoted numbers, bytes in base64, enums by number, zero values omitted, and each
+ * oneof as a nested object. Stateless.
  */
 public final class GoJsonEncoder {
   private GoJsonEncoder() {}
@@ -92,7 +92,7 @@ public final class GoJsonEncoder {
     json.append(':');
   }
 
-  /** A string in quotes; like Go's encoder it escapes what HTML would take for markup. */
+  /** Appends a JSON string. Like Go's encoder, escapes the characters that are special in HTML. */
   static void quote(StringBuilder json, String text) {
     json.append('"');
     for (int i = 0; i < text.length(); i++) {

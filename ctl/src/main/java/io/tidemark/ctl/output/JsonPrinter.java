@@ -19,7 +19,7 @@ import java.io.PrintStream;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** One line of JSON per answer, in the shape that etcdctl's users parse. */
+/** The {@code json} output format: one line per response, compatible with etcdctl's JSON. */
 public final class JsonPrinter implements Printer {
   private final PrintStream out;
 

@@ -13,7 +13,7 @@ import java.io.PrintStream;
 import java.util.Base64;
 import java.util.stream.Collectors;
 
-/** What is printed of leases, in one of the formats. Main thread only. */
+/** Prints lease responses in one output format. Confined to the main thread. */
 public interface LeasePrinter {
   void grant(LeaseGrantResponse response);
 
@@ -25,12 +25,12 @@ public interface LeasePrinter {
 
   void keepAlive(LeaseKeepAliveResponse response);
 
-  /** A lease as people see it. */
+  /** Formats a lease ID as 16 hex digits. */
   static String formatId(long id) {
     return String.format(java.util.Locale.ROOT, "%016x", id);
   }
 
-  /** Sentences for people. */
+  /** The {@code simple}, human-readable format. */
   record Simple(PrintStream out) implements LeasePrinter {
     @Override
     public void grant(LeaseGrantResponse response) {
@@ -86,7 +86,9 @@ public interface LeasePrinter {
     }
   }
 
-  /** JSON as etcdctl's users parse it: the header's fields stand beside the others. */
+  /**
+   * The {@code json} format. As in etcdctl, the header fields are inlined in the top-level object.
+   */
   record Json(PrintStream out) implements LeasePrinter {
     @Override
     public void grant(LeaseGrantResponse response) {
@@ -143,7 +145,7 @@ public interface LeasePrinter {
     }
   }
 
-  /** Every field on a line of its own. */
+  /** The {@code fields} format, with one line per field. */
   record Fields(PrintStream out) implements LeasePrinter {
     @Override
     public void grant(LeaseGrantResponse response) {

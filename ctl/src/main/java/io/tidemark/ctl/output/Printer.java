@@ -15,7 +15,7 @@ import io.tidemark.api.etcdserverpb.WatchResponse;
 import io.tidemark.server.SnapshotRestore.FileStatus;
 import java.util.List;
 
-/** One output format. Implementations write to the stream they were given; main thread only. */
+/** Prints responses in one output format. Confined to the main thread. */
 public interface Printer {
   void put(PutResponse response);
 
@@ -25,14 +25,18 @@ public interface Printer {
 
   void txn(TxnResponse response);
 
-  /** {@code revision} is what was asked for. */
+  /** Prints the result of a compaction to the requested {@code revision}. */
   void compaction(CompactionResponse response, long revision);
 
   void watch(WatchResponse response);
 
   void memberList(MemberListResponse response);
 
-  /** The answer to a change of the members, and what it comes to in words. */
+  /**
+   * Prints the result of a membership change.
+   *
+   * @param message the text for the simple format
+   */
   void memberChange(Message response, String message);
 
   void endpointStatus(List<EndpointStatus> endpoints);
@@ -40,22 +44,22 @@ public interface Printer {
   void endpointHealth(List<EndpointHealth> endpoints);
 
   /**
-   * A change of users or roles, which has nothing to tell but that it was made.
+   * Prints the result of a change to a user or role.
    *
-   * @param message what people read
+   * @param message the text for the simple format
    */
   void authChange(Message response, ResponseHeader header, String message);
 
-  /** What a role allows. */
+  /** Prints the permissions of a role. */
   void roleGet(AuthRoleGetResponse response, String name);
 
-  /** The roles of a user. */
+  /** Prints the roles of a user. */
   void userGet(AuthUserGetResponse response, String name);
 
-  /** All users, or all roles. */
+  /** Prints a list of user or role names. */
   void nameList(Message response, ResponseHeader header, String field, List<String> names);
 
-  /** Whether authentication is on. */
+  /** Prints whether authentication is enabled. */
   void authStatus(AuthStatusResponse response);
 
   void snapshotStatus(FileStatus status);

@@ -26,13 +26,16 @@ import java.io.PrintStream;
 import java.io.UncheckedIOException;
 import java.util.List;
 
-/** The format for people: keys and values on lines of their own, bytes as they are. */
+/**
+ * The {@code simple}, human-readable output format: keys and values on separate lines, as raw bytes
+ * unless {@code --hex} is set.
+ */
 public final class SimplePrinter implements Printer {
   private final PrintStream out;
   private final Content content;
   private final boolean hex;
 
-  /** What a get prints. */
+  /** The parts of a range response to print. */
   public enum Content {
     ALL,
     KEYS,
@@ -63,7 +66,7 @@ public final class SimplePrinter implements Printer {
       if (content != Content.VALUES) {
         printBytes(kv.getKey());
       }
-      // A blank line takes the place of the value when only keys were asked for.
+      // With --keys-only, a blank line replaces the value.
       printBytes(content == Content.KEYS ? ByteString.EMPTY : kv.getValue());
     }
   }

@@ -7,7 +7,7 @@ import io.tidemark.server.SnapshotRestore.FileStatus;
 import java.time.Duration;
 import java.util.List;
 
-/** The columns that the formats simple and table share. Pure. */
+/** The column headings and cell values shared by the simple and table formats. Stateless. */
 final class TableColumns {
   static final List<String> MEMBER =
       List.of("ID", "Status", "Name", "Peer Addrs", "Client Addrs", "Is Learner");

@@ -17,7 +17,10 @@ import io.tidemark.server.SnapshotRestore.FileStatus;
 import java.io.PrintStream;
 import java.util.List;
 
-/** Tables of members, endpoints and snapshots; nothing else has this format. */
+/**
+ * The {@code table} output format. Supports only the member list, endpoint status and health, and
+ * snapshot status.
+ */
 public final class TablePrinter implements Printer {
   private final PrintStream out;
 

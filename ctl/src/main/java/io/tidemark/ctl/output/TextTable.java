@@ -3,7 +3,7 @@ package io.tidemark.ctl.output;
 import java.util.List;
 import java.util.Locale;
 
-/** A table drawn with dashes and bars: headings centred and in capitals, cells to the right. */
+/** Renders an ASCII table with centered, upper-case headings and right-aligned cells. */
 public final class TextTable {
   private TextTable() {}
 

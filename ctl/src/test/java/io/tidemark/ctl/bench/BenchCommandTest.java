@@ -135,7 +135,7 @@ final class BenchCommandTest {
   @Test
   void invalidArgumentsAreUsageErrors() {
     assertEquals(2, commandLine.execute("range", "--consistency=x"));
-    assertTrue(errors.toString().startsWith("--consistency is l or s\n"));
+    assertTrue(errors.toString().startsWith("--consistency must be l or s\n"));
     assertEquals(2, commandLine.execute("put", "--endpoints=nowhere"));
     assertEquals(2, commandLine.execute("put", "--duration=0s"));
     assertEquals(2, commandLine.execute("put", "--callers=0"));

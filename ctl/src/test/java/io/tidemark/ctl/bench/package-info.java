@@ -1,4 +1,4 @@
-/** Tests of the load tool. */
+/** Tests of the {@code bench} command line. */
 @NullMarked
 package io.tidemark.ctl.bench;
 

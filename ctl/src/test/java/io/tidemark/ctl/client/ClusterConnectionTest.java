@@ -30,7 +30,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Against a server that gives out tokens 1, 2, ... and takes the one that the test says. */
+/**
+ * Uses a fake server that issues the tokens 1, 2, ... and accepts only the one that the test
+ * selects.
+ */
 class ClusterConnectionTest {
   private final GlobalOptions options = new GlobalOptions();
   private final FakeAuthService authService = new FakeAuthService();
@@ -86,7 +89,7 @@ class ClusterConnectionTest {
   }
 
   @Test
-  void retriesWhileTheMemberIsDownUntilToldToStop() throws InterruptedException {
+  void retriesWhileMemberIsDownUntilShouldRetryIsFalse() throws InterruptedException {
     try (ClusterConnection clusterConnection = open()) {
       server.shutdownNow().awaitTermination();
       AtomicInteger failures = new AtomicInteger();
@@ -120,8 +123,8 @@ class ClusterConnectionTest {
     }
 
     @Override
-    public <Q, A> ServerCall.Listener<Q> interceptCall(
-        ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+    public <ReqT, RespT> ServerCall.Listener<ReqT> interceptCall(
+        ServerCall<ReqT, RespT> call, Metadata headers, ServerCallHandler<ReqT, RespT> next) {
       if (String.valueOf(validToken).equals(headers.get(TOKEN))) {
         return next.startCall(call, headers);
       }
@@ -143,7 +146,7 @@ class ClusterConnectionTest {
 
         @Override
         public void onError(Throwable failure) {
-          // the client has its answer
+          // The client cancels the stream after the first response.
         }
 
         @Override

@@ -75,7 +75,7 @@ final class BenchCaseResultTest {
         new BenchCaseResult(
                 result.benchCase(), "", List.of(incomplete, incomplete), result.tidemark())
             .toDetails();
-    assertEquals("| cut short 2/0 |", line.substring(line.lastIndexOf("| ")));
+    assertEquals("| incomplete runs 2/0 |", line.substring(line.lastIndexOf("| ")));
   }
 
   @Test
@@ -90,7 +90,8 @@ final class BenchCaseResultTest {
         List.of(
             "| puts | `tidemarkctl bench` | 750 / 875 | 1.00 (0.50-1.50) | 1.0 / 1.0 | 150.0 / 416.7 | 3 / 3 |",
             "",
-            "From SIGKILL of the leader to the next successful put: etcd 1.2 s (median of 3, 1.0 to 2.0)."),
+            "Failover time, from SIGKILL of the leader to the next successful put: etcd 1.2"
+                + " s (median of 3, 1.0 to 2.0)."),
         summary.subList(5, 8));
     List<String> lines = report.toText().lines().toList();
     assertEquals(summary, lines.subList(4, 12));

@@ -25,14 +25,14 @@ final class MinMedianMaxTest {
 
   @Test
   void ratiosArePairedBeforeTheyAreSorted() {
-    // 30/10, 10/20, 20/40: the ratio of the medians would be 1.
+    // The pairs are 30/10, 10/20 and 20/40. The ratio of the medians would be 1.
     assertEquals(
         new MinMedianMax(0.5, 0.5, 3),
         MinMedianMax.ofRatios(List.of(30.0, 10.0, 20.0), List.of(10.0, 20.0, 40.0)));
   }
 
   @Test
-  void pairsThatCannotBeDividedAreLeftOut() {
+  void skipsZeroDenominatorsAndUnpairedValues() {
     assertEquals(
         new MinMedianMax(2, 2, 2),
         MinMedianMax.ofRatios(List.of(1.0, 2.0, 3.0), List.of(0.0, 1.0)));

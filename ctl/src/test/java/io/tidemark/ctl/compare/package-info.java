@@ -1,4 +1,4 @@
-/** Tests of the comparison's arithmetic and flags. */
+/** Tests of the comparison tool's statistics and command line. */
 @NullMarked
 package io.tidemark.ctl.compare;
 

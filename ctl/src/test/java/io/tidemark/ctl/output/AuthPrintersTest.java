@@ -18,7 +18,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 
-/** Users and roles; expected texts are what etcdctl prints. */
+/** Checks that user and role responses are printed as etcdctl prints them. */
 class AuthPrintersTest {
   private static final ResponseHeader HEADER =
       ResponseHeader.newBuilder().setClusterId(1).setMemberId(2).setRevision(3).build();

@@ -17,7 +17,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 
-/** Expected texts are what etcdctl prints for the same answers. */
+/** Checks that lease responses are printed as etcdctl prints them. */
 class LeasePrinterTest {
   private static final ResponseHeader HEADER =
       ResponseHeader.newBuilder()

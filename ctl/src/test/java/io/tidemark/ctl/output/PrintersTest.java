@@ -27,7 +27,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 
-/** Expected texts are what etcdctl prints for the same answers. */
+/** Checks that responses are printed as etcdctl prints them. */
 class PrintersTest {
   private static final ResponseHeader HEADER =
       ResponseHeader.newBuilder()

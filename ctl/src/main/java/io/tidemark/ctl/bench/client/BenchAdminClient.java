@@ -22,11 +22,11 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 
 /**
- * Single calls to one member, on a connection of their own. Each blocks up to its deadline.
- * Failure: {@link BenchException}.
+ * Sends administrative RPCs to one member, each on a new connection. Every method blocks until the
+ * RPC completes or times out, and throws {@link BenchException} on failure.
  */
 public final class BenchAdminClient {
-  /** Whether it exists doesn't matter. */
+  /** The key does not need to exist. */
   private static final ByteString PROBE_KEY = ByteString.copyFromUtf8("k");
 
   private static final Duration ADMIN_TIMEOUT = Duration.ofMinutes(2);
@@ -34,14 +34,14 @@ public final class BenchAdminClient {
 
   private BenchAdminClient() {}
 
-  /** One linearizable read. */
+  /** Performs one linearizable read. */
   @CanIgnoreReturnValue
   public static RangeResponse read(BenchEndpoint benchEndpoint, Duration timeout) {
     RangeRequest request = RangeRequest.newBuilder().setKey(PROBE_KEY).build();
     return invoke(benchEndpoint, timeout, KVGrpc::newBlockingStub, stub -> stub.range(request));
   }
 
-  /** Gives up all history and waits until the member has deleted it. */
+  /** Compacts to the current revision and waits for the physical compaction on this member. */
   public static void compact(BenchEndpoint benchEndpoint) {
     long revision = read(benchEndpoint, ADMIN_TIMEOUT).getHeader().getRevision();
     CompactionRequest request =
@@ -49,7 +49,7 @@ public final class BenchAdminClient {
     invoke(benchEndpoint, ADMIN_TIMEOUT, KVGrpc::newBlockingStub, stub -> stub.compact(request));
   }
 
-  /** Has the leader hand over to another member. */
+  /** Transfers leadership to the given member. */
   public static void moveLeader(BenchEndpoint leader, long memberId) {
     MoveLeaderRequest request = MoveLeaderRequest.newBuilder().setTargetID(memberId).build();
     invoke(
@@ -67,7 +67,10 @@ public final class BenchAdminClient {
     reconfigure(benchEndpoint, stub -> stub.memberAdd(request));
   }
 
-  /** Retries while the cluster is unhealthy, as it is for some seconds after a member's start. */
+  /**
+   * Runs a membership change, retrying while the cluster reports itself unhealthy, as it does for a
+   * few seconds after a member starts.
+   */
   private static void reconfigure(
       BenchEndpoint benchEndpoint, Function<ClusterGrpc.ClusterBlockingStub, ?> call) {
     long deadline = System.nanoTime() + ADMIN_TIMEOUT.toNanos();

@@ -23,9 +23,10 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The channels of one load and the event loops under them. Answers are handled on the event loops.
+ * The gRPC channels of one workload and their event loops. Responses are handled on the event
+ * loops.
  *
- * <p>Thread: any. {@link #close} cuts every call and waits up to four seconds.
+ * <p>Thread-safe. {@link #close} cancels all RPCs and blocks for up to four seconds.
  */
 public final class BenchChannelPool implements AutoCloseable {
   private static final int MAX_INBOUND_MESSAGE_BYTES = 64 << 20;
@@ -33,8 +34,7 @@ public final class BenchChannelPool implements AutoCloseable {
   private static final long CLOSE_TIMEOUT_SECONDS = 2;
 
   static {
-    // Whatever logging back end is on the class path: at its debug level, Netty would log each
-    // frame.
+    // Bypasses the logging backend on the class path: at debug level, Netty would log every frame.
     InternalLoggerFactory.setDefaultFactory(JdkLoggerFactory.INSTANCE);
   }
 
@@ -48,7 +48,9 @@ public final class BenchChannelPool implements AutoCloseable {
   }
 
   /**
-   * @param windowBytes what a server may send to a call that doesn't read
+   * Opens the channels with a custom HTTP/2 flow-control window.
+   *
+   * @param windowBytes how many bytes a server may send on a stream that the client does not read
    */
   public BenchChannelPool(BenchTarget benchTarget, int windowBytes) {
     this.windowBytes = windowBytes;
@@ -82,7 +84,8 @@ public final class BenchChannelPool implements AutoCloseable {
   }
 
   private ManagedChannel open(BenchEndpoint benchEndpoint, Class<? extends SocketChannel> type) {
-    // Resolved here and once: no resolver threads in a program that counts its own CPU time.
+    // Resolves the address once, here, so that no resolver threads add to the measured client CPU
+    // time.
     NettyChannelBuilder builder =
         NettyChannelBuilder.forAddress(
                 new InetSocketAddress(benchEndpoint.host(), benchEndpoint.port()))
@@ -97,7 +100,8 @@ public final class BenchChannelPool implements AutoCloseable {
   }
 
   /**
-   * The channel of the {@code callIndex}-th call of a caller: endpoints in turn, connections fixed.
+   * Returns the channel for a client's {@code callIndex}-th call. Endpoints are chosen round-robin;
+   * a client always uses the same connection to an endpoint.
    */
   public Channel channel(int client, int callIndex) {
     List<Channel> endpointChannels =
@@ -105,12 +109,14 @@ public final class BenchChannelPool implements AutoCloseable {
     return endpointChannels.get(client / channels.size() % endpointChannels.size());
   }
 
-  /** Runs delayed work on an event loop. */
+  /** Returns an event loop for scheduling tasks. */
   public ScheduledExecutorService scheduler() {
     return eventLoops.next();
   }
 
-  /** Runs {@code task} on an event loop after {@code delayNanos}, unless closed before. */
+  /**
+   * Runs {@code task} on an event loop after {@code delayNanos}, unless the pool is closed first.
+   */
   public void schedule(Runnable task, long delayNanos) {
     Future<?> unused = eventLoops.next().schedule(task, delayNanos, TimeUnit.NANOSECONDS);
   }
@@ -118,7 +124,7 @@ public final class BenchChannelPool implements AutoCloseable {
   @Override
   public void close() {
     managedChannels.forEach(ManagedChannel::shutdownNow);
-    // A channel that is still connecting needs its loop until it has noticed.
+    // A channel that is still connecting needs its event loop to finish shutting down.
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(CLOSE_TIMEOUT_SECONDS);
     try {
       for (ManagedChannel channel : managedChannels) {

@@ -20,14 +20,15 @@ import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLException;
 
 /**
- * How a load gets in at an endpoint.
+ * The transport security and user credentials for an endpoint.
  *
- * @param tls under TLS, whatever certificate is shown: the load is to be measured, and the members
- *     are its own
- * @param user who signs in, once for all connections to the endpoint; empty for nobody
+ * @param tls whether to use TLS; the server certificate is not verified, because the benchmark
+ *     starts the members itself
+ * @param user the user to authenticate as, once for all connections to the endpoint; empty for no
+ *     authentication
  */
 public record BenchCredentials(boolean tls, String user, String password) {
-  /** In plain text, as nobody. */
+  /** No TLS and no authentication. */
   public static final BenchCredentials PLAINTEXT = new BenchCredentials(false, "", "");
 
   private static final Metadata.Key<String> TOKEN =
@@ -36,14 +37,16 @@ public record BenchCredentials(boolean tls, String user, String password) {
   private static final String ROOT_ROLE = "root";
   private static final long AUTH_TIMEOUT_SECONDS = 10;
 
-  /** The same before anybody has signed in. */
+  /** Returns credentials with the same TLS setting and no user. */
   public BenchCredentials withoutUser() {
     return new BenchCredentials(tls, "", "");
   }
 
   /**
-   * Makes the user in a cluster that has none, gives it all rights, and switches authentication on;
-   * blocks. Failure: {@link BenchException}.
+   * Creates the user in a cluster that has no users, grants it the root role and enables
+   * authentication. Blocks.
+   *
+   * @throws BenchException if an RPC fails
    */
   public void enableAuth(BenchEndpoint benchEndpoint) {
     BenchTarget anonymousTarget =
@@ -64,7 +67,7 @@ public record BenchCredentials(boolean tls, String user, String password) {
     }
   }
 
-  /** What a channel has to know before it is built. */
+  /** Configures the channel builder for TLS or plaintext. */
   void configureTransport(NettyChannelBuilder channel) {
     if (!tls) {
       channel.usePlaintext();
@@ -74,12 +77,13 @@ public record BenchCredentials(boolean tls, String user, String password) {
       channel.sslContext(
           GrpcSslContexts.forClient().trustManager(InsecureTrustManagerFactory.INSTANCE).build());
     } catch (SSLException e) {
-      throw new BenchException("preparing TLS: " + e.getMessage(), e);
+      throw new BenchException("failed to configure TLS: " + e.getMessage(), e);
     }
   }
 
   /**
-   * Signs in through the first of some channels; blocks. All calls through them carry the token.
+   * Authenticates over the first channel and returns channels that attach the token to every RPC.
+   * Blocks.
    */
   List<Channel> authenticate(List<? extends Channel> channels) {
     if (user.isEmpty()) {

@@ -1,6 +1,9 @@
 package io.tidemark.ctl.bench.client;
 
-/** A load could not be set up: the servers refused or did not answer before it began. */
+/**
+ * Thrown when a benchmark cannot be set up or completed, for example because a server rejected a
+ * setup request or did not respond.
+ */
 public final class BenchException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 

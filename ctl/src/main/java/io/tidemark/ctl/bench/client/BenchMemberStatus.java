@@ -6,14 +6,17 @@ import io.tidemark.api.etcdserverpb.StatusResponse;
 import java.time.Duration;
 
 /**
- * What one member says about itself and its cluster.
+ * The fields of a member's Status response that the benchmarks use.
  *
- * @param leaderId 0 when it knows no leader
- * @param dbSizeBytes of its database
+ * @param leaderId the leader's member ID, or 0 if the member has no leader
  */
 public record BenchMemberStatus(long memberId, long leaderId, long term, long dbSizeBytes) {
 
-  /** Asks a member; blocks up to {@code timeout}. Failure: {@link BenchException}. */
+  /**
+   * Calls Status on a member, blocking for up to {@code timeout}.
+   *
+   * @throws BenchException if the RPC fails
+   */
   public static BenchMemberStatus fetch(BenchEndpoint benchEndpoint, Duration timeout) {
     StatusResponse status =
         BenchAdminClient.invoke(

@@ -15,15 +15,18 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
 
-/** The methods a load calls, with answers left as bytes or not even read. */
+/**
+ * The gRPC method descriptors of the benchmarks. To save client CPU time, responses are returned as
+ * raw bytes or discarded.
+ */
 public final class BenchMethodDescriptors {
   private static final byte[] EMPTY = new byte[0];
 
-  /** The answer is dropped. */
+  /** Discards the response. */
   public static final MethodDescriptor<MessageLite, byte[]> PUT =
       method(KVGrpc.getPutMethod(), new ResponseMarshaller(false));
 
-  /** The answer is dropped. */
+  /** Discards the response. */
   public static final MethodDescriptor<MessageLite, byte[]> RANGE_DISCARDING =
       method(KVGrpc.getRangeMethod(), new ResponseMarshaller(false));
 
@@ -36,11 +39,11 @@ public final class BenchMethodDescriptors {
   public static final MethodDescriptor<MessageLite, byte[]> WATCH =
       method(WatchGrpc.getWatchMethod(), new ResponseMarshaller(true));
 
-  /** The answer is dropped. */
+  /** Discards the response. */
   public static final MethodDescriptor<MessageLite, byte[]> LEASE_GRANT =
       method(LeaseGrpc.getLeaseGrantMethod(), new ResponseMarshaller(false));
 
-  /** The answer is dropped. */
+  /** Discards the response. */
   public static final MethodDescriptor<MessageLite, byte[]> LEASE_REVOKE =
       method(LeaseGrpc.getLeaseRevokeMethod(), new ResponseMarshaller(false));
 
@@ -69,7 +72,7 @@ public final class BenchMethodDescriptors {
 
     @Override
     public MessageLite parse(InputStream stream) {
-      throw new UnsupportedOperationException("a client parses no requests");
+      throw new UnsupportedOperationException("a client does not parse requests");
     }
   }
 
@@ -82,7 +85,7 @@ public final class BenchMethodDescriptors {
 
     @Override
     public InputStream stream(byte[] value) {
-      throw new UnsupportedOperationException("a client sends no answers");
+      throw new UnsupportedOperationException("a client does not send responses");
     }
 
     @Override
@@ -98,7 +101,7 @@ public final class BenchMethodDescriptors {
     }
   }
 
-  /** Bytes that gRPC takes in one piece instead of through a copy buffer. */
+  /** A stream that gRPC drains in one write instead of through a copy buffer. */
   private static final class DrainableInputStream extends ByteArrayInputStream
       implements Drainable, KnownLength {
     DrainableInputStream(byte[] bytes) {

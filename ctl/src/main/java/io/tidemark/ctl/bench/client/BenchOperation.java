@@ -8,11 +8,17 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import org.jspecify.annotations.Nullable;
 
-/** What one caller does over and over. Thread: the caller's, one call at a time. */
+/**
+ * The operation that one benchmark client repeats; it consists of one or more unary RPCs. Not
+ * thread-safe: a client has one RPC in flight at a time.
+ */
 public interface BenchOperation {
-  /** One unary call. */
+  /** A unary RPC that is ready to be sent. */
   record UnaryCall(MethodDescriptor<MessageLite, byte[]> method, MessageLite request) {
-    /** Sends it; {@code listener} gets the answer and the end, on the channel's event loop. */
+    /**
+     * Sends the request. {@code listener} receives the response and the status on the channel's
+     * event loop.
+     */
     public void send(Channel channel, ClientCall.Listener<byte[]> listener) {
       ClientCall<MessageLite, byte[]> call = channel.newCall(method, CallOptions.DEFAULT);
       call.start(listener, new Metadata());
@@ -22,9 +28,9 @@ public interface BenchOperation {
     }
   }
 
-  /** Begins the next operation. */
+  /** Starts the next operation and returns its first RPC. */
   UnaryCall firstCall();
 
-  /** What follows after an answer; null when the operation is complete. */
+  /** Returns the RPC that follows {@code response}, or null if the operation is complete. */
   @Nullable UnaryCall nextCall(byte[] response);
 }

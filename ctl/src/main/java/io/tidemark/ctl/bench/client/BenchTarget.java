@@ -3,20 +3,22 @@ package io.tidemark.ctl.bench.client;
 import java.util.List;
 
 /**
- * Where the calls go: every caller takes the endpoints in turn, one call each.
+ * The endpoints under test and the client resources to use. Each client sends its requests to the
+ * endpoints round-robin.
  *
- * @param connections connections per endpoint, shared by the callers
- * @param eventLoopThreads event loop threads of the client
+ * @param connections connections per endpoint, shared by the clients
+ * @param eventLoopThreads the number of Netty event loop threads
  */
 public record BenchTarget(List<BenchEndpoint> endpoints, int connections, int eventLoopThreads) {
   public BenchTarget {
     endpoints = List.copyOf(endpoints);
     if (endpoints.isEmpty() || connections < 1 || eventLoopThreads < 1) {
-      throw new IllegalArgumentException("a target needs an endpoint, a connection and a loop");
+      throw new IllegalArgumentException(
+          "at least one endpoint, one connection and one event loop are required");
     }
   }
 
-  /** Two connections per endpoint, one event loop. */
+  /** Returns a target with two connections per endpoint and one event loop. */
   public static BenchTarget of(List<BenchEndpoint> endpoints) {
     return new BenchTarget(endpoints, 2, 1);
   }

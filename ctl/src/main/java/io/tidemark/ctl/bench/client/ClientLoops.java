@@ -11,26 +11,27 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Callers that do one operation after the other: the next when the one before has ended, or when it
- * is due if there is a rate. Each call is attempted once; a failed operation is counted and the
- * caller goes on with a new one a little later.
+ * Drives benchmark clients that each run one operation at a time, either in a closed loop or on a
+ * fixed-rate schedule. RPCs are not retried: a failed operation is counted, and the client starts a
+ * new one after a short backoff.
  *
- * <p>At a rate an operation's time counts from when it was due, also if its caller was still busy
- * then: a server that stalls would else be asked less meanwhile, and look better than it is.
+ * <p>At a fixed rate, latency is measured from the operation's scheduled start, even if the client
+ * was still busy then. This avoids coordinated omission, where a stalled server receives fewer
+ * requests and appears faster than it is.
  *
- * <p>Thread: {@link #start} and {@link #stop} from the thread that runs the load; callers live on
- * the event loops.
+ * <p>{@link #start} and {@link #stop} are called by the benchmark thread; the clients run on the
+ * event loops.
  */
 public final class ClientLoops {
   public static final long ERROR_BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
-  /** Who waits for its turn looks this often whether all is over. */
+  /** How often a client that is waiting for its next scheduled operation checks for a stop. */
   private static final long STOP_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   private final BenchChannelPool benchChannelPool;
   private final LatencyRecorder recorder;
 
-  /** From one operation of a caller to its next; 0 for as soon as there is an answer. */
+  /** The interval between two operations of one client; 0 for a closed loop. */
   private final double intervalNanos;
 
   private final List<ClientLoop> clients = new ArrayList<>();
@@ -38,9 +39,9 @@ public final class ClientLoops {
   private volatile boolean stopped;
 
   /**
-   * Callers that haven't begun yet, one for each operation.
+   * Creates one client per operation, without starting them.
    *
-   * @param rate operations a second of all together; 0 for as many as get answers
+   * @param rate operations per second over all clients; 0 for a closed loop
    */
   public ClientLoops(
       BenchChannelPool benchChannelPool,
@@ -64,7 +65,11 @@ public final class ClientLoops {
     }
   }
 
-  /** Lets every caller end its operation; returns how many had not after {@code graceNanos}. */
+  /**
+   * Stops the clients after their current operation.
+   *
+   * @return the number of clients that had not finished after {@code graceNanos}
+   */
   public long stop(long graceNanos) throws InterruptedException {
     stopped = true;
     return running.await(graceNanos, TimeUnit.NANOSECONDS) ? 0 : running.getCount();
@@ -78,7 +83,10 @@ public final class ClientLoops {
         + (cause == null || cause.getMessage() == null ? "" : " (" + cause.getMessage() + ")");
   }
 
-  /** One closed loop; also the listener of its only call. Fields belong to that call's thread. */
+  /**
+   * One client, and the listener of its RPC in flight. Only the thread that handles that RPC
+   * accesses the fields.
+   */
   private final class ClientLoop extends ClientCall.Listener<byte[]> {
     private final int index;
     private final BenchOperation benchOperation;

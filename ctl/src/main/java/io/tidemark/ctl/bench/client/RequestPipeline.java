@@ -11,10 +11,10 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Calls that prepare a load, or clean up after it: many at once, none of which may fail. Blocks
- * while as many as allowed are under way.
+ * Pipelines the RPCs that set up or clean up a workload, all of which must succeed. At most 256
+ * RPCs are in flight; {@link #send} blocks at that limit.
  *
- * <p>Thread: the one that runs the load.
+ * <p>Confined to the benchmark thread.
  */
 public final class RequestPipeline {
   private static final int MAX_IN_FLIGHT = 256;
@@ -30,9 +30,9 @@ public final class RequestPipeline {
   }
 
   /**
-   * Begins a call.
+   * Starts an RPC.
    *
-   * @throws BenchException if one before has failed
+   * @throws BenchException if an earlier RPC failed or timed out
    */
   public void send(MethodDescriptor<MessageLite, byte[]> method, MessageLite request)
       throws InterruptedException {
@@ -42,7 +42,7 @@ public final class RequestPipeline {
     callIndex++;
   }
 
-  /** Waits for the calls that are under way. */
+  /** Waits for all RPCs in flight. */
   public void awaitAll() throws InterruptedException {
     acquire(MAX_IN_FLIGHT);
     permits.release(MAX_IN_FLIGHT);
@@ -52,10 +52,11 @@ public final class RequestPipeline {
     boolean acquired = permits.tryAcquire(count, CALL_TIMEOUT_SECONDS, TimeUnit.SECONDS);
     Status failed = failure.get();
     if (failed != null) {
-      throw new BenchException("around the load: " + ClientLoops.formatStatus(failed));
+      throw new BenchException(
+          "setup or cleanup request failed: " + ClientLoops.formatStatus(failed));
     }
     if (!acquired) {
-      throw new BenchException("around the load: a call got no answer");
+      throw new BenchException("setup or cleanup request timed out");
     }
   }
 

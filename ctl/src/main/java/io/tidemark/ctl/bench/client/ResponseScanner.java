@@ -10,20 +10,24 @@ import io.tidemark.api.mvccpb.Event;
 import io.tidemark.api.mvccpb.KeyValue;
 import java.io.IOException;
 
-/** Picks single fields out of serialized answers without building messages. */
+/** Extracts single fields from serialized responses without building protobuf messages. */
 public final class ResponseScanner {
   private ResponseScanner() {}
 
-  /** Told about each event of a watch answer. */
+  /** Receives each event of a watch response. */
   public interface EventListener {
-    /** Stamp: the first eight bytes of the value, big end first; 0 if the value is shorter. */
+    /**
+     * Handles one event.
+     *
+     * @param timestamp the first eight bytes of the value, big-endian; 0 if the value is shorter
+     */
     void onEvent(long timestamp);
   }
 
-  /** What a watch answer says besides events. */
+  /** The {@code created} and {@code canceled} flags of a watch response. */
   public record WatchFlags(boolean created, boolean canceled) {}
 
-  /** The mod revision of the first key of a range answer; 0 if there is none. */
+  /** Returns the mod revision of the first key in a range response, or 0 if there is none. */
   public static long firstModRevision(byte[] rangeResponse) throws IOException {
     CodedInputStream in = CodedInputStream.newInstance(rangeResponse);
     for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
@@ -57,7 +61,7 @@ public final class ResponseScanner {
     return false;
   }
 
-  /** The time to live of a renewed lease; 0 if there is no such lease. */
+  /** Returns the TTL in a keep-alive response, in seconds; 0 if the lease does not exist. */
   public static long keepAliveTtl(byte[] keepAliveResponse) throws IOException {
     CodedInputStream in = CodedInputStream.newInstance(keepAliveResponse);
     for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {

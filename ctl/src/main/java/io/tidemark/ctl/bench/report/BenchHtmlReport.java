@@ -3,11 +3,11 @@ package io.tidemark.ctl.bench.report;
 import java.util.Locale;
 import java.util.Map;
 
-/** A report as a page for a browser: the figures, and how they went second by second. */
+/** Renders a benchmark report as HTML, with per-second plots of throughput and latency. */
 public final class BenchHtmlReport {
   private BenchHtmlReport() {}
 
-  /** The page, complete in itself: no scripts, nothing to load. */
+  /** Returns a self-contained HTML document without scripts or external resources. */
   public static String render(BenchReport report) {
     Map<String, Object> metrics = report.latencySummary().toJson();
     StringBuilder html = new StringBuilder(8 << 10);
@@ -22,7 +22,8 @@ public final class BenchHtmlReport {
         .append(
             String.format(
                 Locale.ROOT,
-                "%.1f operations a second: %d in %.2f s, %d errors. The client took %.2f s of CPU.",
+                "%.1f operations per second: %d in %.2f s, %d errors. The client used %.2f s"
+                    + " of CPU time.",
                 report.operationsPerSecond(),
                 report.operations(),
                 report.seconds(),
@@ -31,14 +32,16 @@ public final class BenchHtmlReport {
         .append("</p>\n");
     appendTable("Latency, ms", metrics, html);
     html.append(
-        SvgPlot.render("Operations a second", report.series(), s -> s.operations() / s.seconds()));
+        SvgPlot.render(
+            "Operations per second", report.series(), s -> s.operations() / s.seconds()));
     html.append(
-        SvgPlot.render("p99 of each second, ms", report.series(), BenchReport.Interval::p99Millis));
+        SvgPlot.render(
+            "p99 latency per second, ms", report.series(), BenchReport.Interval::p99Millis));
     if (!report.errors().isEmpty()) {
       appendTable("Errors", report.errors(), html);
     }
     if (!report.notes().isEmpty()) {
-      appendTable("Besides", report.notes(), html);
+      appendTable("Additional metrics", report.notes(), html);
     }
     return html.append("</body></html>\n").toString();
   }

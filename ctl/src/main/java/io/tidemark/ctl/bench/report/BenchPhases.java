@@ -3,16 +3,17 @@ package io.tidemark.ctl.bench.report;
 import java.time.Duration;
 
 /**
- * How long a load runs.
+ * The durations of the phases of a benchmark run.
  *
- * @param warmup discarded time before the measured window
- * @param measured length of the measured window
- * @param grace how long to wait afterwards for calls and events still under way
+ * @param warmup the unmeasured time before the measurement window
+ * @param measured the length of the measurement window
+ * @param grace how long to wait afterwards for RPCs and events still in flight
  */
 public record BenchPhases(Duration warmup, Duration measured, Duration grace) {
   public BenchPhases {
     if (warmup.isNegative() || grace.isNegative() || measured.isNegative() || measured.isZero()) {
-      throw new IllegalArgumentException("the measured window must be longer than nothing");
+      throw new IllegalArgumentException(
+          "the duration must be positive, and the warm-up and grace period must not be negative");
     }
   }
 

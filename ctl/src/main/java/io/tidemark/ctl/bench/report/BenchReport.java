@@ -8,13 +8,13 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * What a load measured.
+ * The result of one benchmark run.
  *
- * @param seconds true length of the measured window
- * @param operations completed without error in the window
- * @param errors failures in the window by text
- * @param notes other counts: conflicts, puts under a watch, what was left over at the end
- * @param clientCpuSeconds processor time this process used in the window
+ * @param seconds the actual length of the measurement window
+ * @param operations the number of operations that succeeded in the window
+ * @param errors the number of failures in the window, by message
+ * @param notes workload-specific metrics, such as conflicts or unfinished operations
+ * @param clientCpuSeconds the CPU time that this process used in the window
  */
 public record BenchReport(
     String workload,
@@ -26,13 +26,19 @@ public record BenchReport(
     double clientCpuSeconds,
     List<Interval> series) {
 
-  /** One interval of the series, about a second long. */
+  /** One sample of the time series, covering about one second. */
   public record Interval(double seconds, long operations, long errors, double p99Millis) {}
 
-  /** A note: p99 of puts beside something else, as a multiple of p99 before it. */
+  /**
+   * Note key: the p99 latency of background puts during the workload, divided by their baseline
+   * p99.
+   */
   public static final String P99_RATIO = "put_p99_ratio";
 
-  /** A note: what a watcher still had before it when its time was up. Absent if nothing. */
+  /**
+   * Note key: the revisions that a watcher had not reached when it timed out. Absent if it caught
+   * up.
+   */
   public static final String REVISIONS_LEFT = "revisions_left";
 
   public BenchReport {
@@ -53,7 +59,10 @@ public record BenchReport(
         recorder.series());
   }
 
-  /** The same with other operations than those whose latency was measured. */
+  /**
+   * Returns a copy with another operation count, for workloads that count one kind of operation and
+   * measure the latency of another.
+   */
   public BenchReport withOperations(long newOperations) {
     return new BenchReport(
         workload, seconds, newOperations, latencySummary, errors, notes, clientCpuSeconds, series);
@@ -86,7 +95,7 @@ public record BenchReport(
     return errors.values().stream().mapToLong(Long::longValue).sum();
   }
 
-  /** The report as nested maps and lists, in a fixed order; see {@link ReportJson}. */
+  /** Returns the report as nested maps and lists in a fixed order, for {@link ReportJson}. */
   public Map<String, Object> toJson() {
     Map<String, Object> json = new LinkedHashMap<>();
     json.put("load", workload);
@@ -111,7 +120,7 @@ public record BenchReport(
     return json;
   }
 
-  /** The report for a reader, several lines. */
+  /** Returns the report as human-readable, multi-line text. */
   public String toText() {
     StringBuilder text = new StringBuilder(256);
     text.append(

@@ -10,13 +10,13 @@ import org.HdrHistogram.Histogram;
 import org.HdrHistogram.Recorder;
 
 /**
- * What completed in the measured window.
+ * Records the latencies and errors of the operations that complete in the measurement window.
  *
- * <p>Thread: {@link #recordSuccess}, {@link #recordError} and {@link #incrementNote} from any
- * thread; the rest from the thread that runs the load.
+ * <p>{@link #recordSuccess}, {@link #recordError} and {@link #incrementNote} are thread-safe. All
+ * other methods are confined to the benchmark thread.
  */
 public final class LatencyRecorder {
-  /** Longer times are recorded as this. */
+  /** Longer latencies are clamped to this value. */
   static final long MAX_LATENCY_NANOS = 120_000_000_000L;
 
   private static final long MIN_LATENCY_NANOS = 1_000;
@@ -40,7 +40,7 @@ public final class LatencyRecorder {
     increment(errors, text);
   }
 
-  /** Counts something that is neither a success nor an error. */
+  /** Increments a named counter for an outcome that is neither a success nor an error. */
   public void incrementNote(String name) {
     increment(notes, name);
   }
@@ -54,7 +54,7 @@ public final class LatencyRecorder {
     counter.increment();
   }
 
-  /** Forgets everything so far: the end of the warm-up. */
+  /** Discards everything recorded so far. Called at the end of the warm-up. */
   void reset() {
     recorder.getIntervalHistogram();
     total.reset();
@@ -64,7 +64,7 @@ public final class LatencyRecorder {
     errorsSampled = 0;
   }
 
-  /** Closes one interval of the series, {@code seconds} long. */
+  /** Ends the current interval, which lasted {@code seconds}, and appends it to the time series. */
   public void sample(double seconds) {
     Histogram interval = recorder.getIntervalHistogram();
     total.add(interval);
@@ -82,7 +82,10 @@ public final class LatencyRecorder {
     return total.getTotalCount();
   }
 
-  /** With what has completed since the last interval, which then belongs to none. */
+  /**
+   * Returns the latency summary including the operations completed since the last sample. These
+   * operations do not appear in the time series.
+   */
   public LatencySummary latencyWithUnsampled() {
     total.add(recorder.getIntervalHistogram());
     return latency();

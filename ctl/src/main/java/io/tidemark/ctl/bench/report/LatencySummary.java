@@ -3,11 +3,13 @@ package io.tidemark.ctl.bench.report;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/** Percentiles of a measured window, in milliseconds; all 0 when nothing completed. */
+/**
+ * Latency statistics of a measurement window, in milliseconds. All are 0 if no operation completed.
+ */
 public record LatencySummary(
     double mean, double p50, double p90, double p99, double p999, double max) {
 
-  /** In the order and with the names of the JSON report. */
+  /** Returns the fields with the names and order of the JSON report. */
   public Map<String, Object> toJson() {
     Map<String, Object> json = new LinkedHashMap<>();
     json.put("mean", ReportJson.round(mean, 3));

@@ -6,7 +6,10 @@ import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
-/** Waits through warm-up and window, samples once a second, and brackets the window. */
+/**
+ * Times one benchmark run: waits for the warm-up, samples the recorders once per second during the
+ * measurement window, and notifies the listener when the window starts and ends.
+ */
 public final class Measurement {
   private static final long SAMPLE_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -14,7 +17,7 @@ public final class Measurement {
   private final MeasurementListener listener;
   private final List<LatencyRecorder> recorders;
 
-  /** Counted down by a load that can't go on. */
+  /** Released to end the run early. */
   private final CountDownLatch abortSignal = new CountDownLatch(1);
 
   private double seconds;
@@ -27,7 +30,7 @@ public final class Measurement {
     this.recorders = List.copyOf(recorders);
   }
 
-  /** Ends the window early. Thread: any. */
+  /** Ends the measurement window early. May be called from any thread. */
   public void abort() {
     abortSignal.countDown();
   }

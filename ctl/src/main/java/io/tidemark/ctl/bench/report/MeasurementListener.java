@@ -1,12 +1,12 @@
 package io.tidemark.ctl.bench.report;
 
-/** Told when the measured window opens and closes. Thread: the one that runs the load. */
+/** Notified on the benchmark thread when the measurement window starts and ends. */
 public interface MeasurementListener {
   void onStart();
 
   void onEnd();
 
-  /** Nobody listens. */
+  /** Returns a listener that does nothing. */
   static MeasurementListener noop() {
     return new MeasurementListener() {
       @Override

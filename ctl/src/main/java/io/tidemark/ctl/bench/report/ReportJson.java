@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
-/** Writes maps, lists, strings, numbers and booleans as JSON, in their order, on one line. */
+/** Encodes maps, lists, strings, numbers and booleans as single-line JSON, in iteration order. */
 public final class ReportJson {
   private ReportJson() {}
 
@@ -16,7 +16,7 @@ public final class ReportJson {
     return out.toString();
   }
 
-  /** Half up; a whole number is written without a fraction. Not-a-number and infinity become 0. */
+  /** Rounds half up and strips trailing zeros. NaN and infinity become 0. */
   public static BigDecimal round(double value, int fractionDigits) {
     if (!Double.isFinite(value)) {
       return BigDecimal.ZERO;
@@ -33,8 +33,8 @@ public final class ReportJson {
       writeMap(out, map);
     } else if (value instanceof List<?> list) {
       writeList(out, list);
-    } else if (value instanceof BigDecimal index) {
-      out.append(index.toPlainString());
+    } else if (value instanceof BigDecimal decimal) {
+      out.append(decimal.toPlainString());
     } else if (value instanceof Number || value instanceof Boolean) {
       out.append(value);
     } else {

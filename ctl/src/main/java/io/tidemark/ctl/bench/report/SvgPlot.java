@@ -5,17 +5,17 @@ import java.util.List;
 import java.util.Locale;
 import java.util.function.ToDoubleFunction;
 
-/** One figure over the time of a run, as SVG: a point at the end of each interval, on two axes. */
+/** Plots one metric over the time of a run as SVG, with a point at the end of each interval. */
 final class SvgPlot {
   private static final int WIDTH = 640;
   private static final int HEIGHT = 160;
 
-  /** Room for the labels around the area of the points. */
+  /** The plot area plus margins for the axis labels. */
   private static final String VIEW_BOX = "-64 -12 728 212";
 
   private SvgPlot() {}
 
-  /** With its heading; {@code title} is HTML. */
+  /** Returns a heading and the plot as HTML. {@code title} is not escaped. */
   static String render(
       String title,
       List<BenchReport.Interval> series,
@@ -59,15 +59,15 @@ final class SvgPlot {
     return String.format(Locale.ROOT, format, values);
   }
 
-  /** From zero on, in steps of 1, 2 or 5 times a power of ten. */
+  /** An axis that starts at zero, with a step of 1, 2 or 5 times a power of ten. */
   record Axis(BigDecimal step, int steps) {
     private static final int MAX_STEPS = 6;
     private static final int MIN_EXPONENT = -3;
 
-    /** The finest one that reaches so far. */
+    /** Returns the axis with the smallest step that covers {@code max}. */
     static Axis upTo(double max) {
       if (!Double.isFinite(max)) {
-        throw new IllegalArgumentException("no axis reaches " + max);
+        throw new IllegalArgumentException("axis maximum is not finite: " + max);
       }
       for (int exponent = MIN_EXPONENT; ; exponent++) {
         for (int digit : List.of(1, 2, 5)) {
@@ -80,7 +80,7 @@ final class SvgPlot {
       }
     }
 
-    /** Where a value lies, from 0 to 1. */
+    /** Returns the position of a value on the axis, from 0 to 1. */
     double fraction(double value) {
       return value / (steps * step.doubleValue());
     }

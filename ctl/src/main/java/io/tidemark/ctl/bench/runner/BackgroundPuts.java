@@ -12,8 +12,8 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * Puts at a rate while something else goes on, measured before it too, so that the report tells
- * what they feel of it. Thread: the one that runs the load.
+ * Sends puts at a fixed rate during another workload, and compares their latency with a baseline
+ * measured before that workload. Confined to the benchmark thread.
  */
 final class BackgroundPuts {
   private static final String BASELINE_LATENCY = "put_latency_ms_before";
@@ -35,20 +35,20 @@ final class BackgroundPuts {
   }
 
   /**
-   * Begins to put and measures how long that takes with nothing beside it. The window is told of
-   * what is measured later.
+   * Starts the puts and blocks while measuring their baseline latency. The measurement listener is
+   * notified only of later measurements.
    */
   static BackgroundPuts start(BenchChannelPool benchChannelPool, BenchConfig config, int rate)
       throws InterruptedException {
     return new BackgroundPuts(benchChannelPool, config, rate);
   }
 
-  /** Counts the puts, and failures of what goes on beside them. */
+  /** Returns the recorder for the puts and for errors of the main workload. */
   LatencyRecorder recorder() {
     return recorder;
   }
 
-  /** A measurement beside something else that isn't run yet. */
+  /** Creates a measurement of the puts during the main workload, without running it. */
   Measurement newMeasurement(Duration warmup, Duration measured) {
     return new Measurement(
         new BenchPhases(warmup, measured, config.benchPhases().grace()),
@@ -57,8 +57,9 @@ final class BackgroundPuts {
   }
 
   /**
-   * Puts no more, and tells what that measurement gave. The latency includes the puts that it left
-   * waiting: those of a server that holds them up until all is over are its slowest.
+   * Stops the puts and returns the report for {@code measurement}. The latency includes the puts
+   * still in flight when the window ended: if a server blocks puts until the main workload is over,
+   * these are the slowest.
    */
   BenchReport finish(String name, Measurement measurement) throws InterruptedException {
     BenchReport windowReport = BenchReport.of(name, measurement, recorder);

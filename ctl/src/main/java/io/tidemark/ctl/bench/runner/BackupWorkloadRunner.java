@@ -6,7 +6,7 @@ import io.tidemark.ctl.bench.report.Measurement;
 import io.tidemark.ctl.bench.report.ReportJson;
 import io.tidemark.ctl.bench.workload.BenchWorkload;
 
-/** Carries out {@link BenchWorkload.Backup}. Thread: the one that runs the load. */
+/** Runs {@link BenchWorkload.Backup}. Confined to the benchmark thread. */
 final class BackupWorkloadRunner {
   static final String BACKUP_COUNT = "backups";
   static final String BYTES_PER_SECOND = "backup_bytes_per_second";
@@ -18,8 +18,8 @@ final class BackupWorkloadRunner {
   }
 
   /**
-   * An operation is a put during backups, which go on for the warm-up before they are measured;
-   * before, the same puts are measured without.
+   * Measures baseline put latency, then put latency during continuous snapshot downloads. The
+   * downloads start one warm-up period before the measurement. One operation is one put.
    */
   BenchReport run(BenchWorkload.Backup workload) throws InterruptedException {
     try (BenchChannelPool benchChannelPool = new BenchChannelPool(config.benchTarget())) {

@@ -6,9 +6,9 @@ import io.tidemark.ctl.bench.report.MeasurementListener;
 import io.tidemark.ctl.bench.workload.BenchKeySpace;
 
 /**
- * What every load runs with.
+ * The configuration common to all workloads.
  *
- * @param listener told when the load is measured
+ * @param listener notified when the measurement window starts and ends
  */
 record BenchConfig(
     BenchTarget benchTarget,

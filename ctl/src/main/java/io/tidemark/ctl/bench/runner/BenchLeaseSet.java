@@ -16,8 +16,8 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.LongSupplier;
 
 /**
- * Leases with ids in a row from a random one on, and a key of a key space under each. Blocks.
- * Thread: the one that runs the load.
+ * A set of leases with consecutive IDs from a random base, each with one attached key. Methods
+ * block. Confined to the benchmark thread.
  */
 final class BenchLeaseSet {
   private static final Duration LIST_TIMEOUT = Duration.ofSeconds(30);
@@ -26,7 +26,7 @@ final class BenchLeaseSet {
   private final BenchKeySpace keys;
   private final long firstId = ThreadLocalRandom.current().nextLong(1L << 20, 1L << 40) << 20;
 
-  /** As many as the key space has keys. */
+  /** Creates a set with one lease per key of {@code keys}, without granting the leases. */
   BenchLeaseSet(BenchChannelPool benchChannelPool, BenchKeySpace keys) {
     this.benchChannelPool = benchChannelPool;
     this.keys = keys;
@@ -41,9 +41,9 @@ final class BenchLeaseSet {
   }
 
   /**
-   * Grants all of them.
+   * Grants all leases.
    *
-   * @param ttlSeconds asked when a lease is about to be granted
+   * @param ttlSeconds evaluated just before each grant
    */
   void grantAll(LongSupplier ttlSeconds) throws InterruptedException {
     RequestPipeline pipeline = new RequestPipeline(benchChannelPool);
@@ -55,7 +55,7 @@ final class BenchLeaseSet {
     pipeline.awaitAll();
   }
 
-  /** Puts a key under each. */
+  /** Attaches one key to each lease. */
   void attachKeys() throws InterruptedException {
     RequestPipeline pipeline = new RequestPipeline(benchChannelPool);
     SplittableRandom random = keys.random(-1);
@@ -78,7 +78,7 @@ final class BenchLeaseSet {
     pipeline.awaitAll();
   }
 
-  /** How many of them a member knows. */
+  /** Returns how many of the leases the first endpoint still lists. */
   long countAlive() {
     return LeaseGrpc.newBlockingStub(benchChannelPool.channel(0, 0))
         .withDeadlineAfter(LIST_TIMEOUT)

@@ -20,13 +20,13 @@ import java.util.SplittableRandom;
 import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
-/** The operations of the closed loops. */
+/** The {@link BenchOperation} implementations that {@code ClientLoops} runs. */
 final class BenchOperations {
   static final String CONFLICTS = "conflicts";
 
   private BenchOperations() {}
 
-  /** A put of a random key. */
+  /** Puts a random key. */
   static final class Put implements BenchOperation {
     private final BenchKeySpace keys;
     private final SplittableRandom random;
@@ -52,7 +52,7 @@ final class BenchOperations {
     }
   }
 
-  /** A read from a random key on. */
+  /** Reads a random key, or a range that starts at a random key. */
   static final class Range implements BenchOperation {
     private final BenchKeySpace keys;
     private final SplittableRandom random;
@@ -84,7 +84,7 @@ final class BenchOperations {
     }
   }
 
-  /** A put or a read of a random key. */
+  /** Reads or puts a random key. */
   static final class Mixed implements BenchOperation {
     private final SplittableRandom random;
     private final int readPercent;
@@ -113,7 +113,7 @@ final class BenchOperations {
     }
   }
 
-  /** A read, then a put guarded by the mod revision that was read. */
+  /** Reads a key, then puts it in a transaction guarded by the mod revision that was read. */
   static final class Txn implements BenchOperation {
     private final BenchKeySpace keys;
     private final SplittableRandom random;
@@ -174,7 +174,7 @@ final class BenchOperations {
     }
   }
 
-  /** A lease granted, a random key put under it, the lease revoked. */
+  /** Grants a lease, attaches a random key to it and revokes the lease. */
   static final class LeaseChurn implements BenchOperation {
     private static final long TTL_SECONDS = 600;
 
@@ -191,7 +191,8 @@ final class BenchOperations {
     @Override
     public UnaryCall firstCall() {
       responseCount = 0;
-      // Not the seed's: a run that was cut short has left some of those.
+      // The ID is not derived from the seed, because an aborted run may have left leases with the
+      // same IDs behind.
       lease = ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE);
       return new UnaryCall(
           BenchMethodDescriptors.LEASE_GRANT,

@@ -30,10 +30,11 @@ import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 
 /**
- * Runs one load against running servers. Blocks for warm-up, window and grace.
+ * Runs one workload against running servers, blocking for the warm-up, the measurement window and
+ * the grace period.
  *
- * <p>Thread: one at a time. Failure: {@link BenchException} when the load can't begin; errors of
- * single operations are part of the report.
+ * <p>Not thread-safe. Throws {@link BenchException} if the workload cannot start; errors of
+ * individual operations are counted in the report.
  */
 public final class BenchRunner {
   static final String UNFINISHED = "unfinished";
@@ -43,10 +44,13 @@ public final class BenchRunner {
 
   private static final int MAX_FILL_TXN_PUTS = 100;
 
-  /** Servers take 1.5 MiB in a request. A single value may be longer if they are set up for it. */
+  /**
+   * Stays below the servers' default request limit of 1.5 MiB. A larger value is sent on its own
+   * and needs a server with a higher limit.
+   */
   private static final int MAX_FILL_TXN_BYTES = 1 << 20;
 
-  // The member writes several of them as one entry, and syncs its log once.
+  // Pipelining lets the member batch several transactions into one log entry and one fsync.
   private static final int MAX_FILL_TXNS_IN_FLIGHT = 16;
   private static final Duration FILL_TIMEOUT = Duration.ofSeconds(20);
   private static final long CREATE_TIMEOUT_NANOS = 30_000_000_000L;
@@ -197,9 +201,9 @@ public final class BenchRunner {
   }
 
   /**
-   * Puts every key of the key space once, so that reads find something.
+   * Writes every key of the key space once, so that reads find a value.
    *
-   * @param first leaves out those below this number, which are there already
+   * @param first the index of the first key to write; keys below it are assumed to exist
    */
   public void fill(int first) throws InterruptedException {
     try (BenchChannelPool benchChannelPool = new BenchChannelPool(config.benchTarget())) {
@@ -230,7 +234,8 @@ public final class BenchRunner {
       }
     } catch (ExecutionException e) {
       Status status = Status.fromThrowable(e);
-      throw new BenchException("filling the key space: " + ClientLoops.formatStatus(status), e);
+      throw new BenchException(
+          "failed to fill the key space: " + ClientLoops.formatStatus(status), e);
     }
   }
 

@@ -19,14 +19,20 @@ import java.util.OptionalLong;
 import java.util.SplittableRandom;
 
 /**
- * The revisions that a watcher is to be behind, the last with {@link CatchUpWatch#END_MARKER}.
+ * Writes the history that a catch-up watcher replays. Its last put carries {@link
+ * CatchUpWatch#END_MARKER}.
  *
- * <p>A million take minutes to write and seconds to replay, so a key tells the next run where they
- * begin. It takes them over while little has come behind them: etcd reads all of that, too, each
- * time it sends a watcher some. Blocks; thread: the one that runs the load.
+ * <p>A million revisions take minutes to write and seconds to replay, so a marker key stores the
+ * first revision for later runs. A run reuses the history only if few revisions were written after
+ * it, because etcd also reads those revisions for every batch that it sends to a watcher.
+ *
+ * <p>Methods block. Confined to the benchmark thread.
  */
 final class CatchUpHistory {
-  /** What may have come since, as a part of the history. */
+  /**
+   * The history is reused only if the revisions written after it are at most its length divided by
+   * this value.
+   */
   private static final int STALENESS_DIVISOR = 20;
 
   private static final Duration CALL_TIMEOUT = Duration.ofSeconds(20);
@@ -52,17 +58,17 @@ final class CatchUpHistory {
                     keys.valueBytes()));
   }
 
-  /** The keys of the revisions that the watcher wants. */
+  /** Returns the keys that the watch matches. */
   BenchKeySpace matchingKeys() {
     return new BenchKeySpace(keys.prefix() + "hit/", keys.size(), keys.valueBytes(), 1);
   }
 
-  /** The keys of all other revisions. */
+  /** Returns the keys that the watch does not match. */
   BenchKeySpace otherKeys() {
     return new BenchKeySpace(keys.prefix() + "miss/", keys.size(), keys.valueBytes(), 2);
   }
 
-  /** Where it begins. Writes it unless it is there. */
+  /** Writes the history unless it can be reused, and returns its first revision. */
   long prepare() throws InterruptedException {
     try {
       RangeResponse marker = readMarker(0);
@@ -72,7 +78,7 @@ final class CatchUpHistory {
           : write(marker.getHeader().getRevision() + 1);
     } catch (StatusRuntimeException e) {
       throw new BenchException(
-          "asking for the revision: " + ClientLoops.formatStatus(e.getStatus()), e);
+          "failed to read the current revision: " + ClientLoops.formatStatus(e.getStatus()), e);
     }
   }
 

@@ -5,9 +5,9 @@ import io.tidemark.ctl.bench.report.LatencyRecorder;
 import java.io.IOException;
 import java.util.concurrent.atomic.LongAdder;
 
-/** Reads history up to the put that bears the mark, and counts the events on the way. */
+/** A watch that counts events and is complete when it receives the put with {@link #END_MARKER}. */
 final class CatchUpWatch extends CountingWatch {
-  /** The stamp of the put that ends the history. */
+  /** The timestamp value that marks the last put of the history. */
   static final long END_MARKER = -1;
 
   private final LongAdder events = new LongAdder();
@@ -16,7 +16,7 @@ final class CatchUpWatch extends CountingWatch {
     super(1, recorder);
   }
 
-  /** Events that have arrived. */
+  /** Returns the number of events received. */
   long events() {
     return events.sum();
   }
@@ -30,7 +30,7 @@ final class CatchUpWatch extends CountingWatch {
     recordMatches(counter.endMarkers);
   }
 
-  /** Of one answer. */
+  /** Counts the events of one response. */
   private static final class EventCounter implements ResponseScanner.EventListener {
     private int events;
     private int endMarkers;

@@ -15,8 +15,8 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 
 /**
- * Carries out {@link BenchWorkload.DuringEvent}. Thread: the one that runs the load, and one for
- * the event.
+ * Runs {@link BenchWorkload.DuringEvent}. The benchmark thread measures while a separate thread
+ * runs the cluster event.
  */
 final class ClusterEventWorkloadRunner {
   static final String EVENT_SECONDS = "event_seconds";
@@ -48,7 +48,7 @@ final class ClusterEventWorkloadRunner {
     }
   }
 
-  /** The window, which lets the event begin. */
+  /** Returns a listener that also releases the event thread when the measurement starts. */
   private MeasurementListener startSignalingListener() {
     return new MeasurementListener() {
       @Override
@@ -64,7 +64,10 @@ final class ClusterEventWorkloadRunner {
     };
   }
 
-  /** Ends the measurement when the event is over, but not before its time. */
+  /**
+   * Runs the event and returns its duration in seconds. Ends the measurement when the event has
+   * finished and the configured duration has elapsed.
+   */
   private double runTimed(
       ClusterEvent event, BenchChannelPool benchChannelPool, Measurement measurement)
       throws InterruptedException {

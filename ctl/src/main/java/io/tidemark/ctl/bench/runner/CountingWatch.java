@@ -19,9 +19,10 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A watch that is over, for the load, when it has shown what it was opened for.
+ * A watch that is complete once it has received an expected number of matching events. Subclasses
+ * define which events match.
  *
- * <p>Thread: opened and awaited by the thread that runs the load; answers arrive on an event loop.
+ * <p>The benchmark thread opens and awaits the watch; responses are handled on an event loop.
  */
 abstract class CountingWatch extends ClientCall.Listener<byte[]> {
   private static final long CREATE_TIMEOUT_SECONDS = 30;
@@ -36,20 +37,20 @@ abstract class CountingWatch extends ClientCall.Listener<byte[]> {
   private volatile boolean closing;
 
   /**
-   * A watch that isn't open.
+   * Creates the watch without opening it.
    *
-   * @param expectedCount how many sights make it complete
-   * @param recorder counts what goes wrong
+   * @param expectedCount the number of matching events that completes the watch
+   * @param recorder receives the errors of the watch
    */
   CountingWatch(int expectedCount, LatencyRecorder recorder) {
     this.expectedCount = expectedCount;
     this.recorder = recorder;
   }
 
-  /** Looks at an answer. Event loop. */
+  /** Handles a serialized watch response. Called on the event loop. */
   abstract void onResponse(byte[] message) throws IOException;
 
-  /** Opens the watch and reads all that comes; returns its call. */
+  /** Opens the watch with unbounded inbound demand and returns its call. */
   final ClientCall<?, ?> open(BenchChannelPool benchChannelPool, WatchCreateRequest request)
       throws InterruptedException {
     ClientCall<?, ?> call = openPaused(benchChannelPool, 0, request);
@@ -57,16 +58,16 @@ abstract class CountingWatch extends ClientCall.Listener<byte[]> {
     return call;
   }
 
-  /** Ends its call, which is no failure. */
+  /** Cancels the call without recording an error. */
   final void cancel(ClientCall<?, ?> call) {
     closing = true;
-    call.cancel("the load is done with this watch", null);
+    call.cancel("watch closed by the benchmark", null);
   }
 
   /**
-   * Opens the watch and reads nothing but its confirmation.
+   * Opens the watch and reads only the created response.
    *
-   * @return the call, from which more can be requested
+   * @return the call, on which more responses can be requested
    */
   final ClientCall<?, ?> openPaused(
       BenchChannelPool benchChannelPool, int client, WatchCreateRequest request)
@@ -79,12 +80,12 @@ abstract class CountingWatch extends ClientCall.Listener<byte[]> {
     call.request(1);
     call.sendMessage(WatchRequest.newBuilder().setCreateRequest(request).build());
     if (!created.await(CREATE_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
-      throw new BenchException("the watch was not confirmed: " + recorder.errors());
+      throw new BenchException("timed out creating the watch: " + recorder.errors());
     }
     return call;
   }
 
-  /** A request for the events of all keys of a key space. */
+  /** Returns a request that watches all keys of a key space. */
   static WatchCreateRequest.Builder prefixRequest(BenchKeySpace keys) {
     return WatchCreateRequest.newBuilder().setKey(keys.prefixKey()).setRangeEnd(keys.prefixEnd());
   }
@@ -93,12 +94,15 @@ abstract class CountingWatch extends ClientCall.Listener<byte[]> {
     return firstMatch.getCount() == 0;
   }
 
-  /** Waits for the first sight; false if there is none in time. */
+  /** Waits for the first matching event; returns false on timeout. */
   final boolean awaitFirstMatch(long timeoutNanos) throws InterruptedException {
     return firstMatch.await(timeoutNanos, TimeUnit.NANOSECONDS);
   }
 
-  /** Runs an action when all have been seen: at once, or on the event loop. */
+  /**
+   * Runs {@code action} when the watch is complete: immediately if it already is, otherwise on the
+   * event loop.
+   */
   final synchronized void whenComplete(Runnable action) {
     onComplete = action;
     if (matchCount >= expectedCount) {
@@ -110,12 +114,12 @@ abstract class CountingWatch extends ClientCall.Listener<byte[]> {
     return matchCount;
   }
 
-  /** When the newest one arrived. */
+  /** Returns the {@link System#nanoTime} at which the latest matching event arrived. */
   final synchronized long lastMatchNanos() {
     return lastMatchNanos;
   }
 
-  /** What an answer says of the watch itself. */
+  /** Handles the {@code created} and {@code canceled} flags of a response. */
   final void recordFlags(boolean isCreated, boolean isCanceled) {
     if (isCreated) {
       created.countDown();
@@ -125,7 +129,7 @@ abstract class CountingWatch extends ClientCall.Listener<byte[]> {
     }
   }
 
-  /** Some of what was wanted has come. */
+  /** Records that {@code count} matching events have arrived. */
   final synchronized void recordMatches(int count) {
     if (count == 0) {
       return;

@@ -5,7 +5,7 @@ import io.tidemark.api.etcdserverpb.WatchResponse;
 import io.tidemark.api.mvccpb.Event;
 import io.tidemark.ctl.bench.report.LatencyRecorder;
 
-/** Counts deletions. */
+/** A watch that counts DELETE events. */
 final class DeletionWatch extends CountingWatch {
   DeletionWatch(int expectedCount, LatencyRecorder recorder) {
     super(expectedCount, recorder);

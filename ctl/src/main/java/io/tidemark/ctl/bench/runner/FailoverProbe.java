@@ -17,9 +17,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * How soon members take writes again after something befell their cluster. Each gets a new put
- * every few milliseconds, as one that came too early may wait for longer than the trouble lasts;
- * the first that succeeds counts. Blocking.
+ * Measures how soon a cluster accepts writes again after a failure. The probe sends a new put to
+ * each member every 10 ms and stops at the first success, because a put sent during the outage may
+ * block for longer than the outage lasts.
  */
 public final class FailoverProbe {
   private static final long INTERVAL_MILLIS = 10;
@@ -36,10 +36,11 @@ public final class FailoverProbe {
   }
 
   /**
-   * The time from {@code event} to the first success of a put that was sent after it. Failure:
-   * {@link BenchException} when none succeeds within {@code timeout}.
+   * Runs {@code event} and returns the time from its start until the first later put succeeds.
+   * Blocks.
    *
-   * @param endpoints members that outlive the event; each must take writes before it
+   * @param endpoints the members that survive the event; each must accept writes before it
+   * @throws BenchException if no put succeeds within {@code timeout}
    */
   public static Duration timeToFirstWrite(
       Runnable event, List<BenchEndpoint> endpoints, BenchKeySpace keys, Duration timeout)
@@ -88,7 +89,7 @@ public final class FailoverProbe {
     }
   }
 
-  /** Completes {@code success} with the time of the answer, unless the put fails. */
+  /** Sends a put and, if it succeeds, completes {@code success} with the time of the response. */
   private void put(int member, CompletableFuture<Long> success) {
     puts.firstCall()
         .send(

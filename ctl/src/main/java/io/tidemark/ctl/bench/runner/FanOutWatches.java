@@ -21,9 +21,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Streams that each watch the whole prefix of a key space and tally every event by its stamp.
+ * Watch streams that each watch a whole key space and record the latency of every event from the
+ * timestamp in its value.
  *
- * <p>Thread: opened and awaited by the thread that runs the load; answers arrive on event loops.
+ * <p>The benchmark thread opens and awaits the streams; responses are handled on the event loops.
  */
 final class FanOutWatches {
   private static final int UNLIMITED_RESPONSES = Integer.MAX_VALUE;
@@ -39,7 +40,7 @@ final class FanOutWatches {
     this.created = new CountDownLatch(streams);
   }
 
-  /** Opens the streams and waits until the server has confirmed each. */
+  /** Opens the streams and waits for the created response of each. */
   void open(BenchChannelPool benchChannelPool, BenchKeySpace keys, int streams, long timeoutNanos)
       throws InterruptedException {
     WatchRequest request =
@@ -61,12 +62,16 @@ final class FanOutWatches {
           created.getCount()
               + " of "
               + streams
-              + " watches were not confirmed: "
+              + " watches were not created in time: "
               + recorder.errors());
     }
   }
 
-  /** Waits until {@code events} have arrived since the opening; returns how many are missing. */
+  /**
+   * Waits until a total of {@code events} events have arrived since the streams were opened.
+   *
+   * @return the number of events still missing at the timeout
+   */
   long awaitDelivered(long events, long timeoutNanos) throws InterruptedException {
     expected = events;
     if (delivered.get() >= events || complete.await(timeoutNanos, TimeUnit.NANOSECONDS)) {

@@ -21,14 +21,14 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Watches of a key each that nobody writes, spread over some streams.
+ * Single-key watches on keys that are never written, spread over several streams.
  *
- * <p>Thread: opened by the thread that runs the load; answers arrive on event loops.
+ * <p>The benchmark thread opens the watches; responses are handled on the event loops.
  */
 final class IdleWatches extends ClientCall.Listener<byte[]> {
   private static final long CREATE_TIMEOUT_SECONDS = 300;
 
-  /** More than these aren't asked for at once: requests wait in the client's memory. */
+  /** Limits the create requests in flight, because they are buffered in client memory. */
   private static final int MAX_PENDING_CREATES = 20_000;
 
   private final CountDownLatch created;
@@ -41,7 +41,7 @@ final class IdleWatches extends ClientCall.Listener<byte[]> {
     this.recorder = recorder;
   }
 
-  /** Opens one watch for each key and waits until the server has confirmed all of them. */
+  /** Opens one watch per key and waits for all created responses. */
   static IdleWatches open(
       BenchChannelPool benchChannelPool, BenchKeySpace keys, int streams, LatencyRecorder recorder)
       throws InterruptedException {
@@ -65,7 +65,7 @@ final class IdleWatches extends ClientCall.Listener<byte[]> {
     return watches;
   }
 
-  /** From now on streams may end. */
+  /** Stops recording closed streams as errors. */
   void expectClose() {
     closing = true;
   }
@@ -78,7 +78,7 @@ final class IdleWatches extends ClientCall.Listener<byte[]> {
 
   private BenchException createTimeoutException() {
     return new BenchException(
-        created.getCount() + " watches were not confirmed: " + recorder.errors());
+        created.getCount() + " watches were not created in time: " + recorder.errors());
   }
 
   @Override
@@ -86,7 +86,7 @@ final class IdleWatches extends ClientCall.Listener<byte[]> {
     try {
       ResponseScanner.WatchFlags flags =
           ResponseScanner.scanWatchResponse(
-              message, timestamp -> recorder.recordError("an event of a key that nobody wrote"));
+              message, timestamp -> recorder.recordError("unexpected event on an idle watch"));
       if (flags.canceled()) {
         recorder.recordError("watch canceled by the server");
       }

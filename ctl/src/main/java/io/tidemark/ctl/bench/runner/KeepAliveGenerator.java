@@ -23,20 +23,20 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the leases of a set alive over some streams, each lease on a stream of its own choice: at
- * an even pace, or as fast as the answers allow. A stream that ends is counted as an error and
- * opened again on the next endpoint; its unanswered requests are lost, and sent again in their
- * turn.
+ * Sends keep-alives for a set of leases over several streams, either at a fixed rate or as fast as
+ * responses arrive. Each lease is assigned to one stream. A closed stream is counted as an error
+ * and reopened on the next endpoint; its requests in flight are lost, and those leases are renewed
+ * in the next cycle.
  *
- * <p>Thread: {@link #start} and {@link #stop} from the thread that runs the load; the rest happens
- * on the event loops.
+ * <p>{@link #start} and {@link #stop} are called by the benchmark thread; everything else runs on
+ * the event loops.
  */
 final class KeepAliveGenerator {
-  static final String LEASE_GONE_ERROR = "lease is gone";
+  static final String LEASE_GONE_ERROR = "lease not found";
 
   private static final long TICK_MICROS = 1_000;
 
-  /** Unanswered requests of a stream when there is no pace. */
+  /** The number of requests in flight per stream when there is no rate limit. */
   private static final int MAX_IN_FLIGHT = 64;
 
   private final BenchChannelPool benchChannelPool;
@@ -47,13 +47,13 @@ final class KeepAliveGenerator {
   private volatile boolean stopped;
   private @Nullable ScheduledFuture<?> tickFuture;
 
-  /** Ticks only: renewals that were due so far. */
+  /** The number of keep-alives scheduled so far. Accessed only by the tick task. */
   private long dueCount;
 
   /**
-   * Streams that aren't open.
+   * Creates the generator without opening its streams.
    *
-   * @param interval between two renewals of a lease; zero for no pace
+   * @param interval the time between two keep-alives of a lease; zero for no rate limit
    */
   KeepAliveGenerator(
       BenchChannelPool benchChannelPool,
@@ -99,7 +99,7 @@ final class KeepAliveGenerator {
     streams.forEach(Stream::cancel);
   }
 
-  /** One call after another. */
+  /** A keep-alive stream that is reopened whenever its RPC fails. */
   private final class Stream {
     private final int index;
     private final int stride;
@@ -125,7 +125,7 @@ final class KeepAliveGenerator {
       opened.request(Integer.MAX_VALUE);
     }
 
-    /** Sends renewals for the stream's next leases. */
+    /** Sends keep-alives for the stream's next {@code count} leases. */
     synchronized void sendKeepAlives(int count) {
       ClientCall<MessageLite, byte[]> current = call;
       for (int i = 0; i < count && current != null; i++) {
@@ -137,7 +137,7 @@ final class KeepAliveGenerator {
 
     synchronized void cancel() {
       if (call != null) {
-        call.cancel("enough", null);
+        call.cancel("benchmark finished", null);
         call = null;
       }
     }

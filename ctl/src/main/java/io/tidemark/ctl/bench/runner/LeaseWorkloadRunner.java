@@ -12,7 +12,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/** Carries out the loads that need leases. Thread: the one that runs the load. */
+/** Runs the lease keep-alive and lease expiry workloads. Confined to the benchmark thread. */
 final class LeaseWorkloadRunner {
   static final String ALIVE_AFTERWARDS = "leases_alive_afterwards";
   static final String EXPIRY_DELAY_SECONDS = "last_ended_seconds_late";
@@ -31,7 +31,7 @@ final class LeaseWorkloadRunner {
         config.keys().prefix() + "lease/", leases, config.keys().valueBytes(), 1);
   }
 
-  /** Renewals; an operation is one that was answered in time. */
+  /** Runs the keep-alive workload. One operation is one successful keep-alive. */
   BenchReport runKeepAlive(BenchWorkload.LeaseKeepAlive workload) throws InterruptedException {
     try (BenchChannelPool benchChannelPool = new BenchChannelPool(config.benchTarget())) {
       LatencyRecorder recorder = new LatencyRecorder();
@@ -42,7 +42,8 @@ final class LeaseWorkloadRunner {
               benchChannelPool, leases, workload.streams(), workload.interval(), recorder);
       Measurement measurement =
           new Measurement(config.benchPhases(), config.listener(), List.of(recorder));
-      // The first of many leases may have half its time behind it by now.
+      // Keep-alives start before the keys are attached, because granting many leases can use up
+      // half of the first lease's TTL.
       streams.start();
       leases.attachKeys();
       measurement.run();
@@ -55,9 +56,9 @@ final class LeaseWorkloadRunner {
   }
 
   /**
-   * Leases that all end within a second; an operation is one that ended, measured from the first to
-   * the last of them. The latency is that of puts meanwhile; before, the same puts are measured
-   * without.
+   * Runs the expiry workload, in which all leases expire within one second. One operation is one
+   * expired lease, and the window runs from the first expiry to the last. The latency is that of
+   * background puts, compared with their baseline.
    */
   BenchReport runExpire(BenchWorkload.LeaseExpire workload) throws InterruptedException {
     try (BenchChannelPool benchChannelPool = new BenchChannelPool(config.benchTarget())) {
@@ -66,16 +67,17 @@ final class LeaseWorkloadRunner {
       DeletionWatch deletions = new DeletionWatch(workload.leases(), watchRecorder);
       deletions.open(benchChannelPool, CountingWatch.prefixRequest(leaseKeys).build());
       long expiryNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(workload.ttlSeconds());
-      // Time to live is told in whole seconds: the earlier granted, the more of them.
+      // Leases granted earlier get a longer TTL, so that all expire together. TTLs are whole
+      // seconds.
       BenchLeaseSet leases = new BenchLeaseSet(benchChannelPool, leaseKeys);
       leases.grantAll(() -> Math.max(1, Math.round((expiryNanos - System.nanoTime()) / 1e9)));
       leases.attachKeys();
       BackgroundPuts puts = BackgroundPuts.start(benchChannelPool, config, workload.rate());
       if (deletions.hasMatch()) {
-        throw new BenchException("leases ended too early; --ttl must be longer");
+        throw new BenchException("leases expired before the measurement started; increase --ttl");
       }
       if (!deletions.awaitFirstMatch(expiryNanos - System.nanoTime() + MAX_EXPIRY_DELAY_NANOS)) {
-        throw new BenchException("no lease has ended: " + watchRecorder.errors());
+        throw new BenchException("no lease expired: " + watchRecorder.errors());
       }
       Measurement drain = puts.newMeasurement(Duration.ZERO, MAX_DRAIN_TIME);
       deletions.whenComplete(drain::abort);

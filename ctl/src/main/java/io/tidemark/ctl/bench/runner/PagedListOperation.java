@@ -12,8 +12,8 @@ import java.io.UncheckedIOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One page after the other through all keys, as Kubernetes lists them: those behind the first page
- * at its revision. After a failure it begins anew.
+ * Lists all keys with pagination, as Kubernetes does: later pages are read at the revision of the
+ * first page. After a failure, the listing restarts from the first key.
  */
 final class PagedListOperation implements BenchOperation {
   private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);

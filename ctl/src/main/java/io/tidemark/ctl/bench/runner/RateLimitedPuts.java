@@ -20,12 +20,13 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writers that together put stamped values at a rate. A put that is due while every writer waits
- * for an answer is sent late, and its time counts from when it was due, as in {@link ClientLoops}.
- * Only the tick, by which any put may be late, is left out. The stamp is where its time begins.
+ * A pool of writers that put timestamped values at a fixed total rate. If all writers are busy, a
+ * put is sent late and its latency is measured from its scheduled time, as in {@link ClientLoops}.
+ * Only the delay of one scheduler tick is excluded. The timestamp in the value is the start time of
+ * the latency measurement.
  *
- * <p>Thread: {@link #start} and {@link #stop} from the thread that runs the load; writers live on
- * the event loops.
+ * <p>{@link #start} and {@link #stop} are called by the benchmark thread; the writers run on the
+ * event loops.
  */
 final class RateLimitedPuts {
   private static final long TICK_NANOS = TimeUnit.MICROSECONDS.toNanos(500);
@@ -39,15 +40,15 @@ final class RateLimitedPuts {
   private final AtomicLong acknowledged = new AtomicLong();
   private final CountDownLatch drained = new CountDownLatch(1);
 
-  /** No put that is due after this moment is sent; null until {@link #stop}. */
+  /** Puts scheduled after this time are not sent. Null until {@link #stop} is called. */
   private volatile @Nullable Long endNanos;
 
-  /** No put is sent any more. */
+  /** Whether sending has ended. */
   private volatile boolean stopped;
 
   private @Nullable ScheduledFuture<?> tickFuture;
 
-  /** Ticks only: puts that were sent so far. */
+  /** The number of puts sent so far. Accessed only by the tick task. */
   private long sentCount;
 
   RateLimitedPuts(
@@ -100,8 +101,9 @@ final class RateLimitedPuts {
   }
 
   /**
-   * Sends what is due by now and waits for the answers; returns how many puts were still open after
-   * the grace.
+   * Sends the puts that are already due and waits for their responses.
+   *
+   * @return the number of puts still in flight after {@code graceNanos}
    */
   long stop(long graceNanos) throws InterruptedException {
     endNanos = System.nanoTime();
@@ -122,7 +124,7 @@ final class RateLimitedPuts {
     checkDrained();
   }
 
-  /** Puts that succeeded since the start, warm-up included. */
+  /** Returns the number of successful puts since the start, including the warm-up. */
   long acknowledged() {
     return acknowledged.get();
   }
@@ -133,7 +135,7 @@ final class RateLimitedPuts {
     }
   }
 
-  /** One put at a time. Fields belong to the call's thread. */
+  /** Sends one put at a time. Only the thread that handles that RPC accesses the fields. */
   private final class Writer extends ClientCall.Listener<byte[]> {
     private final int index;
     private final SplittableRandom random;

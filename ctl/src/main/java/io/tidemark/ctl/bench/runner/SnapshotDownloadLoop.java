@@ -17,11 +17,11 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * Takes one backup after another from the first member and drops what arrives, one message asked
- * for at a time as a client that writes a file does.
+ * Repeatedly downloads a snapshot from the first endpoint and discards the data. It requests one
+ * message at a time, like a client that writes to a file.
  *
- * <p>Thread: started and stopped by the thread that runs the load; messages arrive on an event
- * loop, which goes on with the next call, under the lock of this object.
+ * <p>The benchmark thread starts and stops the loop. Messages arrive on an event loop, which starts
+ * the next download while holding this object's lock.
  */
 final class SnapshotDownloadLoop extends ClientCall.Listener<byte[]> {
   private final BenchChannelPool benchChannelPool;
@@ -33,9 +33,9 @@ final class SnapshotDownloadLoop extends ClientCall.Listener<byte[]> {
   private volatile ClientCall<MessageLite, byte[]> call;
 
   /**
-   * None is taken yet.
+   * Creates the loop without starting it.
    *
-   * @param recorder counts backups that break off
+   * @param recorder receives the errors of failed downloads
    */
   SnapshotDownloadLoop(BenchChannelPool benchChannelPool, LatencyRecorder recorder) {
     this.benchChannelPool = benchChannelPool;
@@ -56,21 +56,24 @@ final class SnapshotDownloadLoop extends ClientCall.Listener<byte[]> {
     call.halfClose();
   }
 
-  /** Backups that came to their end. */
+  /** Returns the number of completed downloads. */
   long completedCount() {
     return completedCount.sum();
   }
 
-  /** Of all backups, also of the one under way. */
+  /** Returns the total bytes received, including those of the download in progress. */
   long receivedBytes() {
     return receivedBytes.sum();
   }
 
-  /** Gives up the one under way: of a large store it would take minutes. */
+  /**
+   * Cancels the download in progress, which could take minutes for a large store, and waits for the
+   * call to close.
+   */
   void stop() throws InterruptedException {
     synchronized (this) {
       stopped = true;
-      call.cancel("enough", null);
+      call.cancel("benchmark finished", null);
     }
     closed.await();
   }

@@ -21,19 +21,22 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** Carries out the loads of watches beside which puts are measured. Blocks. */
+/** Runs the watch workloads that measure the latency of background puts. Methods block. */
 final class WatchWorkloadRunner {
   static final String WATCHERS = "watchers";
   static final String EVENTS = "events";
 
   static final String WHILE_STALLED = "put_latency_ms_while_stalled";
 
-  /** HTTP/2's own: what a stream that doesn't read has of the client's memory. */
+  /** HTTP/2's default flow-control window. Bounds the client memory that a stalled stream uses. */
   private static final int STALLED_WINDOW_BYTES = 64 << 10;
 
   private static final Duration MAX_REPLAY_TIME = Duration.ofMinutes(10);
 
-  /** For one watcher. etcd reads all that is left for each thousand events that it sends. */
+  /**
+   * The time limit for one watcher. etcd is slow to catch up, because it reads all remaining
+   * revisions for every 1,000 events that it sends.
+   */
   private static final Duration CATCH_UP_TIMEOUT = Duration.ofSeconds(30);
 
   private final BenchConfig config;
@@ -43,13 +46,13 @@ final class WatchWorkloadRunner {
     this(config, CATCH_UP_TIMEOUT);
   }
 
-  /** For tests, which don't wait that long for a watcher that is behind. */
+  /** Visible for tests, which use a shorter catch-up timeout. */
   WatchWorkloadRunner(BenchConfig config, Duration catchUpTimeout) {
     this.config = config;
     this.catchUpTimeout = catchUpTimeout;
   }
 
-  /** An operation is a put with the watchers there; before, the same puts are measured without. */
+  /** Measures put latency without, then with, the idle watchers. One operation is one put. */
   BenchReport runIdle(BenchWorkload.WatchIdle workload) throws InterruptedException {
     try (BenchChannelPool benchChannelPool = new BenchChannelPool(config.benchTarget())) {
       BackgroundPuts puts = BackgroundPuts.start(benchChannelPool, config, workload.rate());
@@ -63,7 +66,7 @@ final class WatchWorkloadRunner {
     }
   }
 
-  /** The time is that from the break of the first connections until the last watcher is there. */
+  /** Measures the time from closing the old connections until the last watcher is re-created. */
   BenchReport runMove(BenchWorkload.WatchMove workload) throws InterruptedException {
     BenchTarget destination =
         new BenchTarget(
@@ -83,13 +86,13 @@ final class WatchWorkloadRunner {
             from.close();
             return IdleWatches.open(to, watchedKeys, workload.streams(), puts.recorder());
           };
-      measureWhile(measurement, "moving the watchers", move).expectClose();
+      measureWhile(measurement, "failed to move the watchers", move).expectClose();
       BenchReport report = puts.finish(workload.name(), measurement);
       return report.withOperations(workload.watchers());
     }
   }
 
-  /** The streams stall for the measured time; the report is of what follows. */
+  /** Stalls the streams for the configured duration, then measures how they catch up. */
   BenchReport runStall(BenchWorkload.WatchStall workload) throws InterruptedException {
     try (BenchChannelPool benchChannelPool = new BenchChannelPool(config.benchTarget());
         BenchChannelPool stalled =
@@ -133,15 +136,15 @@ final class WatchWorkloadRunner {
     }
   }
 
-  /** Keys that nobody writes. */
+  /** Returns a key space that is never written. */
   private BenchKeySpace idleKeys(int watchers) {
     return new BenchKeySpace(config.keys().prefix() + "idle/", watchers, 0, 1);
   }
 
   /**
-   * An operation is a revision that a watcher passed. One watcher after the other reads the
-   * history, until the measured time is over: a single one may be done before there are puts enough
-   * for a p99. The latency is that of puts meanwhile; before, the same puts are measured without.
+   * Replays the history with one watcher after another until the configured duration has elapsed,
+   * because a single watcher may finish before there are enough puts for a p99. One operation is
+   * one replayed revision. The latency is that of background puts, compared with their baseline.
    */
   BenchReport runBehind(BenchWorkload.WatchBehind workload) throws InterruptedException {
     try (BenchChannelPool benchChannelPool = new BenchChannelPool(config.benchTarget())) {
@@ -158,11 +161,11 @@ final class WatchWorkloadRunner {
       List<CatchUpWatch> watches =
           measureWhile(
               measurement,
-              "reading the history",
+              "failed to replay the history",
               () -> replay(benchChannelPool, request, puts.recorder()));
       long events = watches.stream().mapToLong(CatchUpWatch::events).sum();
       if (events == 0) {
-        throw new BenchException("the watch showed nothing: " + puts.recorder().errors());
+        throw new BenchException("the watch received no events: " + puts.recorder().errors());
       }
       long remaining =
           watches.stream().mapToLong(watch -> remainingRevisions(watch, workload)).sum();
@@ -174,7 +177,9 @@ final class WatchWorkloadRunner {
     }
   }
 
-  /** Returns the watches, all closed; the last one may not have come to the end. */
+  /**
+   * Replays the history repeatedly and returns the closed watches. The last one may have timed out.
+   */
   private List<CatchUpWatch> replay(
       BenchChannelPool benchChannelPool, WatchCreateRequest request, LatencyRecorder recorder)
       throws InterruptedException {
@@ -195,7 +200,7 @@ final class WatchWorkloadRunner {
     return watch.hasMatch() ? 0 : workload.revisions() - watch.events() * workload.matchingOneIn();
   }
 
-  /** Measures for as long as the work takes on another thread, and returns what that gave. */
+  /** Runs {@code work} on another thread, measures until it finishes, and returns its result. */
   private static <T> T measureWhile(Measurement measurement, String description, Callable<T> work)
       throws InterruptedException {
     FutureTask<T> task =
@@ -205,7 +210,7 @@ final class WatchWorkloadRunner {
             measurement.abort();
           }
         };
-    new Thread(task, "tidemark-bench-beside").start();
+    new Thread(task, "tidemark-bench-worker").start();
     measurement.run();
     try {
       return task.get();

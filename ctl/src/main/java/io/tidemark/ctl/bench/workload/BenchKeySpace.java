@@ -8,14 +8,14 @@ import java.util.Arrays;
 import java.util.SplittableRandom;
 
 /**
- * The keys and values of a load: {@code size} keys of equal length under one prefix, values cut
- * from a pool of random bytes so that no server gains by compressing them. Immutable.
+ * The keys and values of a workload: {@code size} keys of equal length under one prefix. Values are
+ * slices of a pool of random bytes, so that no server benefits from compression. Immutable.
  */
 public final class BenchKeySpace {
   private static final int KEY_DIGITS = 9;
   private static final int POOL_BYTES = 1 << 20;
 
-  /** A prime above any size, so that it has no divisor in common with it. */
+  /** A prime larger than any key space size, and therefore coprime to it. */
   private static final long SCATTER_PRIME = 2_147_483_647;
 
   private final String prefix;
@@ -26,20 +26,22 @@ public final class BenchKeySpace {
   private final byte[] valuePool;
   private final boolean zipf;
 
-  /** Keys that are chosen equally often. */
+  /** Creates a key space with a uniform key distribution. */
   public BenchKeySpace(String prefix, int size, int valueBytes, long seed) {
     this(prefix, size, valueBytes, seed, false);
   }
 
   /**
-   * As the other.
+   * Creates a key space.
    *
-   * @param zipf whether they are chosen by Zipf's law: the k-th most wanted one about a k-th as
-   *     often as the first
+   * @param zipf whether keys follow a Zipf distribution, in which the k-th most popular key is
+   *     chosen about 1/k as often as the first
    */
   public BenchKeySpace(String prefix, int size, int valueBytes, long seed, boolean zipf) {
     if (prefix.isEmpty() || size < 1 || size > 999_999_999 || valueBytes < 0) {
-      throw new IllegalArgumentException("a key space needs a prefix and at least one key");
+      throw new IllegalArgumentException(
+          "a key space requires a non-empty prefix, 1 to 999,999,999 keys and a non-negative"
+              + " value size");
     }
     this.prefix = prefix;
     this.prefixBytes = prefix.getBytes(StandardCharsets.UTF_8);
@@ -63,7 +65,10 @@ public final class BenchKeySpace {
     return valueBytes;
   }
 
-  /** A stream of random numbers that belongs to one caller; the same for the same seed. */
+  /**
+   * Returns a random number generator for one client. The sequence is deterministic for a given
+   * seed.
+   */
   public SplittableRandom random(int client) {
     return new SplittableRandom(seed * 1_000_003L + client);
   }
@@ -83,12 +88,12 @@ public final class BenchKeySpace {
     return key(zipf ? scatter(zipfRank(random.nextDouble())) : random.nextInt(size));
   }
 
-  /** From 0 for the most wanted; numbers whose logarithms are evenly spread. */
+  /** Maps a uniform sample to a log-uniformly distributed rank; rank 0 is the most popular. */
   private int zipfRank(double uniform) {
     return (int) Math.min(Math.pow(size + 1.0, uniform) - 1, size - 1);
   }
 
-  /** Another key for each rank, so that wanted ones aren't neighbours. */
+  /** Maps each rank to a distinct key index, so that hot keys are not adjacent. */
   private int scatter(int rank) {
     return (int) (rank * SCATTER_PRIME % size);
   }
@@ -97,7 +102,7 @@ public final class BenchKeySpace {
     return UnsafeByteOperations.unsafeWrap(valuePool, random.nextInt(POOL_BYTES), valueBytes);
   }
 
-  /** A value whose first eight bytes are {@code timestamp}, big end first. */
+  /** Returns a value whose first eight bytes are {@code timestamp}, big-endian. */
   public ByteString timestampedValue(SplittableRandom random, long timestamp) {
     byte[] value = new byte[Math.max(Long.BYTES, valueBytes)];
     System.arraycopy(valuePool, random.nextInt(POOL_BYTES - Long.BYTES), value, 0, value.length);
@@ -107,7 +112,7 @@ public final class BenchKeySpace {
     return UnsafeByteOperations.unsafeWrap(value);
   }
 
-  /** A put of such a value at any key. */
+  /** Returns a put of a {@link #timestampedValue} to a random key. */
   public PutRequest timestampedPut(SplittableRandom random, long timestamp) {
     return PutRequest.newBuilder()
         .setKey(randomKey(random))
@@ -119,7 +124,10 @@ public final class BenchKeySpace {
     return UnsafeByteOperations.unsafeWrap(prefixBytes);
   }
 
-  /** The end of the range of all keys with the prefix; a prefix of 0xff bytes only has none. */
+  /**
+   * Returns the range end that covers all keys with the prefix, or a zero byte (unbounded) if the
+   * prefix consists only of 0xff bytes.
+   */
   public ByteString prefixEnd() {
     for (int length = prefixBytes.length; length > 0; length--) {
       if (prefixBytes[length - 1] != (byte) 0xff) {

@@ -4,14 +4,14 @@ import io.tidemark.ctl.bench.client.BenchEndpoint;
 import java.time.Duration;
 import java.util.List;
 
-/** What to do to the servers. */
+/** An immutable description of a benchmark workload. */
 public sealed interface BenchWorkload {
-  /** The name of the subcommand. */
+  /** Returns the name shown in the report, usually that of the subcommand. */
   String name();
 
   <R> R accept(Visitor<R> visitor);
 
-  /** One method per kind of load. */
+  /** A visitor with one method per workload type. */
   interface Visitor<R> {
     R visitPut(Put put);
 
@@ -44,27 +44,27 @@ public sealed interface BenchWorkload {
     R visitWatchBehind(WatchBehind behind);
   }
 
-  private static void requirePositive(int count, String what) {
+  private static void requirePositive(int count, String name) {
     if (count < 1) {
-      throw new IllegalArgumentException("at least one of: " + what);
+      throw new IllegalArgumentException(name + " must be at least 1");
     }
   }
 
   /**
-   * Who calls, and how often.
+   * The concurrency and request rate of a workload.
    *
-   * @param clients most operations at once
-   * @param rate operations a second of all together; 0 for a closed loop per caller
+   * @param clients the maximum number of concurrent operations
+   * @param rate operations per second over all clients; 0 for a closed loop
    */
   record Concurrency(int clients, int rate) {
     public Concurrency {
-      requirePositive(clients, "callers");
+      requirePositive(clients, "the number of clients");
       if (rate < 0) {
-        throw new IllegalArgumentException("a rate below zero");
+        throw new IllegalArgumentException("rate must not be negative");
       }
     }
 
-    /** A closed loop for each. */
+    /** Returns a configuration in which each client runs a closed loop. */
     public static Concurrency closedLoop(int clients) {
       return new Concurrency(clients, 0);
     }
@@ -88,9 +88,9 @@ public sealed interface BenchWorkload {
   }
 
   /**
-   * Reads from random keys on.
+   * Reads that start at random keys.
    *
-   * @param limit most keys per read; 0 reads the single key
+   * @param limit the maximum number of keys per read; 0 reads a single key
    */
   record Range(Concurrency concurrency, boolean serializable, int limit) implements BenchWorkload {
     public Range(int clients, boolean serializable, int limit) {
@@ -109,8 +109,8 @@ public sealed interface BenchWorkload {
   }
 
   /**
-   * Read-modify-write: a read, then a transaction guarded by the revision that was read. Both calls
-   * together are one operation; a guard that fails is counted as a conflict.
+   * Read-modify-write: a read, then a transaction guarded by the mod revision that was read. The
+   * two RPCs count as one operation; a failed comparison is counted as a conflict.
    */
   record Txn(Concurrency concurrency, boolean serializable) implements BenchWorkload {
     public Txn(int clients, boolean serializable) {
@@ -129,15 +129,15 @@ public sealed interface BenchWorkload {
   }
 
   /**
-   * Reads of random keys, and puts.
+   * A mix of reads and puts of random keys.
    *
-   * @param readPercent how many of a hundred are reads
+   * @param readPercent the percentage of operations that are reads, 0 to 100
    */
   record Mixed(Concurrency concurrency, boolean serializable, int readPercent)
       implements BenchWorkload {
     public Mixed {
       if (readPercent < 0 || readPercent > 100) {
-        throw new IllegalArgumentException("reads are 0 to 100 in a hundred");
+        throw new IllegalArgumentException("the read percentage must be between 0 and 100");
       }
     }
 
@@ -153,15 +153,15 @@ public sealed interface BenchWorkload {
   }
 
   /**
-   * All keys page by page, over and over, each walk at the revision of its first page. An operation
-   * is a page; each carries the number of all keys behind it.
+   * Repeated paginated listing of all keys, each pass at the revision of its first page. One
+   * operation is one page; each response includes the count of the remaining keys.
    *
-   * @param limit most keys per page
+   * @param limit the maximum number of keys per page
    */
   record PagedList(Concurrency concurrency, boolean serializable, int limit)
       implements BenchWorkload {
     public PagedList {
-      requirePositive(limit, "keys a page");
+      requirePositive(limit, "limit");
     }
 
     @Override
@@ -176,13 +176,13 @@ public sealed interface BenchWorkload {
   }
 
   /**
-   * Streams that watch the whole prefix, and writers that put under it. An operation is one event
-   * delivered to one stream; its latency runs from the put's call to the event's arrival.
+   * Streams that watch the whole prefix while writers put keys under it. One operation is one event
+   * delivered to one stream; its latency runs from sending the put to receiving the event.
    *
-   * @param name name of the report
-   * @param watchEndpoints endpoints that the streams are opened on, in turn
-   * @param writers most puts under way at once
-   * @param rate puts a second in all; 0 for a closed loop per writer
+   * @param name the name shown in the report
+   * @param watchEndpoints the endpoints on which the streams are opened, round-robin
+   * @param writers the maximum number of puts in flight
+   * @param rate puts per second over all writers; 0 for a closed loop
    */
   record Watch(String name, List<BenchEndpoint> watchEndpoints, int streams, int writers, int rate)
       implements BenchWorkload {
@@ -199,17 +199,18 @@ public sealed interface BenchWorkload {
   }
 
   /**
-   * Leases with a key each that are kept alive. An operation is a renewal; the answer that a lease
-   * is gone is an error.
+   * Keep-alives for leases with one key each. One operation is one keep-alive; a response for an
+   * expired lease counts as an error.
    *
-   * @param interval between two renewals of a lease; zero for as many as the server answers
+   * @param interval the time between two keep-alives of a lease; zero for no rate limit
    */
   record LeaseKeepAlive(int leases, int streams, long ttlSeconds, Duration interval)
       implements BenchWorkload {
     public LeaseKeepAlive {
       requirePositive(streams, "streams");
       if (leases < streams) {
-        throw new IllegalArgumentException("every stream needs a lease");
+        throw new IllegalArgumentException(
+            "the number of leases must be at least the number of streams");
       }
     }
 
@@ -225,11 +226,12 @@ public sealed interface BenchWorkload {
   }
 
   /**
-   * A lease granted, a key put under it, the lease revoked: one operation, a closed loop a caller.
+   * Clients that each grant a lease, attach a key and revoke the lease in a closed loop. The three
+   * RPCs count as one operation.
    */
   record LeaseChurn(int clients) implements BenchWorkload {
     public LeaseChurn {
-      requirePositive(clients, "callers");
+      requirePositive(clients, "the number of clients");
     }
 
     @Override
@@ -244,15 +246,15 @@ public sealed interface BenchWorkload {
   }
 
   /**
-   * Leases with a key each that end together, while there are puts. An operation is a lease that
-   * ended; the latencies are those of the puts.
+   * Leases with one key each that expire together. One operation is one expired lease; the latency
+   * is that of background puts.
    *
-   * @param rate puts a second
+   * @param rate background puts per second
    */
   record LeaseExpire(int leases, long ttlSeconds, int rate) implements BenchWorkload {
     public LeaseExpire {
       requirePositive(leases, "leases");
-      requirePositive(rate, "puts a second");
+      requirePositive(rate, "rate");
     }
 
     @Override
@@ -267,14 +269,13 @@ public sealed interface BenchWorkload {
   }
 
   /**
-   * Backups one after another, while there are puts. An operation is a put, and so are the
-   * latencies.
+   * Back-to-back snapshot downloads. The operations and latency are those of background puts.
    *
-   * @param rate puts a second
+   * @param rate background puts per second
    */
   record Backup(int rate) implements BenchWorkload {
     public Backup {
-      requirePositive(rate, "puts a second");
+      requirePositive(rate, "rate");
     }
 
     @Override
@@ -289,15 +290,16 @@ public sealed interface BenchWorkload {
   }
 
   /**
-   * Something that befalls the cluster, while there are puts. An operation is a put, and so are the
-   * latencies; they are measured for as long as it takes, and no shorter than asked for.
+   * A {@link ClusterEvent}, such as a leadership transfer. The operations and latency are those of
+   * background puts, measured until the event has finished and for at least the configured
+   * duration.
    *
-   * @param name name of the report
-   * @param rate puts a second
+   * @param name the name shown in the report
+   * @param rate background puts per second
    */
   record DuringEvent(String name, int rate, ClusterEvent event) implements BenchWorkload {
     public DuringEvent {
-      requirePositive(rate, "puts a second");
+      requirePositive(rate, "rate");
     }
 
     @Override
@@ -307,16 +309,16 @@ public sealed interface BenchWorkload {
   }
 
   /**
-   * Watchers of keys that nobody writes, beside puts. An operation is a put, and so are the
-   * latencies.
+   * Watchers on keys that are never written. The operations and latency are those of background
+   * puts.
    *
-   * @param rate puts a second
+   * @param rate background puts per second
    */
   record WatchIdle(int watchers, int streams, int rate) implements BenchWorkload {
     public WatchIdle {
       requirePositive(watchers, "watchers");
       requirePositive(streams, "streams");
-      requirePositive(rate, "puts a second");
+      requirePositive(rate, "rate");
     }
 
     @Override
@@ -331,20 +333,19 @@ public sealed interface BenchWorkload {
   }
 
   /**
-   * Watchers of keys that nobody writes, whose connections all break at once and which are opened
-   * again on other members, beside puts. An operation is a watcher that is there again; the
-   * latencies are those of the puts meanwhile.
+   * Idle watchers that all lose their connections at the same time and are re-created on other
+   * members. One operation is one re-created watcher; the latency is that of background puts.
    *
-   * @param destinations where they are opened again
-   * @param rate puts a second
+   * @param destinations the endpoints on which the watchers are re-created
+   * @param rate background puts per second
    */
   record WatchMove(List<BenchEndpoint> destinations, int watchers, int streams, int rate)
       implements BenchWorkload {
     public WatchMove {
-      requirePositive(destinations.size(), "endpoints to move to");
+      requirePositive(destinations.size(), "the number of watch endpoints");
       requirePositive(watchers, "watchers");
       requirePositive(streams, "streams");
-      requirePositive(rate, "puts a second");
+      requirePositive(rate, "rate");
       destinations = List.copyOf(destinations);
     }
 
@@ -360,15 +361,15 @@ public sealed interface BenchWorkload {
   }
 
   /**
-   * Streams that watch all puts, read none of them for a while and then all. An operation is an
-   * event that a stream gets after that; the latencies are those of the puts meanwhile.
+   * Streams that watch all puts, stop reading for a while and then catch up. One operation is one
+   * event received after the stall; the latency is that of background puts.
    *
-   * @param rate puts a second
+   * @param rate background puts per second
    */
   record WatchStall(int streams, int rate) implements BenchWorkload {
     public WatchStall {
       requirePositive(streams, "streams");
-      requirePositive(rate, "puts a second");
+      requirePositive(rate, "rate");
     }
 
     @Override
@@ -383,18 +384,18 @@ public sealed interface BenchWorkload {
   }
 
   /**
-   * A watcher that begins many revisions ago, again and again, beside puts. An operation is a
-   * revision that it passed; the latencies are those of the puts.
+   * Watchers that start at an old revision and catch up, one after another. One operation is one
+   * replayed revision; the latency is that of background puts.
    *
-   * @param revisions how far behind it begins, each a put of its own
-   * @param matchingOneIn it watches one in so many of them; 1 for all
-   * @param rate puts a second
+   * @param revisions how many revisions a watcher starts behind; each revision is one put
+   * @param matchingOneIn one in this many revisions matches the watch; 1 for all
+   * @param rate background puts per second
    */
   record WatchBehind(int revisions, int matchingOneIn, int rate) implements BenchWorkload {
     public WatchBehind {
       requirePositive(revisions, "revisions");
-      requirePositive(matchingOneIn, "revisions from match to match");
-      requirePositive(rate, "puts a second");
+      requirePositive(matchingOneIn, "matching-one-in");
+      requirePositive(rate, "rate");
     }
 
     @Override

@@ -2,9 +2,16 @@ package io.tidemark.ctl.bench.workload;
 
 import io.tidemark.ctl.bench.client.BenchException;
 
-/** Something that befalls a cluster and ends. */
+/**
+ * A finite operation on a cluster, such as a compaction or a leadership transfer, whose effect on
+ * latency is measured.
+ */
 @FunctionalInterface
 public interface ClusterEvent {
-  /** Brings it about and blocks until it is over. Failure: {@link BenchException}. */
+  /**
+   * Triggers the event and blocks until it has finished.
+   *
+   * @throws BenchException if the event fails
+   */
   void run() throws InterruptedException;
 }

@@ -10,7 +10,10 @@ import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Parameters;
 
-/** A command that makes one call of the Auth service, after its words were counted. */
+/**
+ * Base class of the commands that call the Auth service. Validates the arguments and opens the
+ * connection.
+ */
 abstract class AbstractAuthCommand implements Callable<Integer> {
   final CliContext context;
   private final int minArgs;
@@ -21,9 +24,9 @@ abstract class AbstractAuthCommand implements Callable<Integer> {
   List<String> args = List.of();
 
   /**
-   * @param minArgs words that are needed
-   * @param maxArgs words that are taken
-   * @param usageError what to say otherwise
+   * Creates a command that accepts {@code minArgs} to {@code maxArgs} positional arguments.
+   *
+   * @param usageError the error message for any other number of arguments
    */
   AbstractAuthCommand(CliContext context, int minArgs, int maxArgs, String usageError) {
     this.context = context;
@@ -49,12 +52,12 @@ abstract class AbstractAuthCommand implements Callable<Integer> {
     return index < args.size() ? args.get(index) : "";
   }
 
-  /** Looks at the words and options before anything is opened. */
+  /** Validates the arguments and options before the connection is opened. */
   void validateArgs() {}
 
   abstract void run(StubFactory stubFactory, Printer printer);
 
-  /** Each call has the whole time-out for itself. */
+  /** Creates a stub per RPC, so that each RPC gets the full command timeout. */
   record StubFactory(ClusterConnection clusterConnection) {
     AuthBlockingStub auth() {
       return clusterConnection.withCommandTimeout(

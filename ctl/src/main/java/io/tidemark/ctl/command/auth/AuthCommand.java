@@ -12,8 +12,8 @@ import io.tidemark.ctl.output.Printer;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 
-/** {@code auth enable|disable|status}. */
-@Command(name = "auth", description = "Turn authentication on or off.")
+/** The {@code auth enable|disable|status} commands. */
+@Command(name = "auth", description = "Enable or disable authentication.")
 public final class AuthCommand {
   private static final String ROOT = "root";
 
@@ -26,13 +26,13 @@ public final class AuthCommand {
         .addSubcommand(new StatusCommand(context));
   }
 
-  @Command(name = "enable", description = "From now on everybody needs rights.")
+  @Command(name = "enable", description = "Enable authentication.")
   static final class EnableCommand extends AbstractAuthCommand {
     EnableCommand(CliContext context) {
       super(context, 0, 0, "auth enable command does not accept any arguments");
     }
 
-    /** As etcdctl: a root user without the root role gets it. */
+    /** Enables authentication. Like etcdctl, grants the root role to the root user if necessary. */
     @Override
     void run(StubFactory stubFactory, Printer printer) {
       try {
@@ -72,7 +72,7 @@ public final class AuthCommand {
     }
   }
 
-  @Command(name = "disable", description = "From now on everybody may do everything.")
+  @Command(name = "disable", description = "Disable authentication.")
   static final class DisableCommand extends AbstractAuthCommand {
     DisableCommand(CliContext context) {
       super(context, 0, 0, "auth disable command does not accept any arguments");
@@ -85,7 +85,7 @@ public final class AuthCommand {
     }
   }
 
-  @Command(name = "status", description = "Whether authentication is on.")
+  @Command(name = "status", description = "Show whether authentication is enabled.")
   static final class StatusCommand extends AbstractAuthCommand {
     StatusCommand(CliContext context) {
       super(context, 0, 0, "auth status command does not accept any arguments");

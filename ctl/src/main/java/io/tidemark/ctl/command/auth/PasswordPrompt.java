@@ -9,7 +9,10 @@ import java.io.InputStreamReader;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 
-/** Asks for a password: twice and unseen at a terminal, else one line of the input. */
+/**
+ * Reads a password: twice and without echo from a terminal, otherwise as one line of standard
+ * input.
+ */
 final class PasswordPrompt {
   private PasswordPrompt() {}
 

@@ -21,8 +21,8 @@ import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code role add|delete|get|list|grant-permission|revoke-permission}. */
-@Command(name = "role", description = "Roles.")
+/** The {@code role add|delete|get|list|grant-permission|revoke-permission} commands. */
+@Command(name = "role", description = "Manage roles.")
 public final class RoleCommand {
   private RoleCommand() {}
 
@@ -64,7 +64,7 @@ public final class RoleCommand {
     }
   }
 
-  @Command(name = "get", description = "Show what a role allows.")
+  @Command(name = "get", description = "Show the permissions of a role.")
   static final class RoleGetCommand extends AbstractAuthCommand {
     RoleGetCommand(CliContext context) {
       super(context, 1, 1, "role get command requires role name as its argument");
@@ -78,7 +78,7 @@ public final class RoleCommand {
     }
   }
 
-  @Command(name = "list", description = "List the roles.")
+  @Command(name = "list", description = "List all roles.")
   static final class RoleListCommand extends AbstractAuthCommand {
     RoleListCommand(CliContext context) {
       super(context, 0, 0, "role list command requires no arguments");
@@ -94,12 +94,12 @@ public final class RoleCommand {
 
   @Command(
       name = "grant-permission",
-      description = "Allow something: ROLE read|write|readwrite KEY [END].")
+      description = "Grant a permission to a role: ROLE read|write|readwrite KEY [END].")
   static final class RoleGrantPermissionCommand extends AbstractAuthCommand {
-    @Option(names = "--prefix", description = "All keys with the prefix KEY.")
+    @Option(names = "--prefix", description = "Apply to all keys with the prefix KEY.")
     boolean prefix;
 
-    @Option(names = "--from-key", description = "All keys from KEY on.")
+    @Option(names = "--from-key", description = "Apply to all keys greater than or equal to KEY.")
     boolean fromKey;
 
     RoleGrantPermissionCommand(CliContext context) {
@@ -149,12 +149,14 @@ public final class RoleCommand {
     }
   }
 
-  @Command(name = "revoke-permission", description = "Take that back: ROLE KEY [END].")
+  @Command(
+      name = "revoke-permission",
+      description = "Revoke a permission from a role: ROLE KEY [END].")
   static final class RoleRevokePermissionCommand extends AbstractAuthCommand {
-    @Option(names = "--prefix", description = "All keys with the prefix KEY.")
+    @Option(names = "--prefix", description = "Apply to all keys with the prefix KEY.")
     boolean prefix;
 
-    @Option(names = "--from-key", description = "All keys from KEY on.")
+    @Option(names = "--from-key", description = "Apply to all keys greater than or equal to KEY.")
     boolean fromKey;
 
     RoleRevokePermissionCommand(CliContext context) {

@@ -23,8 +23,8 @@ import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code user add|delete|get|list|passwd|grant-role|revoke-role}. */
-@Command(name = "user", description = "Users.")
+/** The {@code user add|delete|get|list|passwd|grant-role|revoke-role} commands. */
+@Command(name = "user", description = "Manage users.")
 public final class UserCommand {
   private UserCommand() {}
 
@@ -41,13 +41,18 @@ public final class UserCommand {
 
   @Command(name = "add", description = "Add a user: NAME or NAME:PASSWORD.")
   static final class UserAddCommand extends AbstractAuthCommand {
-    @Option(names = "--interactive", arity = "1", description = "false: read from stdin.")
+    @Option(
+        names = "--interactive",
+        arity = "1",
+        description = "If false, read the password from standard input instead of prompting.")
     boolean interactive = true;
 
-    @Option(names = "--new-user-password", description = "The password.")
+    @Option(names = "--new-user-password", description = "Password of the new user.")
     String password = "";
 
-    @Option(names = "--no-password", description = "Known by his certificate only.")
+    @Option(
+        names = "--no-password",
+        description = "Create a user without a password (client certificate authentication only).")
     boolean noPassword;
 
     UserAddCommand(CliContext context) {
@@ -99,7 +104,7 @@ public final class UserCommand {
 
   @Command(name = "get", description = "Show the roles of a user.")
   static final class UserGetCommand extends AbstractAuthCommand {
-    @Option(names = "--detail", description = "Show what they allow.")
+    @Option(names = "--detail", description = "Also show the permissions of the user's roles.")
     boolean detail;
 
     UserGetCommand(CliContext context) {
@@ -124,7 +129,7 @@ public final class UserCommand {
     }
   }
 
-  @Command(name = "list", description = "List the users.")
+  @Command(name = "list", description = "List all users.")
   static final class UserListCommand extends AbstractAuthCommand {
     UserListCommand(CliContext context) {
       super(context, 0, 0, "user list command requires no arguments");
@@ -140,7 +145,10 @@ public final class UserCommand {
 
   @Command(name = "passwd", description = "Change the password of a user.")
   static final class UserChangePasswordCommand extends AbstractAuthCommand {
-    @Option(names = "--interactive", arity = "1", description = "false: read from stdin.")
+    @Option(
+        names = "--interactive",
+        arity = "1",
+        description = "If false, read the password from standard input instead of prompting.")
     boolean interactive = true;
 
     UserChangePasswordCommand(CliContext context) {
@@ -161,7 +169,7 @@ public final class UserCommand {
     }
   }
 
-  @Command(name = "grant-role", description = "Grant a role: USER ROLE.")
+  @Command(name = "grant-role", description = "Grant a role to a user: USER ROLE.")
   static final class UserGrantRoleCommand extends AbstractAuthCommand {
     UserGrantRoleCommand(CliContext context) {
       super(context, 2, 2, "user grant command requires user name and role name as its argument");
@@ -179,7 +187,7 @@ public final class UserCommand {
     }
   }
 
-  @Command(name = "revoke-role", description = "Revoke a role: USER ROLE.")
+  @Command(name = "revoke-role", description = "Revoke a role from a user: USER ROLE.")
   static final class UserRevokeRoleCommand extends AbstractAuthCommand {
     UserRevokeRoleCommand(CliContext context) {
       super(context, 2, 2, "user revoke-role requires user name and role name as its argument");

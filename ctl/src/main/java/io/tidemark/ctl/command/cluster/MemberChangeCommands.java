@@ -23,7 +23,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code member add|remove|update|promote}, worded as etcdctl words them. */
+/** The {@code member add|remove|update|promote} commands. Their output matches etcdctl's. */
 public final class MemberChangeCommands {
   private MemberChangeCommands() {}
 
@@ -57,18 +57,21 @@ public final class MemberChangeCommands {
     return List.of(text.split(",", -1));
   }
 
-  /** Adds a member, and prints what it is to be started with. */
-  @Command(name = "add", description = "Add a member, which is then started with what this prints.")
+  /** Adds a member and prints the environment variables to start it with. */
+  @Command(name = "add", description = "Add a member and print the settings to start it with.")
   public static final class AddCommand implements Callable<Integer> {
     private final CliContext context;
 
     @Parameters(arity = "0..*", paramLabel = "NAME")
     List<String> args = List.of();
 
-    @Option(names = "--peer-urls", paramLabel = "URLS", description = "Its peer URLs.")
+    @Option(
+        names = "--peer-urls",
+        paramLabel = "URLS",
+        description = "Comma-separated peer URLs of the new member.")
     String peerUrls = "";
 
-    @Option(names = "--learner", description = "Without a vote at first.")
+    @Option(names = "--learner", description = "Add the member as a non-voting learner.")
     boolean learner;
 
     public AddCommand(CliContext context) {
@@ -115,8 +118,8 @@ public final class MemberChangeCommands {
     }
   }
 
-  /** Removes a member for ever. */
-  @Command(name = "remove", description = "Remove a member; its id never comes back.")
+  /** Removes a member permanently. */
+  @Command(name = "remove", description = "Remove a member. Its ID cannot be reused.")
   public static final class RemoveCommand implements Callable<Integer> {
     private final CliContext context;
 
@@ -141,15 +144,18 @@ public final class MemberChangeCommands {
     }
   }
 
-  /** Tells where a member listens for others now. */
-  @Command(name = "update", description = "Replace a member's peer URLs.")
+  /** Updates the peer URLs of a member. */
+  @Command(name = "update", description = "Update the peer URLs of a member.")
   public static final class UpdateCommand implements Callable<Integer> {
     private final CliContext context;
 
     @Parameters(arity = "0..*", paramLabel = "ID")
     List<String> args = List.of();
 
-    @Option(names = "--peer-urls", paramLabel = "URLS", description = "All its peer URLs.")
+    @Option(
+        names = "--peer-urls",
+        paramLabel = "URLS",
+        description = "Comma-separated peer URLs that replace the current ones.")
     String peerUrls = "";
 
     public UpdateCommand(CliContext context) {
@@ -173,8 +179,10 @@ public final class MemberChangeCommands {
     }
   }
 
-  /** Gives a learner its vote. */
-  @Command(name = "promote", description = "Give a learner a vote, once it is in sync.")
+  /** Promotes a learner to a voting member. */
+  @Command(
+      name = "promote",
+      description = "Promote a learner that has caught up to a voting member.")
   public static final class PromoteCommand implements Callable<Integer> {
     private final CliContext context;
 

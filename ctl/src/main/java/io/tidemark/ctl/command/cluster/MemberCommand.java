@@ -9,17 +9,23 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code member}, and its {@code list}; the changes are {@link MemberChangeCommands}. */
-@Command(name = "member", description = "Membership.")
+/**
+ * The {@code member} command group and {@code member list}. The other subcommands are in {@link
+ * MemberChangeCommands}.
+ */
+@Command(name = "member", description = "Manage cluster membership.")
 public final class MemberCommand {
   private MemberCommand() {}
 
   /** Prints the members. */
-  @Command(name = "list", description = "List the members.")
+  @Command(name = "list", description = "List all members.")
   public static final class ListCommand implements Callable<Integer> {
     private final CliContext context;
 
-    @Option(names = "--consistency", defaultValue = "l", description = "l or s.")
+    @Option(
+        names = "--consistency",
+        defaultValue = "l",
+        description = "Read consistency: l (linearizable) or s (serializable).")
     String consistency = "l";
 
     public ListCommand(CliContext context) {

@@ -15,8 +15,11 @@ import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** {@code move-leader MEMBER}: asks the leader, who must be among the endpoints. */
-@Command(name = "move-leader", description = "Make another member lead.")
+/**
+ * The {@code move-leader MEMBER} command, which transfers leadership. The current leader must be
+ * among the endpoints.
+ */
+@Command(name = "move-leader", description = "Transfer leadership to another member.")
 public final class MoveLeaderCommand implements Callable<Integer> {
   private final CliContext context;
 

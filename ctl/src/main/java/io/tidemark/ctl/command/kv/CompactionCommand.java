@@ -14,18 +14,20 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code compaction REVISION}. */
+/** The {@code compaction REVISION} command. */
 @Command(
     name = "compaction",
     aliases = "compact",
-    description = "Drop the history before a revision.")
+    description = "Compact the history before a revision.")
 public final class CompactionCommand implements Callable<Integer> {
   private final CliContext context;
 
   @Parameters(arity = "0..*", paramLabel = "REVISION")
   List<String> args = List.of();
 
-  @Option(names = "--physical", description = "Wait until the space is free.")
+  @Option(
+      names = "--physical",
+      description = "Wait until the old revisions are physically removed.")
   boolean physical;
 
   public CompactionCommand(CliContext context) {

@@ -13,7 +13,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code del KEY [RANGE_END]}. */
+/** The {@code del KEY [RANGE_END]} command. */
 @Command(name = "del", description = "Delete a key or a range of keys.")
 public final class DeleteCommand implements Callable<Integer> {
   private final CliContext context;
@@ -21,16 +21,16 @@ public final class DeleteCommand implements Callable<Integer> {
   @Parameters(arity = "0..*", paramLabel = "KEY [RANGE_END]")
   List<String> args = List.of();
 
-  @Option(names = "--prefix", description = "All keys with this prefix.")
+  @Option(names = "--prefix", description = "Delete all keys with the prefix KEY.")
   boolean prefix;
 
-  @Option(names = "--from-key", description = "All keys from this one on.")
+  @Option(names = "--from-key", description = "Delete all keys greater than or equal to KEY.")
   boolean fromKey;
 
-  @Option(names = "--range", description = "Accepted; RANGE_END makes it a range.")
+  @Option(names = "--range", description = "Ignored; RANGE_END alone selects a range.")
   boolean range;
 
-  @Option(names = "--prev-kv", description = "Print the pairs that were deleted.")
+  @Option(names = "--prev-kv", description = "Print the deleted key-value pairs.")
   boolean prevKv;
 
   public DeleteCommand(CliContext context) {

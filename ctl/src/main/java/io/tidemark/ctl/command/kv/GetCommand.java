@@ -17,7 +17,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code get KEY [RANGE_END]}. */
+/** The {@code get KEY [RANGE_END]} command. */
 @Command(name = "get", description = "Get a key or a range of keys.")
 public final class GetCommand implements Callable<Integer> {
   private final CliContext context;
@@ -25,52 +25,52 @@ public final class GetCommand implements Callable<Integer> {
   @Parameters(arity = "0..*", paramLabel = "KEY [RANGE_END]")
   List<String> args = List.of();
 
-  @Option(names = "--prefix", description = "All keys with this prefix.")
+  @Option(names = "--prefix", description = "Get all keys with the prefix KEY.")
   boolean prefix;
 
-  @Option(names = "--from-key", description = "All keys from this one on.")
+  @Option(names = "--from-key", description = "Get all keys greater than or equal to KEY.")
   boolean fromKey;
 
-  @Option(names = "--limit", defaultValue = "0", description = "At most so many results.")
+  @Option(names = "--limit", defaultValue = "0", description = "Maximum number of results.")
   long limit;
 
-  @Option(names = "--rev", defaultValue = "0", description = "As of this revision.")
+  @Option(names = "--rev", defaultValue = "0", description = "Revision to read at.")
   long revision;
 
-  @Option(names = "--order", defaultValue = "", description = "ASCEND or DESCEND.")
+  @Option(names = "--order", defaultValue = "", description = "Sort order: ASCEND or DESCEND.")
   String order = "";
 
   @Option(
       names = "--sort-by",
       defaultValue = "",
-      description = "CREATE, KEY, MODIFY, VALUE or VERSION.")
+      description = "Sort target: CREATE, KEY, MODIFY, VALUE or VERSION.")
   String sortBy = "";
 
-  @Option(names = "--keys-only", description = "Keys without values.")
+  @Option(names = "--keys-only", description = "Get only the keys.")
   boolean keysOnly;
 
-  @Option(names = "--count-only", description = "Only how many there are.")
+  @Option(names = "--count-only", description = "Get only the number of keys.")
   boolean countOnly;
 
-  @Option(names = "--print-value-only", description = "Values without keys.")
+  @Option(names = "--print-value-only", description = "Print only the values.")
   boolean valuesOnly;
 
   @Option(
       names = "--consistency",
       defaultValue = "l",
-      description = "l (linearizable) or s (serializable).")
+      description = "Read consistency: l (linearizable) or s (serializable).")
   String consistency = "l";
 
-  @Option(names = "--min-mod-rev", defaultValue = "0", description = "Changed at or after.")
+  @Option(names = "--min-mod-rev", defaultValue = "0", description = "Minimum mod revision.")
   long minModRevision;
 
-  @Option(names = "--max-mod-rev", defaultValue = "0", description = "Changed at or before.")
+  @Option(names = "--max-mod-rev", defaultValue = "0", description = "Maximum mod revision.")
   long maxModRevision;
 
-  @Option(names = "--min-create-rev", defaultValue = "0", description = "Created at or after.")
+  @Option(names = "--min-create-rev", defaultValue = "0", description = "Minimum create revision.")
   long minCreateRevision;
 
-  @Option(names = "--max-create-rev", defaultValue = "0", description = "Created at or before.")
+  @Option(names = "--max-create-rev", defaultValue = "0", description = "Maximum create revision.")
   long maxCreateRevision;
 
   public GetCommand(CliContext context) {

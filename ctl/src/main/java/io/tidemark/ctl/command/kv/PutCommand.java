@@ -14,24 +14,29 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code put KEY [VALUE]}; without a value it is read from standard input. */
-@Command(name = "put", description = "Put a key; without VALUE, the value is standard input.")
+/** The {@code put KEY [VALUE]} command. If the value is omitted, it is read from standard input. */
+@Command(
+    name = "put",
+    description = "Put a key. If VALUE is omitted, it is read from standard input.")
 public final class PutCommand implements Callable<Integer> {
   private final CliContext context;
 
   @Parameters(arity = "0..*", paramLabel = "KEY [VALUE]")
   List<String> args = List.of();
 
-  @Option(names = "--lease", defaultValue = "0", description = "Lease id in hex.")
+  @Option(
+      names = "--lease",
+      defaultValue = "0",
+      description = "ID of the lease to attach the key to, in hex.")
   String lease = "0";
 
-  @Option(names = "--prev-kv", description = "Print the pair before the put.")
+  @Option(names = "--prev-kv", description = "Print the previous key-value pair.")
   boolean prevKv;
 
-  @Option(names = "--ignore-value", description = "Keep the value the key has.")
+  @Option(names = "--ignore-value", description = "Keep the key's current value.")
   boolean ignoreValue;
 
-  @Option(names = "--ignore-lease", description = "Keep the lease the key has.")
+  @Option(names = "--ignore-lease", description = "Keep the key's current lease.")
   boolean ignoreLease;
 
   public PutCommand(CliContext context) {
@@ -64,7 +69,7 @@ public final class PutCommand implements Callable<Integer> {
     }
   }
 
-  /** The request; {@code input} is the value when none was given as an argument. */
+  /** Builds the request, with {@code input} as the value if no value argument was given. */
   PutRequest buildRequest(ByteString input) {
     requireKey();
     if (ignoreValue && args.size() > 1) {

@@ -12,7 +12,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 
-/** {@code txn}, read from standard input. */
+/** The {@code txn} command, which reads a transaction from standard input. */
 @Command(
     name = "txn",
     description =

@@ -14,8 +14,8 @@ import picocli.CommandLine;
 import picocli.CommandLine.ParameterException;
 
 /**
- * A transaction as text: comparisons, requests on success, requests on failure, one a line, each
- * group ended by a blank line. Pure.
+ * Parses etcdctl's transaction syntax: comparisons, success requests and failure requests, one per
+ * line, with a blank line after each group.
  */
 public final class TxnScriptParser {
   private static final Pattern COMPARE =
@@ -134,7 +134,7 @@ public final class TxnScriptParser {
     return tokens;
   }
 
-  /** The text of a literal in double quotes. */
+  /** Removes the double quotes of a string literal and resolves its escapes. */
   private static String unquote(String literal) {
     StringBuilder text = new StringBuilder();
     int i = 1;

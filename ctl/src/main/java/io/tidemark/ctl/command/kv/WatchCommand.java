@@ -19,7 +19,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code watch KEY [RANGE_END]}: prints events until interrupted, across member restarts. */
+/**
+ * The {@code watch KEY [RANGE_END]} command. Prints events until interrupted, and resumes the watch
+ * after a member restart.
+ */
 @Command(name = "watch", description = "Watch a key or a range of keys.")
 public final class WatchCommand implements Callable<Integer> {
   private final CliContext context;
@@ -27,19 +30,21 @@ public final class WatchCommand implements Callable<Integer> {
   @Parameters(arity = "0..*", paramLabel = "KEY [RANGE_END]")
   List<String> args = List.of();
 
-  @Option(names = "--prefix", description = "All keys with this prefix.")
+  @Option(names = "--prefix", description = "Watch all keys with the prefix KEY.")
   boolean prefix;
 
-  @Option(names = "--from-key", description = "All keys from this one on.")
+  @Option(names = "--from-key", description = "Watch all keys greater than or equal to KEY.")
   boolean fromKey;
 
-  @Option(names = "--rev", defaultValue = "0", description = "From this revision on.")
+  @Option(names = "--rev", defaultValue = "0", description = "Revision to start watching at.")
   long revision;
 
-  @Option(names = "--prev-kv", description = "Print the pair before each event.")
+  @Option(names = "--prev-kv", description = "Print the previous key-value pair with each event.")
   boolean prevKv;
 
-  @Option(names = "--progress-notify", description = "Ask for progress notices when idle.")
+  @Option(
+      names = "--progress-notify",
+      description = "Request periodic progress notifications while there are no events.")
   boolean progressNotify;
 
   /** The start revision of the next stream; 0 for the current revision. */
@@ -68,7 +73,10 @@ public final class WatchCommand implements Callable<Integer> {
     }
   }
 
-  /** Opens one stream at {@link #nextRevision} and prints it; returns the canceled response. */
+  /**
+   * Opens a stream at {@link #nextRevision} and prints its events until the server cancels the
+   * watch. Returns the cancel response.
+   */
   private WatchResponse watchUntilCanceled(
       ClusterConnection clusterConnection, WatchCreateRequest create, Printer printer) {
     BlockingClientCall<WatchRequest, WatchResponse> call =
@@ -102,7 +110,10 @@ public final class WatchCommand implements Callable<Integer> {
     }
   }
 
-  /** While a watch catches up, etcd's header revision is ahead of the events delivered so far. */
+  /**
+   * Returns the last revision that the response delivered. The header revision alone is not enough:
+   * while a watch catches up, etcd's header revision is ahead of the events.
+   */
   private static long lastRevision(WatchResponse response) {
     int count = response.getEventsCount();
     return count == 0

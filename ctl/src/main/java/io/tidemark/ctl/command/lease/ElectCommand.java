@@ -20,8 +20,11 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code elect NAME PROPOSAL}, or {@code elect --listen NAME}: until interrupted. */
-@Command(name = "elect", description = "Lead an election, or listen to one.")
+/**
+ * The {@code elect NAME PROPOSAL} and {@code elect --listen NAME} commands. Both run until
+ * interrupted.
+ */
+@Command(name = "elect", description = "Campaign in or observe a leader election.")
 public final class ElectCommand implements Callable<Integer> {
   private static final long TTL_SECONDS = 60;
 
@@ -32,7 +35,7 @@ public final class ElectCommand implements Callable<Integer> {
 
   @Option(
       names = {"-l", "--listen"},
-      description = "Print who leads, and go on doing so.")
+      description = "Observe the election and print each new leader.")
   boolean listen;
 
   /** The mod revision of the leader key that {@code --listen} printed last. */
@@ -66,7 +69,8 @@ public final class ElectCommand implements Callable<Integer> {
   }
 
   private void observe(ClusterConnection clusterConnection, Printer printer) {
-    // Observe sends nothing while there is no leader, so a wrong endpoint would be retried forever.
+    // Checks connectivity first. Observe sends nothing while there is no leader, so a wrong
+    // endpoint would be retried forever.
     var unused =
         clusterConnection
             .withCommandTimeout(KVGrpc.newBlockingStub(clusterConnection.channel()))
@@ -78,7 +82,10 @@ public final class ElectCommand implements Callable<Integer> {
         () -> true, () -> printLeaders(clusterConnection, printer));
   }
 
-  /** Prints until the stream ends; returns the error to report if the server completes it. */
+  /**
+   * Prints each leader until the stream ends. Returns the error to report if the server completes
+   * the stream.
+   */
   private CommandException printLeaders(ClusterConnection clusterConnection, Printer printer) {
     Iterator<LeaderResponse> leaders =
         ElectionGrpc.newBlockingStub(clusterConnection.channel())

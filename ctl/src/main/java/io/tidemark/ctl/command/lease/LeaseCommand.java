@@ -23,8 +23,8 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code lease grant|revoke|timetolive|list|keep-alive}. */
-@Command(name = "lease", description = "Leases.")
+/** The {@code lease grant|revoke|timetolive|list|keep-alive} commands. */
+@Command(name = "lease", description = "Manage leases.")
 public final class LeaseCommand {
   private static final String NOT_FOUND = "etcdserver: requested lease not found";
 
@@ -52,8 +52,8 @@ public final class LeaseCommand {
     return args.get(0);
   }
 
-  /** Makes a lease. */
-  @Command(name = "grant", description = "Make a lease.")
+  /** Grants a lease. */
+  @Command(name = "grant", description = "Grant a lease with a TTL in seconds.")
   public static final class GrantCommand implements Callable<Integer> {
     private final CliContext context;
 
@@ -89,8 +89,8 @@ public final class LeaseCommand {
     }
   }
 
-  /** Ends a lease. */
-  @Command(name = "revoke", description = "End a lease and delete its keys.")
+  /** Revokes a lease. */
+  @Command(name = "revoke", description = "Revoke a lease and delete its keys.")
   public static final class RevokeCommand implements Callable<Integer> {
     private final CliContext context;
 
@@ -120,15 +120,15 @@ public final class LeaseCommand {
     }
   }
 
-  /** Tells what is left of a lease. */
-  @Command(name = "timetolive", description = "Tell what is left of a lease.")
+  /** Prints the remaining TTL of a lease. */
+  @Command(name = "timetolive", description = "Show the remaining TTL of a lease.")
   public static final class TimeToLiveCommand implements Callable<Integer> {
     private final CliContext context;
 
     @Parameters(arity = "0..*", paramLabel = "LEASE")
     List<String> args = List.of();
 
-    @Option(names = "--keys", description = "Print its keys too.")
+    @Option(names = "--keys", description = "Also print the keys attached to the lease.")
     boolean keys;
 
     public TimeToLiveCommand(CliContext context) {
@@ -175,15 +175,15 @@ public final class LeaseCommand {
     }
   }
 
-  /** Renews a lease, once or until it is over. */
-  @Command(name = "keep-alive", description = "Renew a lease until interrupted.")
+  /** Renews a lease, either once or until it expires or is revoked. */
+  @Command(name = "keep-alive", description = "Keep a lease alive until interrupted.")
   public static final class KeepAliveCommand implements Callable<Integer> {
     private final CliContext context;
 
     @Parameters(arity = "0..*", paramLabel = "LEASE")
     List<String> args = List.of();
 
-    @Option(names = "--once", description = "Only once.")
+    @Option(names = "--once", description = "Renew the lease once and exit.")
     boolean once;
 
     public KeepAliveCommand(CliContext context) {
@@ -211,7 +211,8 @@ public final class LeaseCommand {
             if (!expiry.isExpired()) {
               throw e;
             }
-            break; // like etcdctl, give the lease up when no member responded within its TTL
+            // Like etcdctl, treats the lease as expired if no member responded within its TTL.
+            break;
           }
         }
       }

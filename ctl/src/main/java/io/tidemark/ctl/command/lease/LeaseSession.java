@@ -15,9 +15,12 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A lease of this process: renewed in the background, and revoked with its keys when the command
- * ends. A process that is told to end revokes it as well, once the program that runs under the
- * lease has ended. Like etcdctl it doesn't pass the signal on: a terminal's reaches both.
+ * A lease that is kept alive in the background and revoked when the command ends, like etcd's
+ * {@code concurrency.Session}.
+ *
+ * <p>On a termination signal, a shutdown hook waits for the child process to exit and then revokes
+ * the lease. Like etcdctl, the session does not forward the signal: a signal from the terminal
+ * reaches both processes.
  */
 final class LeaseSession implements AutoCloseable {
   private static final long RETRY_MILLIS = 200;
@@ -32,7 +35,7 @@ final class LeaseSession implements AutoCloseable {
   /** Guarded by this. */
   private @Nullable Process childProcess;
 
-  /** Guarded by this. The process was told to end. */
+  /** Whether the shutdown hook has started. Guarded by this. */
   private boolean shuttingDown;
 
   private LeaseSession(ClusterConnection clusterConnection, long id, long ttlSeconds) {
@@ -58,7 +61,7 @@ final class LeaseSession implements AutoCloseable {
     return id;
   }
 
-  /** Starts the program that needs the lease until it ends. At most one. */
+  /** Starts the child process that runs under the lease. May be called at most once. */
   synchronized Process startProcess(ProcessBuilder builder) throws IOException {
     if (shuttingDown) {
       throw new CommandException(CommandException.ERROR, "interrupted");
@@ -68,7 +71,7 @@ final class LeaseSession implements AutoCloseable {
     return started;
   }
 
-  /** Whether the lease was still held at its last renewal, and its TTL has not passed since. */
+  /** Returns whether the last keep-alive succeeded and the TTL has not elapsed since. */
   boolean isAlive() {
     return lost.getCount() > 0;
   }
@@ -78,7 +81,7 @@ final class LeaseSession implements AutoCloseable {
     lost.await();
   }
 
-  /** Once the process is ending, this waits until that has revoked the lease, too. */
+  /** Revokes the lease. If the JVM is shutting down, also waits for the shutdown hook. */
   @Override
   public void close() {
     revoke();
@@ -89,7 +92,7 @@ final class LeaseSession implements AutoCloseable {
     }
   }
 
-  /** The hook needs the connection, which is closed next. */
+  /** Waits for the shutdown hook, which needs the connection that the command closes next. */
   private void awaitShutdownHook() {
     try {
       shutdownHook.join();
@@ -98,7 +101,10 @@ final class LeaseSession implements AutoCloseable {
     }
   }
 
-  /** Neither a pause nor a try lasts beyond the lease, so that its loss is told in time. */
+  /**
+   * Renews the lease every third of its TTL. Delays and RPC deadlines are capped at the expiry
+   * time, so that a lost lease is detected on time.
+   */
   private void keepAliveLoop(long ttlSeconds) {
     Deadline expiry = Deadline.after(ttlSeconds, TimeUnit.SECONDS);
     long intervalMillis = TimeUnit.SECONDS.toMillis(ttlSeconds) / 3;
@@ -125,7 +131,7 @@ final class LeaseSession implements AutoCloseable {
     lost.countDown();
   }
 
-  /** Thread: the JVM's end. */
+  /** Runs on the shutdown hook thread. */
   private void onShutdown() {
     Process running;
     synchronized (this) {
@@ -141,7 +147,7 @@ final class LeaseSession implements AutoCloseable {
   private void revoke() {
     revoked.countDown();
     if (!isAlive()) {
-      return; // whoever didn't answer renewals would hold the news up
+      return; // A revoke sent to an unresponsive cluster would only delay reporting the lost lease.
     }
     try {
       var unused =
@@ -151,7 +157,7 @@ final class LeaseSession implements AutoCloseable {
                       .withCommandTimeout(LeaseGrpc.newBlockingStub(clusterConnection.channel()))
                       .leaseRevoke(LeaseRevokeRequest.newBuilder().setID(id).build()));
     } catch (StatusRuntimeException ignored) {
-      // It ends by itself when nobody renews it.
+      // The lease expires on its own without keep-alives.
     }
   }
 }

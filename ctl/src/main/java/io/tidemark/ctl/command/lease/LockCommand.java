@@ -19,17 +19,23 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /**
- * {@code lock NAME [COMMAND ARGUMENT...]}: holds the lock until interrupted, or while the command
- * runs. The lock hangs on a lease, so it is free again soon after this process has died.
+ * The {@code lock NAME [COMMAND ARGUMENT...]} command. Holds the lock until interrupted, or while
+ * the given command runs. The lock key is attached to a lease, so the lock is released within the
+ * TTL if this process dies.
  */
-@Command(name = "lock", description = "Hold a lock, until interrupted or while a command runs.")
+@Command(
+    name = "lock",
+    description = "Acquire a lock and hold it until interrupted, or while a command runs.")
 public final class LockCommand implements Callable<Integer> {
   private final CliContext context;
 
   @Parameters(arity = "0..*", paramLabel = "NAME [COMMAND]")
   List<String> args = List.of();
 
-  @Option(names = "--ttl", defaultValue = "10", description = "Seconds a dead holder keeps it.")
+  @Option(
+      names = "--ttl",
+      defaultValue = "10",
+      description = "Session TTL in seconds; the lock is released this long after its holder dies.")
   long ttl = 10;
 
   public LockCommand(CliContext context) {
@@ -80,7 +86,7 @@ public final class LockCommand implements Callable<Integer> {
     ProcessBuilder builder = new ProcessBuilder(args.subList(1, args.size())).inheritIO();
     builder.environment().put("ETCD_LOCK_KEY", lockResponse.getKey().toStringUtf8());
     builder.environment().put("ETCD_LOCK_REV", Long.toString(revision));
-    // The launcher overrides LC_ALL for this JVM only.
+    // Restores the user's LC_ALL, which the launcher overrides for this JVM only.
     String locale = System.getProperty("tidemark.caller.lc.all");
     if (locale != null) {
       builder.environment().compute("LC_ALL", (name, current) -> locale.isEmpty() ? null : locale);

@@ -10,8 +10,8 @@ import io.tidemark.ctl.command.CliContext;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 
-/** {@code alarm list|disarm}. */
-@Command(name = "alarm", description = "Alarms.")
+/** The {@code alarm list|disarm} commands. */
+@Command(name = "alarm", description = "Manage alarms.")
 public final class AlarmCommand {
   private AlarmCommand() {}
 
@@ -44,8 +44,8 @@ public final class AlarmCommand {
                                     + "\n")));
   }
 
-  /** Which alarms are raised. */
-  @Command(name = "list", description = "The alarms that are raised.")
+  /** Lists the active alarms. */
+  @Command(name = "list", description = "List all active alarms.")
   public static final class ListCommand implements Callable<Integer> {
     private final CliContext context;
 
@@ -62,8 +62,8 @@ public final class AlarmCommand {
     }
   }
 
-  /** Takes all alarms back. */
-  @Command(name = "disarm", description = "Take all alarms back.")
+  /** Disarms all alarms. */
+  @Command(name = "disarm", description = "Disarm all alarms.")
   public static final class DisarmCommand implements Callable<Integer> {
     private final CliContext context;
 

@@ -14,12 +14,17 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code defrag}: waits on each endpoint until what compaction has left behind is gone. */
-@Command(name = "defrag", description = "Wait until each endpoint has freed compacted space.")
+/**
+ * The {@code defrag} command. Waits on each endpoint until the disk space of compacted revisions
+ * has been reclaimed.
+ */
+@Command(
+    name = "defrag",
+    description = "Reclaim the disk space of compacted revisions on each endpoint.")
 public final class DefragCommand implements Callable<Integer> {
   private final CliContext context;
 
-  @Option(names = "--cluster", description = "All endpoints of the member list.")
+  @Option(names = "--cluster", description = "Use all endpoints from the cluster member list.")
   boolean cluster;
 
   public DefragCommand(CliContext context) {

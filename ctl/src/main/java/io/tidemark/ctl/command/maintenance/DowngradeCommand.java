@@ -13,8 +13,10 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** {@code downgrade validate|enable VERSION} and {@code downgrade cancel}. */
-@Command(name = "downgrade", description = "Going back to an older version.")
+/** The {@code downgrade validate|enable VERSION} and {@code downgrade cancel} commands. */
+@Command(
+    name = "downgrade",
+    description = "Validate, enable or cancel a cluster version downgrade.")
 public final class DowngradeCommand implements Callable<Integer> {
   private final CliContext context;
 
@@ -33,7 +35,9 @@ public final class DowngradeCommand implements Callable<Integer> {
           case "validate" -> DowngradeAction.VALIDATE;
           case "enable" -> DowngradeAction.ENABLE;
           case "cancel" -> DowngradeAction.CANCEL;
-          default -> throw CommandException.badArguments("downgrade validate, enable or cancel?");
+          default ->
+              throw CommandException.badArguments(
+                  "downgrade requires a subcommand: validate, enable or cancel");
         };
     String version = args.size() > 1 ? args.get(1) : "";
     if (action != DowngradeAction.CANCEL && version.isEmpty()) {

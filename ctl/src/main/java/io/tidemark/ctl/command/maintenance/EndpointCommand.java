@@ -30,8 +30,11 @@ import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code endpoint status} and {@code endpoint health}: one question to each endpoint. */
-@Command(name = "endpoint", description = "Single members.")
+/**
+ * The {@code endpoint status} and {@code endpoint health} commands, which query each endpoint
+ * separately.
+ */
+@Command(name = "endpoint", description = "Query individual endpoints.")
 public final class EndpointCommand {
   private EndpointCommand() {}
 
@@ -39,7 +42,10 @@ public final class EndpointCommand {
     return new EndpointCommand();
   }
 
-  /** The endpoints given, or all of the cluster that they belong to. */
+  /**
+   * Returns the configured endpoints or, if {@code cluster} is true, the client URLs of all
+   * members.
+   */
   public static List<ClientEndpoint> resolveEndpoints(CliContext context, boolean cluster) {
     if (!cluster) {
       return context.endpoints();
@@ -57,12 +63,12 @@ public final class EndpointCommand {
     }
   }
 
-  /** Version, sizes, leadership, log positions and lag. */
-  @Command(name = "status", description = "State of each endpoint, with its lag.")
+  /** Prints the version, database size, leadership, Raft indexes and lag of each endpoint. */
+  @Command(name = "status", description = "Show the status and replication lag of each endpoint.")
   public static final class StatusCommand implements Callable<Integer> {
     private final CliContext context;
 
-    @Option(names = "--cluster", description = "All endpoints of the member list.")
+    @Option(names = "--cluster", description = "Use all endpoints from the cluster member list.")
     boolean cluster;
 
     public StatusCommand(CliContext context) {
@@ -99,12 +105,12 @@ public final class EndpointCommand {
     }
   }
 
-  /** Whether a linearizable read through each endpoint succeeds. */
-  @Command(name = "health", description = "Whether each endpoint can answer.")
+  /** Checks that each endpoint serves a linearizable read and reports no active alarm. */
+  @Command(name = "health", description = "Check the health of each endpoint.")
   public static final class HealthCommand implements Callable<Integer> {
     private final CliContext context;
 
-    @Option(names = "--cluster", description = "All endpoints of the member list.")
+    @Option(names = "--cluster", description = "Use all endpoints from the cluster member list.")
     boolean cluster;
 
     public HealthCommand(CliContext context) {
@@ -139,8 +145,8 @@ public final class EndpointCommand {
         error = formatAlarms(alarms.getAlarmsList());
         return new EndpointHealth(clientEndpoint.text(), Duration.ofNanos(elapsed), error);
       } catch (StatusRuntimeException e) {
-        // Whoever may not read the key has still been answered by a healthy member. A member that
-        // does not know the alarm service has answered the read.
+        // PERMISSION_DENIED still comes from a healthy member. UNIMPLEMENTED means that the read
+        // succeeded and the member does not support the Alarm RPC.
         boolean responded =
             e.getStatus().getCode() == Status.Code.PERMISSION_DENIED
                 || e.getStatus().getCode() == Status.Code.UNIMPLEMENTED;

@@ -10,15 +10,17 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code endpoint hashkv}. */
-@Command(name = "hashkv", description = "Hash of the keys at a revision on each endpoint.")
+/** The {@code endpoint hashkv} command. */
+@Command(name = "hashkv", description = "Print the KV history hash of each endpoint.")
 public final class HashKvCommand implements Callable<Integer> {
   private final CliContext context;
 
-  @Option(names = "--cluster", description = "All endpoints of the member list.")
+  @Option(names = "--cluster", description = "Use all endpoints from the cluster member list.")
   boolean cluster;
 
-  @Option(names = "--rev", description = "Newest revision to hash; 0 = all (default: 0).")
+  @Option(
+      names = "--rev",
+      description = "Maximum revision to hash; 0 means the latest (default: 0).")
   long revision;
 
   public HashKvCommand(CliContext context) {

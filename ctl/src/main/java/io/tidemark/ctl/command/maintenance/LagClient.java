@@ -13,8 +13,8 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Asks a member for what etcd's Status does not tell: {@code GET /tidemark/status}. Members that do
- * not know the path, and etcd itself, give no lag.
+ * Fetches a member's replication lag, which etcd's Status RPC does not report, from {@code GET
+ * /tidemark/status}. The lag is null for servers that do not serve this path, such as etcd.
  */
 public final class LagClient {
   private final GlobalOptions options;

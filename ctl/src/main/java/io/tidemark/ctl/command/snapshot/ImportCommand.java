@@ -11,12 +11,13 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 /**
- * {@code import PATH}: as {@code snapshot restore}, from the data of an etcd member that has been
- * stopped. Such a file has no digest, and holds what that member had written when it stopped.
+ * The {@code import PATH} command. Works like {@code snapshot restore}, but reads the database of a
+ * stopped etcd member. That file has no integrity hash and contains what the member had written
+ * when it stopped.
  */
 @Command(
     name = "import",
-    description = "Make a new cluster's data directory out of a stopped etcd member's.")
+    description = "Create a data directory for a new cluster from a stopped etcd member's data.")
 public final class ImportCommand implements Callable<Integer> {
   private static final Path DB_RELATIVE_PATH = Path.of("member", "snap", "db");
 
@@ -24,7 +25,10 @@ public final class ImportCommand implements Callable<Integer> {
 
   @Mixin InitialClusterOptions initialCluster = new InitialClusterOptions();
 
-  @Parameters(arity = "0..*", paramLabel = "PATH", description = "Its data directory or db file.")
+  @Parameters(
+      arity = "0..*",
+      paramLabel = "PATH",
+      description = "Data directory or db file of the etcd member.")
   List<String> args = List.of();
 
   public ImportCommand(CliContext context) {

@@ -9,50 +9,56 @@ import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Option;
 
-/** Which founder of which new cluster a file is restored for, in etcd's spelling. */
+/**
+ * The options that identify the new cluster, and the initial member of it, for which a snapshot is
+ * restored. The names are those of {@code etcdutl snapshot restore}.
+ */
 final class InitialClusterOptions {
   @Option(
       names = "--name",
       defaultValue = "default",
-      description = "The member's name (default: ${DEFAULT-VALUE}).")
+      description = "Name of this member (default: ${DEFAULT-VALUE}).")
   String name = "default";
 
   @Option(
       names = "--data-dir",
       defaultValue = "",
-      description = "Its data directory, absent or empty (default: NAME.etcd).")
+      description = "Data directory to create; must be absent or empty (default: NAME.etcd).")
   String dataDir = "";
 
   @Option(
       names = "--initial-cluster",
       defaultValue = "default=http://localhost:2380",
-      description = "All founders as NAME=PEER-URL, comma-separated (default: ${DEFAULT-VALUE}).")
+      description =
+          "Initial cluster as comma-separated NAME=PEER-URL pairs (default: ${DEFAULT-VALUE}).")
   String initialCluster = "default=http://localhost:2380";
 
   @Option(
       names = "--initial-cluster-token",
       defaultValue = "etcd-cluster",
-      description = "Keeps clusters apart (default: ${DEFAULT-VALUE}).")
+      description =
+          "Token that distinguishes this cluster from others (default: ${DEFAULT-VALUE}).")
   String token = "etcd-cluster";
 
   @Option(
       names = "--initial-advertise-peer-urls",
       defaultValue = "http://localhost:2380",
-      description = "The member's own peer URLs (default: ${DEFAULT-VALUE}).")
+      description = "Peer URLs of this member (default: ${DEFAULT-VALUE}).")
   String peerUrls = "http://localhost:2380";
 
   @Option(
       names = "--bump-revision",
       defaultValue = "0",
-      description = "Add this to the revision; with --mark-compacted.")
+      description = "Amount by which to increase the revision; requires --mark-compacted.")
   long bumpRevision;
 
   @Option(
       names = "--mark-compacted",
-      description = "Count everything up to the new revision as compacted; with --bump-revision.")
+      description =
+          "Mark all revisions up to the new revision as compacted; requires --bump-revision.")
   boolean markCompacted;
 
-  /** Restores, and tells what came of it. */
+  /** Restores {@code file} into the data directory and prints a summary. */
   void restore(CliContext context, Path file, boolean verifyHash) {
     if (markCompacted != (bumpRevision != 0)) {
       throw CommandException.badArguments(

@@ -7,7 +7,9 @@ import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 
-/** A line that shows how far a transfer is; silent unless standard error is a terminal. */
+/**
+ * A single-line progress bar for a download. Prints nothing unless standard error is a terminal.
+ */
 final class ProgressBar {
   private static final int WIDTH = 30;
   private static final Path STANDARD_ERROR = Path.of("/proc/self/fd/2");
@@ -35,7 +37,9 @@ final class ProgressBar {
     }
   }
 
-  /** So many bytes more have come, and so many are still to come. */
+  /**
+   * Records that {@code bytes} more bytes have arrived and {@code remaining} bytes are outstanding.
+   */
   void advance(long bytes, long remaining) {
     transferredBytes += bytes;
     long total = transferredBytes + remaining;
@@ -55,7 +59,7 @@ final class ProgressBar {
     out.flush();
   }
 
-  /** Leaves the line. */
+  /** Ends the progress line with a newline. */
   void finish() {
     if (visible) {
       out.println();

@@ -12,8 +12,8 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** {@code snapshot}: the group of commands on backups, and {@code snapshot status}. */
-@Command(name = "snapshot", description = "Backups: save, status, restore.")
+/** The {@code snapshot} command group and {@code snapshot status}. */
+@Command(name = "snapshot", description = "Save, inspect and restore snapshots (backups).")
 public final class SnapshotCommand {
   private SnapshotCommand() {}
 
@@ -21,7 +21,10 @@ public final class SnapshotCommand {
     return new SnapshotCommand();
   }
 
-  /** A file cannot be used: its own message, or the class when the message is a bare path. */
+  /**
+   * Converts an I/O error to a command error. Includes the exception class if the message may be
+   * only a path.
+   */
   static CommandException toCommandException(IOException e) {
     String message = e.getMessage();
     return new CommandException(
@@ -29,10 +32,11 @@ public final class SnapshotCommand {
         e instanceof FileSystemException || message == null ? e.toString() : message);
   }
 
-  /** Reads a file to its end and says what it holds. */
+  /** Reads a whole snapshot file and prints its status. */
   @Command(
       name = "status",
-      description = "Hash, revision, number of keys, size and storage version of a snapshot file.")
+      description =
+          "Show the hash, revision, key count, size and storage version of a snapshot file.")
   public static final class StatusCommand implements Callable<Integer> {
     private final CliContext context;
 

@@ -10,10 +10,13 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code snapshot restore FILE}: makes the data directory of one founder of a new cluster. */
+/**
+ * The {@code snapshot restore FILE} command, which creates the data directory of one initial member
+ * of a new cluster.
+ */
 @Command(
     name = "restore",
-    description = "Make a new cluster's data directory out of a snapshot, of ours or of etcd's.")
+    description = "Create a data directory for a new cluster from a Tidemark or etcd snapshot.")
 public final class SnapshotRestoreCommand implements Callable<Integer> {
   private final CliContext context;
 
@@ -21,7 +24,7 @@ public final class SnapshotRestoreCommand implements Callable<Integer> {
 
   @Option(
       names = "--skip-hash-check",
-      description = "Take a file without its digest, or a wrong one.")
+      description = "Accept a snapshot whose integrity hash is missing or wrong.")
   boolean skipHashCheck;
 
   @Parameters(arity = "0..*", paramLabel = "FILE")

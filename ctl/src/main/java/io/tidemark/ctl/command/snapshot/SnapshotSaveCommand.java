@@ -22,16 +22,17 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /**
- * {@code snapshot save FILE}: receives a backup into {@code FILE.part}, makes sure that it is
- * whole, and gives it its name.
+ * The {@code snapshot save FILE} command. Writes the snapshot to {@code FILE.part}, verifies it and
+ * atomically renames it to {@code FILE}.
  */
-@Command(name = "save", description = "Save a backup of one member to a file.")
+@Command(name = "save", description = "Save a snapshot of one member to a file.")
 public final class SnapshotSaveCommand implements Callable<Integer> {
   private final CliContext context;
 
@@ -56,7 +57,10 @@ public final class SnapshotSaveCommand implements Callable<Integer> {
     List<ClientEndpoint> endpoints = dataDir == null ? context.endpoints() : List.of();
     if (endpoints.size() > 1) {
       throw CommandException.badArguments(
-          "snapshot must be requested to one selected node, not multiple " + endpoints);
+          "snapshot must be requested to one selected node, not multiple "
+              + endpoints.stream()
+                  .map(ClientEndpoint::text)
+                  .collect(Collectors.joining(" ", "[", "]")));
     }
     Path file = Path.of(args.get(0)).toAbsolutePath();
     Path partFile = file.resolveSibling(file.getFileName() + ".part");
@@ -96,7 +100,10 @@ public final class SnapshotSaveCommand implements Callable<Integer> {
     }
   }
 
-  /** Without a time-out: a backup takes as long as it takes. */
+  /**
+   * Downloads the snapshot. The RPC has no deadline, because its duration depends on the store
+   * size.
+   */
   private void receive(FileChannel out) throws IOException {
     try (ClusterConnection clusterConnection = context.connect()) {
       ProgressBar bar = ProgressBar.create(context.err());

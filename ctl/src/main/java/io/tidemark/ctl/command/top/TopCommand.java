@@ -22,10 +22,13 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * {@code top}: every member with its rates, drawn anew again and again until it is interrupted or
- * nobody reads. State comes from {@code Status}, rates and watchers from {@code /metrics}.
+ * The {@code top} command. Periodically redraws a table of the members until it is interrupted or
+ * standard output is closed. Member state comes from the {@code Status} RPC; rates and watcher
+ * counts come from {@code /metrics}.
  */
-@Command(name = "top", description = "A live view: members, rates, lag, watchers by state.")
+@Command(
+    name = "top",
+    description = "Show a live view of members, request rates, lag and watchers.")
 public final class TopCommand implements Callable<Integer> {
   private static final String CLEAR_SCREEN = "\u001b[H\u001b[2J";
 
@@ -34,13 +37,15 @@ public final class TopCommand implements Callable<Integer> {
   @Option(
       names = "--interval",
       defaultValue = "2s",
-      description = "Time between two looks (default: ${DEFAULT-VALUE}).")
+      description = "Refresh interval (default: ${DEFAULT-VALUE}).")
   String interval = "2s";
 
-  @Option(names = "--once", description = "Look twice, print once: for scripts, with -w json.")
+  @Option(
+      names = "--once",
+      description = "Take two samples, print once and exit; for scripts, with -w json.")
   boolean once;
 
-  @Option(names = "--cluster", description = "All endpoints of the member list.")
+  @Option(names = "--cluster", description = "Use all endpoints from the cluster member list.")
   boolean cluster;
 
   public TopCommand(CliContext context) {
@@ -51,7 +56,7 @@ public final class TopCommand implements Callable<Integer> {
   public Integer call() throws InterruptedException {
     Duration delay = GoFormat.parseDuration("--interval", interval);
     if (delay.toMillis() < 1) {
-      throw CommandException.badArguments("--interval must be a millisecond or more");
+      throw CommandException.badArguments("--interval must be at least 1ms");
     }
     validateFormat();
     List<ClientEndpoint> endpoints = EndpointCommand.resolveEndpoints(context, cluster);
@@ -94,7 +99,7 @@ public final class TopCommand implements Callable<Integer> {
     return context.options().writeOut.toLowerCase(Locale.ROOT);
   }
 
-  /** All members at the same time, after a pause. */
+  /** Samples all members concurrently after {@code delay}. */
   private static List<TopSample> sampleAll(
       ScheduledExecutorService executor, List<TopSampler> samplers, Duration delay)
       throws InterruptedException {
@@ -116,7 +121,10 @@ public final class TopCommand implements Callable<Integer> {
     return samples;
   }
 
-  /** From Java 22 on there is a console without a terminal, too; only it can tell. */
+  /**
+   * Returns whether the console is a terminal. Since Java 22, a console can exist without a
+   * terminal, and only {@code Console.isTerminal} distinguishes the two.
+   */
   private static boolean isTerminal(@Nullable Console console) {
     if (console == null) {
       return false;

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** Rows of {@code top} as text or JSON. Pure. */
+/** Formats the rows of {@code top} as text or JSON. Stateless. */
 final class TopFormatter {
   static final List<String> HEADINGS =
       List.of(
@@ -35,7 +35,7 @@ final class TopFormatter {
 
   private TopFormatter() {}
 
-  /** Cells in the order of {@link #HEADINGS}. */
+  /** Returns the cells of a row in the order of {@link #HEADINGS}. */
   static List<String> cells(TopRow row) {
     return List.of(
         row.endpoint(),
@@ -71,7 +71,7 @@ final class TopFormatter {
     return value == null ? UNKNOWN : String.format(Locale.ROOT, "%.1fms", value);
   }
 
-  /** Columns with two blanks between them; nothing behind the last one. */
+  /** Returns aligned columns separated by two spaces, without trailing whitespace. */
   static String toPlainText(List<TopRow> rows) {
     List<List<String>> lines = new ArrayList<>();
     lines.add(HEADINGS.stream().map(name -> name.toUpperCase(Locale.ROOT)).toList());
@@ -98,7 +98,7 @@ final class TopFormatter {
     return TextTable.render(HEADINGS, rows.stream().map(TopFormatter::cells).toList());
   }
 
-  /** One object; null for what isn't known. */
+  /** Returns one JSON object; unknown values are null. */
   static String toJson(List<TopRow> rows) {
     StringBuilder json = new StringBuilder("{\"members\":[");
     String separator = "";

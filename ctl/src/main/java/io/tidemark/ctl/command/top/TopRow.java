@@ -5,22 +5,22 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One member in {@code top}: its state, and its rates since the look before. What isn't known is
- * null.
+ * One member's row in {@code top}: its state, and its rates since the previous sample. Unknown
+ * values are null.
  *
  * @param role leader, follower, learner or down
- * @param lag entries that the leader has committed and this member hasn't applied
- * @param lagMillis how old that news is
- * @param writesPerSecond commands that it took, per second
- * @param readsPerSecond reads of its store, per second
- * @param eventsPerSecond handed to its watchers, per second
- * @param fsyncMillis mean of its log's flushes in between
- * @param commitMillis mean of its entries' ways from here through a majority and back in between
- * @param pendingProposals commands that it took and that aren't over
- * @param synced watchers that are fed live
- * @param unsynced watchers that are behind
- * @param victims watchers whose clients don't read
- * @param errors alarms and what else it complains of
+ * @param lag the number of entries that the leader has committed and this member has not applied
+ * @param lagMillis the time since this member last received the leader's commit index
+ * @param writesPerSecond write commands proposed through this member per second
+ * @param readsPerSecond range requests served per second
+ * @param eventsPerSecond watch events sent per second
+ * @param fsyncMillis the mean Raft log fsync latency since the previous sample
+ * @param commitMillis the mean commit latency of this member's proposals since the previous sample
+ * @param pendingProposals proposals that have not completed yet
+ * @param synced the number of watchers that are up to date
+ * @param unsynced the number of watchers that are catching up
+ * @param victims the number of watchers blocked by a slow client
+ * @param errors alarms and other errors that the member reports
  */
 record TopRow(
     String endpoint,
@@ -50,9 +50,9 @@ record TopRow(
   }
 
   /**
-   * A row.
+   * Computes a row from two consecutive samples.
    *
-   * @param previous the look before, null for none
+   * @param previous the previous sample, or null if there is none
    */
   static TopRow of(@Nullable TopSample previous, TopSample current) {
     StatusResponse status = current.status();
@@ -102,7 +102,10 @@ record TopRow(
     return value == null ? null : value.longValue();
   }
 
-  /** From one look to the next. A member that has started anew in between counts from 0. */
+  /**
+   * The change between two samples. A counter that decreased was reset by a restart and counts from
+   * 0.
+   */
   private record SampleDelta(@Nullable TopSample previous, TopSample current) {
     @Nullable Double increase(String name) {
       Double previousValue = previous == null ? null : previous.value(name);
@@ -122,7 +125,10 @@ record TopRow(
               / Math.max(1, current.timestampNanos() - previous.timestampNanos());
     }
 
-    /** Null too when nothing was measured. */
+    /**
+     * Returns the mean of a histogram's new observations in milliseconds, or null if there are
+     * none.
+     */
     @Nullable Double meanMillis(String histogram) {
       Double sum = increase(histogram + "_sum");
       Double count = increase(histogram + "_count");

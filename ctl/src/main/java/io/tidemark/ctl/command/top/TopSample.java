@@ -6,13 +6,14 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one member said of itself at one moment.
+ * One member's status and metrics at one point in time.
  *
- * @param endpoint as the user wrote it
- * @param status null when it didn't answer
- * @param error why it didn't; empty when it did
- * @param metrics its metrics by name, those with labels added up; empty when there is no page
- * @param timestampNanos when, on the clock of {@link System#nanoTime}
+ * @param endpoint the endpoint as the user wrote it
+ * @param status the Status response, or null if the RPC failed
+ * @param error the reason for the failure; empty on success
+ * @param metrics metric values by name, summed over labels; empty if {@code /metrics} is
+ *     unavailable
+ * @param timestampNanos the {@link System#nanoTime} of the sample
  */
 record TopSample(
     String endpoint,
@@ -24,7 +25,7 @@ record TopSample(
     metrics = Map.copyOf(metrics);
   }
 
-  /** Reads a page in Prometheus's text format. */
+  /** Parses the Prometheus text exposition format. */
   static Map<String, Double> parseMetrics(String text) {
     Map<String, Double> metrics = new HashMap<>();
     text.lines()
@@ -50,7 +51,7 @@ record TopSample(
     }
   }
 
-  /** The value of a metric; null when the member doesn't show it. */
+  /** Returns the value of a metric, or null if the member does not export it. */
   @Nullable Double value(String name) {
     return metrics.get(name);
   }

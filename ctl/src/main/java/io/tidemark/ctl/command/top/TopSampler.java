@@ -15,8 +15,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One member as {@code top} looks at it again and again. Its connection is kept for as long as it
- * is good: after a failure, the next sample opens another. Used by one thread at a time.
+ * Samples one member for {@code top}. The connection is reused between samples and reopened after a
+ * failure. Not thread-safe.
  */
 final class TopSampler implements AutoCloseable {
   private final CliContext context;
@@ -30,7 +30,11 @@ final class TopSampler implements AutoCloseable {
     this.httpClient = httpClient;
   }
 
-  /** A failure of the member is part of what was seen; one of the options is thrown. */
+  /**
+   * Takes a sample. An RPC failure is recorded in the sample.
+   *
+   * @throws io.tidemark.ctl.cli.CommandException if an option is invalid
+   */
   TopSample sample() {
     StatusResponse status;
     try {

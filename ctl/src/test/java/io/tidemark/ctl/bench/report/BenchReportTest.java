@@ -50,7 +50,7 @@ final class BenchReportTest {
   @Test
   void htmlPlotsEachIntervalAndEscapesText() {
     String html = BenchHtmlReport.render(report.withErrors(Map.of("<b> & more", 1L)));
-    assertTrue(html.contains("400.4 operations a second: 1001 in 2.50 s, 4 errors."), html);
+    assertTrue(html.contains("400.4 operations per second: 1001 in 2.50 s, 4 errors."), html);
     assertTrue(html.contains("<polyline points=\"213,0 533,89 \"/>"), html);
     assertTrue(html.contains("<polyline points=\"213,5 533,0 \"/>"), html);
     assertTrue(html.contains("<tr><th>&lt;b&gt; &amp; more</th><td>1</td></tr>"), html);

@@ -15,7 +15,7 @@ final class LatencyRecorderTest {
       recorder.recordSuccess(millis * 1_000_000L);
     }
     recorder.sample(1);
-    // The upper ends of the histogram's steps, which are at most a thousandth wide.
+    // The percentiles are the upper bounds of histogram buckets, which are at most 0.1% wide.
     assertEquals(
         "{\"mean\":50.499,\"p50\":50.004,\"p90\":90.046,\"p99\":99.025,"
             + "\"p99_9\":100.008,\"max\":100.008}",

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 final class SvgPlotTest {
   @Test
-  void anAxisHasFewRoundStepsAndReachesTheGreatestValue() {
+  void axisUsesRoundStepsAndCoversMaximum() {
     assertEquals(List.of("0", "0.001"), labels(0));
     assertEquals(List.of("0", "0.1", "0.2", "0.3", "0.4"), labels(0.37));
     assertEquals(List.of("0", "1", "2", "3", "4", "5", "6"), labels(6));

@@ -31,13 +31,15 @@ final class BenchOperationsTest {
   private final BenchKeySpace keys = new BenchKeySpace("p/", 1000, 16, 42);
 
   @Test
-  void keysHaveOneLengthAndThePrefix() {
+  void keysHaveFixedLengthAndPrefix() {
     assertEquals(ByteString.copyFromUtf8("p/000000000"), keys.key(0));
     assertEquals(ByteString.copyFromUtf8("p/000000907"), keys.key(907));
     assertEquals(ByteString.copyFromUtf8("p0"), keys.prefixEnd());
   }
 
-  /** A thousand keys: the first is wanted once in 10, the second once in 17, as ln(1001) is 6.9. */
+  /**
+   * With 1,000 keys, ln(1001) is 6.9, so the top two keys get about 1/10 and 1/17 of the samples.
+   */
   @Test
   void zipfIsSkewedAndCoversAllKeys() {
     BenchKeySpace skewed = new BenchKeySpace("p/", 1000, 0, 7, true);
@@ -53,7 +55,7 @@ final class BenchOperationsTest {
   }
 
   @Test
-  void mixedIsReadsAndPuts() {
+  void mixedWorkloadRespectsReadPercentage() {
     BenchWorkload.Mixed workload =
         new BenchWorkload.Mixed(BenchWorkload.Concurrency.closedLoop(1), true, 75);
     BenchOperation mixed = new BenchOperations.Mixed(keys, keys.random(3), workload);
@@ -66,7 +68,7 @@ final class BenchOperationsTest {
   }
 
   @Test
-  void pagesFollowEachOtherAtTheRevisionOfTheFirst() {
+  void paginationUsesRevisionOfFirstPage() {
     BenchOperation list =
         new PagedListOperation(
             keys, new BenchWorkload.PagedList(BenchWorkload.Concurrency.closedLoop(1), false, 2));
@@ -84,7 +86,8 @@ final class BenchOperationsTest {
     assertEquals(first, list.firstCall().request());
     assertNull(list.nextCall(rangeResponse(12, true, "p/a", "p/b")));
     assertEquals(second.toBuilder().setRevision(12).build(), list.firstCall().request());
-    // No answer: that revision may be compacted.
+    // After a request without a response, the listing restarts, because its revision may have been
+    // compacted.
     assertEquals(first, list.firstCall().request());
   }
 
@@ -98,7 +101,7 @@ final class BenchOperationsTest {
   }
 
   @Test
-  void theSameSeedMakesTheSamePuts() {
+  void sameSeedGeneratesSamePuts() {
     BenchOperation one = new BenchOperations.Put(keys, keys.random(5));
     BenchOperation other =
         new BenchOperations.Put(

@@ -56,7 +56,7 @@ final class ClientLoopsTest {
   }
 
   @Test
-  void everyAttemptIsCountedOnceAndNoneIsRepeated() throws InterruptedException {
+  void countsEveryAttemptOnceWithoutRetrying() throws InterruptedException {
     try (BenchChannelPool benchChannelPool = new BenchChannelPool(target())) {
       ClientLoops loop =
           new ClientLoops(
@@ -91,7 +91,7 @@ final class ClientLoopsTest {
     }
   }
 
-  /** One caller, a put each 10 ms, the first of which takes 300: thirty more were due by then. */
+  /** One client sends a put every 10 ms. The first put takes 300 ms, which delays the next 30. */
   @Test
   void fixedRateLatencyCountsFromScheduledTime() throws InterruptedException {
     kvService.firstDelayMillis = 300;
@@ -110,7 +110,7 @@ final class ClientLoopsTest {
     assertTrue(recorder.latency().p90() >= 150, () -> "p90 " + recorder.latency().p90());
   }
 
-  /** The same of the puts that go on beside other loads. */
+  /** Background puts are also measured from their scheduled time. */
   @Test
   void rateLimitedPutLatencyIncludesWaitForWriter() throws InterruptedException {
     kvService.firstDelayMillis = 300;
@@ -138,7 +138,7 @@ final class ClientLoopsTest {
       Measurement measurement =
           backgroundPuts.newMeasurement(Duration.ZERO, benchPhases.measured());
       measurement.run();
-      BenchReport report = backgroundPuts.finish("held up", measurement);
+      BenchReport report = backgroundPuts.finish("delayed", measurement);
       assertTrue(report.latencySummary().max() >= 399, report::toText);
       assertFalse(report.notes().containsKey(BenchRunner.UNFINISHED), report::toText);
     }
@@ -176,7 +176,7 @@ final class ClientLoopsTest {
     assertTrue(report.seconds() >= 0.3);
   }
 
-  /** Refuses every tenth put. */
+  /** Rejects every tenth put. */
   private static final class FakeKvService extends KVGrpc.KVImplBase {
     private final AtomicInteger attempts = new AtomicInteger();
     private final CountDownLatch hundredPuts = new CountDownLatch(100);

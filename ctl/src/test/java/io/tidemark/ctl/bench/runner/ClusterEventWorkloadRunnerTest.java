@@ -76,15 +76,15 @@ final class ClusterEventWorkloadRunnerTest {
   void failingEventFailsWorkload() {
     ClusterEvent failing =
         () -> {
-          throw new BenchException("nobody leads");
+          throw new BenchException("no leader");
         };
     BenchException failure =
         assertThrows(BenchException.class, () -> run(Duration.ofMillis(10), failing));
-    assertEquals("flood: nobody leads", failure.getMessage());
+    assertEquals("flood: no leader", failure.getMessage());
   }
 
   private static final class FakeKvService extends KVGrpc.KVImplBase {
-    /** One permit each. */
+    /** Gains one permit per put received. */
     private final Semaphore arrived = new Semaphore(0);
 
     @Override

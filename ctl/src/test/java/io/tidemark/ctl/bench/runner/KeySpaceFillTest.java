@@ -39,7 +39,10 @@ final class KeySpaceFillTest {
     }
   }
 
-  /** Values as long as a server may take come one by one, short ones a hundred at a time. */
+  /**
+   * Values near the request size limit are sent one per transaction, small values 100 per
+   * transaction.
+   */
   @ParameterizedTest
   @CsvSource({"0, 100", "16, 100", "16384, 64", "131072, 8", "700000, 1", "1500000, 1"})
   void batchesPutsWithinRequestSizeLimit(int valueBytes, int putsPerTxn)

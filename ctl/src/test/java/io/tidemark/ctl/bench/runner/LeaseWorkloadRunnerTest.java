@@ -111,7 +111,7 @@ final class LeaseWorkloadRunnerTest {
     }
   }
 
-  /** Leases that last until they are revoked. */
+  /** A Lease service whose leases never expire. */
   private static final class FakeLeaseService extends LeaseGrpc.LeaseImplBase {
     private final Set<Long> granted = ConcurrentHashMap.newKeySet();
     private final Set<Long> alive = ConcurrentHashMap.newKeySet();
@@ -139,7 +139,7 @@ final class LeaseWorkloadRunnerTest {
     public void leaseLeases(
         LeaseLeasesRequest request, StreamObserver<LeaseLeasesResponse> observer) {
       LeaseLeasesResponse.Builder all = LeaseLeasesResponse.newBuilder();
-      all.addLeases(LeaseStatus.newBuilder().setID(1)); // somebody else's
+      all.addLeases(LeaseStatus.newBuilder().setID(1)); // a lease of another client
       alive.forEach(id -> all.addLeases(LeaseStatus.newBuilder().setID(id)));
       observer.onNext(all.build());
       observer.onCompleted();
@@ -162,7 +162,7 @@ final class LeaseWorkloadRunnerTest {
 
         @Override
         public void onError(Throwable failure) {
-          // the load has ended
+          // The benchmark cancels the stream when it ends.
         }
 
         @Override

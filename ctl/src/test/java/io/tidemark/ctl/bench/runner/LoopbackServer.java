@@ -9,7 +9,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.List;
 
-/** What loads are tried on: a server with some services, on a free port of the loopback. */
+/** Starts a gRPC server with fake services on an ephemeral loopback port. */
 final class LoopbackServer {
   private LoopbackServer() {}
 
@@ -22,7 +22,7 @@ final class LoopbackServer {
     return builder.build().start();
   }
 
-  /** Where loads find it. */
+  /** Returns the benchmark target for {@code server}. */
   static BenchTarget target(Server server) {
     return BenchTarget.of(List.of(new BenchEndpoint("127.0.0.1", server.getPort())));
   }

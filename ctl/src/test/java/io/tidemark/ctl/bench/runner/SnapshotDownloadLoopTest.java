@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Timeout;
 final class SnapshotDownloadLoopTest {
   private final LatencyRecorder recorder = new LatencyRecorder();
 
-  /** How many were taken when {@code started} had begun, and the stream was stopped. */
+  /** Stops the loop once {@code started} downloads have begun, and returns how many completed. */
   private long downloadUntilStarted(boolean endless, int started) throws Exception {
     FakeMaintenanceService service = new FakeMaintenanceService(endless);
     Server server = LoopbackServer.start(service);
@@ -38,11 +38,11 @@ final class SnapshotDownloadLoopTest {
   @Test
   void downloadsSnapshotsBackToBack() throws Exception {
     long completed = downloadUntilStarted(false, 10);
-    assertTrue(completed >= 9, () -> completed + " taken");
+    assertTrue(completed >= 9, () -> completed + " completed");
     assertEquals(Map.of(), recorder.errors());
   }
 
-  /** That of a large store takes minutes. */
+  /** Stopping must not wait for the download, which takes minutes for a large store. */
   @Test
   void stopCancelsInFlightDownload() throws Exception {
     assertEquals(0, downloadUntilStarted(true, 1));

@@ -65,7 +65,7 @@ final class WatchWorkloadRunnerTest {
   }
 
   @Test
-  void eachIdleWatcherHasAKeyOfItsOwn() throws InterruptedException {
+  void idleWatchersUseDistinctKeys() throws InterruptedException {
     BenchReport report = run(new BenchWorkload.WatchIdle(25, 4, 100));
     assertEquals(Map.of(), report.errors());
     assertTrue(report.operations() > 0, report::toText);
@@ -90,7 +90,7 @@ final class WatchWorkloadRunnerTest {
     return IntStream.range(0, 25).mapToObj("p/idle/%09d"::formatted).collect(Collectors.toSet());
   }
 
-  /** The keys of watches that begin now. */
+  /** Returns the keys of the watches that start at the current revision. */
   private static Set<String> watchedKeys(List<WatchCreateRequest> watches) {
     return watches.stream()
         .filter(watch -> watch.getStartRevision() == 0)
@@ -102,8 +102,7 @@ final class WatchWorkloadRunnerTest {
   void stalledStreamsReceiveMissedEvents() throws InterruptedException {
     BenchReport report = run(new BenchWorkload.WatchStall(3, 200));
     assertEquals(Map.of(), report.errors());
-    // To each stream at least the put that ends the stall; how many came before depends on the
-    // clock.
+    // Each stream receives at least the end marker; the number of earlier events depends on timing.
     assertTrue(report.operations() >= 3, report::toText);
     assertTrue(report.notes().containsKey(WatchWorkloadRunner.WHILE_STALLED), report::toText);
   }
@@ -124,7 +123,7 @@ final class WatchWorkloadRunnerTest {
     assertEquals(Map.of(), report.errors());
     long watchers = store.created().size();
     assertEquals(300 * watchers, report.operations());
-    // Revisions 100, 200 and the last.
+    // Only revisions 100, 200 and 300 (the end marker) match.
     assertEquals(3 * watchers, report.notes().get(WatchWorkloadRunner.EVENTS));
   }
 
@@ -170,8 +169,8 @@ final class WatchWorkloadRunnerTest {
   }
 
   /**
-   * Each put is a revision; a watch with a start gets what came from there on, once, and one
-   * without what comes.
+   * A store in which each put is one revision. A watch with a start revision receives only the
+   * history from that revision; a watch without one receives only new events.
    */
   private static final class FakeStore {
     @GuardedBy("this")
@@ -202,7 +201,10 @@ final class WatchWorkloadRunnerTest {
       IntStream.range(0, revisions).forEach(i -> add(PutRequest.getDefaultInstance()));
     }
 
-    /** The newest pair of a key, whichever revision that isn't compacted is asked for. */
+    /**
+     * Responds with the latest value of the key, ignoring the requested revision unless it is
+     * compacted.
+     */
     private synchronized void read(RangeRequest request, StreamObserver<RangeResponse> observer) {
       if (request.getRevision() > 0 && request.getRevision() < compacted) {
         observer.onError(Status.OUT_OF_RANGE.asRuntimeException());
@@ -304,7 +306,7 @@ final class WatchWorkloadRunnerTest {
 
           @Override
           public void onError(Throwable failure) {
-            removeWatch(observer); // the load has ended
+            removeWatch(observer); // the benchmark canceled the stream
           }
 
           @Override

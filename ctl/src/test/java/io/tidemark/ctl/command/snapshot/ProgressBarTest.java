@@ -23,7 +23,7 @@ class ProgressBarTest {
   void redrawsOnEachPercentAndEndsWithNewline() {
     ProgressBar bar = bar(true);
     bar.advance(1_000_000, 3_000_000);
-    bar.advance(1_000, 2_999_000); // still a quarter
+    bar.advance(1_000, 2_999_000); // still 25%, so no redraw
     bar.advance(2_999_000, 0);
     bar.finish();
     assertEquals(

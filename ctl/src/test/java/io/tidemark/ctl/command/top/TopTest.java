@@ -76,7 +76,7 @@ class TopTest {
         TopFormatter.cells(row));
   }
 
-  /** Counters of a member that has started anew begin with 0. */
+  /** A member's counters restart from 0 when the member restarts. */
   @Test
   void counterResetDoesNotYieldNegativeRate() {
     TopRow row =
