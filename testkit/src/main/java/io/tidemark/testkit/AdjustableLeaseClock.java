@@ -5,12 +5,14 @@ import java.time.Duration;
 import java.util.function.LongSupplier;
 
 /**
- * The time by which the leases of a cluster run out. It goes with real time until somebody turns
- * it; nothing else in a member goes by it. Thread-safe.
+ * The clock that drives lease expiry in a test cluster. It follows real time until a test advances
+ * or pauses it. Other timers of the members, such as election timeouts, are not affected.
+ * Thread-safe.
  *
- * <p>After {@link #advance} leases that are over go within a second or so: a leader that finds that
- * time has jumped first lets keep-alives in that may have come meanwhile. One that was on its way
- * when its sender stopped may be among them, and renews its lease.
+ * <p>After {@link #advance}, expired leases are revoked within about a second, because a leader
+ * that detects a clock jump first processes the keep-alives that may have arrived meanwhile. A
+ * keep-alive that was in flight when its sender stopped may be among them, and still renews its
+ * lease.
  */
 public final class AdjustableLeaseClock {
   private final LongSupplier systemClock;
@@ -28,21 +30,29 @@ public final class AdjustableLeaseClock {
     this.systemClock = systemClock;
   }
 
-  /** Nanoseconds from an arbitrary origin; never goes back. */
+  /** Returns the monotonic time in nanoseconds from an arbitrary origin. */
   synchronized long nanos() {
     return paused ? pausedAtNanos : systemClock.getAsLong() + offsetNanos;
   }
 
-  /** Moves the time forward. While it is stopped, leases notice once it goes on. */
+  /**
+   * Moves the clock forward. If the clock is paused, leases expire only after {@link #resume}.
+   *
+   * @param duration the amount to advance by; zero or positive
+   * @throws IllegalArgumentException if {@code duration} is negative
+   */
   public synchronized void advance(Duration duration) {
     if (duration.isNegative()) {
-      throw new IllegalArgumentException("time doesn't go back: " + duration);
+      throw new IllegalArgumentException("duration must not be negative: " + duration);
     }
     offsetNanos += duration.toNanos();
     pausedAtNanos += duration.toNanos();
   }
 
-  /** Lets no lease run out until {@link #resume}. */
+  /**
+   * Stops the clock, so that no lease expires until {@link #resume}. Does nothing if it is already
+   * paused.
+   */
   public synchronized void pause() {
     if (!paused) {
       pausedAtNanos = systemClock.getAsLong() + offsetNanos;
@@ -50,7 +60,7 @@ public final class AdjustableLeaseClock {
     }
   }
 
-  /** Goes on from where it was stopped. */
+  /** Restarts the clock from the time at which it was paused. Does nothing if it is not paused. */
   public synchronized void resume() {
     if (paused) {
       offsetNanos = pausedAtNanos - systemClock.getAsLong();

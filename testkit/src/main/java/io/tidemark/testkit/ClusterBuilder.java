@@ -7,7 +7,12 @@ import java.util.Collection;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** What a cluster will be like. Belongs to one thread; may be used again. */
+/**
+ * Configures and creates a {@link TidemarkCluster}. Obtain an instance from {@link
+ * TidemarkCluster#builder}.
+ *
+ * <p>Not thread-safe. A builder can be reused to create several clusters.
+ */
 public final class ClusterBuilder {
   private static final int MAX_MEMBERS = 7;
 
@@ -20,59 +25,118 @@ public final class ClusterBuilder {
 
   ClusterBuilder() {}
 
-  /** Number of members, 1 to 7; 1 unless told. */
+  /**
+   * Sets the number of members. The default is 1.
+   *
+   * @param count the number of members, from 1 to 7
+   * @return this builder
+   * @throws IllegalArgumentException if {@code count} is out of range
+   */
   public ClusterBuilder withNodes(int count) {
     if (count < 1 || count > MAX_MEMBERS) {
-      throw new IllegalArgumentException("1 to " + MAX_MEMBERS + " nodes, not " + count);
+      throw new IllegalArgumentException(
+          "number of nodes must be between 1 and " + MAX_MEMBERS + ", got " + count);
     }
     this.nodes = count;
     return this;
   }
 
-  /** How the names of the members, of their threads and of the directory begin. */
+  /**
+   * Sets the prefix for the names of the members, their threads and the temporary directory. It is
+   * also the cluster token. The default is {@code tidemark}.
+   *
+   * @param namePrefix the prefix; members are named {@code <prefix>-0}, {@code <prefix>-1} and so
+   *     on
+   * @return this builder
+   */
   public ClusterBuilder withPrefix(String namePrefix) {
     this.prefix = namePrefix;
     return this;
   }
 
   /**
-   * TLS towards clients, by certificates made for this cluster. With the further argument {@code
-   * --client-cert-auth} clients need one, too.
+   * Enables TLS on the client endpoints, with certificates generated for this cluster; see {@link
+   * TidemarkCluster#certificates}. To require client certificates too, pass {@code
+   * --client-cert-auth} to {@link #withAdditionalArgs(String...)}. TLS is off by default.
+   *
+   * @param enabled whether clients connect with TLS
+   * @return this builder
    */
   public ClusterBuilder withSsl(boolean enabled) {
     this.ssl = enabled;
     return this;
   }
 
-  /** Further flags for every member, in etcd's spelling. */
+  /**
+   * Sets additional flags for every member, replacing those of an earlier call. The flags are
+   * validated when the members start.
+   *
+   * @param args etcd-style flags, such as {@code --max-txn-ops=256}
+   * @return this builder
+   */
   public ClusterBuilder withAdditionalArgs(String... args) {
     return withAdditionalArgs(List.of(args));
   }
 
-  /** The same, as a collection. */
+  /**
+   * Sets additional flags for every member, like {@link #withAdditionalArgs(String...)}.
+   *
+   * @param args etcd-style flags; the collection is copied
+   * @return this builder
+   */
   public ClusterBuilder withAdditionalArgs(Collection<String> args) {
     this.additionalArgs = List.copyOf(args);
     return this;
   }
 
-  /** Keeps the data there, instead of in a temporary directory that goes with the cluster. */
+  /**
+   * Stores the cluster's data in a directory that is kept when the cluster is closed. A later
+   * cluster with the same prefix and size can reopen it. By default the data is in a temporary
+   * directory that is deleted on close.
+   *
+   * @param dataDirectory the parent of the members' data directories; created if it does not exist
+   * @return this builder
+   */
   public ClusterBuilder withDataDirectory(Path dataDirectory) {
     this.directory = dataDirectory;
     return this;
   }
 
-  /** How long a start may take until all members serve; a minute unless told. */
+  /**
+   * Sets how long {@link TidemarkCluster#start} waits for each member to become ready. The default
+   * is one minute.
+   *
+   * @param timeout the maximum wait per member
+   * @return this builder
+   */
   public ClusterBuilder withStartTimeout(Duration timeout) {
     this.startTimeout = timeout;
     return this;
   }
 
-  /** A cluster that isn't started. It holds its ports from now on, so it has to be closed. */
+  /**
+   * Creates the cluster without starting it. The cluster binds its ports immediately, so it must be
+   * closed even if it is never started.
+   *
+   * @return the new, stopped cluster
+   * @throws IllegalArgumentException if the data directory belongs to a cluster of a different size
+   * @throws IllegalStateException if the TLS certificates cannot be generated
+   * @throws java.io.UncheckedIOException if the data directory cannot be created, read or written
+   */
   public TidemarkCluster build() {
     return TidemarkCluster.of(this);
   }
 
-  /** The same, and started. */
+  /**
+   * Creates and starts the cluster, and blocks until all members are ready.
+   *
+   * @return the running cluster, which the caller must close
+   * @throws IllegalArgumentException if a flag is invalid, or the data directory belongs to a
+   *     cluster of a different size
+   * @throws IllegalStateException if a member does not become ready within the start timeout
+   * @throws java.io.UncheckedIOException if the data directory is not usable or a member fails to
+   *     start
+   */
   public TidemarkCluster start() {
     TidemarkCluster cluster = build();
     cluster.start();

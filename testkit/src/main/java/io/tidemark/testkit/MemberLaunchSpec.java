@@ -9,12 +9,12 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How one member is started.
+ * The settings with which one member is started.
  *
- * @param name its name
- * @param scheme of its client URL
- * @param directory its data directory
- * @param flags its command line
+ * @param name the member name
+ * @param scheme the scheme of the client URL, {@code http} or {@code https}
+ * @param directory the data directory
+ * @param flags the command-line flags
  */
 record MemberLaunchSpec(String name, String scheme, Path directory, List<String> flags) {
   private static final String ANY_PORT = "127.0.0.1:0";
@@ -23,7 +23,7 @@ record MemberLaunchSpec(String name, String scheme, Path directory, List<String>
     flags = List.copyOf(flags);
   }
 
-  /** The plan of member {@code index}. */
+  /** Returns the settings of member {@code index}. */
   static MemberLaunchSpec of(
       ClusterBuilder builder,
       int index,
@@ -61,7 +61,10 @@ record MemberLaunchSpec(String name, String scheme, Path directory, List<String>
     return new MemberLaunchSpec(name, scheme, data, flags);
   }
 
-  /** An authority for clients alone would make every client need a certificate, as in etcd. */
+  /**
+   * As in etcd, {@code --trusted-ca-file} alone makes client certificates mandatory, so it is set
+   * only on request.
+   */
   private static boolean requiresClientCertAuth(List<String> args) {
     return args.contains("--client-cert-auth") || args.contains("--client-cert-auth=true");
   }

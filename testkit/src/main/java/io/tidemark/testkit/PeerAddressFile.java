@@ -9,13 +9,14 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * What the peer URLs of a cluster say whose data is kept: one address a line. The members' ids
- * follow from them, so they stay when the ports are others.
+ * Persists the advertised peer addresses of a cluster with a kept data directory, one per line.
+ * Member IDs are derived from the peer URLs, so a reopened cluster must advertise the same
+ * addresses although its relays have new ports.
  */
 final class PeerAddressFile {
   private PeerAddressFile() {}
 
-  /** None if the cluster is new. */
+  /** Returns the stored addresses, or an empty list for a new cluster. */
   static List<HostPort> read(Path file, int members) {
     if (!Files.exists(file)) {
       return List.of();
@@ -27,15 +28,15 @@ final class PeerAddressFile {
               .toList();
       if (peers.size() != members) {
         throw new IllegalArgumentException(
-            file + " is of a cluster of " + peers.size() + " members, not " + members);
+            file + " belongs to a cluster of " + peers.size() + " members, not " + members);
       }
       return peers;
     } catch (IOException e) {
-      throw new UncheckedIOException("can't read " + file, e);
+      throw new UncheckedIOException("failed to read " + file, e);
     }
   }
 
-  /** Nothing happens if they are there already. */
+  /** Writes the addresses unless the file already exists. */
   static void writeIfAbsent(Path file, List<HostPort> peers) {
     if (Files.exists(file)) {
       return;
@@ -43,7 +44,7 @@ final class PeerAddressFile {
     try {
       Files.write(file, peers.stream().map(TidemarkMember::formatAddress).toList());
     } catch (IOException e) {
-      throw new UncheckedIOException("can't write " + file, e);
+      throw new UncheckedIOException("failed to write " + file, e);
     }
   }
 }

@@ -8,18 +8,19 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * PEM files of an authority of a cluster's own, made for it and gone with it.
+ * The PEM files that are generated for a cluster with TLS. Each cluster has its own CA.
  *
- * @param caFile the authority's certificate: what clients trust
- * @param serverCertFile certificate of all members, for {@code localhost} and the loopback address
- * @param serverKeyFile its key
- * @param clientCertFile a client's certificate with the common name {@code root}, for clusters that
- *     ask for one
- * @param clientKeyFile its key, PKCS #8
+ * @param caFile the CA certificate, which clients must trust
+ * @param serverCertFile the server certificate of all members, valid for {@code localhost} and the
+ *     loopback addresses
+ * @param serverKeyFile the private key of the server certificate
+ * @param clientCertFile a client certificate with the common name {@code root}, for clusters that
+ *     use {@code --client-cert-auth}
+ * @param clientKeyFile the private key of the client certificate, in PKCS #8 format
  */
 public record TestCertificates(
     Path caFile, Path serverCertFile, Path serverKeyFile, Path clientCertFile, Path clientKeyFile) {
-  /** Makes them in a directory that exists. Takes some milliseconds. */
+  /** Generates the files in an existing directory. */
   static TestCertificates generate(Path directory) {
     try {
       X509Bundle ca =
@@ -50,8 +51,8 @@ public record TestCertificates(
           write(directory, "server-key.pem", server.getPrivateKeyPEM()),
           write(directory, "client.pem", client.getCertificatePathPEM()),
           write(directory, "client-key.pem", client.getPrivateKeyPEM()));
-    } catch (Exception failure) { // the builder's signature says no more
-      throw new IllegalStateException("can't make certificates in " + directory, failure);
+    } catch (Exception failure) { // CertificateBuilder declares plain Exception
+      throw new IllegalStateException("failed to generate certificates in " + directory, failure);
     }
   }
 

@@ -23,8 +23,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cluster inside this JVM: real members, with logs and stores on the disk and real sockets
- * between them. Several clusters may run side by side and know nothing of each other.
+ * A Tidemark cluster that runs inside this JVM, for tests. Its members are real servers with Raft
+ * logs and stores on disk, connected by loopback sockets. Several independent clusters can run at
+ * the same time.
  *
  * <pre>{@code
  * try (TidemarkCluster cluster = TidemarkCluster.builder().withNodes(3).start()) {
@@ -33,8 +34,9 @@ import org.jspecify.annotations.Nullable;
  * }
  * }</pre>
  *
- * <p>Thread-safe; methods that change something block until it is done. Closing takes down whatever
- * runs and deletes the data, unless {@link ClusterBuilder#withDataDirectory} named a place for it.
+ * <p>Thread-safe. Methods that start or stop members block until they are done. Closing the cluster
+ * stops all members and deletes their data, unless {@link ClusterBuilder#withDataDirectory} was
+ * used.
  */
 public final class TidemarkCluster implements AutoCloseable {
   private static final Duration LEADER_TIMEOUT = Duration.ofSeconds(30);
@@ -67,7 +69,7 @@ public final class TidemarkCluster implements AutoCloseable {
             .toList();
   }
 
-  /** One that isn't started. A temporary directory goes again if this fails. */
+  /** Creates a stopped cluster. Deletes its temporary directory again on failure. */
   static TidemarkCluster of(ClusterBuilder builder) {
     Path dataDirectory = builder.directory();
     Path directory;
@@ -77,11 +79,11 @@ public final class TidemarkCluster implements AutoCloseable {
               ? Files.createTempDirectory(builder.prefix() + "-")
               : Files.createDirectories(dataDirectory);
     } catch (IOException e) {
-      throw new UncheckedIOException("no directory for a cluster", e);
+      throw new UncheckedIOException("failed to create the cluster directory", e);
     }
     try {
       return new TidemarkCluster(builder, directory);
-    } catch (RuntimeException | Error failure) { // an error: with the wrong Netty, say
+    } catch (RuntimeException | Error failure) { // such as a LinkageError from Netty
       if (dataDirectory == null) {
         delete(directory);
       }
@@ -105,12 +107,24 @@ public final class TidemarkCluster implements AutoCloseable {
     }
   }
 
-  /** A cluster of one member, until told otherwise. */
+  /**
+   * Returns a builder with the default settings: one member, no TLS and a temporary data directory.
+   *
+   * @return a new builder
+   */
   public static ClusterBuilder builder() {
     return new ClusterBuilder();
   }
 
-  /** Starts all members that are down and waits until each serves. Else everything is closed. */
+  /**
+   * Starts all stopped members and blocks until every member is ready. If that fails, the cluster
+   * is closed.
+   *
+   * @throws IllegalArgumentException if a member's flags are invalid
+   * @throws IllegalStateException if a member does not become ready within the start timeout, or
+   *     the thread is interrupted
+   * @throws UncheckedIOException if a member fails to start
+   */
   public void start() {
     try {
       members.forEach(TidemarkMember::launch);
@@ -121,63 +135,108 @@ public final class TidemarkCluster implements AutoCloseable {
     }
   }
 
-  /** Stops all members in order and starts them again, on the same data and endpoints. */
+  /**
+   * Stops all members gracefully and starts them again with the same data and endpoints. Equivalent
+   * to {@link #stop} followed by {@link #start}, and fails in the same ways.
+   */
   public void restart() {
     stop();
     start();
   }
 
-  /** Stops all members in order. The data stays. */
+  /**
+   * Heals all partitions and stops the members gracefully, one after another. Their data is kept.
+   */
   public void stop() {
     relayNetwork.heal();
     members.forEach(TidemarkMember::stop);
   }
 
-  /** Number of members. */
+  /**
+   * Returns the size of the cluster.
+   *
+   * @return the number of members, including stopped ones
+   */
   public int size() {
     return members.size();
   }
 
-  /** All members, running or not, in order. */
+  /**
+   * Returns all members, including stopped ones.
+   *
+   * @return an unmodifiable list in index order
+   */
   public List<TidemarkMember> members() {
     return members;
   }
 
-  /** One member, from 0. */
+  /**
+   * Returns one member.
+   *
+   * @param index the member's index, from 0 to {@code size() - 1}
+   * @return the member, which may be stopped
+   * @throws IndexOutOfBoundsException if {@code index} is out of range
+   */
   public TidemarkMember member(int index) {
     return members.get(index);
   }
 
-  /** Where clients reach the members, in order; the same for the cluster's whole life. */
+  /**
+   * Returns the members' client URLs, which do not change during the cluster's lifetime.
+   *
+   * @return an unmodifiable list in index order
+   */
   public List<URI> clientEndpoints() {
     return members.stream().map(TidemarkMember::clientEndpoint).toList();
   }
 
-  /** The members' peer URLs, in order. */
+  /**
+   * Returns the members' advertised peer URLs.
+   *
+   * @return an unmodifiable list in index order
+   */
   public List<URI> peerEndpoints() {
     return members.stream().map(TidemarkMember::peerEndpoint).toList();
   }
 
-  /** The files for TLS; empty without {@link ClusterBuilder#withSsl}. */
+  /**
+   * Returns the TLS certificates that were generated for this cluster.
+   *
+   * @return the certificate files, or empty unless {@link ClusterBuilder#withSsl} enabled TLS
+   */
   public Optional<TestCertificates> certificates() {
     return Optional.ofNullable(certificates);
   }
 
-  /** The time by which leases run out here. */
+  /**
+   * Returns the clock that drives lease expiry.
+   *
+   * @return the clock that all members of this cluster share
+   */
   public AdjustableLeaseClock leaseClock() {
     return leaseClock;
   }
 
   /**
-   * The member that leads, once one does: of the highest term, if several believe it. Waits for
-   * half a minute at most; a paused or cut-off member may be the answer until others elect another.
+   * Waits up to 30 seconds for a leader. A paused or isolated leader may be returned until the
+   * other members elect a new one; see {@link #awaitLeaderOtherThan}.
+   *
+   * @return the leader, or the one with the highest term if several members claim to be the leader
+   * @throws IllegalStateException if there is no leader within 30 seconds, or the thread is
+   *     interrupted
    */
   public TidemarkMember awaitLeader() {
     return awaitLeaderAmong(new HashSet<>(members));
   }
 
   /**
-   * The leader among the others, once there is one: after {@code formerLeader} was cut off, say.
+   * Waits up to 30 seconds for another member to be the leader, typically after the leader was
+   * killed or isolated.
+   *
+   * @param formerLeader the member to ignore
+   * @return the leader among the other members
+   * @throws IllegalStateException if there is no such leader within 30 seconds, or the thread is
+   *     interrupted
    */
   public TidemarkMember awaitLeaderOtherThan(TidemarkMember formerLeader) {
     Set<TidemarkMember> others = new HashSet<>(members);
@@ -205,8 +264,12 @@ public final class TidemarkCluster implements AutoCloseable {
   }
 
   /**
-   * Splits the network between members: no byte passes between different groups. Who is in no group
-   * is alone. Clients still reach everybody. Replaces an earlier partition.
+   * Partitions the peer network, so that no traffic passes between members of different groups.
+   * Clients can still reach all members. Replaces any earlier partition, including one-way
+   * partitions.
+   *
+   * @param groups the sets of members that can still communicate; a member that is in no group is
+   *     isolated
    */
   @SafeVarargs
   public final void partition(Set<TidemarkMember>... groups) {
@@ -217,23 +280,42 @@ public final class TidemarkCluster implements AutoCloseable {
     relayNetwork.partition(indexGroups);
   }
 
-  /** Cuts a member off from all others; clients still reach it. */
+  /**
+   * Partitions one member from all the others, replacing any earlier partition. Clients can still
+   * reach it.
+   *
+   * @param member the member to isolate
+   */
   public void isolate(TidemarkMember member) {
     Set<TidemarkMember> others = new HashSet<>(members);
     others.remove(member);
     partition(Set.of(member), others);
   }
 
-  /** Nothing that {@code from} sends reaches {@code to}; the other way stays as it is. */
+  /**
+   * Adds a one-way partition. Traffic in the opposite direction is not affected.
+   *
+   * @param from the member whose traffic is held back
+   * @param to the member that stops receiving it
+   */
   public void cutOneWay(TidemarkMember from, TidemarkMember to) {
     relayNetwork.cutOneWay(from.index(), to.index());
   }
 
-  /** All members hear each other again; what was held back arrives. */
+  /**
+   * Removes all partitions and delivers the traffic that was held back. Paused members stay paused.
+   */
   public void heal() {
     relayNetwork.heal();
   }
 
+  /**
+   * Stops all members and releases the cluster's ports and threads. With a temporary directory, the
+   * members are killed and the data is deleted; otherwise they are stopped gracefully and the data
+   * is kept.
+   *
+   * @throws UncheckedIOException if the temporary directory cannot be deleted
+   */
   @Override
   public void close() {
     forEachMemberInParallel(temporary ? TidemarkMember::kill : TidemarkMember::stop);
@@ -243,7 +325,10 @@ public final class TidemarkCluster implements AutoCloseable {
     }
   }
 
-  /** At once, each on a thread of its own: each waits for threads to end. */
+  /**
+   * Runs the action for all members in parallel, because each shutdown blocks until the member's
+   * threads have ended.
+   */
   private void forEachMemberInParallel(Consumer<TidemarkMember> action) {
     List<Thread> threads =
         members.stream().map(m -> new Thread(() -> action.accept(m), m + "-close")).toList();
@@ -269,7 +354,7 @@ public final class TidemarkCluster implements AutoCloseable {
         Files.deleteIfExists(path);
       }
     } catch (IOException e) {
-      throw new UncheckedIOException("can't delete " + directory, e);
+      throw new UncheckedIOException("failed to delete " + directory, e);
     }
   }
 }

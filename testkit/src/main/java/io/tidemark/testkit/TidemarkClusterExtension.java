@@ -13,8 +13,9 @@ import org.junit.jupiter.api.extension.BeforeEachCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
 /**
- * A cluster for the tests of a class: registered by a static field it runs for all of them, by an
- * instance field for each anew.
+ * A JUnit 5 extension that starts and closes a {@link TidemarkCluster}. In a static field, it runs
+ * one cluster for all tests of the class. In an instance field, it runs a new cluster for each
+ * test.
  *
  * <pre>{@code
  * @RegisterExtension
@@ -22,20 +23,28 @@ import org.junit.jupiter.api.extension.ExtensionContext;
  *     new TidemarkClusterExtension(TidemarkCluster.builder().withNodes(3).withPrefix("lock"));
  * }</pre>
  *
- * <p>Nested classes, and classes that inherit the field and run at the same time, share the
- * cluster; it goes with the last of them. Thread-safe.
+ * <p>Nested test classes share the cluster, as do concurrently running classes that inherit the
+ * field. The cluster is closed when the last of them finishes. Thread-safe.
  */
 public final class TidemarkClusterExtension
     implements BeforeAllCallback, BeforeEachCallback, AfterEachCallback, AfterAllCallback {
   private final ClusterBuilder builder;
 
-  /** Ids of the classes whose tests run; none while it's an instance field. */
+  /**
+   * The unique IDs of the running test classes. Empty if the extension is registered in an instance
+   * field.
+   */
   @GuardedBy("this")
   private final Set<String> classes = new HashSet<>();
 
   @GuardedBy("this")
   private @Nullable TidemarkCluster running;
 
+  /**
+   * Creates the extension. The cluster is not started until JUnit runs the tests.
+   *
+   * @param builder the configuration of the cluster
+   */
   public TidemarkClusterExtension(ClusterBuilder builder) {
     this.builder = builder;
   }
@@ -62,7 +71,12 @@ public final class TidemarkClusterExtension
     }
   }
 
-  /** Also comes for a class whose start failed, or was never tried. */
+  /**
+   * Closes the cluster if this was the last test class using it. JUnit also calls this method for a
+   * class whose {@link #beforeAll} failed or never ran.
+   *
+   * @param context the context of the finished test class
+   */
   @Override
   public synchronized void afterAll(ExtensionContext context) {
     if (classes.remove(context.getUniqueId()) && classes.isEmpty()) {
@@ -78,20 +92,37 @@ public final class TidemarkClusterExtension
     }
   }
 
-  /** The cluster, while tests run. */
+  /**
+   * Returns the cluster of the current tests.
+   *
+   * @return the cluster, which the extension closes
+   * @throws IllegalStateException if called before the extension has started the cluster or after
+   *     it has closed it
+   */
   public synchronized TidemarkCluster cluster() {
     if (running == null) {
-      throw new IllegalStateException("the cluster runs only while tests do");
+      throw new IllegalStateException(
+          "cluster is not running; it is available only while tests run");
     }
     return running;
   }
 
-  /** As {@link TidemarkCluster#clientEndpoints}. */
+  /**
+   * Returns the members' client URLs; a shortcut for {@link TidemarkCluster#clientEndpoints}.
+   *
+   * @return an unmodifiable list in index order
+   * @throws IllegalStateException if the cluster is not running
+   */
   public List<URI> clientEndpoints() {
     return cluster().clientEndpoints();
   }
 
-  /** As {@link TidemarkCluster#restart}. */
+  /**
+   * Restarts all members; a shortcut for {@link TidemarkCluster#restart}.
+   *
+   * @throws IllegalStateException if the cluster is not running, or a member does not become ready
+   *     in time
+   */
   public void restart() {
     cluster().restart();
   }

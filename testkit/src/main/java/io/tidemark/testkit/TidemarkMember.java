@@ -21,8 +21,10 @@ import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One member of a cluster, running or not. Its endpoints stay the same whatever becomes of it.
- * Thread-safe; methods that change something block until it is done.
+ * One member of a {@link TidemarkCluster}, running or stopped. Its endpoints stay the same across
+ * restarts.
+ *
+ * <p>Thread-safe. Methods that start or stop the member block until they are done.
  */
 public final class TidemarkMember {
   private final int index;
@@ -50,22 +52,38 @@ public final class TidemarkMember {
     this.leaseClock = leaseClock;
   }
 
-  /** Number in the cluster, from 0. */
+  /**
+   * Returns this member's position in {@link TidemarkCluster#members}.
+   *
+   * @return the zero-based index
+   */
   public int index() {
     return index;
   }
 
-  /** Name in the member list. */
+  /**
+   * Returns the name of this member in the member list.
+   *
+   * @return the name, in the form {@code <prefix>-<index>}
+   */
   public String name() {
     return name;
   }
 
-  /** Where clients reach it. */
+  /**
+   * Returns the URL to which clients connect.
+   *
+   * @return an {@code http} URL, or an {@code https} URL if TLS is enabled
+   */
   public URI clientEndpoint() {
     return URI.create(scheme + "://" + formatAddress(relayNetwork.clientAddress(index)));
   }
 
-  /** Its peer URL. */
+  /**
+   * Returns this member's advertised peer URL.
+   *
+   * @return the URL as it appears in the member list
+   */
   public URI peerEndpoint() {
     return URI.create("http://" + formatAddress(relayNetwork.peerAddresses().get(index)));
   }
@@ -74,44 +92,67 @@ public final class TidemarkMember {
     return address.host() + ":" + address.port();
   }
 
-  /** Where its data is. */
+  /**
+   * Returns this member's data directory.
+   *
+   * @return the value of {@code --data-dir}
+   */
   public Path dataDirectory() {
     return directory;
   }
 
-  /** Whether it runs; a paused member does. */
+  /**
+   * Returns whether this member is running.
+   *
+   * @return true if it has been started and not stopped or killed since, even if it is paused
+   */
   public synchronized boolean isRunning() {
     return running != null;
   }
 
-  /** Whether it believes that it leads; for a moment after an election two may. */
+  /**
+   * Returns whether this member considers itself the leader. Shortly after an election, two members
+   * may do so.
+   *
+   * @return true if it is running and in the leader role
+   */
   public synchronized boolean isLeader() {
     return running != null && running.isLeader();
   }
 
-  /** The highest term that it has heard of; 0 while it is down. */
+  /** Returns this member's current Raft term, or 0 if it is stopped. */
   synchronized long term() {
     return running == null ? 0 : running.term();
   }
 
-  /** Its id, as member lists and response headers show it. It has to run. */
+  /**
+   * Returns this member's ID.
+   *
+   * @return the ID as it appears in member lists and response headers
+   * @throws IllegalStateException if the member is not running
+   */
   public synchronized long id() {
     return requireRunning().id();
   }
 
-  /** The member itself, for what isn't offered here. It has to run. */
+  /**
+   * Returns the underlying server, for operations that this class does not offer.
+   *
+   * @return the running server; each restart creates a new instance
+   * @throws IllegalStateException if the member is not running
+   */
   public synchronized Member server() {
     return requireRunning();
   }
 
   private synchronized Member requireRunning() {
     if (running == null) {
-      throw new IllegalStateException(name + " is down");
+      throw new IllegalStateException(name + " is not running");
     }
     return running;
   }
 
-  /** Starts it, without waiting until it serves; nothing happens if it runs. */
+  /** Starts the member without waiting for it to become ready. Does nothing if it is running. */
   synchronized void launch() {
     if (running != null) {
       return;
@@ -125,7 +166,7 @@ public final class TidemarkMember {
       running = member;
       relayNetwork.attach(index, member.clientPorts().get(0), member.peerPort());
     } catch (IOException e) {
-      throw new UncheckedIOException(name + " can't start", e);
+      throw new UncheckedIOException(name + " failed to start", e);
     }
   }
 
@@ -134,29 +175,40 @@ public final class TidemarkMember {
     if (result instanceof ConfigResult.Valid valid) {
       return valid.config();
     }
-    throw new IllegalArgumentException("flags of " + name + ": " + result);
+    throw new IllegalArgumentException("invalid flags for " + name + ": " + result);
   }
 
-  /** Waits until it serves. */
+  /** Waits until the member is ready to serve clients. */
   void awaitReady(Duration timeout) {
     Member member = requireRunning();
     try {
       member.ready().get(timeout.toNanos(), TimeUnit.NANOSECONDS);
     } catch (TimeoutException | ExecutionException | CancellationException e) {
-      throw new IllegalStateException(name + " doesn't serve", e);
+      throw new IllegalStateException(name + " did not become ready", e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new IllegalStateException("interrupted while waiting for " + name, e);
     }
   }
 
-  /** Starts it and waits until it serves, which needs a majority; nothing happens if it runs. */
+  /**
+   * Starts this member unless it is running, and waits up to one minute for it to become ready,
+   * which requires a quorum.
+   *
+   * @throws IllegalArgumentException if the member's flags are invalid
+   * @throws IllegalStateException if the member does not become ready in time, or the thread is
+   *     interrupted
+   * @throws UncheckedIOException if the member fails to start
+   */
   public void start() {
     launch();
     awaitReady(Duration.ofMinutes(1));
   }
 
-  /** Stops it in order: it hands its leadership over and closes its store. */
+  /**
+   * Stops this member gracefully: it transfers leadership if it is the leader, and closes its
+   * store. Does nothing if it is not running.
+   */
   public void stop() {
     Member member = getAndClearRunning();
     if (member != null) {
@@ -167,10 +219,13 @@ public final class TidemarkMember {
   }
 
   /**
-   * Kills it, as near to SIGKILL as can be inside one JVM. All its connections are reset in one
-   * moment, before anything else happens, so that nobody hears from it any more: no hand-over, no
-   * last answers. Its store isn't flushed; the next start replays the log. What differs: entries
-   * that had reached its log's queue by then may still be written, though nobody was told of them.
+   * Simulates a crash, as close to SIGKILL as is possible within one JVM. All of the member's
+   * connections are reset first, so it neither transfers leadership nor sends further responses.
+   * Its store is not flushed, and the next start replays the Raft log. Does nothing if the member
+   * is not running.
+   *
+   * <p>Unlike in a real crash, entries that are already queued for the Raft log may still be
+   * written, although they were never acknowledged.
    */
   public void kill() {
     Member member = getAndClearRunning();
@@ -187,22 +242,25 @@ public final class TidemarkMember {
     return member;
   }
 
-  /** Stops it if it runs, and starts it again. */
+  /**
+   * Stops this member gracefully if it is running, and starts it again. Equivalent to {@link #stop}
+   * followed by {@link #start}, and fails in the same ways.
+   */
   public void restart() {
     stop();
     start();
   }
 
   /**
-   * Holds every byte from and to it, of clients and of members, as if the process stood still:
-   * connections stay open and silent, new ones aren't answered. Unlike a stopped process it knows
-   * how much time passes.
+   * Holds back all client and peer traffic to and from this member, to simulate SIGSTOP. Existing
+   * connections stay open but silent, and new connections get no response. Unlike in a stopped
+   * process, the member's threads and timers keep running.
    */
   public void pause() {
     relayNetwork.pause(index);
   }
 
-  /** Ends {@link #pause}; what was held back arrives. */
+  /** Undoes {@link #pause} and delivers the traffic that was held back. */
   public void resume() {
     relayNetwork.resume(index);
   }

@@ -1,9 +1,11 @@
 /**
- * Clusters inside one JVM for anybody's tests: a builder and a JUnit 5 extension, without
- * containers.
+ * Runs Tidemark clusters inside the test's JVM, without containers. Start with {@link
+ * io.tidemark.testkit.TidemarkCluster#builder} or, for JUnit 5, {@link
+ * io.tidemark.testkit.TidemarkClusterExtension}.
  *
- * <p>Must not hold test cases or checks of ours; those live in {@code it-tests}. Depends on {@code
- * server}. A cluster belongs to the test that built it and is closed by it.
+ * <p>The test that creates a cluster owns it and must close it. This module depends on {@code
+ * server}. It must not contain Tidemark's own test cases or checkers, which belong in {@code
+ * it-tests}.
  */
 @NullMarked
 package io.tidemark.testkit;

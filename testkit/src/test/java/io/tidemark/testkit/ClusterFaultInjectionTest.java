@@ -41,8 +41,8 @@ class ClusterFaultInjectionTest {
       stringKvClient.put("killed", "meanwhile");
       leader.start();
       assertEquals(endpoint, leader.clientEndpoint());
-      try (StringKvClient back = StringKvClient.connect(leader)) {
-        assertEquals(List.of("meanwhile"), back.get("killed"));
+      try (StringKvClient restartedClient = StringKvClient.connect(leader)) {
+        assertEquals(List.of("meanwhile"), restartedClient.get("killed"));
       }
     }
   }
@@ -88,17 +88,17 @@ class ClusterFaultInjectionTest {
   @Test
   void isolatedLeaderIsReplacedAndCatchesUp() throws Exception {
     TidemarkMember former = cluster.awaitLeader();
-    try (StringKvClient alone = StringKvClient.connect(former)) {
-      alone.put("cut", "before");
+    try (StringKvClient isolatedClient = StringKvClient.connect(former)) {
+      isolatedClient.put("cut", "before");
       cluster.isolate(former);
       TidemarkMember next = cluster.awaitLeaderOtherThan(former);
       assertNotEquals(former, next);
       try (StringKvClient majority = StringKvClient.connect(next)) {
         majority.put("cut", "meanwhile");
       }
-      assertEquals(List.of("before"), alone.getSerializable("cut"));
+      assertEquals(List.of("before"), isolatedClient.getSerializable("cut"));
       cluster.heal();
-      assertEquals(List.of("meanwhile"), alone.get("cut"));
+      assertEquals(List.of("meanwhile"), isolatedClient.get("cut"));
     }
   }
 
@@ -107,14 +107,14 @@ class ClusterFaultInjectionTest {
     TidemarkMember leader = cluster.awaitLeader();
     TidemarkMember follower = cluster.member(leader.index() == 0 ? 1 : 0);
     try (StringKvClient stringKvClient = StringKvClient.connect(leader);
-        StringKvClient behind = StringKvClient.connect(follower)) {
+        StringKvClient followerClient = StringKvClient.connect(follower)) {
       stringKvClient.put("deaf", "before");
-      assertEquals(List.of("before"), behind.get("deaf"));
+      assertEquals(List.of("before"), followerClient.get("deaf"));
       cluster.cutOneWay(leader, follower);
       stringKvClient.put("deaf", "meanwhile");
-      assertEquals(List.of("before"), behind.getSerializable("deaf"));
+      assertEquals(List.of("before"), followerClient.getSerializable("deaf"));
       cluster.heal();
-      assertEquals(List.of("meanwhile"), behind.get("deaf"));
+      assertEquals(List.of("meanwhile"), followerClient.get("deaf"));
     }
   }
 }

@@ -15,11 +15,14 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What clusters leave behind in the JVM that they ran in. */
+/** Verifies that closed clusters leak no threads, ports, file descriptors or memory. */
 class ClusterResourceLeakTest {
   private static final String PUT = "{\"key\":\"YQ==\",\"value\":\"MQ==\"}";
 
-  /** Classes, native libraries and what libraries set up once for all come first. */
+  /**
+   * Loads classes and native libraries, and runs one-time library initialization, before any
+   * baseline is captured.
+   */
   @BeforeAll
   static void warmUp() throws IOException {
     startAndCloseCluster(3);
@@ -38,10 +41,10 @@ class ClusterResourceLeakTest {
 
   private static void assertNoLeaks(JvmResourceSnapshot before, int files) {
     JvmResourceSnapshot.await(
-        "threads left: " + JvmResourceSnapshot.threadsSince(before),
+        "leaked threads: " + JvmResourceSnapshot.threadsSince(before),
         () -> JvmResourceSnapshot.threadsSince(before).isEmpty());
     JvmResourceSnapshot.await(
-        "files left: " + JvmResourceSnapshot.openFiles() + " after " + files,
+        "leaked file descriptors: " + JvmResourceSnapshot.openFiles() + " open, baseline " + files,
         () -> JvmResourceSnapshot.openFiles() <= files);
     JvmResourceSnapshot after = JvmResourceSnapshot.capture();
     assertEquals(before.hooks(), after.hooks());
@@ -94,12 +97,12 @@ class ClusterResourceLeakTest {
     assertNoLeaks(before, before.files());
     assertTrue(
         JvmResourceSnapshot.heapMib() <= heap + 8,
-        "heap " + heap + " then " + JvmResourceSnapshot.heapMib());
+        "heap " + heap + " MiB grew to " + JvmResourceSnapshot.heapMib());
     assertTrue(
         JvmResourceSnapshot.directMib() <= direct + 8,
-        "direct " + direct + " then " + JvmResourceSnapshot.directMib());
+        "direct " + direct + " MiB grew to " + JvmResourceSnapshot.directMib());
     assertTrue(
         JvmResourceSnapshot.residentMib() <= resident + 64,
-        "resident " + resident + " then " + JvmResourceSnapshot.residentMib());
+        "resident " + resident + " MiB grew to " + JvmResourceSnapshot.residentMib());
   }
 }

@@ -7,7 +7,10 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** The best of some rounds: what a cluster costs when classes are loaded and nobody else runs. */
+/**
+ * Checks the startup time of a cluster. Takes the best of several rounds, to exclude class loading
+ * and noise from other processes.
+ */
 @Timeout(120)
 class ClusterStartupTimeTest {
   private static final int ROUNDS = 4;
@@ -17,9 +20,9 @@ class ClusterStartupTimeTest {
   }
 
   private static long millis(int nodes) {
-    long began = System.nanoTime();
+    long startNanos = System.nanoTime();
     try (TidemarkCluster cluster = TidemarkCluster.builder().withNodes(nodes).start()) {
-      long took = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - began);
+      long took = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos);
       System.out.printf("%d of %d ready after %d ms%n", cluster.size(), nodes, took);
       return took;
     }

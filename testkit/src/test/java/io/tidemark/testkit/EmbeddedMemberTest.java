@@ -21,7 +21,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A member without the kit; what docs/embedding.md shows stands here. */
+/**
+ * Tests embedding a {@link Member} directly, without the testkit. docs/embedding.md quotes this
+ * code.
+ */
 @Timeout(120)
 class EmbeddedMemberTest {
   @TempDir Path directory;
@@ -87,7 +90,10 @@ class EmbeddedMemberTest {
     }
   }
 
-  /** Their ids are the same, as they follow from the flags; nothing else is. */
+  /**
+   * Both members have the same ID, because it is derived from the flags, but they must share no
+   * state.
+   */
   @Test
   void closingMemberDoesNotAffectAnotherWithSameId() throws Exception {
     try (Member twin = Member.start(configFor(directory.resolve("one")))) {
@@ -105,7 +111,10 @@ class EmbeddedMemberTest {
     }
   }
 
-  /** The store and the log are open by then; all of it must be closed again. */
+  /**
+   * The store and the Raft log are already open when binding the port fails, and must be closed
+   * again.
+   */
   @Test
   void failedStartReleasesResources() throws Exception {
     Member.start(defaultConfig()).close();
@@ -124,7 +133,7 @@ class EmbeddedMemberTest {
           rejection::toString);
     }
     JvmResourceSnapshot.await(
-        "threads left: " + JvmResourceSnapshot.threadsSince(before),
+        "leaked threads: " + JvmResourceSnapshot.threadsSince(before),
         () -> JvmResourceSnapshot.threadsSince(before).isEmpty());
     try (Member member = Member.start(defaultConfig())) {
       member.ready().get(30, TimeUnit.SECONDS);

@@ -12,7 +12,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Each Java snippet of docs/embedding.md stands, word for word, in a test that runs. */
+/** Verifies that each Java snippet in docs/embedding.md appears verbatim in tested code. */
 class EmbeddingDocSnippetsTest {
   private static final Pattern SNIPPET = Pattern.compile("```java\n(.*?)```", Pattern.DOTALL);
 
@@ -40,7 +40,7 @@ class EmbeddingDocSnippetsTest {
     assertTrue(count >= 4, "only " + count + " snippets");
   }
 
-  /** Layout is of no account. */
+  /** Makes the comparison independent of formatting. */
   private static String stripWhitespace(String text) {
     return text.replaceAll("\\s+", "");
   }

@@ -21,13 +21,13 @@ import javax.management.MalformedObjectNameException;
 import javax.management.ObjectName;
 
 /**
- * What a JVM has that a member could leave behind.
+ * A snapshot of the JVM resources that a member could leak.
  *
- * @param threads ids and names of live threads
- * @param files open descriptors, as far as they say what they are
- * @param hooks shutdown hooks
- * @param properties system properties
- * @param beans management beans
+ * @param threads the IDs and names of live threads
+ * @param files the number of open file descriptors
+ * @param hooks the registered shutdown hooks
+ * @param properties the system properties
+ * @param beans the names of Ratis's MBeans
  */
 record JvmResourceSnapshot(
     Set<String> threads, int files, Set<String> hooks, Properties properties, Set<String> beans) {
@@ -81,7 +81,10 @@ record JvmResourceSnapshot(
     }
   }
 
-  /** Threads that live now and didn't then; those of the JVM and the test runner apart. */
+  /**
+   * Returns the live threads that were started after the snapshot, except those of the common
+   * fork-join pool.
+   */
   static Set<String> threadsSince(JvmResourceSnapshot before) {
     Set<String> now = threadNames();
     now.removeAll(before.threads());
@@ -99,7 +102,7 @@ record JvmResourceSnapshot(
     }
   }
 
-  /** Memory that the process holds, in MiB. */
+  /** Returns the resident set size of the process in MiB. */
   static long residentMib() {
     try (Stream<String> lines = Files.lines(Path.of("/proc/self/status"))) {
       return lines
@@ -112,13 +115,13 @@ record JvmResourceSnapshot(
     }
   }
 
-  /** Java heap in use after a collection, in MiB. */
+  /** Runs a GC and returns the used heap in MiB. */
   static long heapMib() {
     System.gc();
     return ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed() >> 20;
   }
 
-  /** Direct buffers, in MiB. */
+  /** Returns the memory used by direct buffers in MiB. */
   static long directMib() {
     List<BufferPoolMXBean> pools = ManagementFactory.getPlatformMXBeans(BufferPoolMXBean.class);
     return pools.stream()

@@ -6,7 +6,10 @@ import java.net.Socket;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 
-/** HTTP without a client that keeps threads or connections. */
+/**
+ * A minimal HTTP client that keeps no threads or connections, so that it does not disturb leak
+ * checks.
+ */
 final class MemberHttpClient {
   private MemberHttpClient() {}
 
@@ -21,7 +24,7 @@ final class MemberHttpClient {
         json);
   }
 
-  /** The value of one line of a metrics page; 0 when there is none. */
+  /** Returns the value of a series from {@code /metrics}, or 0 if it is absent. */
   static double metric(TidemarkMember member, String series) throws IOException {
     return get(member, "/metrics")
         .lines()

@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/** A client that speaks in texts. */
+/** A jetcd wrapper with UTF-8 string keys and values. */
 final class StringKvClient implements AutoCloseable {
   final Client client;
 

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** One extension, several classes: JUnit tells it of the start and the end of each. */
+/** Tests one extension instance that several test classes share. */
 @Timeout(120)
 class TidemarkClusterExtensionTest {
   @RegisterExtension
@@ -50,7 +50,7 @@ class TidemarkClusterExtensionTest {
     inherited.beforeAll(context("other"));
     assertSame(cluster, inherited.cluster());
     inherited.afterAll(context("one"));
-    inherited.afterAll(context("never begun"));
+    inherited.afterAll(context("never started"));
     assertSame(cluster, inherited.cluster());
     inherited.afterAll(context("other"));
     assertThrows(IllegalStateException.class, inherited::cluster);

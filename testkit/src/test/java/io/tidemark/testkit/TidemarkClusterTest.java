@@ -37,7 +37,7 @@ class TidemarkClusterTest {
       TidemarkMember leader = healthy.awaitLeader();
       long term = leader.term();
       TidemarkMember isolated = partitioned.awaitLeader();
-      partitioned.partition(); // everybody alone
+      partitioned.partition(); // isolates every member
       try (StringKvClient stringKvClient = StringKvClient.connect(leader)) {
         for (int i = 0; i < 5; i++) {
           stringKvClient.put("well", String.valueOf(i));

@@ -1,4 +1,4 @@
-/** The kit under test: real members, real sockets, and a client that we didn't write. */
+/** Tests of the testkit, using real members, real sockets and a third-party client (jetcd). */
 @NullMarked
 package io.tidemark.testkit;
 

@@ -52,7 +52,7 @@ public final class ReadExecutorSaturationTest {
       var owner = LockGrpc.newBlockingStub(server.channel).lock(lock(1));
       FakeServerCall waiter = services.call(LockGrpc.getLockMethod(), lock(2));
       await(() -> server.member.raft().watchableStore().stats().watchers() > 0);
-      saturate(services.lanes.scans(), unblock);
+      saturate(services.readExecutors.scans(), unblock);
       long deleted =
           kv.deleteRange(DeleteRangeRequest.newBuilder().setKey(owner.getKey()).build())
               .getHeader()
@@ -75,12 +75,12 @@ public final class ReadExecutorSaturationTest {
             new HashRpcHandler(
                 "direct",
                 services.authorizer,
-                services.reads(services.lanes.scans()),
+                services.newReadHandler(services.readExecutors.scans()),
                 services.responseHeaders,
                 new MetricRegistry())) {
       hashRpcHandler.register(services.methodRegistry);
-      saturate(services.lanes.scans(), unblock);
-      saturate(services.lanes.shortReads(), unblock);
+      saturate(services.readExecutors.scans(), unblock);
+      saturate(services.readExecutors.shortReads(), unblock);
       FakeServerCall hash =
           services.call(MaintenanceGrpc.getHashKVMethod(), HashKVRequest.getDefaultInstance());
       assertEquals(Status.OK, hash.closed.get());

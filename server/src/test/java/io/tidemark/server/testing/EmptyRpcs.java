@@ -27,7 +27,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
-/** Every method of the protocol, called with nothing. */
+/** Lists all RPCs of the API and calls them with empty requests. */
 public final class EmptyRpcs {
   public static final List<ServiceDescriptor> SERVICES =
       List.of(
@@ -49,8 +49,10 @@ public final class EmptyRpcs {
   }
 
   /**
-   * Calls with one empty message. Completes with the status, or with OK when the method answers
-   * otherwise first; a stream that would wait for ever is ended.
+   * Calls a method with one empty message. The future yields the final status, or OK if a response
+   * arrives first. The call is then cancelled, so that a stream does not stay open.
+   *
+   * @param seconds the call's deadline
    */
   public static CompletableFuture<Status> callWithEmptyRequest(
       Channel channel, MethodDescriptor<?, ?> method, long seconds) {
@@ -64,7 +66,7 @@ public final class EmptyRpcs {
           @Override
           public void onMessage(byte[] message) {
             result.complete(Status.OK);
-            call.cancel("answered", null);
+            call.cancel("response received", null);
           }
 
           @Override
@@ -79,7 +81,7 @@ public final class EmptyRpcs {
     return result;
   }
 
-  /** Messages as they are on the wire. */
+  /** Passes serialized messages through unchanged. */
   private static final class ByteArrayMarshaller implements MethodDescriptor.Marshaller<byte[]> {
     @Override
     public InputStream stream(byte[] value) {

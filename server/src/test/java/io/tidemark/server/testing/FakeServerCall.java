@@ -20,8 +20,8 @@ import java.util.concurrent.ScheduledExecutorService;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A call without a transport. Its client takes one message, and another one each time the test says
- * that it is ready. It is over once the test tells its listener.
+ * A server call without a transport. It accepts one message and is then not ready until the test
+ * calls {@link #signalReady}. The test completes or cancels the call through {@link #listener}.
  */
 public final class FakeServerCall extends ServerCall<RawRequest, CompositeMessage> {
   public final BlockingQueue<CompositeMessage> messages = new LinkedBlockingQueue<>();
@@ -46,7 +46,7 @@ public final class FakeServerCall extends ServerCall<RawRequest, CompositeMessag
     this.listener = method.getServerCallHandler().startCall(this, new Metadata());
   }
 
-  /** Calls with one request, and says so. */
+  /** Starts a call, delivers one request and half-closes. */
   static FakeServerCall start(
       MethodRegistry methodRegistry,
       MethodDescriptor<?, ?> method,
@@ -59,7 +59,7 @@ public final class FakeServerCall extends ServerCall<RawRequest, CompositeMessag
             loop,
             responses);
     RawRequest message = RawRequest.of(request.toByteString(), methodRegistry.maxMessageBytes());
-    // Calls belong to their event loop, which may have something to tell this one by now.
+    // Listener callbacks must run on the event loop, which may already have tasks for this call.
     CompletableFuture.runAsync(
             () -> {
               call.listener.onMessage(message);
@@ -70,7 +70,7 @@ public final class FakeServerCall extends ServerCall<RawRequest, CompositeMessag
     return call;
   }
 
-  /** The client takes another message. */
+  /** Makes the call ready for another message. */
   public void signalReady() {
     ready = true;
     listener.onReady();

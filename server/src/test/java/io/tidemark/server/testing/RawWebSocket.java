@@ -8,7 +8,7 @@ import java.io.IOException;
 import java.net.Socket;
 import java.nio.ByteBuffer;
 
-/** A WebSocket client that writes frames by hand, and reads only when it is told to. */
+/** A minimal WebSocket client that writes raw frames and reads only on demand. */
 public final class RawWebSocket implements AutoCloseable {
   public static final int FINAL = 0x80;
   public static final int CONTINUATION = 0;
@@ -21,7 +21,10 @@ public final class RawWebSocket implements AutoCloseable {
   private final DataInputStream in;
   private final StringBuilder head = new StringBuilder();
 
-  /** Sends the handshake of RFC 6455, section 1.3, with further header lines in front of it. */
+  /**
+   * Connects and sends the opening handshake from RFC 6455, section 1.3, with the given additional
+   * header lines.
+   */
   public RawWebSocket(int port, String path, String... headers) throws IOException {
     socket = new Socket("127.0.0.1", port);
     socket.setSoTimeout(20_000);
@@ -40,7 +43,7 @@ public final class RawWebSocket implements AutoCloseable {
     }
   }
 
-  /** The status line and headers of the server's response. */
+  /** Returns the status line and headers of the handshake response. */
   public String head() {
     return head.toString();
   }

@@ -39,35 +39,34 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The parts of a member that services are built of, in the hands of a test; nobody needs a name.
+ * Creates the components that gRPC services depend on, with hooks for fault injection. All calls
+ * are anonymous.
  */
 public final class ServiceFixture implements AutoCloseable {
   static final int MAX_MESSAGE_BYTES = 1 << 21;
 
-  public final ReadExecutors lanes = new ReadExecutors("direct");
+  public final ReadExecutors readExecutors = new ReadExecutors("direct");
   public final MethodRegistry methodRegistry = new MethodRegistry(MAX_MESSAGE_BYTES);
   public final ResponseHeaders responseHeaders = new ResponseHeaders(1, 2, () -> 3);
-  public final AdmissionValidator checks =
+  public final AdmissionValidator validator =
       new AdmissionValidator(new RequestLimits(128, MAX_MESSAGE_BYTES));
 
-  /** Every view that was opened. */
+  /** Every read view that has been opened. */
   public final BlockingQueue<ReadView> views = new LinkedBlockingQueue<>();
 
   public final ManualTimerEventLoop manualTimerEventLoop = new ManualTimerEventLoop();
 
-  /** The account of the calls' connection; none unless a test sets one. */
+  /** The response account of the calls' connection; null unless a test sets it. */
   public ByteSemaphore.@Nullable Account responses;
 
   public final Replica replica;
   public final Authorizer authorizer;
   public final BackendQuota backendQuota;
 
-  /** Whether the store can't be read any more. */
+  /** If true, opening a read view throws, as it does on a closed store. */
   public volatile boolean storeClosed;
 
-  /**
-   * Whether what the log answers waits in {@link #deferredResults} for the test to hand it over.
-   */
+  /** If true, proposal results are held in {@link #deferredResults} until the test runs them. */
   public volatile boolean deferProposalResults;
 
   public final BlockingQueue<Runnable> deferredResults = new LinkedBlockingQueue<>();
@@ -110,18 +109,24 @@ public final class ServiceFixture implements AutoCloseable {
     return deferred;
   }
 
-  /** Serves locks and elections from now on. */
+  /** Registers the Lock and Election services. */
   public void registerLockAndElectionServices() {
     LeaseGrantFactory grants = new LeaseGrantFactory(Duration.ofSeconds(1));
     new ConcurrencyServices(
             new ConcurrencyServices.Dependencies(
-                authorizer, backendQuota, checks, replica, reads(lanes.scans()), lanes, grants),
+                authorizer,
+                backendQuota,
+                validator,
+                replica,
+                newReadHandler(readExecutors.scans()),
+                readExecutors,
+                grants),
             leaderLossMonitor,
             responseHeaders)
         .register(methodRegistry);
   }
 
-  public ReadHandler reads(Executor scans) {
+  public ReadHandler newReadHandler(Executor scans) {
     return new ReadHandler(replica, authorizer, scans, scans, new MetricRegistry());
   }
 
@@ -133,7 +138,7 @@ public final class ServiceFixture implements AutoCloseable {
   public void close() {
     leaderLossMonitor.close();
     manualTimerEventLoop.shutdownNow();
-    lanes.close();
+    readExecutors.close();
   }
 
   private static final class AnonymousAuthenticator implements Authenticator {
@@ -159,10 +164,10 @@ public final class ServiceFixture implements AutoCloseable {
     }
   }
 
-  /** What is to be run later; the test does it. */
+  /** A scheduled task that the test runs manually. */
   public record Timer(Runnable action, long minutes, ScheduledFuture<?> future) {}
 
-  /** An event loop whose timers are the test's. */
+  /** An event loop that records delayed tasks instead of running them. */
   public static final class ManualTimerEventLoop extends ScheduledThreadPoolExecutor {
     public final BlockingQueue<Timer> timers = new LinkedBlockingQueue<>();
 

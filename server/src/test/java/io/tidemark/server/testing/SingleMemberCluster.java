@@ -21,7 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
-/** A cluster of one member in this JVM, and a channel to it. */
+/** A single-member cluster in this JVM, with a gRPC channel to it. */
 public final class SingleMemberCluster implements AutoCloseable {
   public final Member member;
   public final ManagedChannel channel;
@@ -45,12 +45,12 @@ public final class SingleMemberCluster implements AutoCloseable {
     return new SingleMemberCluster(member);
   }
 
-  /** Doesn't wait until it is ready, which may need other members. */
+  /** Starts a member without waiting for it to become ready, which may require other members. */
   public static SingleMemberCluster launch(MemberConfig config) throws Exception {
     return new SingleMemberCluster(Member.start(config, SingleMemberCluster::failOnFatalError));
   }
 
-  /** Makes root, with the password {@code r}, and asks everybody to sign in from now on. */
+  /** Creates the user root with the password {@code r}, and enables authentication. */
   public void enableAuth() {
     AuthGrpc.AuthBlockingStub auth = AuthGrpc.newBlockingStub(channel);
     var added =
@@ -61,7 +61,9 @@ public final class SingleMemberCluster implements AutoCloseable {
     var enabled = auth.authEnable(AuthEnableRequest.getDefaultInstance());
   }
 
-  /** The channel for root, who has signed in with a password; needs {@link #enableAuth}. */
+  /**
+   * Authenticates as root and returns a channel that sends the token. Requires {@link #enableAuth}.
+   */
   public Channel asRoot(String password) {
     String token =
         AuthGrpc.newBlockingStub(channel)
@@ -75,22 +77,23 @@ public final class SingleMemberCluster implements AutoCloseable {
   }
 
   /**
-   * A configuration on free ports.
+   * Returns a configuration that uses free ports.
    *
-   * @param others further entries of the initial cluster
-   * @param extraFlags flags
+   * @param others additional {@code name=url} entries for {@code --initial-cluster}
    */
   public static MemberConfig config(Path data, List<String> others, String... extraFlags)
       throws Exception {
     return config("lone", freeUrl(), data, others, extraFlags);
   }
 
-  /** As the other, for a member of another name that joins those which are there. */
+  /** Returns the configuration of a member that joins an existing cluster. */
   public static MemberConfig joiningConfig(String name, Path data, String others) throws Exception {
     return config(name, freeUrl(), data, List.of(others), "--initial-cluster-state=existing");
   }
 
-  /** The configurations of a cluster of two, with directories below {@code data}. */
+  /**
+   * Returns the configurations of a two-member cluster, with data directories under {@code data}.
+   */
   public static List<MemberConfig> twoMemberConfigs(Path data) throws Exception {
     String a = freeUrl();
     String b = freeUrl();

@@ -5,10 +5,11 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 
 /**
- * Loopback ports for tests, below the kernel's ephemeral range, where an outgoing connection could
- * take a port before its member listens. Test JVMs run side by side, so each reserves a block by
- * listening on its first port until the JVM exits: no other JVM takes the port of a stopped member.
- * Thread-safe.
+ * Allocates loopback ports for tests. The ports are below the kernel's ephemeral range, in which an
+ * outgoing connection could take a port before the member listens on it.
+ *
+ * <p>Test JVMs run in parallel, so each one reserves a block by listening on its first port until
+ * it exits. No other JVM can then take the port of a stopped member. Thread-safe.
  */
 public final class TestPortAllocator {
   private static final int FIRST = 23_000;

@@ -78,7 +78,7 @@ final class UnreadResponsesTest {
   void largeResponsesWaitWithoutAThread() throws Exception {
     ByteSemaphore responses = limitResponses();
     BlockingQueue<Runnable> waiting = new LinkedBlockingQueue<>();
-    ReadHandler readHandler = services.reads(waiting::add);
+    ReadHandler readHandler = services.newReadHandler(waiting::add);
     serve(readHandler, (view, request) -> ByteString.copyFrom(new byte[(int) request.getLimit()]));
     FakeServerCall unread = range(LARGE_BYTES);
     assertEquals(LARGE_BYTES, unread.messages.remove().size());
@@ -149,10 +149,10 @@ final class UnreadResponsesTest {
     new KvService(
             services.authorizer,
             services.backendQuota,
-            services.checks,
-            services.reads(services.lanes.scans()),
+            services.validator,
+            services.newReadHandler(services.readExecutors.scans()),
             new WriteHandler(services.replica, services.authorizer, services.responseHeaders),
-            services.lanes,
+            services.readExecutors,
             services.responseHeaders,
             services.replica.kvCounters(),
             chunkBytes)
@@ -174,7 +174,7 @@ final class UnreadResponsesTest {
                   .build());
     }
     BlockingQueue<Runnable> waiting = new LinkedBlockingQueue<>();
-    ReadHandler readHandler = services.reads(waiting::add);
+    ReadHandler readHandler = services.newReadHandler(waiting::add);
     serve(readHandler, (view, request) -> KvReader.range(view, request).kvs());
     RangeRequest all =
         RangeRequest.newBuilder()

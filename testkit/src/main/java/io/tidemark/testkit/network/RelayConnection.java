@@ -9,7 +9,7 @@ import io.netty.channel.socket.nio.NioSocketChannel;
 import java.net.InetAddress;
 import org.jspecify.annotations.Nullable;
 
-/** One connection through a relay. All state belongs to the event loop. */
+/** One proxied connection of a {@link TcpRelay}. All state is confined to the event loop. */
 final class RelayConnection {
   private static final int CONNECT_TIMEOUT_MILLIS = 2_000;
 
@@ -18,14 +18,14 @@ final class RelayConnection {
   private final RelayHandler targetHandler;
   private @Nullable Channel target;
 
-  /** A connection whose dialer isn't connected on yet. */
+  /** Wraps an accepted channel. The connection to the target is opened by {@link #connect}. */
   RelayConnection(Channel clientChannel, boolean forwardOpen, boolean backwardOpen) {
     this.clientChannel = clientChannel;
     this.clientHandler = new RelayHandler(forwardOpen);
     this.targetHandler = new RelayHandler(backwardOpen);
   }
 
-  /** Thread: the loop. */
+  /** Connects to the target port. Must be called on the event loop. */
   void connect(EventLoopGroup loop, int port) {
     clientChannel.pipeline().addLast(clientHandler);
     new Bootstrap()
@@ -62,7 +62,7 @@ final class RelayConnection {
     }
   }
 
-  /** Thread: any. */
+  /** Enables or disables forwarding in each direction. May be called from any thread. */
   void setForwarding(boolean forward, boolean backward) {
     clientChannel
         .eventLoop()
@@ -73,7 +73,7 @@ final class RelayConnection {
             });
   }
 
-  /** Breaks both ends. Thread: any. */
+  /** Resets both channels. May be called from any thread. */
   void reset() {
     clientChannel
         .eventLoop()

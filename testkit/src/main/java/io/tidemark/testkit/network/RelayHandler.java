@@ -12,9 +12,9 @@ import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One end of a connection through a relay: what it receives goes to the other end, its close
- * included. It reads a buffer only when the last one has left, and holds what it has read while its
- * gate is closed, which is one buffer. Thread: the event loop, for everything.
+ * Forwards the data and the close event of one channel to its peer channel. It reads the next
+ * buffer only after the previous one has been written (backpressure), so it holds at most one
+ * buffer while forwarding is disabled. Confined to the event loop.
  */
 final class RelayHandler extends ChannelInboundHandlerAdapter {
   private final Queue<Object> buffered = new ArrayDeque<>();
@@ -27,7 +27,7 @@ final class RelayHandler extends ChannelInboundHandlerAdapter {
     this.forwarding = forwarding;
   }
 
-  /** Begins to read. */
+  /** Starts reading, or resets both channels if either is already closed. */
   void start(Channel self, Channel target) {
     channel = self;
     peerChannel = target;
@@ -55,7 +55,7 @@ final class RelayHandler extends ChannelInboundHandlerAdapter {
     }
   }
 
-  /** Forgets what is held: nobody is left to take it. */
+  /** Releases the buffered data. Called after both channels have closed. */
   void releaseBuffered() {
     buffered.forEach(ReferenceCountUtil::release);
     buffered.clear();
@@ -80,7 +80,7 @@ final class RelayHandler extends ChannelInboundHandlerAdapter {
 
   @Override
   public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-    reset(context.channel()); // its owner has reset it
+    reset(context.channel()); // typically a reset by the remote end
   }
 
   private void forward(Object bytes) {
@@ -111,7 +111,10 @@ final class RelayHandler extends ChannelInboundHandlerAdapter {
     }
   }
 
-  /** Ends a connection by a reset, as a killed process does: nobody takes it for an orderly end. */
+  /**
+   * Closes the channel with a TCP RST, as for a killed process, so that the remote end does not see
+   * an orderly shutdown.
+   */
   static void reset(@Nullable Channel channel) {
     if (channel != null && channel.isOpen()) {
       channel.config().setOption(ChannelOption.SO_LINGER, 0);

@@ -14,9 +14,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
- * The network of one cluster: a door for clients and a door for peers before each member, which
- * keep their ports while the member is down, and a link for every ordered pair of members. Members
- * are numbered from 0. Thread-safe.
+ * The simulated network of one cluster. Each member has a client relay and a peer relay, which keep
+ * their ports while the member is down, and each ordered pair of members has its own relay. Members
+ * are identified by their zero-based index. Thread-safe.
  */
 public final class RelayNetwork implements AutoCloseable {
   private static final String HOST = InetAddress.getLoopbackAddress().getHostAddress();
@@ -38,11 +38,13 @@ public final class RelayNetwork implements AutoCloseable {
   private final Set<Integer> paused = new HashSet<>();
 
   /**
-   * Opens all doors; nobody is behind them yet.
+   * Binds all relays. They reset incoming connections until their member is {@linkplain #attach
+   * attached}.
    *
-   * @param name of the cluster, for the thread's name
-   * @param advertised what the members' peer URLs say, though the doors have other ports; empty:
-   *     the doors' addresses
+   * @param name the cluster name, used in the event loop's thread name
+   * @param size the number of members
+   * @param advertised the addresses in the members' peer URLs, which may differ from those of the
+   *     relays; if empty, the relays' addresses are advertised
    */
   public RelayNetwork(String name, int size, List<HostPort> advertised) {
     this.size = size;
@@ -73,17 +75,33 @@ public final class RelayNetwork implements AutoCloseable {
     return new HostPort(HOST, tcpRelay.port());
   }
 
-  /** Where clients reach a member. */
+  /**
+   * Returns the address to which a member's clients connect.
+   *
+   * @param member the member's index
+   * @return the address of the member's client relay
+   */
   public HostPort clientAddress(int member) {
     return address(clientRelays[member]);
   }
 
-  /** What the members' peer URLs say, in order. */
+  /**
+   * Returns the addresses in the members' peer URLs.
+   *
+   * @return an unmodifiable list in index order
+   */
   public List<HostPort> peerAddresses() {
     return peerAddresses;
   }
 
-  /** Where member {@code from} dials when a peer URL has the address {@code advertisedAddress}. */
+  /**
+   * Resolves an advertised peer address to the address that a member must dial.
+   *
+   * @param from the index of the dialing member
+   * @param advertisedAddress the address from a peer URL
+   * @return the address of the relay between the two members, or {@code advertisedAddress} if it
+   *     belongs to no member
+   */
   public HostPort route(int from, HostPort advertisedAddress) {
     int member = peerAddresses.indexOf(advertisedAddress);
     if (member < 0) {
@@ -92,7 +110,13 @@ public final class RelayNetwork implements AutoCloseable {
     return address(member == from ? peerRelays[member] : links[from][member]);
   }
 
-  /** A member runs and listens on these ports. */
+  /**
+   * Points a member's relays at its listening ports, after it has started.
+   *
+   * @param member the member's index
+   * @param clientPort the loopback port on which it listens for clients
+   * @param peerPort the loopback port on which it listens for peers
+   */
   public void attach(int member, int clientPort, int peerPort) {
     clientRelays[member].setTargetPort(clientPort);
     peerRelays[member].setTargetPort(peerPort);
@@ -103,7 +127,12 @@ public final class RelayNetwork implements AutoCloseable {
     }
   }
 
-  /** A member is down from this moment on: all its connections break, and no new ones are made. */
+  /**
+   * Resets all connections from and to a member, and rejects new connections to it until it is
+   * attached again.
+   *
+   * @param member the member's index
+   */
   public void detach(int member) {
     clientRelays[member].detach();
     peerRelays[member].detach();
@@ -115,13 +144,23 @@ public final class RelayNetwork implements AutoCloseable {
     }
   }
 
-  /** Nothing that {@code from} sends reaches {@code to}; the other way stays as it is. */
+  /**
+   * Adds a one-way partition. Traffic in the opposite direction is not affected.
+   *
+   * @param from the index of the member whose traffic is held back
+   * @param to the index of the member that stops receiving it
+   */
   public synchronized void cutOneWay(int from, int to) {
     blocked.add(new Direction(from, to));
     updateForwarding();
   }
 
-  /** No byte passes between members of different groups; whoever is in none is alone. */
+  /**
+   * Blocks all traffic between members of different groups, replacing any earlier partition.
+   *
+   * @param groups the sets of member indexes that can still communicate; a member that is in no
+   *     group is isolated
+   */
   public synchronized void partition(Iterable<Set<Integer>> groups) {
     blocked.clear();
     for (int from = 0; from < size; from++) {
@@ -143,24 +182,38 @@ public final class RelayNetwork implements AutoCloseable {
     return false;
   }
 
-  /** All members hear each other again, but for those that are paused. */
+  /** Removes all partitions. Paused members stay paused. */
   public synchronized void heal() {
     blocked.clear();
     updateForwarding();
   }
 
-  /** Nothing passes from or to a member, whoever is at the other end. */
+  /**
+   * Holds back all client and peer traffic to and from a member.
+   *
+   * @param member the member's index
+   */
   public synchronized void pause(int member) {
     paused.add(member);
     updateForwarding();
   }
 
-  /** Ends {@link #pause}; what was held back arrives. */
+  /**
+   * Undoes {@link #pause} and delivers the traffic that was held back.
+   *
+   * @param member the member's index
+   */
   public synchronized void resume(int member) {
     paused.remove(member);
     updateForwarding();
   }
 
+  /**
+   * Returns whether a member's traffic is paused.
+   *
+   * @param member the member's index
+   * @return true between {@link #pause} and {@link #resume}
+   */
   public synchronized boolean isPaused(int member) {
     return paused.contains(member);
   }
@@ -186,7 +239,7 @@ public final class RelayNetwork implements AutoCloseable {
         && !blocked.contains(new Direction(from, to));
   }
 
-  /** Breaks every connection, frees every port and ends the thread. */
+  /** Resets all connections, releases all ports and stops the event loop. */
   @Override
   public void close() {
     for (int i = 0; i < size; i++) {

@@ -13,10 +13,12 @@ import java.util.HashSet;
 import java.util.Set;
 
 /**
- * Listens on a loopback port that it keeps for good, and passes bytes on to a target that may come
- * and go. Without a target connections are broken as soon as they are made. Each direction has a
- * gate: closed, it holds bytes back as a network that drops packets does, and they arrive in order
- * once it opens; meanwhile the sender feels back pressure. Thread-safe.
+ * A TCP proxy that listens on a fixed loopback port and forwards to a target port that can change.
+ * While it has no target, it resets new connections immediately.
+ *
+ * <p>Forwarding can be disabled in each direction. The data is then held back, as when a network
+ * drops packets and TCP retransmits them, and the sender experiences backpressure. The data arrives
+ * in order once forwarding is enabled again. Thread-safe.
  */
 final class TcpRelay {
   private static final int NO_TARGET = 0;
@@ -60,23 +62,26 @@ final class TcpRelay {
     return ((InetSocketAddress) listener.localAddress()).getPort();
   }
 
-  /** From now on connections lead to that port; those that are open stay as they are. */
+  /** Sets the target of new connections. Existing connections are not affected. */
   synchronized void setTargetPort(int port) {
     targetPort = port;
   }
 
-  /** From now on there is nobody at the other end; what is open breaks. */
+  /** Removes the target and resets all open connections. */
   synchronized void detach() {
     targetPort = NO_TARGET;
     resetConnections();
   }
 
-  /** Breaks what is open; new connections may be made. */
+  /** Resets all open connections. New connections are still accepted. */
   synchronized void resetConnections() {
     connections.forEach(RelayConnection::reset);
   }
 
-  /** Sets the gates; {@code forward} is the way of what a dialer sends. */
+  /**
+   * Enables or disables each direction. {@code forward} is from the connecting client to the
+   * target.
+   */
   synchronized void setForwarding(boolean forward, boolean backward) {
     forwardOpen = forward;
     backwardOpen = backward;

@@ -1,10 +1,10 @@
 /**
- * The wires of a cluster inside one JVM: real loopback sockets with a relay in the middle of each
- * link, which can hold bytes back or break connections.
+ * Simulates the network of an in-process cluster. Each link is a real loopback connection through a
+ * TCP relay, which can hold back traffic or reset connections.
  *
- * <p>Knows nothing about what flows through, nor about members but their numbers and ports. Used by
- * {@code testkit} alone. All bytes move on one event loop per cluster; switches may be turned from
- * any thread.
+ * <p>The relays are protocol-agnostic and identify members only by index and port. This package is
+ * internal to {@code testkit}. All I/O of a cluster runs on one event loop; faults may be injected
+ * from any thread.
  */
 @NullMarked
 package io.tidemark.testkit.network;

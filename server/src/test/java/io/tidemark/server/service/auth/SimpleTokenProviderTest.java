@@ -40,7 +40,7 @@ final class SimpleTokenProviderTest {
   }
 
   @Test
-  void useKeepsATokenAlive() {
+  void usingTokenResetsItsTtl() {
     tokens.onTokenIssued("abc.7", "ann");
     for (int i = 0; i < 5; i++) {
       advanceSeconds(299);
@@ -49,11 +49,11 @@ final class SimpleTokenProviderTest {
     advanceSeconds(300);
     assertEquals(INVALID, authenticate("abc.7"));
     advanceSeconds(-300);
-    assertEquals(INVALID, authenticate("abc.7"), "gone for good");
+    assertEquals(INVALID, authenticate("abc.7"), "an expired token stays invalid");
   }
 
   @Test
-  void tokensOfAUserAreDroppedTogether() {
+  void invalidatesAllTokensOfUser() {
     tokens.onTokenIssued("a.1", "ann");
     tokens.onTokenIssued("b.2", "ann");
     tokens.onTokenIssued("c.3", "bob");
@@ -66,7 +66,7 @@ final class SimpleTokenProviderTest {
   }
 
   @Test
-  void onlyAnUnknownTokenOfALaterEntryIsAhead() {
+  void onlyUnknownTokenWithHigherIndexIsAheadOfAppliedIndex() {
     tokens.onTokenIssued("a.9", "ann");
     assertFalse(tokens.isAheadOfAppliedIndex("a.9"));
     assertTrue(tokens.isAheadOfAppliedIndex("b.9"));

@@ -43,7 +43,10 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Locks and elections: keys, order, headers and errors as the contract has them. */
+/**
+ * Verifies that locks and elections have the keys, ordering, headers and errors that etcd clients
+ * expect.
+ */
 @Timeout(60)
 class LockAndElectionServiceTest {
   private static SingleMemberCluster server;
@@ -146,9 +149,9 @@ class LockAndElectionServiceTest {
     assertEquals(before + 1, acquired.getHeader().getRevision());
     LockResponse again = lock("plain", 0xabc).get(10, TimeUnit.SECONDS);
     assertEquals(acquired.getKey(), again.getKey());
-    assertEquals(before + 2, again.getHeader().getRevision(), "written again as it was");
+    assertEquals(before + 2, again.getHeader().getRevision(), "the key is rewritten unchanged");
     assertEquals(before + 3, unlock(acquired.getKey()));
-    assertEquals(before + 3, unlock(acquired.getKey()), "a missing key is as good as deleted");
+    assertEquals(before + 3, unlock(acquired.getKey()), "unlocking a missing key succeeds");
     grant(-0x10);
     assertEquals(
         "plain/-10", lock("plain", -0x10).get(10, TimeUnit.SECONDS).getKey().toStringUtf8());
@@ -174,10 +177,10 @@ class LockAndElectionServiceTest {
       order.add("queue/" + Long.toHexString(lease));
       awaitKeys("queue", order);
     }
-    for (int turn = 0; turn < 5; turn++) {
-      LockResponse owner = waiting.get(turn).get(10, TimeUnit.SECONDS);
-      assertEquals(order.get(turn), owner.getKey().toStringUtf8());
-      for (int later = turn + 1; later < 5; later++) {
+    for (int position = 0; position < 5; position++) {
+      LockResponse owner = waiting.get(position).get(10, TimeUnit.SECONDS);
+      assertEquals(order.get(position), owner.getKey().toStringUtf8());
+      for (int later = position + 1; later < 5; later++) {
         assertFalse(waiting.get(later).isDone());
       }
       unlock(owner.getKey());
@@ -202,7 +205,7 @@ class LockAndElectionServiceTest {
   }
 
   @Test
-  void aLockIsLostWithItsLease() throws Exception {
+  void revokingLeaseReleasesLockAndFailsWaiter() throws Exception {
     grant(0xb1);
     grant(0xb2);
     grant(0xb3);
@@ -260,7 +263,7 @@ class LockAndElectionServiceTest {
   }
 
   @Test
-  void aCandidacyIsLostWithItsLease() throws Exception {
+  void revokingLeaseFailsCampaign() throws Exception {
     grant(0xf1);
     grant(0xf2);
     grant(0xf3);
@@ -276,7 +279,7 @@ class LockAndElectionServiceTest {
   }
 
   @Test
-  void anObserverSeesEveryLeaderAndEveryValue() throws Exception {
+  void observeStreamsEveryLeaderAndValue() throws Exception {
     Iterator<LeaderResponse> seen =
         election.observe(LeaderRequest.newBuilder().setName(utf8("seen")).build());
     grant(0xd1);

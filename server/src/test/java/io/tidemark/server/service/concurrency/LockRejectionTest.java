@@ -26,7 +26,10 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What locks and elections may not propose never gets to the log, and what they have to does. */
+/**
+ * Verifies that rejected Lock and Election requests never reach the Raft log, and that waiter
+ * cleanups do.
+ */
 @Timeout(60)
 final class LockRejectionTest {
   @TempDir Path data;
@@ -58,7 +61,7 @@ final class LockRejectionTest {
     assertEquals(error.message(), status.getDescription());
   }
 
-  /** Without leases, nothing else is appended to the log. */
+  /** Grants no lease, so that nothing else is appended to the Raft log. */
   @Test
   void rejectsInvalidatedToken() {
     server.enableAuth();
@@ -85,7 +88,7 @@ final class LockRejectionTest {
     return ByteString.copyFromUtf8("x".repeat(bytes));
   }
 
-  /** The transaction that joins a queue holds its name seven times. */
+  /** The enqueue transaction contains the name seven times. */
   @Test
   void rejectsOversizedTxn() {
     assertRejected(EtcdError.REQUEST_TOO_LARGE, () -> locks.lock(lock(700_000)));
@@ -107,7 +110,7 @@ final class LockRejectionTest {
     assertRejected(EtcdError.USER_EMPTY, () -> elections.campaign(campaign(1)));
   }
 
-  /** His lease may live long, and all behind him would wait for its end. */
+  /** Otherwise later waiters would be blocked until the waiter's lease expires. */
   @Test
   void waiterWithInvalidatedTokenLeavesQueue() {
     server.enableAuth();
@@ -130,9 +133,10 @@ final class LockRejectionTest {
                     .setName("root")
                     .setPassword("s")
                     .build());
-    // The applied index says nothing here: the lease clock and the waiter's cleanup advance it.
+    // The applied index cannot be checked here, because the lease clock and the waiter's cleanup
+    // advance it.
     assertError(EtcdError.INVALID_AUTH_TOKEN, () -> owner.lock(lock(1)));
-    waiting.cancel(true); // unless it has ended for its token
+    waiting.cancel(true); // in case the invalid token has not ended the call
     LockGrpc.LockBlockingStub next = LockGrpc.newBlockingStub(server.asRoot("s"));
     var unlocked = next.unlock(UnlockRequest.newBuilder().setKey(held).build());
     assertEquals("x/3", next.lock(lock(1).toBuilder().setLease(3).build()).getKey().toStringUtf8());

@@ -24,7 +24,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A member that stops takes along the places of those who wait there, and not the owner's key. */
+/**
+ * Verifies that a stopping member deletes the keys of its waiters, but not the lock owner's key.
+ */
 @Timeout(60)
 final class LockShutdownTest {
   private static final ByteString NAME = ByteString.copyFromUtf8("q");

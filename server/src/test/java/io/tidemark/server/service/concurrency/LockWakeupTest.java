@@ -18,7 +18,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Counts all events of a member, so it has one to itself. */
+/**
+ * Verifies that there is no thundering herd. Uses its own member, because it counts all watch
+ * events.
+ */
 @Timeout(60)
 class LockWakeupTest {
   private static final int WAITERS = 10;

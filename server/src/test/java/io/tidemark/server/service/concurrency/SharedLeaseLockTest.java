@@ -26,8 +26,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Two calls with one lease have one key. When the first is over before the log has answered it, the
- * second may have been told that the lock is its own.
+ * Tests calls that share a lease, and therefore a key. A call that is cancelled before its proposal
+ * completes must not delete the key, because another call may already own the lock through it.
  */
 @Timeout(60)
 final class SharedLeaseLockTest {
@@ -67,14 +67,16 @@ final class SharedLeaseLockTest {
     return ByteString.copyFromUtf8(text);
   }
 
-  /** The call ends, and only then hears from the log. */
+  /** Cancels the call, and only then delivers the result of its proposal. */
   private static void cancelBeforeProposalCompletes(FakeServerCall call)
       throws InterruptedException {
     call.listener.onCancel();
     services.deferredResults.take().run();
   }
 
-  /** The queue once the log has whatever was proposed before. */
+  /**
+   * Returns the queue's keys and create revisions after all earlier proposals have been applied.
+   */
   private static List<String> queue(String name) {
     var put = kv.put(PutRequest.newBuilder().setKey(utf8("last")).build());
     RangeRequest range =
@@ -85,7 +87,7 @@ final class SharedLeaseLockTest {
   }
 
   @Test
-  void theOwnerKeepsTheLock() throws Exception {
+  void ownerKeepsLock() throws Exception {
     var owner = LockGrpc.newBlockingStub(server.channel).lock(lock("owned", 1));
     List<String> before = queue("owned");
     cancelBeforeProposalCompletes(services.call(LockGrpc.getLockMethod(), lock("owned", 1)));
@@ -112,7 +114,7 @@ final class SharedLeaseLockTest {
     assertEquals(before, queue("wanted"));
   }
 
-  /** As when the member of the first call was stopped, and the client turned to another one. */
+  /** Simulates a client that retried on another member while the first call's member was paused. */
   @Test
   void lateCancelKeepsKeyOfLaterCall() throws Exception {
     LockGrpc.LockBlockingStub owner = LockGrpc.newBlockingStub(server.channel);
@@ -132,7 +134,7 @@ final class SharedLeaseLockTest {
     assertEquals("late/2", later.get(10, TimeUnit.SECONDS).getKey().toStringUtf8());
   }
 
-  /** Nobody else knows that lease. */
+  /** The lease was granted for this call, so no other call can share the key. */
   @Test
   void canceledCallWithImplicitLeaseLeavesNoKey() throws Exception {
     FakeServerCall call = services.call(LockGrpc.getLockMethod(), lock("left", 0));

@@ -16,26 +16,26 @@ import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** How long a place in a queue is given up for. */
+/** Tests the retry policy of {@link WaiterKeyCleanup}. */
 final class WaiterKeyCleanupTest {
   private final Queue<Runnable> retries = new ArrayDeque<>();
   private final List<Command> proposed = new ArrayList<>();
 
-  /** How often the command was proposed when the log answered with these, one after the other. */
+  /** Returns how many times the command is proposed when the attempts have the given results. */
   private int countProposals(ProposalResult... results) {
     proposed.clear();
-    Queue<ProposalResult> left = new ArrayDeque<>(List.of(results));
+    Queue<ProposalResult> remaining = new ArrayDeque<>(List.of(results));
     var unused =
         new WaiterKeyCleanup(
                 command -> {
                   proposed.add(command);
-                  return CompletableFuture.completedFuture(left.remove());
+                  return CompletableFuture.completedFuture(remaining.remove());
                 },
                 retries::add,
                 () -> new Command.Txn(TxnRequest.getDefaultInstance()))
             .start();
-    for (Runnable again = retries.poll(); again != null; again = retries.poll()) {
-      again.run();
+    for (Runnable retry = retries.poll(); retry != null; retry = retries.poll()) {
+      retry.run();
     }
     return proposed.size();
   }

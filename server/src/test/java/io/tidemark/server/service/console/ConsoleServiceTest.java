@@ -38,7 +38,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What the console asks of a member. */
+/** Tests the {@code tidemarkpb.Console} RPCs. */
 @Timeout(60)
 class ConsoleServiceTest {
   @TempDir Path data;
@@ -114,7 +114,7 @@ class ConsoleServiceTest {
     assertEquals(
         List.of("a = 1 B"), describe(console.children(childrenOf("").setRevision(first).build())));
     assertEquals(List.of(), describe(console.children(childrenOf("nowhere").build())));
-    ChildrenRequest dots = childrenOf("").setSeparator(bytes("b/")).build();
+    ChildrenRequest customSeparator = childrenOf("").setSeparator(bytes("b/")).build();
     assertEquals(
         List.of(
             "a = 1 B",
@@ -125,7 +125,7 @@ class ConsoleServiceTest {
             "b/",
             "\u00ff\u00ff/x = 0 B",
             "\u00ff\u00ff/\u00ff\u00ff = 0 B"),
-        describe(console.children(dots)));
+        describe(console.children(customSeparator)));
   }
 
   @Test
@@ -168,7 +168,7 @@ class ConsoleServiceTest {
         rejectionMessage(childrenOf("").setSeparator(ByteString.EMPTY).build()));
   }
 
-  /** The caller's right was asked for what is below the prefix. */
+  /** The permission check covers only the keys under the prefix. */
   @Test
   void rejectsPageTokenOutsidePrefix() {
     put("!", "foreign");
@@ -218,9 +218,9 @@ class ConsoleServiceTest {
         versions(all).subList(2, 4),
         versions(console.history(request.toBuilder().setBefore(deleted).build())));
     var unused = kv.compact(CompactionRequest.newBuilder().setRevision(deleted).build());
-    HistoryResponse left = console.history(request);
-    assertEquals(List.of(three + " 3 v1"), versions(left));
-    assertEquals(deleted, left.getCompactRevision());
+    HistoryResponse afterCompaction = console.history(request);
+    assertEquals(List.of(three + " 3 v1"), versions(afterCompaction));
+    assertEquals(deleted, afterCompaction.getCompactRevision());
   }
 
   private static List<String> versions(HistoryResponse response) {

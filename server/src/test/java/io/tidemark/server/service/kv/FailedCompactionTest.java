@@ -31,7 +31,9 @@ import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
 
-/** A physical compaction that meets a malformed row is reported as failed, with the cause. */
+/**
+ * Verifies that a physical compaction that encounters a malformed row fails and reports the cause.
+ */
 @Timeout(60)
 final class FailedCompactionTest {
   @TempDir Path data;
@@ -75,7 +77,10 @@ final class FailedCompactionTest {
         status::toString);
   }
 
-  /** Through RocksDB: a bad checksum would fail RocksDB's own compaction first. */
+  /**
+   * Corrupts the row through RocksDB's API, because a bad block checksum would fail RocksDB's own
+   * compaction first.
+   */
   private void truncateFirstRevisionRow() throws RocksDBException {
     String store = data.resolve("member/kv/store-1").toString();
     List<ColumnFamilyHandle> handles = new ArrayList<>();

@@ -20,7 +20,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Clients hear it when a member can't renew their leases, and go to another one. */
+/**
+ * Verifies that a member that cannot renew leases fails the stream, so that clients can switch to
+ * another member.
+ */
 @Timeout(60)
 final class KeepAliveFaultTest {
   @TempDir Path data;
@@ -32,20 +35,20 @@ final class KeepAliveFaultTest {
     assertEquals(EtcdError.STOPPED.message(), status.getDescription());
   }
 
-  /** It gets as far as the question who may renew. */
+  /** The permission error proves that the request reached the authorization check. */
   @Test
   void saturatedReadExecutorsDoNotBlockKeepAlive() throws Exception {
     CountDownLatch unblock = new CountDownLatch(1);
     Status status =
         keepAliveWithAuthEnabled(
             services -> {
-              ReadExecutorSaturationTest.saturate(services.lanes.shortReads(), unblock);
-              ReadExecutorSaturationTest.saturate(services.lanes.scans(), unblock);
+              ReadExecutorSaturationTest.saturate(services.readExecutors.shortReads(), unblock);
+              ReadExecutorSaturationTest.saturate(services.readExecutors.scans(), unblock);
             });
     assertEquals(EtcdError.USER_EMPTY.message(), status.getDescription());
   }
 
-  /** How the stream of somebody without a name ends. */
+  /** Injects the fault and returns the final status of an anonymous keep-alive stream. */
   private Status keepAliveWithAuthEnabled(Consumer<ServiceFixture> fault) throws Exception {
     Duration second = Duration.ofSeconds(1);
     try (SingleMemberCluster server = SingleMemberCluster.start(data, "--bcrypt-cost=4");
@@ -58,10 +61,10 @@ final class KeepAliveFaultTest {
                     services.authorizer,
                     leaderLossMonitor,
                     services.replica,
-                    services.reads(services.lanes.scans()),
+                    services.newReadHandler(services.readExecutors.scans()),
                     new WriteHandler(
                         services.replica, services.authorizer, services.responseHeaders),
-                    services.lanes,
+                    services.readExecutors,
                     services.responseHeaders),
                 services.backendQuota,
                 new LeaseGrantFactory(second))) {

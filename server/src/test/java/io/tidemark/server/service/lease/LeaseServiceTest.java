@@ -146,12 +146,12 @@ class LeaseServiceTest {
   void expiredLeaseDeletesItsKeys() throws Exception {
     grant(21, 2);
     putLeased("short", 21);
-    long begin = System.nanoTime();
+    long startNanos = System.nanoTime();
     while (timeToLive(21, false).getTTL() >= 0) {
       Thread.onSpinWait();
     }
-    long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begin);
-    assertTrue(millis >= 1900, "lived for " + millis + " ms");
+    long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos);
+    assertTrue(millis >= 1900, "lease expired after " + millis + " ms");
     RangeRequest range = RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("short")).build();
     assertEquals(0, kv.range(range).getCount());
   }
@@ -184,8 +184,8 @@ class LeaseServiceTest {
   void keepAliveResetsTtl() throws Exception {
     grant(41, 3);
     KeepAliveStream stream = new KeepAliveStream();
-    long begin = System.nanoTime();
-    while (System.nanoTime() - begin < TimeUnit.MILLISECONDS.toNanos(4500)) {
+    long startNanos = System.nanoTime();
+    while (System.nanoTime() - startNanos < TimeUnit.MILLISECONDS.toNanos(4500)) {
       stream.send(41);
       LeaseKeepAliveResponse response = stream.responses.poll(10, TimeUnit.SECONDS);
       assertEquals(3, response == null ? -1 : response.getTTL());

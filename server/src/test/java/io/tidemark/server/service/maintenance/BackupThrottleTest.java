@@ -19,12 +19,14 @@ final class BackupThrottleTest {
 
   @Test
   void pausesNineTimesTheWorkTimeDuringWrites() {
-    assertEquals(0, throttle.pauseNanos(MILLI / 2, 6), "it has hardly begun");
+    assertEquals(0, throttle.pauseNanos(MILLI / 2, 6), "first work slice is not over");
     assertEquals(9 * MILLI, throttle.pauseNanos(MILLI, 6));
-    assertEquals(0, throttle.pauseNanos(10 * MILLI + MILLI / 2, 7), "it has worked on at 10 ms");
+    assertEquals(
+        0, throttle.pauseNanos(10 * MILLI + MILLI / 2, 7), "second work slice started at 10 ms");
     assertEquals(18 * MILLI, throttle.pauseNanos(12 * MILLI, 7));
-    assertEquals(27 * MILLI, throttle.pauseNanos(33 * MILLI, 7), "the last write isn't long ago");
-    assertEquals(0, throttle.pauseNanos(200 * MILLI, 7), "nobody has written since");
+    assertEquals(
+        27 * MILLI, throttle.pauseNanos(33 * MILLI, 7), "last write is within the idle threshold");
+    assertEquals(0, throttle.pauseNanos(200 * MILLI, 7), "store is idle");
   }
 
   @Test

@@ -18,10 +18,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** {@code Maintenance.HashKV} of an empty store and across compactions. */
+/** Tests {@code Maintenance.HashKV} on an empty store and across compactions. */
 @Timeout(60)
 final class HashKvRpcTest {
-  /** What etcd 3.7 returns for an empty store. */
+  /** The hash that etcd 3.7 returns for an empty store. */
   private static final int EMPTY_HASH = 1_084_519_789;
 
   @Test

@@ -101,7 +101,7 @@ final class SnapshotRpcTest {
       Iterator<SnapshotResponse> two = second.call(SnapshotRpcTest::snapshot);
       assertTrue(one.hasNext());
       assertTrue(two.hasNext());
-      // Neither can be sent whole while nobody reads, so both still run.
+      // Neither snapshot can complete while its client is not reading, so both are still running.
       StatusRuntimeException rejection =
           assertThrows(StatusRuntimeException.class, () -> snapshot().hasNext());
       assertEquals(EtcdError.TOO_MANY_REQUESTS.message(), rejection.getStatus().getDescription());

@@ -10,7 +10,9 @@ import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
-/** An event loop that runs a task when told. Any thread may add tasks. */
+/**
+ * An event loop that runs tasks only when the test steps it. Tasks may be added from any thread.
+ */
 final class SteppedEventLoop extends ScheduledThreadPoolExecutor {
   private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
   private final Map<Object, Duration> timerDelays = new ConcurrentHashMap<>();
@@ -25,7 +27,7 @@ final class SteppedEventLoop extends ScheduledThreadPoolExecutor {
     tasks.add(task);
   }
 
-  /** Timers wait for {@link #runTimers}. */
+  /** Schedules a timer that fires only on {@link #runTimers}. */
   @Override
   public ScheduledFuture<?> schedule(Runnable task, long delay, TimeUnit unit) {
     ScheduledFuture<?> timer = super.schedule(task, 1, TimeUnit.DAYS);
@@ -33,14 +35,14 @@ final class SteppedEventLoop extends ScheduledThreadPoolExecutor {
     return timer;
   }
 
-  /** How many timers stand that were set for less than this. */
+  /** Returns the number of pending timers whose delay is shorter than {@code time}. */
   long timersWithin(Duration time) {
     return getQueue().stream()
         .filter(timer -> timerDelays.getOrDefault(timer, time).compareTo(time) < 0)
         .count();
   }
 
-  /** The time of all timers that stand has come. */
+  /** Fires all pending timers. */
   void runTimers() {
     for (Runnable timer : List.copyOf(getQueue())) {
       getQueue().remove(timer);
@@ -48,7 +50,7 @@ final class SteppedEventLoop extends ScheduledThreadPoolExecutor {
     }
   }
 
-  /** Runs the oldest task; false when there is none. */
+  /** Runs the oldest task. Returns false if there is none. */
   boolean step() {
     Runnable task = tasks.poll();
     if (task == null) {

@@ -17,11 +17,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A call as the transport shows it: ready while little is unwritten, which it writes in a later
- * task of the loop, as far as the client reads.
+ * A fake call that models the transport's flow control. It is ready while its unwritten bytes are
+ * below the threshold. A later event loop task writes those bytes if the client is reading.
  */
 final class SteppedServerCall extends ServerCall<RawRequest, CompositeMessage> {
-  /** What all calls of a test have in network buffers. */
+  /** Tracks the bytes that all calls of a test hold in network buffers. */
   static final class Buffers {
     long bytes;
     long peakBytes;
@@ -63,7 +63,7 @@ final class SteppedServerCall extends ServerCall<RawRequest, CompositeMessage> {
     listener.onMessage(new RawRequest(request, 0));
   }
 
-  /** The client has sent this request without end: it comes whenever another one is wanted. */
+  /** Delivers the same request every time the server requests another message. */
   void flood(WatchRequest request) {
     repeatedRequest = request.toByteString();
     deliver();
@@ -80,7 +80,7 @@ final class SteppedServerCall extends ServerCall<RawRequest, CompositeMessage> {
     }
   }
 
-  /** Revisions of the events that came. */
+  /** Returns the revisions of the received events. */
   List<Long> events() {
     return received.stream()
         .flatMap(response -> response.getEventsList().stream())
@@ -88,13 +88,13 @@ final class SteppedServerCall extends ServerCall<RawRequest, CompositeMessage> {
         .toList();
   }
 
-  /** The client reads what it has left unread. */
+  /** Makes the client read again, starting with its buffered responses. */
   void resumeReading() {
     clientReading = true;
     write();
   }
 
-  /** The connection is gone. */
+  /** Simulates the loss of the connection. */
   void disconnect() {
     canceled = true;
     releaseBuffers();

@@ -48,23 +48,23 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Many calls of one event loop, whose tasks run one by one. */
+/** Tests backpressure and batching with many watch calls on one manually stepped event loop. */
 @Timeout(30)
 final class WatchCallTest {
   private static final int MIB = 1 << 20;
   private static final int MAX_BUFFER_BYTES = 5 * MIB;
   private static final ResponseHeaders HEADERS = new ResponseHeaders(1, 2, () -> 3);
 
-  /** Longer than the timer of a call, shorter than the time to read a list. */
+  /** Longer than a call's recheck timer, and shorter than the budget's read timeout. */
   private static final Duration SOON = Duration.ofSeconds(20);
 
-  /** A store whose past nobody reads. */
+  /** A history source that fails the test if it is read. */
   private static final class StubHistorySource implements HistorySource {
     volatile long revision = 1;
 
     @Override
     public ReadView view() {
-      throw new AssertionError("the past was read");
+      throw new AssertionError("unexpected history read");
     }
 
     @Override
@@ -78,7 +78,7 @@ final class WatchCallTest {
     }
   }
 
-  /** Nobody logs in. */
+  /** Fails the test if it has to authenticate a call, because authentication is disabled. */
   private static final class UnusedAuthenticator implements Authenticator {
     @Override
     public AuthenticationResult authenticate(
@@ -153,22 +153,22 @@ final class WatchCallTest {
             calls.stream()
                 .filter(call -> call.getAttributes() == self.get())
                 .forEach(SteppedServerCall::disconnect);
-    Attributes made =
+    Attributes attributes =
         Attributes.newBuilder()
             .set(CallAttributes.EVENT_LOOP, loop)
             .set(CallAttributes.CLOSE_CONNECTION, disconnect)
             .build();
-    self.set(made);
-    return made;
+    self.set(attributes);
+    return attributes;
   }
 
-  /** Calls that watch this key, each on a connection of its own. */
+  /** Opens {@code count} calls that watch the key, each on its own connection. */
   private List<SteppedServerCall> watch(String key, int count) {
     return watch(key, Stream.generate(this::connection).limit(count).toList());
   }
 
   private List<SteppedServerCall> watch(String key, List<Attributes> connections) {
-    awaitWatchers(); // those of calls that were cut have to be gone
+    awaitWatchers(); // until the watchers of disconnected calls are gone
     List<SteppedServerCall> opened = new ArrayList<>();
     for (Attributes connection : connections) {
       SteppedServerCall call = new SteppedServerCall(loop, connection, buffers);
@@ -183,7 +183,7 @@ final class WatchCallTest {
     return opened;
   }
 
-  /** Created together they would be a crowd, and rest. */
+  /** Opens the calls one at a time, so that they do not trigger the fan-out batching delay. */
   private List<SteppedServerCall> watchOneByOne(String key, int count) {
     return Stream.generate(() -> watch(key, 1).get(0)).limit(count).toList();
   }
@@ -194,7 +194,7 @@ final class WatchCallTest {
     }
   }
 
-  /** Writes, and waits until the calls were told. */
+  /** Publishes a put and waits until the watch streams have been notified. */
   private long put(String key, int valueBytes) {
     long revision = history.revision + 1;
     KeyValue pair =
@@ -213,7 +213,7 @@ final class WatchCallTest {
   }
 
   private static void spin() {
-    assertFalse(Thread.interrupted(), "out of time");
+    assertFalse(Thread.interrupted(), "test timed out");
     Thread.onSpinWait();
   }
 
@@ -251,7 +251,7 @@ final class WatchCallTest {
     fanOutCalls.forEach(call -> assertEquals(List.of(first, second, third), call.events()));
     fanOutCalls.forEach(call -> assertEquals(3, call.received.size()));
 
-    loop.runTimers(); // a rest in which nothing came is the last
+    loop.runTimers(); // a delay without new events ends the batching
     loop.runAll();
     long fourth = put("a", 10);
     loop.runAll();
@@ -326,7 +326,7 @@ final class WatchCallTest {
     loop.runAll();
     stalled.forEach(call -> assertEquals(List.of(first), call.events()));
     loop.runTimers();
-    assertEquals(4, store.stats().streams()); // nobody wants the room
+    assertEquals(4, store.stats().streams()); // no call is waiting for capacity
     SteppedServerCall reading = watch("b", 1).get(0);
     long second = put("b", MIB + MIB / 4);
     loop.runAll();
@@ -334,17 +334,17 @@ final class WatchCallTest {
     loop.runTimers();
     loop.runAll();
     assertEquals(List.of(second), reading.events());
-    assertEquals(4, store.stats().streams()); // one was enough
+    assertEquals(4, store.stats().streams()); // one disconnect freed enough capacity
     stalled.forEach(SteppedServerCall::resumeReading);
     loop.runAll();
     assertEquals(0, buffers.bytes);
   }
 
-  /** Only the first has taken its list, and so has nothing queued. */
+  /** Only the first call has sent its response, so only its queue is empty. */
   @Test
-  void aClientWhoseStreamsFillAllQueuesLosesItsConnection() {
+  void clientWhoseStreamsFillAllQueuesIsDisconnected() {
     List<SteppedServerCall> stalled = watch("a", Collections.nCopies(450, connection()));
-    loop.runTimers(); // created together, they were a crowd
+    loop.runTimers(); // ends the batching delay from the creation
     stalled.forEach(call -> call.clientReading = false);
     put("a", MIB);
     loop.runAll();
@@ -357,11 +357,12 @@ final class WatchCallTest {
   void unreadSmallResponsesAreBounded() {
     List<SteppedServerCall> stalled = watch("a", Collections.nCopies(400, connection()));
     SteppedServerCall reading = watch("b", 1).get(0);
-    loop.runTimers(); // created together, they were a crowd
+    loop.runTimers(); // ends the batching delay from the creation
     stalled.forEach(call -> call.clientReading = false);
     long first = put("a", 60 * 1024);
     loop.runAll();
-    // 76 clog the budget, and 21 more are their connection's share of that for large lists.
+    // 76 responses exhaust the budget for small responses, and 21 more fit in the connection's
+    // share of the budget for large ones.
     assertEquals(76 + 21, stalled.stream().filter(call -> !call.events().isEmpty()).count());
     long other = put("b", 10);
     loop.runAll();
@@ -419,7 +420,7 @@ final class WatchCallTest {
     fanOutCalls.forEach(call -> assertEquals(revisions, call.events()));
   }
 
-  /** Its connection's share is held by a stream that never reads. */
+  /** A stream that never reads holds the connection's share of the budget for large responses. */
   @Test
   void smallResponseIsSentOnceBudgetIsReleased() {
     Attributes connection = connection();
@@ -435,7 +436,10 @@ final class WatchCallTest {
     assertEquals(List.of(small), reading.events());
   }
 
-  /** Calls that don't read a small list; 76 take all room for such. */
+  /**
+   * Opens calls that each leave a small response unread. 76 of them exhaust the budget for small
+   * responses.
+   */
   private List<SteppedServerCall> fillSmallResponseBudget(int count) {
     List<SteppedServerCall> stalled = watchOneByOne("clog", count);
     stalled.forEach(call -> call.clientReading = false);
@@ -454,7 +458,7 @@ final class WatchCallTest {
   }
 
   @Test
-  void aCallThatHoldsRequestsHasOneTimer() {
+  void callWithPausedRequestsHasOneRecheckTimer() {
     SteppedServerCall call = new SteppedServerCall(loop, connection(), buffers);
     call.setListener(handler.startCall(call, new Metadata()));
     WatchCreateRequest invalid =
@@ -463,7 +467,7 @@ final class WatchCallTest {
             .setRangeEnd(ByteString.copyFromUtf8("a"))
             .build();
     call.flood(WatchRequest.newBuilder().setCreateRequest(invalid).build());
-    while (call.received.size() < 10_000) { // each time there is room for some requests
+    while (call.received.size() < 10_000) { // spans many pauses and resumptions
       loop.step();
       assertTrue(loop.timersWithin(SOON) <= 1);
     }

@@ -28,8 +28,9 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * What consistent lists from a cache live on: while others write as fast as they can, requested
- * progress is answered again and again, and no answer is ahead of an event.
+ * Verifies that progress requests get timely responses under full write load, and that no progress
+ * response overtakes an event. Consistent lists from a watch cache, as in Kubernetes, depend on
+ * this.
  */
 @Timeout(60)
 final class WatchProgressUnderLoadTest {
@@ -50,8 +51,8 @@ final class WatchProgressUnderLoadTest {
       Writers writers = new Writers(server);
       writers.start();
       reader.warm.await();
-      // A round in which the machine did something else says nothing about the server; one that is
-      // silent because of the load would be so in each.
+      // Take the best of several rounds. Noise from the machine affects only some rounds, but a
+      // server that is starved by the load would fail all of them.
       long gapNanos = Long.MAX_VALUE;
       for (int round = 0; round < MAX_ROUNDS && gapNanos > MAX_RESPONSE_GAP_NANOS; round++) {
         gapNanos = Math.min(gapNanos, measureLongestGap(reader));
@@ -59,16 +60,20 @@ final class WatchProgressUnderLoadTest {
       writers.stop();
       assertEquals("", reader.violation());
       assertTrue(
-          gapNanos <= MAX_RESPONSE_GAP_NANOS, gapNanos / 1_000_000 + " ms without an answer");
+          gapNanos <= MAX_RESPONSE_GAP_NANOS,
+          gapNanos / 1_000_000 + " ms without a progress response");
       reader.cancel();
     }
   }
 
-  /** Asks each 5 ms for a while; returns the longest time without an answer. */
+  /**
+   * Requests progress every 5 ms for one round, and returns the longest gap between responses in
+   * nanoseconds.
+   */
   private static long measureLongestGap(Reader reader) {
-    long begun = System.nanoTime();
-    reader.begin(begun);
-    for (long due = begun; due - begun < ROUND_NANOS; due += REQUEST_INTERVAL_NANOS) {
+    long startNanos = System.nanoTime();
+    reader.begin(startNanos);
+    for (long due = startNanos; due - startNanos < ROUND_NANOS; due += REQUEST_INTERVAL_NANOS) {
       for (long wait = due - System.nanoTime(); wait > 0; wait = due - System.nanoTime()) {
         LockSupport.parkNanos(wait);
       }
@@ -77,7 +82,7 @@ final class WatchProgressUnderLoadTest {
     return reader.end(System.nanoTime());
   }
 
-  /** Closed loops, each with one put under way. */
+  /** Closed-loop writers, each with one put in flight. */
   private static final class Writers {
     private final KVGrpc.KVStub kv;
     private final CountDownLatch done = new CountDownLatch(WRITERS);
@@ -127,7 +132,10 @@ final class WatchProgressUnderLoadTest {
     }
   }
 
-  /** Checks what comes; each revision has one event, so that a gap shows. */
+  /**
+   * Checks the order of the responses. Each revision has exactly one event, so a missing event is
+   * detected.
+   */
   private static final class Reader implements ClientResponseObserver<WatchRequest, WatchResponse> {
     final CountDownLatch created = new CountDownLatch(1);
     final CountDownLatch warm = new CountDownLatch(WARM_EVENTS);

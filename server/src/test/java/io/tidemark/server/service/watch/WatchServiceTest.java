@@ -63,7 +63,7 @@ final class WatchServiceTest {
     server.close();
   }
 
-  /** A stream and what came out of it. */
+  /** A watch stream that records its responses and final status. */
   private static final class Client implements ClientResponseObserver<WatchRequest, WatchResponse> {
     final BlockingQueue<WatchResponse> responses = new LinkedBlockingQueue<>();
     final CompletableFuture<Status> end = new CompletableFuture<>();
@@ -144,7 +144,7 @@ final class WatchServiceTest {
     }
   }
 
-  /** Revoked, or left to expire. */
+  /** The lease is either revoked or left to expire. */
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void leaseEndDeletesKeysInOneRevisionInKeyOrder(boolean revoked) throws Exception {
@@ -174,7 +174,10 @@ final class WatchServiceTest {
     client.cancel();
   }
 
-  /** Of a key that is its own value, in the revision after it was made. */
+  /**
+   * Returns the expected delete event for a key whose value equals its name, deleted one revision
+   * after its creation.
+   */
   private static Event deletion(String name, long createRevision, long lease) {
     ByteString key = ByteString.copyFromUtf8(name);
     return Event.newBuilder()
@@ -268,7 +271,7 @@ final class WatchServiceTest {
     assertEquals("1", client.next().getEvents(0).getKv().getValue().toStringUtf8());
     client.cancel();
     awaitStreams(0);
-    // The dispatcher takes the watchers off in its next turn.
+    // The dispatcher removes the watchers in its next loop iteration.
     while (server.member.raft().watchableStore().stats().watchers() != 0) {
       Thread.onSpinWait();
     }
@@ -303,7 +306,7 @@ final class WatchServiceTest {
     awaitStreams(0);
   }
 
-  /** Five deletions of one revision with 0.9 MB each; a message may have 2 MiB. */
+  /** One revision has five delete events of 0.9 MB each, and the message size limit is 2 MiB. */
   @Test
   void fragmentsRevisionOnlyWhenRequested() throws Exception {
     for (int i = 0; i < 5; i++) {
@@ -376,7 +379,7 @@ final class WatchServiceTest {
     }
   }
 
-  /** A client that asks for thousands of watchers before it reads a single answer. */
+  /** The client pipelines thousands of create requests before it reads any response. */
   @Test
   void createResponsesKeepRequestOrder() throws Exception {
     Client client = Client.open(server);
@@ -391,7 +394,9 @@ final class WatchServiceTest {
     awaitStreams(0);
   }
 
-  /** A client that stops reading holds little; when it reads again nothing is missing. */
+  /**
+   * A client that stops reading is subject to backpressure, and misses no events when it resumes.
+   */
   @Test
   void stalledClientCatchesUp() throws Exception {
     List<WatchResponse> received = new ArrayList<>();
