@@ -63,7 +63,7 @@ class NativeLibrariesIT {
     assertEquals(1, result.exitCode(), result::describe);
     assertTrue(result.err().contains("cannot load RocksDB's native library"), result::describe);
     assertTrue(result.err().contains("Read-only file system"), result::describe);
-    assertFalse(result.describe().contains("damaged"), result::describe);
+    assertFalse(result.describe().contains("corrupt"), result::describe);
   }
 
   /** Starts a member with the mount options for its temporary directory and its data directory. */
