@@ -20,14 +20,15 @@ import org.yaml.snakeyaml.error.YAMLException;
 import org.yaml.snakeyaml.nodes.Tag;
 
 /**
- * The YAML file: keys are flag names, except in the two security blocks and the discovery block,
- * whose keys get a prefix. Whole numbers for durations are nanoseconds.
+ * Parses the YAML file given by {@code --config-file}. Keys are flag names, except in the two
+ * security blocks and the discovery block, where a prefix is added to get the flag name. A duration
+ * given as a plain number is in nanoseconds.
  */
 final class ConfigFileParser {
   private static final String CLIENT_BLOCK = "client-transport-security";
   private static final String PEER_BLOCK = "peer-transport-security";
 
-  /** Keys of the client block that are not flag names themselves. */
+  /** Maps the keys of the client block that differ from their flag names. */
   private static final Map<String, String> CLIENT_KEYS =
       Map.of(
           "allowed-cn", "client-cert-allowed-cn",
@@ -83,7 +84,7 @@ final class ConfigFileParser {
     entries.forEach((key, value) -> parseTopLevelKey(lowerCase(key), value));
   }
 
-  /** Go matches keys without regard to case. */
+  /** Normalizes a key, because Go matches keys case-insensitively. */
   private static String lowerCase(Object key) {
     return String.valueOf(key).toLowerCase(Locale.ROOT);
   }
@@ -101,7 +102,7 @@ final class ConfigFileParser {
     }
   }
 
-  /** Flattens etcd's nested sections. */
+  /** Flattens etcd's nested {@code discovery-config} sections into {@code --discovery-*} flags. */
   private void parseDiscovery(String path, @Nullable Object value) {
     if (!DISCOVERY_SECTIONS.contains(path)) {
       String key = path.substring(path.lastIndexOf('.') + 1).replace("username", "user");
@@ -137,7 +138,7 @@ final class ConfigFileParser {
       flags.addHint("unrecognized key in " + file + ": " + displayKey);
       return;
     }
-    // The current name wins over the one with "experimental-".
+    // The current key takes precedence over its "experimental-" alias.
     if (value == null || (!name.equals(flag.name()) && flags.isSet(flag.name()))) {
       return;
     }
@@ -164,13 +165,16 @@ final class ConfigFileParser {
     }
     String text = String.valueOf(value);
     if (flag.kind() == Flag.Kind.BOOL && text.matches("[yYnN]")) {
-      // Booleans in YAML 1.1 and for etcd, but not for SnakeYAML.
+      // YAML 1.1 and etcd treat "y" and "n" as booleans, but SnakeYAML does not.
       return String.valueOf(text.equalsIgnoreCase("y"));
     }
     return text;
   }
 
-  /** A name or token that looks like a date would otherwise be reformatted, by time zone. */
+  /**
+   * Keeps YAML timestamps as strings. Otherwise a name or token that looks like a date would be
+   * reformatted in the local time zone.
+   */
   private static final class TimestampAsStringConstructor extends SafeConstructor {
     TimestampAsStringConstructor() {
       super(new LoaderOptions());

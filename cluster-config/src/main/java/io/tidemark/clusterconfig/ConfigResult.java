@@ -2,13 +2,11 @@ package io.tidemark.clusterconfig;
 
 import java.util.List;
 
-/** What came of reading the command line. */
+/** The result of parsing and validating the command line, environment and configuration file. */
 public sealed interface ConfigResult {
 
-  /** Calls the method of {@code visitor} that fits. */
   <R> R accept(Visitor<R> visitor);
 
-  /** One method per variant. */
   interface Visitor<R> {
     R valid(Valid valid);
 
@@ -19,7 +17,7 @@ public sealed interface ConfigResult {
     R version();
   }
 
-  /** A configuration to start with, and remarks worth logging. */
+  /** A valid configuration, with warnings that the caller should log. */
   record Valid(MemberConfig config, List<String> warnings) implements ConfigResult {
     public Valid {
       warnings = List.copyOf(warnings);
@@ -31,7 +29,7 @@ public sealed interface ConfigResult {
     }
   }
 
-  /** Everything that is wrong, not only the first thing. Never empty. */
+  /** An invalid configuration. {@code errors} lists every error found and is never empty. */
   record Invalid(List<String> errors, List<String> warnings) implements ConfigResult {
     public Invalid {
       errors = List.copyOf(errors);
@@ -44,7 +42,7 @@ public sealed interface ConfigResult {
     }
   }
 
-  /** {@code --help}: print {@code text} and leave. */
+  /** {@code --help} was given: the caller prints {@code text} and exits. */
   record Help(String text) implements ConfigResult {
     @Override
     public <R> R accept(Visitor<R> visitor) {
@@ -52,7 +50,7 @@ public sealed interface ConfigResult {
     }
   }
 
-  /** {@code --version}: print the version and leave. */
+  /** {@code --version} was given: the caller prints the version and exits. */
   record Version() implements ConfigResult {
     @Override
     public <R> R accept(Visitor<R> visitor) {

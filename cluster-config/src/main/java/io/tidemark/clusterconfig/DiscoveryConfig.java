@@ -12,18 +12,18 @@ import org.jspecify.annotations.Nullable;
 /**
  * The {@code --discovery-*} flags of etcd's v3 discovery. Immutable.
  *
- * @param token names the cluster in the discovery service, and is its cluster token
+ * @param token identifies the cluster in the discovery service; also used as the cluster token
  * @param endpoints client URLs of the discovery service, {@code http} or {@code https}; not empty
- * @param dialTimeout limit for establishing a connection; zero for none
- * @param requestTimeout limit for one request; positive
- * @param keepaliveTime idle time before an HTTP/2 ping; zero for no pings
- * @param keepaliveTimeout limit for the response to a ping; zero for gRPC's default
- * @param skipTlsVerify whether any server certificate is accepted
+ * @param dialTimeout timeout for establishing a connection; zero for none
+ * @param requestTimeout timeout of one request; positive
+ * @param keepaliveTime idle time before an HTTP/2 ping; zero disables pings
+ * @param keepaliveTimeout timeout for the ping acknowledgement; zero for gRPC's default
+ * @param skipTlsVerify whether to accept any server certificate
  * @param certFile client certificate chain, PEM; null for none
- * @param keyFile its private key; null if {@code certFile} is
- * @param caFile CAs that may sign the server certificate; null for the JVM's
- * @param user name to authenticate with; empty for none
- * @param password that user's password
+ * @param keyFile private key of {@code certFile}; null if {@code certFile} is null
+ * @param caFile CAs that verify the server certificate; null for the default trust store
+ * @param user user name to authenticate with; empty for no authentication
+ * @param password password of {@code user}
  */
 public record DiscoveryConfig(
     String token,
@@ -42,7 +42,10 @@ public record DiscoveryConfig(
     endpoints = List.copyOf(endpoints);
   }
 
-  /** Returns null without {@code --discovery-endpoints}. Records problems in {@code flags}. */
+  /**
+   * Reads the discovery flags and records errors in {@code flags}. Returns null if {@code
+   * --discovery-endpoints} is not set.
+   */
   static @Nullable DiscoveryConfig read(FlagValues flags) {
     requireTogether(flags, "discovery-token", "discovery-endpoints");
     if (flags.string("discovery-endpoints").isEmpty()) {
@@ -81,7 +84,10 @@ public record DiscoveryConfig(
     }
   }
 
-  /** As in etcd's client, the TLS flags choose the scheme only for an endpoint that has none. */
+  /**
+   * Parses the endpoints. As in etcd's client, the TLS flags select the scheme only for an endpoint
+   * that has none.
+   */
   private static List<URI> endpoints(FlagValues flags, String defaultScheme) {
     List<URI> endpoints = new ArrayList<>();
     for (String item : flags.string("discovery-endpoints").split(",", -1)) {

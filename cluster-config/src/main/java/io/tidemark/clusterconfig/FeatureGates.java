@@ -6,8 +6,9 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * {@code --feature-gates}: some of etcd's ask for what a flag asks for here, the others switch what
- * isn't built in this way. They are named, so that one that is misspelled is refused.
+ * Parses {@code --feature-gates}. Two of etcd's gates are aliases for flags; the others control
+ * features that Tidemark does not have and only cause a warning. All known gates are listed so that
+ * a misspelled name is rejected.
  */
 final class FeatureGates {
   private static final Map<String, String> FLAG_BY_GATE =
@@ -33,7 +34,7 @@ final class FeatureGates {
     this.flags = flags;
   }
 
-  /** Adds to the problems and warnings of the settings. */
+  /** Parses the gates and records errors and warnings in {@code flags}. */
   static FeatureGates read(FlagValues flags) {
     FeatureGates gates = new FeatureGates(flags);
     flags.list("feature-gates").forEach(gates::add);
@@ -61,7 +62,7 @@ final class FeatureGates {
     }
   }
 
-  /** The value of a flag that a gate may set in its place. */
+  /** Returns the value of a boolean flag, or of its feature gate if the gate is set. */
   boolean isEnabled(String flag) {
     Boolean gate = byFlag.get(flag);
     if (gate == null) {

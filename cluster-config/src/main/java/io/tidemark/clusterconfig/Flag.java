@@ -4,50 +4,51 @@ import java.util.Locale;
 import java.util.Set;
 
 /**
- * One flag of the command line.
+ * The definition of one command-line flag.
  *
- * @param name as spelled on the command line, without dashes
- * @param kind what its value looks like
- * @param defaultValue as one would type it
- * @param support what becomes of a value given by the user
- * @param usage one line of help
+ * @param name the flag name without leading dashes
+ * @param kind the type of the value
+ * @param defaultValue the default, in command-line syntax
+ * @param support what happens when the user sets the flag
+ * @param usage the description printed by {@code --help}
  */
 record Flag(String name, Kind kind, String defaultValue, Support support, String usage) {
   private static final Set<String> EMPTY_IS_DEFAULT =
       Set.of("auto-compaction-retention", "log-format", "log-level", "metrics", "tls-min-version");
 
-  /** Shapes of values. */
+  /** The type of a flag's value. */
   enum Kind {
     STRING,
     BOOL,
-    /** Whole number from 0. */
+    /** A non-negative integer. */
     UINT,
-    /** Whole number of either sign. */
+    /** A signed integer. */
     INT,
     DURATION,
-    /** Comma-separated texts. */
+    /** A comma-separated list of strings. */
     LIST,
     URLS
   }
 
-  /** Whether the value changes anything. */
+  /** The level of support for an etcd flag. */
   enum Support {
-    /** Honoured, or carried in the configuration for the part that honours it. */
+    /** The flag takes effect. */
     SUPPORTED,
-    /** Accepted, but has no effect yet: a warning when it is set. */
+    /** The feature is not implemented yet. Setting the flag causes a warning. */
     NOT_IMPLEMENTED,
-    /** Not built, and a member without it would be another than the one asked for: refused. */
+    /**
+     * The feature is not implemented and ignoring the flag would be unsafe. Setting it is an error.
+     */
     REJECTED,
-    /** There is nothing here that it could set: a warning when it is set. */
+    /** The flag does not apply to Tidemark. Setting it causes a warning. */
     IGNORED
   }
 
-  /** Whether etcd reads an empty value as the default. */
+  /** Returns whether etcd treats an empty value as the default. */
   boolean isEmptyTheDefault() {
     return kind == Kind.URLS || EMPTY_IS_DEFAULT.contains(name);
   }
 
-  /** The name of the environment variable. */
   String envVarName() {
     return "ETCD_" + name.toUpperCase(Locale.ROOT).replace('-', '_');
   }

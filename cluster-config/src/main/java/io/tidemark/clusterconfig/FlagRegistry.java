@@ -10,14 +10,24 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** All flags by name, in the order of the help text. Immutable. */
+/**
+ * The definitions of all server flags, in {@code --help} order. Immutable.
+ *
+ * <p>{@code ConfigurationDocTest} checks that {@code docs/configuration.md} has the same
+ * descriptions.
+ */
 final class FlagRegistry {
   static final FlagRegistry INSTANCE = new FlagRegistry();
 
-  /** The value of {@code --initial-cluster} that etcd cannot tell from an absent one. */
+  /**
+   * etcd's default for {@code --initial-cluster}. etcd treats this value as if the flag were unset.
+   */
   static final String ETCD_DEFAULT_INITIAL_CLUSTER = "default=http://localhost:2380";
 
-  /** Flags of early etcd releases that etcd 3.7 still skips. A value needs an equals sign. */
+  /**
+   * Flags of early etcd releases that etcd 3.7 still ignores. A value must be given as {@code
+   * --flag=value}.
+   */
   static final Set<String> OBSOLETE_FLAGS =
       Set.of(
           "cluster-active-size",
@@ -58,7 +68,7 @@ final class FlagRegistry {
     return new ArrayList<>(flags.values());
   }
 
-  /** The flag, also under its former name with {@code experimental-} in front; null if unknown. */
+  /** Returns the flag with this name or {@code experimental-} alias, or null if there is none. */
   @Nullable Flag find(String name) {
     Flag flag = flags.get(name);
     if (flag == null && name.startsWith(EXPERIMENTAL_PREFIX)) {
@@ -68,123 +78,198 @@ final class FlagRegistry {
   }
 
   private void addMemberFlags() {
-    stringFlag("name", "default", "Name of this member; an entry of --initial-cluster.");
-    stringFlag("data-dir", "", "Directory of this member's data (default: NAME.etcd).");
-    stringFlag("wal-dir", "", "Directory of the Raft log, if not the data directory.");
-    stringFlag("config-file", "", "YAML file with all settings; other flags are then ignored.");
+    stringFlag(
+        "name",
+        "default",
+        "Human-readable name of this member; must match an entry of --initial-cluster.");
+    stringFlag(
+        "data-dir",
+        "",
+        "Path to the data directory (default: NAME.etcd, where NAME is the value of --name).");
+    stringFlag(
+        "wal-dir",
+        "",
+        "Path to a dedicated directory for the Raft log (default: inside the data directory).");
+    stringFlag(
+        "config-file",
+        "",
+        "Path to a YAML configuration file. If set, all other flags and environment"
+            + " variables are ignored.");
   }
 
   private void addUrlFlags() {
-    supported("listen-client-urls", Kind.URLS, "http://localhost:2379", "Where clients connect.");
-    supported("listen-client-http-urls", Kind.URLS, "", "Where HTTP alone is served, if apart.");
+    supported(
+        "listen-client-urls",
+        Kind.URLS,
+        "http://localhost:2379",
+        "Comma-separated URLs to listen on for client gRPC and HTTP traffic.");
+    supported(
+        "listen-client-http-urls",
+        Kind.URLS,
+        "",
+        "Comma-separated URLs to listen on for client HTTP traffic only. If set,"
+            + " --listen-client-urls serves only gRPC.");
     supported(
         "advertise-client-urls",
         Kind.URLS,
         "http://localhost:2379",
-        "Client URLs told to others; required with --listen-client-urls.");
-    supported("listen-peer-urls", Kind.URLS, "http://localhost:2380", "Where members connect.");
+        "Comma-separated client URLs of this member to advertise to clients and peers."
+            + " Required if --listen-client-urls is set.");
+    supported(
+        "listen-peer-urls",
+        Kind.URLS,
+        "http://localhost:2380",
+        "Comma-separated URLs to listen on for peer traffic.");
     supported(
         "initial-advertise-peer-urls",
         Kind.URLS,
         "http://localhost:2380",
-        "Peer URLs told to others.");
-    supported("listen-metrics-urls", Kind.URLS, "", "Extra addresses of /metrics and /health.");
+        "Comma-separated peer URLs of this member to advertise to the rest of the cluster.");
+    supported(
+        "listen-metrics-urls",
+        Kind.URLS,
+        "",
+        "Comma-separated additional URLs to listen on for /metrics and the health endpoints.");
   }
 
   private void addBootstrapFlags() {
-    stringFlag("initial-cluster", "", "Founders: NAME=URL,NAME=URL (default: this member alone).");
+    stringFlag(
+        "initial-cluster",
+        "",
+        "Initial cluster members for bootstrapping, as NAME=PEER_URL,NAME=PEER_URL (default:"
+            + " only this member).");
     supported(
         "initial-cluster-state",
         Kind.STRING,
         "new",
-        "'new' to found a cluster, 'existing' to join one.");
-    stringFlag("initial-cluster-token", "etcd-cluster", "Keeps clusters with equal URLs apart.");
+        "Initial cluster state: 'new' to bootstrap a cluster, 'existing' to join a running one.");
+    stringFlag(
+        "initial-cluster-token",
+        "etcd-cluster",
+        "Token from which the cluster and member IDs are derived at bootstrap. Use a unique"
+            + " token for each cluster.");
     supported(
         "strict-reconfig-check",
         Kind.BOOL,
         "true",
-        "Refuse membership changes that would lose the quorum.");
+        "Reject membership changes that would cause quorum loss.");
     boolFlag(
         "auto-promote-learners",
         false,
-        "Give a learner its vote once it has caught up, while this member leads; not a flag of"
-            + " etcd's.");
+        "While this member is the leader, promote learners to voting members once they have"
+            + " caught up. Not an etcd flag.");
     boolFlag(
         "force-new-cluster",
         false,
-        "Make this member a cluster of one, with its data; the others count as removed.");
+        "Force a new single-member cluster from this member's data, removing all other members.");
   }
 
   private void addDiscoveryFlags() {
     rejected(
         "discovery-srv", Kind.STRING, "", "DNS domain whose SRV records list the initial cluster.");
-    rejected("discovery-srv-name", Kind.STRING, "", "Suffix of the SRV service name.");
+    rejected(
+        "discovery-srv-name",
+        Kind.STRING,
+        "",
+        "Suffix of the DNS SRV service name queried for --discovery-srv.");
     stringFlag(
         "discovery-token",
         "",
-        "Name of the new cluster in the discovery service; replaces --initial-cluster-token.");
+        "Token that identifies the new cluster in the discovery service; replaces"
+            + " --initial-cluster-token.");
     supported(
         "discovery-endpoints",
         Kind.LIST,
         "",
-        "Client endpoints of the discovery service; replaces --initial-cluster.");
+        "Comma-separated client endpoints of the v3 discovery service; replaces"
+            + " --initial-cluster.");
     supported(
         "discovery-dial-timeout",
         Kind.DURATION,
         "2s",
-        "Timeout for connecting to the discovery service.");
+        "Timeout (duration) for connecting to the discovery service; 0 disables the timeout.");
     supported(
         "discovery-request-timeout",
         Kind.DURATION,
         "5s",
-        "Timeout of one request to the discovery service.");
+        "Timeout (duration) of each request to the discovery service.");
     supported(
         "discovery-keepalive-time",
         Kind.DURATION,
         "2s",
-        "Idle time before a ping to the discovery service; gRPC raises it to 10s, 0 is off.");
+        "Idle time (duration) before a keepalive ping is sent to the discovery service. gRPC"
+            + " raises values below 10s to 10s; 0 disables pings.");
     supported(
         "discovery-keepalive-timeout",
         Kind.DURATION,
         "6s",
-        "Timeout of a ping to the discovery service.");
+        "Timeout (duration) for the discovery service to acknowledge a keepalive ping.");
     boolFlag(
         "discovery-insecure-transport",
         true,
-        "Use no TLS for discovery endpoints without a scheme, unless another TLS flag is set.");
+        "Connect without TLS to discovery endpoints that have no scheme, unless another"
+            + " discovery TLS flag is set.");
     boolFlag(
         "discovery-insecure-skip-tls-verify",
         false,
-        "Accept any certificate from the discovery service; for tests only.");
-    stringFlag("discovery-cert", "", "Client certificate for the discovery service.");
-    stringFlag("discovery-key", "", "Private key of --discovery-cert.");
+        "Skip verification of the discovery service's TLS certificate. Insecure; for testing"
+            + " only.");
     stringFlag(
-        "discovery-cacert", "", "CA bundle that verifies the discovery service's certificate.");
-    stringFlag("discovery-user", "", "User name for the discovery service.");
-    stringFlag("discovery-password", "", "Password of --discovery-user.");
+        "discovery-cert",
+        "",
+        "Path to the TLS client certificate presented to the discovery service.");
+    stringFlag("discovery-key", "", "Path to the private key for --discovery-cert.");
+    stringFlag(
+        "discovery-cacert",
+        "",
+        "Path to the CA bundle used to verify the discovery service's TLS certificate.");
+    stringFlag("discovery-user", "", "User name for authenticating to the discovery service.");
+    stringFlag(
+        "discovery-password",
+        "",
+        "Password of --discovery-user for authenticating to the discovery service.");
     ignored("discovery-fallback", Kind.STRING, "exit");
   }
 
   private void addRaftAndStorageFlags() {
-    uintFlag("heartbeat-interval", "100", "Milliseconds between a leader's heartbeats.");
+    uintFlag(
+        "heartbeat-interval", "100", "Interval in milliseconds between the leader's heartbeats.");
     uintFlag(
         "election-timeout",
         "1000",
-        "Milliseconds without a heartbeat before a follower may campaign.");
+        "Time in milliseconds without a heartbeat before a follower may start an election."
+            + " At least 5 times --heartbeat-interval, at most 50000.");
     ignored("initial-election-tick-advance", Kind.BOOL, "true");
     ignored("pre-vote", Kind.BOOL, "true");
     uintFlag(
         "snapshot-count",
         "10000",
-        "Applied entries between snapshots; from 10000 on, the size of the log decides.");
+        "Number of applied Raft entries that triggers a snapshot. With 10000 or more, only"
+            + " the size of the Raft log triggers snapshots.");
     ignored("snapshot-catchup-entries", Kind.UINT, "5000");
-    boolFlag("unsafe-no-fsync", false, "Do not fsync the Raft log; a power failure loses data.");
-    stringFlag("auto-compaction-mode", "periodic", "'periodic' or 'revision'.");
+    boolFlag(
+        "unsafe-no-fsync",
+        false,
+        "Disable fsync of the Raft log. Unsafe: a power failure can lose acknowledged writes.");
     stringFlag(
-        "auto-compaction-retention", "0", "Hours or duration kept, or revisions kept; 0 is off.");
+        "auto-compaction-mode",
+        "periodic",
+        "How --auto-compaction-retention is interpreted: 'periodic' (time) or 'revision' (number of revisions).");
+    stringFlag(
+        "auto-compaction-retention",
+        "0",
+        "History retained by auto-compaction: hours or a duration such as 30m in"
+            + " periodic mode, a number of revisions in revision mode. 0 disables"
+            + " auto-compaction.");
     uintFlag(
-        "compaction-batch-limit", "500", "Key versions in one batch of a physical compaction.");
-    supported("compaction-sleep-interval", Kind.DURATION, "0s", "Pause between those batches.");
+        "compaction-batch-limit",
+        "500",
+        "Maximum number of key versions in each batch of a history compaction.");
+    supported(
+        "compaction-sleep-interval",
+        Kind.DURATION,
+        "0s",
+        "Time (duration) to sleep between the batches of a history compaction.");
     ignored("max-wals", Kind.UINT, "5");
     ignored("max-snapshots", Kind.UINT, "5");
     ignored("backend-batch-interval", Kind.DURATION, "0s");
@@ -197,21 +282,53 @@ final class FlagRegistry {
   }
 
   private void addLimitFlags() {
-    supported("quota-backend-bytes", Kind.INT, "0", "Storage quota; 0 is 2 GiB, -1 is none.");
+    supported(
+        "quota-backend-bytes",
+        Kind.INT,
+        "0",
+        "Storage quota in bytes; exceeding it raises the NOSPACE alarm. 0 selects 2 GiB; a"
+            + " negative value disables the quota.");
     uintFlag(
         "store-memory-bytes",
         "134217728",
-        "Memory of the store for caches and what isn't written out yet; not a flag of etcd's.");
-    uintFlag("max-txn-ops", "128", "Operations in one list of a transaction.");
+        "Memory in bytes for the RocksDB block cache and memtables; at least 16777216 (16"
+            + " MiB). Not an etcd flag.");
+    uintFlag(
+        "max-txn-ops",
+        "128",
+        "Maximum number of operations in each list (compare, success, failure) of a"
+            + " transaction.");
     uintFlag(
         "max-request-bytes",
         Integer.toString(MemberLimits.DEFAULT_MAX_REQUEST_BYTES),
-        "Largest client request that this member accepts; at most 16777216.");
-    uintFlag("max-concurrent-streams", "4294967295", "Streams of one client connection.");
-    supported("max-learners", Kind.INT, "1", "Non-voting members at a time.");
-    supported("grpc-keepalive-min-time", Kind.DURATION, "5s", "Least pause between pings.");
-    supported("grpc-keepalive-interval", Kind.DURATION, "2h", "Pause before the server pings.");
-    supported("grpc-keepalive-timeout", Kind.DURATION, "20s", "Time to answer a ping.");
+        "Maximum size in bytes of a client request; at most 16777216 (16 MiB).");
+    uintFlag(
+        "max-concurrent-streams",
+        "4294967295",
+        "Maximum number of concurrent HTTP/2 streams on each client connection.");
+    supported(
+        "max-learners",
+        Kind.INT,
+        "1",
+        "Maximum number of learners (non-voting members) in the cluster.");
+    supported(
+        "grpc-keepalive-min-time",
+        Kind.DURATION,
+        "5s",
+        "Minimum interval (duration) between a client's keepalive pings. A client that pings"
+            + " more often is disconnected.");
+    supported(
+        "grpc-keepalive-interval",
+        Kind.DURATION,
+        "2h",
+        "Idle time (duration) before the server sends a keepalive ping on a client"
+            + " connection; 0 disables pings.");
+    supported(
+        "grpc-keepalive-timeout",
+        Kind.DURATION,
+        "20s",
+        "Time (duration) to wait for a client to acknowledge a keepalive ping before closing"
+            + " its connection; 0 disables pings.");
     ignored("raft-read-timeout", Kind.DURATION, "5s");
     ignored("raft-write-timeout", Kind.DURATION, "5s");
     ignored("socket-reuse-port", Kind.BOOL, "false");
@@ -219,78 +336,246 @@ final class FlagRegistry {
   }
 
   private void addClientSecurityFlags() {
-    stringFlag("cert-file", "", "Server certificate for clients.");
-    stringFlag("key-file", "", "Its key.");
-    // A member opens no connection to itself.
+    stringFlag("cert-file", "", "Path to the TLS server certificate presented to clients.");
+    stringFlag("key-file", "", "Path to the private key for --cert-file.");
+    // These two flags are unused because a member never connects to its own client port.
     ignored("client-cert-file", Kind.STRING, "");
     ignored("client-key-file", Kind.STRING, "");
-    boolFlag("client-cert-auth", false, "Demand client certificates.");
-    stringFlag("trusted-ca-file", "", "Authorities for client certificates.");
-    supported("auto-tls", Kind.BOOL, "false", "Self-signed certificate for clients.");
-    supported("client-crl-file", Kind.STRING, "", "Revoked client certificates.");
-    supported("client-cert-allowed-hostname", Kind.LIST, "", "Accepted host names.");
-    supported("client-cert-allowed-cn", Kind.LIST, "", "Accepted common names.");
+    boolFlag(
+        "client-cert-auth",
+        false,
+        "Require clients to present a TLS certificate signed by a trusted CA.");
+    stringFlag(
+        "trusted-ca-file",
+        "",
+        "Path to the CA bundle used to verify client certificates. If set, clients must"
+            + " present a certificate.");
+    supported(
+        "auto-tls",
+        Kind.BOOL,
+        "false",
+        "Use a generated self-signed certificate for client TLS, unless --cert-file is set.");
+    supported(
+        "client-crl-file",
+        Kind.STRING,
+        "",
+        "Path to the certificate revocation list (CRL) for client certificates.");
+    supported(
+        "client-cert-allowed-hostname",
+        Kind.LIST,
+        "",
+        "Comma-separated host names, one of which must match a subject alternative name of a"
+            + " client's certificate (default: any).");
+    supported(
+        "client-cert-allowed-cn",
+        Kind.LIST,
+        "",
+        "Comma-separated common names (CN) allowed in client certificates (default: any).");
     ignored("client-skip-client-san-verification", Kind.BOOL, "false");
-    supported("cipher-suites", Kind.LIST, "", "Suites of TLS 1.2, comma-separated.");
-    stringFlag("tls-min-version", "TLS1.2", "Least TLS version.");
-    stringFlag("tls-max-version", "", "Highest TLS version.");
-    uintFlag("self-signed-cert-validity", "1", "Years.");
-    stringFlag("auth-token", "simple", "'simple' or 'jwt,...'.");
-    uintFlag("auth-token-ttl", "300", "Life of a simple token in seconds.");
-    uintFlag("bcrypt-cost", "10", "Work factor of password hashes.");
+    supported(
+        "cipher-suites",
+        Kind.LIST,
+        "",
+        "Comma-separated TLS 1.2 cipher suites for client and peer connections (default:"
+            + " Go's default suites, as in etcd).");
+    stringFlag(
+        "tls-min-version",
+        "TLS1.2",
+        "Minimum TLS version for client and peer connections: 'TLS1.2' or 'TLS1.3'.");
+    stringFlag(
+        "tls-max-version",
+        "",
+        "Maximum TLS version for client and peer connections: 'TLS1.2' or 'TLS1.3' (default:"
+            + " the highest supported).");
+    uintFlag(
+        "self-signed-cert-validity",
+        "1",
+        "Validity in years of the certificates generated by --auto-tls and --peer-auto-tls.");
+    stringFlag(
+        "auth-token",
+        "simple",
+        "Type of authentication token: 'simple', or 'jwt,sign-method=ALG,pub-key=FILE,priv-key=FILE,ttl=DURATION'.");
+    uintFlag("auth-token-ttl", "300", "Lifetime in seconds of a simple authentication token.");
+    uintFlag("bcrypt-cost", "10", "Cost factor for hashing passwords with bcrypt, from 4 to 31.");
   }
 
   private void addPeerSecurityFlags() {
-    supported("peer-cert-file", Kind.STRING, "", "Certificate for members.");
-    supported("peer-key-file", Kind.STRING, "", "Its key.");
-    supported("peer-client-cert-file", Kind.STRING, "", "Certificate for dialling members.");
-    supported("peer-client-key-file", Kind.STRING, "", "Its key.");
-    supported("peer-client-cert-auth", Kind.BOOL, "false", "Demand certificates of members.");
-    supported("peer-trusted-ca-file", Kind.STRING, "", "Authorities for members.");
-    supported("peer-auto-tls", Kind.BOOL, "false", "Self-signed certificate for members.");
-    supported("peer-crl-file", Kind.STRING, "", "Revoked certificates of members.");
-    supported("peer-cert-allowed-cn", Kind.LIST, "", "Accepted common names.");
-    supported("peer-cert-allowed-hostname", Kind.LIST, "", "Accepted host names.");
+    supported("peer-cert-file", Kind.STRING, "", "Path to the TLS certificate presented to peers.");
+    supported("peer-key-file", Kind.STRING, "", "Path to the private key for --peer-cert-file.");
+    supported(
+        "peer-client-cert-file",
+        Kind.STRING,
+        "",
+        "Path to the TLS client certificate for outgoing peer connections (default:"
+            + " --peer-cert-file).");
+    supported(
+        "peer-client-key-file",
+        Kind.STRING,
+        "",
+        "Path to the private key for --peer-client-cert-file.");
+    supported(
+        "peer-client-cert-auth",
+        Kind.BOOL,
+        "false",
+        "Require connecting peers to present a TLS certificate signed by a trusted CA.");
+    supported(
+        "peer-trusted-ca-file",
+        Kind.STRING,
+        "",
+        "Path to the CA bundle used to verify peer certificates. If set, connecting peers"
+            + " must present a certificate.");
+    supported(
+        "peer-auto-tls",
+        Kind.BOOL,
+        "false",
+        "Use a generated self-signed certificate for peer TLS, unless --peer-cert-file is"
+            + " set. Peer certificates are then not verified.");
+    supported(
+        "peer-crl-file",
+        Kind.STRING,
+        "",
+        "Path to the certificate revocation list (CRL) for peer certificates.");
+    supported(
+        "peer-cert-allowed-cn",
+        Kind.LIST,
+        "",
+        "Comma-separated common names (CN) allowed in peer certificates (default: any).");
+    supported(
+        "peer-cert-allowed-hostname",
+        Kind.LIST,
+        "",
+        "Comma-separated host names, one of which must match a subject alternative name of a"
+            + " peer's certificate (default: any).");
     ignored("peer-skip-client-san-verification", Kind.BOOL, "false");
   }
 
   private void addHttpAndLoggingFlags() {
-    supported("cors", Kind.LIST, "*", "Allowed origins.");
-    supported("host-whitelist", Kind.LIST, "*", "Accepted Host headers on plain HTTP.");
-    supported("enable-grpc-gateway", Kind.BOOL, "true", "Serve the JSON gateway.");
+    supported(
+        "cors",
+        Kind.LIST,
+        "*",
+        "Comma-separated origins allowed for cross-origin (CORS) HTTP requests; '*' allows all.");
+    supported(
+        "host-whitelist",
+        Kind.LIST,
+        "*",
+        "Comma-separated host names accepted in the Host header of client HTTP requests"
+            + " without TLS; '*' allows all.");
+    supported(
+        "enable-grpc-gateway",
+        Kind.BOOL,
+        "true",
+        "Enable the gRPC gateway, which serves the v3 API as JSON over HTTP.");
     boolFlag(
-        "enable-pprof", false, "Serve /debug/pprof/: threads, heap, profile; anybody may ask.");
-    supported("metrics", Kind.STRING, "basic", "'basic', or 'extensive' for gRPC histograms too.");
-    stringFlag("log-level", "info", "debug, info, warn, error, panic or fatal.");
-    stringFlag("log-format", "json", "'json' or 'console'.");
-    supported("log-outputs", Kind.LIST, "default", "stdout, stderr or files.");
-    boolFlag("enable-log-rotation", false, "Rotate the one file of --log-outputs.");
+        "enable-pprof",
+        false,
+        "Enable the thread, heap and profiling endpoints under /debug/pprof/. They"
+            + " require no authentication.");
+    supported(
+        "metrics",
+        Kind.STRING,
+        "basic",
+        "Level of detail of exported metrics: 'basic', or 'extensive' to add gRPC latency"
+            + " histograms.");
+    stringFlag(
+        "log-level",
+        "info",
+        "Minimum log level: 'debug', 'info', 'warn', 'error', 'panic' or 'fatal'.");
+    stringFlag("log-format", "json", "Log format: 'json' or 'console' (plain text).");
+    supported(
+        "log-outputs",
+        Kind.LIST,
+        "default",
+        "Comma-separated log destinations: 'stdout', 'stderr' or file paths. 'default' is"
+            + " stderr.");
+    boolFlag(
+        "enable-log-rotation",
+        false,
+        "Enable rotation of the log file. --log-outputs must contain exactly one file path.");
     stringFlag(
         "log-rotation-config-json",
         "{\"maxsize\": 100, \"maxage\": 0, \"maxbackups\": 0, \"localtime\": false,"
             + " \"compress\": false}",
-        "Size in MiB; days and number of old files, 0 for all.");
+        "Log rotation settings as JSON: maxsize (MiB per file), maxage (days to keep rotated"
+            + " files), maxbackups (number of rotated files to keep), localtime (local time in"
+            + " file names), compress. A maxage or maxbackups of 0 means no limit.");
   }
 
   private void addMonitoringFlags() {
-    supported("watch-progress-notify-interval", Kind.DURATION, "10m", "Pause between notices.");
-    supported("warning-apply-duration", Kind.DURATION, "100ms", "Slow apply is logged.");
-    supported("warning-unary-request-duration", Kind.DURATION, "300ms", "Slow calls are logged.");
-    supported("corrupt-check-time", Kind.DURATION, "0s", "Pause between comparisons of members.");
-    boolFlag("initial-corrupt-check", false, "Compare with the other members at start.");
-    boolFlag("compact-hash-check-enabled", true, "Compare members after compactions.");
-    supported("compact-hash-check-time", Kind.DURATION, "1m", "Pause between looks for one.");
+    supported(
+        "watch-progress-notify-interval",
+        Kind.DURATION,
+        "10m",
+        "Interval (duration) between progress notifications to idle watchers that requested"
+            + " them; at least 100ms.");
+    supported(
+        "warning-apply-duration",
+        Kind.DURATION,
+        "100ms",
+        "Log a warning if applying a Raft entry or executing a read takes longer than this"
+            + " duration.");
+    supported(
+        "warning-unary-request-duration",
+        Kind.DURATION,
+        "300ms",
+        "Log a warning if a unary request takes longer than this duration.");
+    supported(
+        "corrupt-check-time",
+        Kind.DURATION,
+        "0s",
+        "Interval (duration) at which the leader compares the members' KV hashes to detect"
+            + " corruption; 0 disables the check.");
+    boolFlag(
+        "initial-corrupt-check",
+        false,
+        "Compare this member's KV hash with its peers' at startup, before serving clients,"
+            + " to detect corruption.");
+    boolFlag(
+        "compact-hash-check-enabled",
+        true,
+        "Have the leader compare the members' KV hashes after each compaction to detect"
+            + " corruption.");
+    supported(
+        "compact-hash-check-time",
+        Kind.DURATION,
+        "1m",
+        "Interval (duration) at which the leader checks for a new compaction and, if there"
+            + " is one, compares the members' KV hashes.");
     ignored("downgrade-check-time", Kind.DURATION, "5s");
     supported(
-        "feature-gates", Kind.LIST, "", "InitialCorruptCheck, CompactHashCheck; others warn.");
+        "feature-gates",
+        Kind.LIST,
+        "",
+        "Comma-separated NAME=BOOL feature gates. InitialCorruptCheck and"
+            + " CompactHashCheck are supported; etcd's other gates only cause a warning.");
   }
 
   private void addTracingFlags() {
-    notImplemented("enable-distributed-tracing", Kind.BOOL, "false", "Tracing.");
-    notImplemented("distributed-tracing-address", Kind.STRING, "localhost:4317", "Tracing.");
-    notImplemented("distributed-tracing-service-name", Kind.STRING, "etcd", "Tracing.");
-    notImplemented("distributed-tracing-instance-id", Kind.STRING, "", "Tracing.");
-    notImplemented("distributed-tracing-sampling-rate", Kind.UINT, "0", "Tracing.");
+    notImplemented(
+        "enable-distributed-tracing",
+        Kind.BOOL,
+        "false",
+        "Enable OpenTelemetry distributed tracing.");
+    notImplemented(
+        "distributed-tracing-address",
+        Kind.STRING,
+        "localhost:4317",
+        "Address (HOST:PORT) of the OpenTelemetry collector for distributed tracing.");
+    notImplemented(
+        "distributed-tracing-service-name",
+        Kind.STRING,
+        "etcd",
+        "Service name reported in distributed traces.");
+    notImplemented(
+        "distributed-tracing-instance-id",
+        Kind.STRING,
+        "",
+        "Instance ID that identifies this member in distributed traces.");
+    notImplemented(
+        "distributed-tracing-sampling-rate",
+        Kind.UINT,
+        "0",
+        "Number of spans sampled per million for distributed tracing.");
   }
 
   private void stringFlag(String name, String defaultValue, String help) {
@@ -318,6 +603,13 @@ final class FlagRegistry {
   }
 
   private void ignored(String name, Kind kind, String defaultValue) {
-    flags.put(name, new Flag(name, kind, defaultValue, Support.IGNORED, "Accepted, no effect."));
+    flags.put(
+        name,
+        new Flag(
+            name,
+            kind,
+            defaultValue,
+            Support.IGNORED,
+            "Accepted for compatibility with etcd; has no effect."));
   }
 }

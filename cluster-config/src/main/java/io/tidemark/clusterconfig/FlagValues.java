@@ -20,12 +20,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The texts that count, whatever their source, with typed access. A text that does not fit its type
- * is recorded as a problem and the flag's default is returned, so that reading goes on and finds
- * the other problems too. Confined to the start-up thread.
+ * The effective flag values from all sources, with typed accessors. If a value does not parse, the
+ * accessor records an error and returns the flag's default, so that one run reports all errors.
+ * Confined to the startup thread.
  */
 final class FlagValues {
-  /** An integer literal of Go, in lower case: sign, base prefix, digits. */
+  /** Matches a lower-case Go integer literal. The groups are sign, base prefix and digits. */
   private static final Pattern INTEGER = Pattern.compile("([+-]?)(0x|0b|0o|0|)((?:_?[0-9a-f])+)");
 
   private final Map<String, Assignment> assignments = new LinkedHashMap<>();
@@ -35,13 +35,13 @@ final class FlagValues {
   private boolean fromFile;
 
   /**
-   * A value given by the user.
+   * A value set by the user.
    *
-   * @param source how messages refer to the place it came from
+   * @param source the flag, environment variable or file key that set it, for error messages
    */
   record Assignment(String value, String source) {}
 
-  /** What is wrong, with all suspects behind it. */
+  /** Returns the errors followed by the hints, or an empty list if there are no errors. */
   List<String> errors() {
     return errors.isEmpty() ? List.of() : concat(errors, hints);
   }
@@ -63,8 +63,8 @@ final class FlagValues {
   }
 
   /**
-   * Something that does no harm by itself, but may be the cause of a problem elsewhere, such as a
-   * misspelled key: a warning when all else is well, and listed with the problems otherwise.
+   * Records a finding that is harmless by itself but may explain an error, such as a misspelled
+   * key. Hints are reported with the errors if there are any, and as warnings otherwise.
    */
   void addHint(String text) {
     hints.add(text);
@@ -73,7 +73,7 @@ final class FlagValues {
   void assign(String name, String value, String source) {
     boolean isDefault = value.isBlank() && flag(name).isEmptyTheDefault();
     assignments.put(name, new Assignment(isDefault ? defaultOf(name) : value, source));
-    // The JVM replaces the bytes of arguments and variables that it cannot decode.
+    // The JVM replaces undecodable bytes in arguments and environment variables with U+FFFD.
     if (value.indexOf('\uFFFD') >= 0) {
       addInvalidValue(
           name, "not valid UTF-8, or the JVM's locale is not UTF-8 (set LC_ALL=C.UTF-8)");
@@ -93,7 +93,7 @@ final class FlagValues {
     return assignments.containsKey(name);
   }
 
-  /** Where the value of a flag that is set came from. */
+  /** Returns the source of a flag's value, or "default" if the flag is not set. */
   String source(String name) {
     Assignment assignment = assignments.get(name);
     return assignment == null ? "default" : assignment.source();
@@ -112,7 +112,7 @@ final class FlagValues {
     return path(name, string(name));
   }
 
-  /** A path that is derived from the flag's value; null if it is empty or invalid. */
+  /** Parses a path derived from the flag's value. Returns null if it is empty or invalid. */
   @Nullable Path path(String name, String text) {
     if (text.isEmpty()) {
       return null;
@@ -133,7 +133,7 @@ final class FlagValues {
     return value.orElseGet(() -> Boolean.parseBoolean(defaultOf(name)));
   }
 
-  /** Go's spellings of a truth value. */
+  /** Parses a boolean like Go's {@code strconv.ParseBool}. */
   static Optional<Boolean> parseBool(String text) {
     return switch (text) {
       case "1", "t", "T", "true", "TRUE", "True" -> Optional.of(true);
@@ -155,7 +155,7 @@ final class FlagValues {
     return Long.parseLong(defaultOf(name));
   }
 
-  /** A number from 0 for which anything above {@code max} is as good as {@code max}. */
+  /** Returns a non-negative integer value, clamped to {@code max}. */
   long cappedAt(String name, long max) {
     BigInteger value = parseInteger(string(name)).orElse(BigInteger.ZERO);
     return value.compareTo(BigInteger.valueOf(max)) > 0 ? max : longInRange(name, 0, max);
@@ -195,7 +195,7 @@ final class FlagValues {
     }
   }
 
-  /** As in etcd, a negative duration has the effect of zero. */
+  /** Returns a duration value. As in etcd, a negative duration is treated as zero. */
   Duration duration(String name) {
     Optional<Duration> value = GoDuration.parse(string(name));
     if (value.isEmpty()) {
@@ -215,7 +215,7 @@ final class FlagValues {
     return GoDuration.parse(defaultOf(name)).orElseThrow();
   }
 
-  /** Comma-separated texts, blanks dropped. */
+  /** Returns the trimmed, non-empty items of a comma-separated value. */
   List<String> list(String name) {
     return Arrays.stream(string(name).split(",", -1))
         .map(String::trim)
@@ -230,12 +230,15 @@ final class FlagValues {
     return urls;
   }
 
-  /** One of the constants of an enum, spelled in lower case. */
+  /** Returns the enum constant whose lower-case name is the flag's value. */
   <E extends Enum<E>> E enumValue(String name, Class<E> type) {
     return enumValue(name, string(name), type);
   }
 
-  /** A constant that is derived from the flag's value. */
+  /**
+   * Returns the enum constant whose lower-case name is {@code text}, a normalized form of the
+   * flag's value.
+   */
   <E extends Enum<E>> E enumValue(String name, String text, Class<E> type) {
     for (E constant : type.getEnumConstants()) {
       if (constant.name().toLowerCase(Locale.ROOT).equals(text)) {
@@ -254,7 +257,7 @@ final class FlagValues {
     addError(invalidValueMessage(name, reason));
   }
 
-  /** The message for an invalid value, with where the value came from. */
+  /** Formats the error message for an invalid value, including the value's source. */
   String invalidValueMessage(String name, String reason) {
     Assignment assignment = assignments.get(name);
     String source = assignment == null ? "flag -" + name : assignment.source();

@@ -4,7 +4,10 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 
-/** Merges command line, environment and file into {@link FlagValues} by precedence. */
+/**
+ * Loads {@link FlagValues} from the configuration file if one is given, and otherwise from the
+ * environment and the command line. Flags override environment variables.
+ */
 final class FlagValuesLoader {
   private static final Set<String> NON_FLAG_ENV_VARS =
       Set.of("ETCD_COMPAT_VERSION", "ETCD_UNSUPPORTED_ARCH");
@@ -50,7 +53,7 @@ final class FlagValuesLoader {
               }
               Flag flag = known.get(variable.replace("ETCD_EXPERIMENTAL_", "ETCD_"));
               if (flag != null) {
-                // The current name wins over the one with EXPERIMENTAL_.
+                // The current variable takes precedence over its ETCD_EXPERIMENTAL_ alias.
                 if (variable.equals(flag.envVarName()) || !flags.isSet(flag.name())) {
                   flags.assign(flag.name(), value, variable);
                 }

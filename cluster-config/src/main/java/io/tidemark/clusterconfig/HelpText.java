@@ -1,6 +1,6 @@
 package io.tidemark.clusterconfig;
 
-/** The answer to {@code --help}. */
+/** Renders the output of {@code --help}. */
 final class HelpText {
   private HelpText() {}
 
@@ -8,8 +8,13 @@ final class HelpText {
     StringBuilder text = new StringBuilder();
     text.append("Usage:\n\n  tidemark [flags]\n    Start a member.\n\n");
     text.append("  tidemark --version\n    Show the version.\n\n");
-    text.append("Every flag has a variable: --some-flag is ETCD_SOME_FLAG. A flag beats its");
-    text.append(" variable;\nwith --config-file the file alone counts.\n\nFlags:\n");
+    text.append(
+        "Each flag can also be set by an environment variable: ETCD_SOME_FLAG for"
+            + " --some-flag.\n");
+    text.append(
+        "Flags override environment variables. With --config-file, only the file is used.\nA"
+            + " duration is a number with a unit (ns, us, ms, s, m, h), such as 500ms or"
+            + " 1h30m.\n\nFlags (default values in quotes):\n");
     for (Flag flag : registry.all()) {
       text.append("  --").append(flag.name());
       if (!flag.defaultValue().isEmpty()) {
@@ -17,8 +22,8 @@ final class HelpText {
       }
       text.append("\n    ").append(flag.usage());
       switch (flag.support()) {
-        case NOT_IMPLEMENTED -> text.append(" Not supported yet.");
-        case REJECTED -> text.append(" Not supported yet: refused.");
+        case NOT_IMPLEMENTED -> text.append(" Not supported yet; has no effect.");
+        case REJECTED -> text.append(" Not supported yet; setting it is an error.");
         case IGNORED, SUPPORTED -> {}
       }
       text.append('\n');

@@ -13,13 +13,13 @@ import org.yaml.snakeyaml.constructor.SafeConstructor;
 import org.yaml.snakeyaml.error.YAMLException;
 
 /**
- * When a log file is put aside for a new one, and what becomes of those that were.
+ * Log rotation settings, from {@code --log-rotation-config-json}.
  *
- * @param maxMegabytes size, in units of 1024 * 1024 bytes, from which on a file is put aside
- * @param maxAgeDays files put aside longer ago are deleted; 0 keeps them
- * @param maxBackups files put aside beyond this number are deleted, oldest first; 0 keeps them
- * @param localTime whether names of files put aside tell the time of this place rather than UTC
- * @param compress whether files put aside are compressed
+ * @param maxMegabytes size in MiB at which the log file is rotated
+ * @param maxAgeDays rotated files older than this are deleted; 0 for no limit
+ * @param maxBackups number of rotated files to keep, the oldest being deleted first; 0 for no limit
+ * @param localTime whether the timestamps in rotated file names use local time instead of UTC
+ * @param compress whether rotated files are compressed
  */
 public record LogRotationConfig(
     int maxMegabytes, int maxAgeDays, int maxBackups, boolean localTime, boolean compress) {
@@ -30,7 +30,10 @@ public record LogRotationConfig(
       Set.of("maxsize", "maxage", "maxbackups", "localtime", "compress");
   private static final Set<String> CONSOLE_OUTPUTS = Set.of("default", "stdout", "stderr");
 
-  /** As the flags say; null, with the problem said, if they make no sense or are off. */
+  /**
+   * Returns the settings, or null if rotation is disabled or the flags are invalid. Records errors
+   * in {@code flags}.
+   */
   static @Nullable LogRotationConfig read(FlagValues flags, List<String> outputs) {
     if (!flags.bool("enable-log-rotation")) {
       return null;
@@ -48,7 +51,9 @@ public record LogRotationConfig(
     }
   }
 
-  /** JSON is YAML, and a reader of that is at hand. */
+  /**
+   * Parses the JSON with the YAML parser that this module already has; JSON is a subset of YAML.
+   */
   private static LogRotationConfig parse(String json) {
     Object parsed;
     try {
@@ -61,7 +66,7 @@ public record LogRotationConfig(
     }
     Map<String, Object> fields = new TreeMap<>();
     object.forEach((name, value) -> fields.put(lowerCase(name), value));
-    // Other than etcd: a limit that is misspelled would let a disk fill up.
+    // Unlike etcd, reject unknown keys: a misspelled limit could let the disk fill up.
     Set<String> unknown = new TreeSet<>(fields.keySet());
     unknown.removeAll(KNOWN_KEYS);
     if (!unknown.isEmpty()) {
@@ -76,7 +81,7 @@ public record LogRotationConfig(
         boolField(fields, "compress"));
   }
 
-  /** As Go reads it. */
+  /** Normalizes a key, because Go matches JSON keys case-insensitively. */
   private static String lowerCase(Object name) {
     return String.valueOf(name).toLowerCase(Locale.ROOT);
   }

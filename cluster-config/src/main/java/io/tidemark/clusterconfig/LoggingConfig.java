@@ -4,12 +4,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where log lines go and how they look.
+ * Logging settings.
  *
- * @param level the least severe level written
- * @param format one JSON object or one plain line per record
- * @param outputs {@code default}, {@code stdout}, {@code stderr} or file names
- * @param rotation of the file among the outputs; null for none
+ * @param level the minimum level that is logged
+ * @param format JSON or plain text, one line per record
+ * @param outputs {@code default}, {@code stdout}, {@code stderr} or file paths
+ * @param rotation rotation settings for the file in {@code outputs}; null if rotation is disabled
  */
 public record LoggingConfig(
     Level level, Format format, List<String> outputs, @Nullable LogRotationConfig rotation) {
@@ -17,7 +17,7 @@ public record LoggingConfig(
     outputs = List.copyOf(outputs);
   }
 
-  /** Severities in etcd's spelling, lower-cased on the command line. */
+  /** The values of {@code --log-level}, which are lower case on the command line. */
   public enum Level {
     DEBUG,
     INFO,

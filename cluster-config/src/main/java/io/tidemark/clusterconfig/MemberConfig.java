@@ -17,22 +17,24 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Everything one member is told at start, already checked: see {@link MemberConfigReader}.
+ * The validated configuration of one member, like etcd's {@code embed.Config}. Created by {@link
+ * MemberConfigReader}.
  *
- * @param name the member's entry in the initial cluster
- * @param dataDir directory owned by this member alone
- * @param walDir directory for the Raft log; null for the data directory
- * @param urls addresses
- * @param bootstrap how the cluster comes into being
- * @param discovery where to find the initial cluster; null if {@code bootstrap} lists it
- * @param raft pace of the replicated log
- * @param limits bounds on requests and storage
- * @param compaction automatic compaction
- * @param corruption comparison of members
- * @param keepalive HTTP/2 pings
- * @param security TLS and authentication
- * @param http what plain HTTP serves
- * @param logging log level, format, outputs
+ * @param name the member's name in the initial cluster
+ * @param dataDir the data directory, used by this member only
+ * @param walDir directory for the Raft log; null to use the data directory
+ * @param urls listen and advertise URLs
+ * @param bootstrap cluster bootstrap and membership settings
+ * @param discovery discovery service that provides the initial cluster; null if {@code bootstrap}
+ *     lists it
+ * @param raft Raft timing, snapshot and fsync settings
+ * @param limits request and storage limits
+ * @param compaction auto-compaction settings
+ * @param corruption corruption check settings
+ * @param keepalive gRPC keepalive settings
+ * @param security TLS and authentication settings
+ * @param http settings of the HTTP endpoints
+ * @param logging log level, format and outputs
  */
 public record MemberConfig(
     String name,
@@ -50,8 +52,8 @@ public record MemberConfig(
     HttpConfig http,
     LoggingConfig logging) {
   /**
-   * Whether the data directory belongs to a member already, by an earlier start or a restore. As in
-   * etcd, the {@code --initial-*} flags are then ignored. Blocks on the disk.
+   * Returns whether an earlier start or a restore has initialized the data directory. As in etcd,
+   * the {@code --initial-*} flags are then ignored. Blocks on disk I/O.
    */
   public boolean isInitialized() {
     return Files.exists(dataDir.resolve("member").resolve("owner"));

@@ -23,11 +23,11 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
-/** Turns settings into records and has them checked. */
+/** Builds a {@link MemberConfig} from flag values and validates it. */
 final class MemberConfigFactory {
   private static final Duration MIN_PROGRESS_NOTIFY_INTERVAL = Duration.ofMillis(100);
   private static final long DEFAULT_QUOTA_BYTES = 2_147_483_648L;
-  private static final int MAX_COMPACTION_BATCH_LIMIT = 1_000_000; // a batch is built in the heap
+  private static final int MAX_COMPACTION_BATCH_LIMIT = 1_000_000; // batches are built on the heap
   private static final long MIN_STORE_MEMORY_BYTES = 16L * 1024 * 1024;
   private static final long MAX_UINT32 = 4_294_967_295L;
   private static final int MAX_CERT_VALIDITY_YEARS = 1000;
@@ -60,7 +60,7 @@ final class MemberConfigFactory {
     List<URI> listenPeer = flags.urls("listen-peer-urls");
     String clusterText = flags.string("initial-cluster");
     if (clusterText.equals(FlagRegistry.ETCD_DEFAULT_INITIAL_CLUSTER) && !name.equals("default")) {
-      clusterText = ""; // As in etcd: sample files keep this value when the name is changed.
+      clusterText = ""; // As in etcd: sample files keep this default when the name is changed.
     }
     Map<String, List<URI>> cluster = Urls.parseInitialCluster(clusterText, malformedClusterEntries);
     List<URI> advertisePeer = flags.urls("initial-advertise-peer-urls");
@@ -100,7 +100,10 @@ final class MemberConfigFactory {
         logging());
   }
 
-  /** As in etcd, a member that listens on 0.0.0.0 advertises the host's address by default. */
+  /**
+   * Returns the URLs to advertise. As in etcd, a member that listens on 0.0.0.0 advertises the
+   * host's default address unless the flag overrides it.
+   */
   private List<URI> withDefaultHost(String flag, List<URI> advertised, List<URI> listen) {
     Optional<URI> wildcard =
         listen.stream().filter(url -> HostPort.of(url).host().equals("0.0.0.0")).findFirst();
@@ -116,17 +119,19 @@ final class MemberConfigFactory {
   private Path dataDir(String name) {
     Path configured = directory("data-dir");
     Path directory = configured != null ? configured : flags.path("name", name + ".etcd");
-    // Null only after a problem was recorded, and then the configuration is not used.
+    // The path is null only if an error was recorded, in which case the configuration is discarded.
     return directory != null ? directory : Path.of("");
   }
 
-  /** As in Go, "a/../b" is "b" even if "a" does not exist. */
+  /** Returns a normalized path. As in Go, "a/../b" is "b" even if "a" does not exist. */
   private @Nullable Path directory(String flag) {
     Path path = flags.path(flag);
     return path == null || path.normalize().toString().isEmpty() ? path : path.normalize();
   }
 
-  /** etcd's outputs include the journal and {@code file://} URLs. */
+  /**
+   * Normalizes one log output. etcd also accepts {@code systemd/journal} and {@code file://} URLs.
+   */
   private String logOutput(String configured) {
     if (configured.equals("systemd/journal")) {
       flags.addWarning(
@@ -135,7 +140,8 @@ final class MemberConfigFactory {
     }
     String output =
         configured.startsWith("file:///") ? configured.substring("file://".length()) : configured;
-    // The logging library would replace the characters that the locale cannot encode.
+    // Validate the path here: the logging library would silently replace characters that the locale
+    // cannot encode.
     var unused = flags.path("log-outputs", output);
     return output;
   }
@@ -193,7 +199,10 @@ final class MemberConfigFactory {
         flags.durationOrDefault("warning-unary-request-duration"));
   }
 
-  /** As in etcd: too short a pause is made longer, and none is the usual one. */
+  /**
+   * Returns the progress notify interval. As in etcd, zero selects the default and a value below
+   * the minimum is raised to it.
+   */
   private Duration progressInterval() {
     Duration configured = flags.durationOrDefault("watch-progress-notify-interval");
     if (configured.compareTo(MIN_PROGRESS_NOTIFY_INTERVAL) < 0) {
@@ -262,12 +271,15 @@ final class MemberConfigFactory {
     return DEFAULT_BCRYPT_COST;
   }
 
-  /** The client side spells some of its flags without a prefix, some with {@code client-}. */
+  /**
+   * Reads the TLS flags for clients or for peers. Some client flags have no prefix ({@code prefix})
+   * and others start with {@code client-} ({@code side}).
+   */
   private TlsInfo tls(String prefix, String side) {
     boolean autoTls = flags.bool(prefix + "auto-tls") && flags.path(prefix + "cert-file") == null;
     boolean hasCa = flags.path(prefix + "trusted-ca-file") != null;
-    // With auto TLS, etcd drops all other TLS flags of that side: no CA has signed the certificates
-    // of the peers. A CA for clients can be honored, so it is.
+    // With auto TLS, etcd ignores the port's other TLS flags, because no CA has signed the peers'
+    // certificates. A CA for client certificates can still be enforced, so Tidemark keeps it.
     if (autoTls && (side.equals("peer-") || !hasCa)) {
       if (hasCa || flags.bool(prefix + "client-cert-auth")) {
         flags.addWarning(

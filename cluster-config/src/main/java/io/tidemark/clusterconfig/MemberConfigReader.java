@@ -3,21 +3,21 @@ package io.tidemark.clusterconfig;
 import java.util.Map;
 
 /**
- * Reads a member's configuration as etcd does: a flag beats its {@code ETCD_*} variable, which
- * beats the default; with {@code --config-file} (or {@code ETCD_CONFIG_FILE}) the file alone
- * counts.
+ * Reads a member's configuration with etcd's precedence: a flag overrides its {@code ETCD_*}
+ * environment variable, which overrides the default. With {@code --config-file} (or {@code
+ * ETCD_CONFIG_FILE}), only the file is used.
  *
- * <p>Any thread. Blocks on the configuration file, and on DNS for up to 30 s if this member's entry
- * of {@code --initial-cluster} and its advertised peer URLs name different hosts. Never throws for
- * what the user typed: problems are collected in {@link ConfigResult.Invalid}.
+ * <p>Thread-safe. Blocks while reading the configuration file, and on DNS for up to 30 s if this
+ * member's {@code --initial-cluster} entry and its advertised peer URLs have different hosts.
+ * Invalid input never throws; errors are collected in {@link ConfigResult.Invalid}.
  */
 public final class MemberConfigReader {
   private MemberConfigReader() {}
 
   /**
-   * Reads and checks the configuration.
+   * Reads and validates the configuration.
    *
-   * @param args the command line without the program's name
+   * @param args the command-line arguments, without the program name
    * @param env the process environment
    */
   public static ConfigResult read(String[] args, Map<String, String> env) {

@@ -18,7 +18,10 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Rules that span several settings. Adds to the problems and warnings of {@link FlagValues}. */
+/**
+ * Validates constraints that involve several flags, like etcd's {@code Config.Validate}. Records
+ * errors and warnings in {@link FlagValues}.
+ */
 final class MemberConfigValidator {
   private static final int MAX_ELECTION_MILLIS = 50_000;
   private static final Set<String> TLS_VERSIONS = Set.of("TLS1.2", "TLS1.3");
@@ -33,7 +36,11 @@ final class MemberConfigValidator {
     this.config = config;
   }
 
-  /** Runs all checks, given what could not be parsed in {@code --initial-cluster}. */
+  /**
+   * Runs all checks.
+   *
+   * @param malformedClusterEntries the errors from parsing {@code --initial-cluster}
+   */
   void validate(List<String> malformedClusterEntries) {
     if (config.name().isEmpty()) {
       // An empty name marks a member that was added but has not started.
@@ -47,7 +54,10 @@ final class MemberConfigValidator {
     checkCluster(malformedClusterEntries);
   }
 
-  /** The flag has no effect, but {@code not-yet} would ask for a v2 API. */
+  /**
+   * Rejects stages such as {@code not-yet} that would require the v2 API. The flag has no other
+   * effect.
+   */
   private void checkV2Deprecation() {
     String stage = flags.string("v2-deprecation");
     if (!flags.isFromFile() && !V2_DEPRECATION_STAGES.contains(stage)) {
@@ -151,7 +161,8 @@ final class MemberConfigValidator {
     if (config.isInitialized()) {
       checkAdvertisedPeerUrls(localUrls, Duration.ZERO, report);
     } else if (config.bootstrap().state() == BootstrapConfig.ClusterState.EXISTING) {
-      // As in etcd: the URLs given to `member add` count, and the join compares those.
+      // Only warn, as in etcd: the URLs given to `member add` are authoritative, and the join
+      // validates them.
       checkAdvertisedPeerUrls(localUrls, Duration.ZERO, flags::addWarning);
     } else {
       Duration timeout =

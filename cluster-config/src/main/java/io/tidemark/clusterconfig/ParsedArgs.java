@@ -6,12 +6,12 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The command line taken apart by the rules of Go's flag package: one dash or two, {@code
- * --flag=value} or {@code --flag value}, {@code --flag} alone for booleans, the last one wins.
- * Values are not looked at here.
+ * The command line, parsed by the rules of Go's {@code flag} package: one or two dashes, {@code
+ * --flag=value} or {@code --flag value}, and a bare {@code --flag} for booleans. The last
+ * occurrence of a flag wins. Values are not validated here.
  *
- * @param values flag name as typed to its text
- * @param errors what could not be understood
+ * @param values raw values by flag name as typed
+ * @param errors syntax errors and unknown flags
  */
 record ParsedArgs(
     Map<String, String> values,
@@ -54,7 +54,7 @@ record ParsedArgs(
         values.put(name, "");
       } else if (flag == null) {
         errors.add("flag provided but not defined: -" + name);
-        // What follows without a dash was meant as its value.
+        // Skip the next argument if it has no dash: it is the unknown flag's value.
         at = equals < 0 && at < args.length && !args[at].startsWith("-") ? at + 1 : at;
       } else if (equals >= 0) {
         values.put(name, body.substring(equals + 1));

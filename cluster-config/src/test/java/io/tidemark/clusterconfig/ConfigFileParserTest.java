@@ -148,7 +148,7 @@ class ConfigFileParserTest {
         ConfigTestUtils.warnings(Map.of(), "--config-file=" + file));
   }
 
-  /** One misspelled key is as likely the cause of the trouble as the value that was refused. */
+  /** A misspelled key is as likely to be the root cause as the rejected value. */
   @Test
   void unknownKeysAreListedWithTheErrors() throws IOException {
     String file =

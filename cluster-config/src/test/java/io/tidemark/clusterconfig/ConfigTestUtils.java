@@ -3,7 +3,7 @@ package io.tidemark.clusterconfig;
 import java.util.List;
 import java.util.Map;
 
-/** Shorthand for reading a configuration in tests. */
+/** Helpers for reading a configuration in tests. */
 final class ConfigTestUtils {
   private ConfigTestUtils() {}
 

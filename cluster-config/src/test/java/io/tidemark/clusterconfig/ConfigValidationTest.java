@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 
 class ConfigValidationTest {
   @Test
-  void reportsAllErrorsAtOnce() {
+  void reportsAllErrorsTogether() {
     assertEquals(
         List.of(
             "flag provided but not defined: -nonsense",
@@ -140,7 +140,7 @@ class ConfigValidationTest {
             "--initial-cluster=default=http://localhost:2380", "--discovery-srv=example.com"));
   }
 
-  /** A member that passed over them would found another cluster. */
+  /** A member that ignored these flags would bootstrap a separate cluster. */
   @Test
   void rejectsFlagsThatAreUnsafeToIgnore() {
     assertEquals(

@@ -9,7 +9,8 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
 /**
- * {@code docs/configuration.md} lists the flags that the parser knows, in the words of the help.
+ * Checks that the flag table in {@code docs/configuration.md} matches the flag definitions and
+ * their help texts.
  */
 class ConfigurationDocTest {
   private static final Path DOC_FILE = Path.of("..", "docs", "configuration.md");
@@ -24,7 +25,7 @@ class ConfigurationDocTest {
     return switch (support) {
       case SUPPORTED -> "yes";
       case NOT_IMPLEMENTED -> "not yet; warns";
-      case REJECTED -> "refused";
+      case REJECTED -> "rejected";
       case IGNORED -> "none; warns";
     };
   }

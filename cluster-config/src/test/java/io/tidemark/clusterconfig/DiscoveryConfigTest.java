@@ -14,7 +14,7 @@ import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The flags of v3 discovery, and etcd's {@code discovery-config} block. */
+/** Tests the v3 discovery flags and etcd's {@code discovery-config} block. */
 final class DiscoveryConfigTest {
   private static final String TOKEN = "--discovery-token=t";
   private static final String ENDPOINTS = "--discovery-endpoints=a:1,http://b_b:2/,https://[::1]:3";

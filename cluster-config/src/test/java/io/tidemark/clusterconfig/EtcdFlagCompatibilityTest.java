@@ -13,7 +13,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** A setting has the meaning that it has in etcd, or is rejected by name. */
+/**
+ * Checks that a setting either has the same meaning as in etcd or is rejected with an error that
+ * names it.
+ */
 final class EtcdFlagCompatibilityTest {
   @TempDir Path directory;
 

@@ -7,14 +7,14 @@ import io.tidemark.statemachine.lease.LeaseChanges;
 import java.util.List;
 
 /**
- * What applying one entry did.
+ * The result of applying one Raft log entry.
  *
- * @param id the batch that the entry carried
- * @param results one for each command, in order; empty if the entry had been applied before, or if
- *     its batch had and the outcomes were too large to keep
- * @param batches the revisions that the entry made, ascending, already readable
- * @param compactRevision the store's compact revision if this entry moved it, else 0
- * @param leases what the entry did to the leases
+ * @param id the ID of the entry's batch
+ * @param results one result per command, in order; empty if the entry was skipped, or if it is a
+ *     duplicate whose results were too large to store
+ * @param batches the revisions that the entry created, in ascending order; already visible to reads
+ * @param compactRevision the new compact revision if this entry changed it, otherwise 0
+ * @param leases the entry's lease changes
  * @param membersChanged whether the entry changed the member table
  */
 public record AppliedEntry(
@@ -29,7 +29,9 @@ public record AppliedEntry(
     batches = List.copyOf(batches);
   }
 
-  /** Another copy of a batch that was applied before, and what became of that one. */
+  /**
+   * Returns the result for a duplicate batch, with the results stored when it was first applied.
+   */
   static AppliedEntry duplicate(BatchId id, List<CommandResult> results) {
     return new AppliedEntry(id, results, List.of(), 0, LeaseChanges.NONE, false);
   }

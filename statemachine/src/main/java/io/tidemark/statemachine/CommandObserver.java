@@ -4,11 +4,11 @@ import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.command.CommandResult;
 
 /**
- * Observes commands as they are applied, for metrics and logging. It cannot affect their outcome.
- * Thread: apply; must not block.
+ * Observes commands as they are applied, for metrics and logging. An observer cannot affect their
+ * results. Called on the apply thread; must not block.
  */
 public interface CommandObserver {
-  /** Observes nothing. */
+  /** A no-op observer. */
   CommandObserver NONE = new CommandObserver() {};
 
   /** Called before the first command of an entry. */

@@ -8,8 +8,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The bytes of the outcomes of one batch, big-endian: count 4, then for each either 01, revision 8,
- * length 4, response; or 02, the error's number 1.
+ * Serializes the results of one batch for deduplication. The format is big-endian: a 4-byte count,
+ * then for each result either {@code 0x01}, revision (8 bytes), length (4) and response, or {@code
+ * 0x02} and the error ID (1).
  */
 final class CommandResultCodec {
   private static final byte SUCCESS = 1;
@@ -17,7 +18,7 @@ final class CommandResultCodec {
 
   private CommandResultCodec() {}
 
-  /** Bytes that {@link #write} takes. */
+  /** Returns the number of bytes that {@link #write} produces. */
   static int size(List<CommandResult> results) {
     long size = Integer.BYTES;
     for (CommandResult result : results) {
@@ -33,9 +34,9 @@ final class CommandResultCodec {
   }
 
   /**
-   * Reads what {@link #write} has written.
+   * Decodes the output of {@link #write}.
    *
-   * @throws IllegalStateException if the store is damaged
+   * @throws IllegalStateException if the stored data is corrupt
    */
   static List<CommandResult> read(ByteBuffer in) {
     int count = in.getInt();
@@ -45,7 +46,7 @@ final class CommandResultCodec {
       switch (kind) {
         case SUCCESS -> results.add(readSuccess(in));
         case REJECTED -> results.add(new CommandResult.Rejected(EtcdError.byId(in.get())));
-        default -> throw new IllegalStateException("unknown kind of outcome: " + kind);
+        default -> throw new IllegalStateException("unknown command result type: " + kind);
       }
     }
     return results;

@@ -35,16 +35,18 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Applies the entries of the log to one store.
+ * Applies committed Raft log entries to an MVCC store, like the apply path of etcd's {@code
+ * EtcdServer}.
  *
- * <p>Deterministic: the same entries on the same state give the same outcomes, the same revisions
- * and the same store on every member. An entry and its position become durable together, in one
- * write of the store, so that replaying after a crash applies nothing twice and skips nothing.
+ * <p>Deterministic: the same entries applied to the same state produce the same results, revisions
+ * and store contents on every member. An entry's changes and the applied index (etcd's consistent
+ * index) are written in one atomic batch, so replay after a crash neither repeats nor skips an
+ * entry.
  *
- * <p>Thread: apply, but for {@link #activeAlarms} and {@link #downgradeInfo} and {@link #leases}.
- * Blocks on disk reads and one write per entry. An exception is a fault; the entry it came from has
- * left no trace in the store, and the machine must not be used again. After a snapshot has replaced
- * the store, make a new machine for the new store, which reads its leases.
+ * <p>Confined to the apply thread, except for {@link #alarms}, {@link #downgradeInfo} and {@link
+ * #leases}. Blocks on disk reads and on one write per entry. Any exception is fatal: the failed
+ * entry has not changed the store, and this instance must not be used again. After a snapshot
+ * replaces the store, create a new instance, which reloads the leases.
  */
 public final class KvStateMachine {
   private final MvccStore store;
@@ -59,18 +61,18 @@ public final class KvStateMachine {
   private boolean needsBootstrap;
 
   /**
-   * A machine for a store. Blocks on reading users, roles and alarms.
+   * Creates a state machine. Blocks while loading users, roles, alarms and leases.
    *
-   * @param initialCluster written with the first position that a new store takes; not looked at if
-   *     the store has one already
-   * @param authStore takes over this store's users and roles, and follows every change of them
+   * @param initialCluster written to a new store together with its first applied index; ignored if
+   *     the store already has one
+   * @param authStore is loaded with this store's users and roles and receives every later change
    */
   public KvStateMachine(MvccStore store, InitialCluster initialCluster, AuthStore authStore) {
     this(store, initialCluster, authStore, new KvCounters(), CommandObserver.NONE);
   }
 
   /**
-   * A machine for a store that reports what it applies to {@code counters} and {@code observer}.
+   * Creates a state machine that reports applied commands to {@code counters} and {@code observer}.
    */
   public KvStateMachine(
       MvccStore store,
@@ -93,19 +95,18 @@ public final class KvStateMachine {
     this.needsBootstrap = store.applied().equals(AppliedPosition.INITIAL);
   }
 
-  /** The leases as of the last entry. */
+  /** Returns the leases as of the last applied entry. */
   public LeaseTable leases() {
     return leases;
   }
 
   /**
-   * Applies one entry. Its revisions are readable when this returns.
+   * Applies one entry. Its revisions are visible to reads when this method returns. An entry at or
+   * below the applied index is skipped, and a batch that was already applied at an earlier index is
+   * deduplicated.
    *
-   * @param term the entry's term
-   * @param index the entry's place in the log; an entry that the store holds already is skipped,
-   *     and so is another copy of a batch that was applied at an earlier one
-   * @param entry what {@link EntryCodec#encode} made
-   * @throws EntryFormatException if this version cannot read the entry
+   * @param entry the output of {@link EntryCodec#encode}
+   * @throws EntryFormatException if this version cannot decode the entry
    */
   public AppliedEntry apply(long term, long index, ByteString entry) {
     BatchId id = EntryCodec.peekId(entry);
@@ -151,17 +152,20 @@ public final class KvStateMachine {
     }
   }
 
-  /** The alarms after the last entry. Any thread. */
+  /** Returns the active alarms as of the last applied entry. Thread-safe. */
   public ActiveAlarms alarms() {
     return activeAlarms;
   }
 
-  /** Whether the cluster is to go back to an older version, after the last entry. Any thread. */
+  /** Returns the cluster's downgrade status as of the last applied entry. Thread-safe. */
   public DowngradeInfo downgradeInfo() {
     return downgradeInfo;
   }
 
-  /** Takes note of an entry that carries no commands; skipped if the store is past it already. */
+  /**
+   * Advances the applied index for an entry without commands. Does nothing if the entry is already
+   * applied.
+   */
   public void advance(long term, long index) {
     if (index <= store.applied().index()) {
       return;
@@ -178,12 +182,15 @@ public final class KvStateMachine {
   }
 
   /**
-   * Makes a member the only one of its cluster, and a voter; the others count as removed. Whoever
-   * joins from then on is sent this store, so the founders are forgotten. Not an entry of the log:
-   * for a member that can't have a majority any more, before it replicates anything.
+   * Implements {@code --force-new-cluster}: makes {@code self} a voter and removes all other
+   * members. Also deletes the list of initial members, because members that join later receive this
+   * store as a snapshot.
    *
-   * @param self id and peer URLs of the member
-   * @throws IllegalStateException if it was removed itself
+   * <p>This change bypasses the Raft log. It is for a member that has permanently lost quorum, and
+   * must be called before the member replicates anything.
+   *
+   * @param self the ID and peer URLs of this member
+   * @throws IllegalStateException if this member has been removed from the cluster
    */
   public void forceNewCluster(long term, long index, Member self) {
     try (ReadView view = store.view()) {
@@ -220,7 +227,8 @@ public final class KvStateMachine {
         SystemTable.META,
         MemberTable.CLUSTER_ID_KEY,
         MemberTable.encodeId(initialCluster.clusterId()));
-    // Who joins later and begins with the first entry has to begin with the same founders.
+    // Store the initial members: a member that joins later and replays the log from the first entry
+    // must start from the same membership.
     List<Member> initialMembers =
         initialCluster.initialMembers().stream()
             .sorted(Comparator.comparing(Member::getID, Long::compareUnsigned))

@@ -18,31 +18,37 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which batches were applied lately, and what became of their commands: so a batch whose fate is in
- * doubt may be sent again without being applied twice.
+ * Deduplicates proposals. Tracks recently applied batches and their results, so that a batch with
+ * an unknown outcome can be retried without being applied twice (compare the client sessions of the
+ * Raft dissertation, section 6.3).
  *
- * <p>For each member the last {@value #WINDOW_SIZE} sequences of its newest run are told apart;
- * anything older counts as outdated and is not applied. A proposer must therefore never have
- * sequences that far apart on their way. A row of the BATCH table holds one sequence, at the place
- * it takes modulo the size, and travels in snapshots. A removed member's rows are dropped, and
- * whatever of it still turns up counts as outdated. Thread: apply; {@link #results} any thread.
+ * <p>For each member, the last {@value #WINDOW_SIZE} sequence numbers of its latest incarnation are
+ * tracked; older batches are outdated and are not applied. A proposer must therefore keep its
+ * in-flight sequence numbers within that window. Each sequence number is stored in a row of the
+ * BATCH table, in slot {@code sequence % WINDOW_SIZE}, so snapshots include it. When a member is
+ * removed, its rows are deleted and its remaining batches are outdated.
+ *
+ * <p>Confined to the apply thread, except for {@link #results}, which is thread-safe.
  */
 public final class ProposalDeduplicator {
-  /** How many sequences of a run are remembered. */
+  /** The number of sequence numbers tracked per member. */
   public static final int WINDOW_SIZE = 64;
 
-  /** Outcomes larger than this are forgotten, and only the fact remains. */
+  /** If a batch's results are larger than this, only the fact that it was applied is stored. */
   static final int MAX_RESULT_BYTES = 64 << 10;
 
   private static final int ROW_HEADER_BYTES = 2 * Long.BYTES;
 
-  /** What to do with a batch. */
+  /** The deduplication status of a batch. */
   enum Status {
-    /** Never seen: apply it. */
+    /** Not applied yet. */
     NEW,
-    /** Applied before. */
+    /** Already applied. */
     APPLIED,
-    /** Of an earlier run or a removed member, or too far behind to be told from an applied one. */
+    /**
+     * From an earlier incarnation or a removed member, or older than the window. Must not be
+     * applied.
+     */
     OUTDATED
   }
 
@@ -51,7 +57,7 @@ public final class ProposalDeduplicator {
 
   private ProposalDeduplicator() {}
 
-  /** What the store remembers. Blocks on the disk. */
+  /** Loads the deduplication state from the store. Blocks on disk I/O. */
   static ProposalDeduplicator load(ReadView view) {
     ProposalDeduplicator deduplicator = new ProposalDeduplicator();
     view.tableScan(
@@ -85,7 +91,7 @@ public final class ProposalDeduplicator {
     return memberWindow.sequences[slot(id)] == id.sequence() ? Status.APPLIED : Status.NEW;
   }
 
-  /** Has the entry keep what became of its batch. */
+  /** Writes the batch's ID and results as part of the entry's transaction. */
   static void persist(WriteTxn txn, BatchId id, List<CommandResult> results) {
     if (id.sequence() < 0) {
       return;
@@ -100,20 +106,20 @@ public final class ProposalDeduplicator {
     txn.tablePut(SystemTable.BATCH, key(id), UnsafeByteOperations.unsafeWrap(row.array()));
   }
 
-  /** Has the entry drop what is kept of a member. */
+  /** Deletes a member's rows as part of the entry's transaction. */
   static void deleteMemberRows(WriteTxn txn, long member) {
     for (int slot = 0; slot < WINDOW_SIZE; slot++) {
       txn.tableDelete(SystemTable.BATCH, key(member, slot));
     }
   }
 
-  /** From now on nothing of this member is applied. */
+  /** Marks all further batches from this member as outdated. */
   void markRemoved(long member) {
     windows.remove(member);
     removedMembers.add(member);
   }
 
-  /** Takes note of a batch that was applied. An older run's is passed over. */
+  /** Records that a batch was applied. Ignores a batch from an earlier incarnation. */
   void markApplied(BatchId id) {
     if (id.sequence() < 0) {
       return;
@@ -130,8 +136,10 @@ public final class ProposalDeduplicator {
   }
 
   /**
-   * What became of a batch's commands, if the view remembers that it was applied: one outcome for
-   * each command, or none at all if they were too large to keep. Blocks on the disk.
+   * Looks up the results of an applied batch. Blocks on disk I/O.
+   *
+   * @return one result per command, an empty list if the results were too large to store, or an
+   *     empty optional if the view has no record of the batch
    */
   public static Optional<List<CommandResult>> results(ReadView view, BatchId id) {
     return decodeRow(view.tableGet(SystemTable.BATCH, key(id)), id);

@@ -3,11 +3,13 @@ package io.tidemark.clusterconfig.model;
 import java.time.Duration;
 
 /**
- * Automatic compaction of history.
+ * Settings for automatic compaction of the key history.
  *
- * @param mode what the retention counts
- * @param retentionRevisions revisions kept in mode {@code REVISION}; 0 otherwise or when off
- * @param retentionPeriod time kept in mode {@code PERIODIC}; zero otherwise or when off
+ * @param mode whether retention is measured in time or in revisions
+ * @param retentionRevisions revisions to retain in {@code REVISION} mode; 0 in the other mode or if
+ *     disabled
+ * @param retentionPeriod time to retain in {@code PERIODIC} mode; zero in the other mode or if
+ *     disabled
  */
 public record AutoCompactionConfig(Mode mode, long retentionRevisions, Duration retentionPeriod) {
 
@@ -17,7 +19,6 @@ public record AutoCompactionConfig(Mode mode, long retentionRevisions, Duration 
     REVISION
   }
 
-  /** Whether anything is compacted automatically. */
   public boolean enabled() {
     return retentionRevisions > 0 || !retentionPeriod.isZero();
   }

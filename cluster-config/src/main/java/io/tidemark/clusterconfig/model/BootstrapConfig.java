@@ -8,14 +8,15 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
- * How the cluster comes into being.
+ * Cluster bootstrap and membership settings.
  *
- * @param initialCluster member name to peer URLs, in the order given
- * @param state whether the founders start a cluster or this member joins one
- * @param token keeps clusters with equal URLs apart; part of every member id
- * @param strictReconfigCheck refuse membership changes that would lose the quorum
- * @param autoPromoteLearners give learners their vote once they have caught up
- * @param forceNewCluster start over as a cluster of one, keeping the data
+ * @param initialCluster peer URLs by member name, in the configured order
+ * @param state whether this member bootstraps a new cluster or joins an existing one
+ * @param token the cluster token; part of every member ID, so clusters with the same URLs get
+ *     different IDs
+ * @param strictReconfigCheck whether to reject membership changes that would cause quorum loss
+ * @param autoPromoteLearners whether to promote learners once they have caught up
+ * @param forceNewCluster whether to restart as a single-member cluster, keeping the data
  */
 public record BootstrapConfig(
     Map<String, List<URI>> initialCluster,
@@ -30,13 +31,13 @@ public record BootstrapConfig(
     initialCluster = Collections.unmodifiableMap(copy);
   }
 
-  /** The two values of {@code --initial-cluster-state}. */
+  /** The values of {@code --initial-cluster-state}. */
   public enum ClusterState {
     NEW,
     EXISTING
   }
 
-  /** The initial cluster in the syntax of {@code --initial-cluster}. */
+  /** Formats the initial cluster in the syntax of {@code --initial-cluster}. */
   public String initialClusterFlag() {
     return initialCluster.entrySet().stream()
         .flatMap(member -> member.getValue().stream().map(url -> member.getKey() + "=" + url))

@@ -3,12 +3,12 @@ package io.tidemark.clusterconfig.model;
 import java.time.Duration;
 
 /**
- * Comparison of what the members hold.
+ * Settings for the corruption checks, which compare the members' KV hashes.
  *
- * @param initialCheck whether a member compares itself with the others before it serves
- * @param checkInterval how often the leader compares all; zero for never
- * @param compactHashCheckInterval how often the leader looks whether there was a compaction, after
- *     which it compares all; zero for never
+ * @param initialCheck whether a member compares its hash with its peers' before serving clients
+ * @param checkInterval interval of the leader's periodic check; zero disables it
+ * @param compactHashCheckInterval interval at which the leader polls for a new compaction and, if
+ *     there is one, compares hashes; zero disables this check
  */
 public record CorruptionCheckConfig(
     boolean initialCheck, Duration checkInterval, Duration compactHashCheckInterval) {}

@@ -3,10 +3,12 @@ package io.tidemark.clusterconfig.model;
 import java.time.Duration;
 
 /**
- * HTTP/2 pings on client connections. Zero switches the respective rule off.
+ * Keepalive (HTTP/2 ping) settings for client connections. A zero duration disables the
+ * corresponding behavior.
  *
- * @param minTime clients that ping more often than this are sent away
- * @param interval pause after which the server pings an idle client
- * @param timeout time a client has to answer such a ping
+ * @param minTime minimum interval between client pings; a client that pings more often is
+ *     disconnected
+ * @param interval idle time after which the server pings the client
+ * @param timeout time that the client has to acknowledge the server's ping
  */
 public record GrpcKeepaliveConfig(Duration minTime, Duration interval, Duration timeout) {}

@@ -3,13 +3,13 @@ package io.tidemark.clusterconfig.model;
 import java.util.List;
 
 /**
- * What is served over plain HTTP.
+ * Settings of the HTTP endpoints.
  *
- * @param cors allowed origins; {@code *} is any
- * @param hostWhitelist accepted Host headers on plain HTTP; {@code *} is any
- * @param gateway whether the JSON gateway is on
- * @param pprof whether debugging endpoints are on
- * @param extensiveMetrics whether gRPC histograms are exposed too
+ * @param cors allowed CORS origins; {@code *} allows all
+ * @param hostWhitelist Host headers accepted on connections without TLS; {@code *} allows all
+ * @param gateway whether the gRPC JSON gateway is enabled
+ * @param pprof whether the {@code /debug/pprof/} endpoints are enabled
+ * @param extensiveMetrics whether gRPC latency histograms are exported
  */
 public record HttpConfig(
     List<String> cors,

@@ -3,20 +3,20 @@ package io.tidemark.clusterconfig.model;
 import java.time.Duration;
 
 /**
- * Bounds on what clients may ask and store.
+ * Request and storage limits of a member.
  *
- * @param quotaBackendBytes size at which writes are refused; -1 is no limit, never 0
- * @param storeMemoryBytes what the store may use for caches and for what isn't written out yet
- * @param compactionBatchLimit key versions in one batch of a physical compaction; positive
- * @param compactionSleepInterval pause between those batches
- * @param maxTxnOps operations in each list of a transaction
- * @param maxRequestBytes serialized size of one write request
- * @param maxConcurrentStreams HTTP/2 streams of one client connection, up to 2^32-1
- * @param maxLearners non-voting members at a time
- * @param watchProgressNotifyInterval idle time after which a watcher that asked for it hears of
- *     progress
- * @param warningApplyDuration applying for longer than this is logged
- * @param warningUnaryRequestDuration answering for longer than this is logged
+ * @param quotaBackendBytes storage quota above which writes are rejected; -1 for no quota, never 0
+ * @param storeMemoryBytes memory for the RocksDB block cache and memtables
+ * @param compactionBatchLimit maximum key versions per batch of a physical compaction; positive
+ * @param compactionSleepInterval sleep between compaction batches
+ * @param maxTxnOps maximum operations in each list of a transaction
+ * @param maxRequestBytes maximum serialized size of a write request
+ * @param maxConcurrentStreams maximum HTTP/2 streams per client connection, up to 2^32-1
+ * @param maxLearners maximum number of learners in the cluster
+ * @param watchProgressNotifyInterval interval between progress notifications to idle watchers that
+ *     requested them
+ * @param warningApplyDuration an apply that takes longer is logged as slow
+ * @param warningUnaryRequestDuration a unary request that takes longer is logged as slow
  */
 public record MemberLimits(
     long quotaBackendBytes,
@@ -34,9 +34,9 @@ public record MemberLimits(
   public static final int DEFAULT_MAX_REQUEST_BYTES = 1_572_864;
 
   /**
-   * The largest value of {@code --max-request-bytes}. It is part of the peer protocol and of the
-   * log format: every member replicates and reads back requests of this size, whatever its own
-   * flag.
+   * The upper limit of {@code --max-request-bytes}. It is part of the peer protocol and the log
+   * format: every member can replicate and read back requests of this size, regardless of its own
+   * setting.
    */
   public static final int MAX_REQUEST_BYTES_LIMIT = 16 << 20;
 }

@@ -4,15 +4,15 @@ import java.net.URI;
 import java.util.List;
 
 /**
- * The addresses of one member. Lists keep the order in which they were given and hold no
+ * The listen and advertise URLs of a member. Each list is in the configured order and has no
  * duplicates.
  *
- * @param listenClient where gRPC (and HTTP, unless {@code listenClientHttp} is set) is served
- * @param listenClientHttp where HTTP alone is served; empty when it shares the client URLs
- * @param advertiseClient what other members and clients are told
- * @param listenPeer where other members connect
- * @param advertisePeer what other members dial; the member's id is derived from it
- * @param listenMetrics extra addresses for {@code /metrics} and the health checks
+ * @param listenClient URLs that serve gRPC, and also HTTP unless {@code listenClientHttp} is set
+ * @param listenClientHttp URLs that serve only HTTP; empty if HTTP shares the client URLs
+ * @param advertiseClient client URLs advertised to clients and peers
+ * @param listenPeer URLs that accept peer connections
+ * @param advertisePeer URLs that peers dial; the member ID is derived from them
+ * @param listenMetrics additional URLs for {@code /metrics} and the health endpoints
  */
 public record MemberUrls(
     List<URI> listenClient,

@@ -1,13 +1,13 @@
 package io.tidemark.clusterconfig.model;
 
 /**
- * Pace of the replicated log.
+ * Raft timing, snapshot and fsync settings.
  *
- * @param heartbeatIntervalMillis between a leader's checks of its quorum
- * @param electionTimeoutMillis election time-out; at least five heartbeats, at most 50,000
- * @param snapshotCount applied entries after which a snapshot is due
- * @param snapshotCatchupEntries entries kept for followers that lag behind a snapshot
- * @param unsafeNoFsync leave out fsync (loses data on power failure)
+ * @param heartbeatIntervalMillis interval between the leader's heartbeats
+ * @param electionTimeoutMillis election timeout; at least five heartbeat intervals, at most 50,000
+ * @param snapshotCount number of applied entries that triggers a snapshot
+ * @param snapshotCatchupEntries value of {@code --snapshot-catchup-entries}, which has no effect
+ * @param unsafeNoFsync whether to skip fsync of the Raft log, which loses data on power failure
  */
 public record RaftConfig(
     int heartbeatIntervalMillis,

@@ -4,18 +4,17 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * TLS and authentication.
+ * TLS and authentication settings.
  *
- * @param client TLS towards clients
- * @param peer TLS between members
- * @param cipherSuites suites in Go's spelling; empty is the platform's choice
+ * @param client TLS settings for client connections
+ * @param peer TLS settings for peer connections
+ * @param cipherSuites cipher suites by their Go names; empty for the defaults
  * @param tlsMinVersion {@code TLS1.2} or {@code TLS1.3}
- * @param tlsMaxVersion the same, or empty for the highest known
- * @param selfSignedCertValidityYears how long certificates are valid that members sign for
- *     themselves
- * @param authToken {@code simple} or {@code jwt,...}
- * @param authTokenTtl life of a simple token
- * @param bcryptCost work factor of password hashes
+ * @param tlsMaxVersion {@code TLS1.2}, {@code TLS1.3}, or empty for the highest supported version
+ * @param selfSignedCertValidityYears validity of the certificates generated for auto TLS
+ * @param authToken the token type and its options: {@code simple} or {@code jwt,...}
+ * @param authTokenTtl lifetime of a simple token
+ * @param bcryptCost bcrypt cost factor for password hashes
  */
 public record SecurityConfig(
     TlsInfo client,

@@ -5,20 +5,22 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Certificates of one side (clients or peers); plain text when no certificate is given.
+ * TLS settings for either client or peer connections, like etcd's {@code transport.TLSInfo}.
+ * Without a certificate, connections are plaintext.
  *
  * @param certFile server certificate chain, PEM
- * @param keyFile its private key, PEM
- * @param clientCertFile certificate for connections that this member opens; null is {@code
- *     certFile}
- * @param clientKeyFile its private key
- * @param trustedCaFile authorities that may sign the other side's certificates
- * @param clientCertAuth demand a certificate of whoever connects
- * @param autoTls sign a certificate for oneself at start; never when one is given
- * @param crlFile revoked certificates
- * @param allowedCommonNames accepted common names; empty accepts all
- * @param allowedHostnames accepted host names; empty accepts all
- * @param skipClientSanVerification do not compare the other side's address with its certificate
+ * @param keyFile private key of {@code certFile}, PEM
+ * @param clientCertFile certificate for outgoing connections; null to use {@code certFile}
+ * @param clientKeyFile private key of {@code clientCertFile}
+ * @param trustedCaFile CAs that verify the remote side's certificate
+ * @param clientCertAuth whether incoming connections must present a certificate
+ * @param autoTls whether to generate a self-signed certificate at startup; false if a certificate
+ *     is configured
+ * @param crlFile certificate revocation list
+ * @param allowedCommonNames allowed common names; empty allows all
+ * @param allowedHostnames allowed host names; empty allows all
+ * @param skipClientSanVerification whether to skip matching the remote address against its
+ *     certificate
  */
 public record TlsInfo(
     @Nullable Path certFile,
@@ -37,12 +39,12 @@ public record TlsInfo(
     allowedHostnames = List.copyOf(allowedHostnames);
   }
 
-  /** Whether there is a server certificate, given or self-signed. */
+  /** Returns whether TLS is enabled, with a configured or a self-signed certificate. */
   public boolean enabled() {
     return certFile != null || keyFile != null || autoTls;
   }
 
-  /** The same with this server certificate and key. */
+  /** Returns a copy with the given server certificate and key. */
   public TlsInfo withCertificate(Path certificate, Path key) {
     return new TlsInfo(
         certificate,

@@ -21,7 +21,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.regex.Pattern;
 
-/** Reads certificates and certificate revocation lists. Blocks on the files. */
+/** Reads certificates and certificate revocation lists (CRLs). Blocks on file I/O. */
 public final class CertificateFile {
   private static final Pattern PEM_BLOCK =
       Pattern.compile("-----BEGIN ((?:X509 )?CERTIFICATE)-----([^-]*)-----END \\1-----");
@@ -29,8 +29,10 @@ public final class CertificateFile {
   private CertificateFile() {}
 
   /**
-   * All certificates of a PEM file in their order; at least one. Other blocks, such as the private
-   * key, and text between the blocks are skipped.
+   * Returns the certificates of a PEM file in file order. Other blocks, such as a private key, and
+   * text between blocks are skipped.
+   *
+   * @throws CertificateException if a certificate is malformed or the file contains none
    */
   public static X509Certificate[] read(Path file) throws IOException, CertificateException {
     List<X509Certificate> certificates = new ArrayList<>();
@@ -48,7 +50,7 @@ public final class CertificateFile {
     return certificates.toArray(new X509Certificate[0]);
   }
 
-  /** The Base64 text of each certificate. */
+  /** Returns the Base64 body of each certificate in the file. */
   static List<String> pemBlocks(Path file) throws IOException {
     String text = new String(TlsFile.read(file), StandardCharsets.ISO_8859_1);
     return PEM_BLOCK.matcher(text).results().map(block -> block.group(2)).toList();
@@ -60,7 +62,7 @@ public final class CertificateFile {
             .generateCertificate(new ByteArrayInputStream(Base64.getMimeDecoder().decode(base64)));
   }
 
-  /** Serial numbers of all certificates that a file's lists revoke. */
+  /** Returns the serial numbers of all certificates revoked by the CRLs in the file. */
   static Set<BigInteger> readRevokedSerials(Path file)
       throws IOException, GeneralSecurityException {
     Set<BigInteger> serials = new HashSet<>();

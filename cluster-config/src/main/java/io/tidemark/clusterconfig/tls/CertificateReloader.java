@@ -19,20 +19,20 @@ import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the certificates, CAs and CRL of one port in step with their files, so that they can be
- * replaced without a restart. A thread of its own polls the contents of the files every two
- * seconds. While they are unusable (they may be half written, or not readable yet), handshakes use
- * the last good ones and every poll tries again.
+ * Reloads the certificates, CAs and CRL of one port when their files change, so that they can be
+ * rotated without a restart. A dedicated thread polls the file contents every two seconds. While
+ * the files are unusable (for example, partially written or not yet readable), handshakes use the
+ * last valid versions and each poll retries.
  *
- * <p>The managers are thread-safe and never block.
+ * <p>The key and trust managers are thread-safe and never block.
  */
 public final class CertificateReloader implements AutoCloseable {
-  /** Is notified of reloads. Thread: the poller. */
+  /** Receives reload notifications on the polling thread. */
   public interface Listener {
-    /** The new contents of the files are in use. */
+    /** Called after the new file contents have taken effect. */
     void onReloaded();
 
-    /** The files are unusable; not repeated while the reason stays the same. */
+    /** Called when the files are unusable. Not called again until the reason changes. */
     void onReloadFailed(String reason);
   }
 
@@ -44,17 +44,20 @@ public final class CertificateReloader implements AutoCloseable {
   private final ReloadingTrustManager trustManager;
   private final ScheduledThreadPoolExecutor scheduler;
 
-  /** The contents of the files at the last successful load. Thread: the poller. */
+  /** The file contents at the last successful load. Confined to the polling thread. */
   private List<ByteBuffer> loadedContents;
 
-  /** Why the last poll failed, so that a persistent cause is reported once. Thread: the poller. */
+  /**
+   * The reason why the last poll failed, so that a persistent failure is reported once. Confined to
+   * the polling thread.
+   */
   private @Nullable String lastFailure;
 
   /**
-   * Reads the files; blocks on them.
+   * Loads the files and starts polling. Blocks on file I/O.
    *
-   * @param threadName name of the thread that looks
-   * @throws IOException with what is wrong
+   * @param threadName name of the polling thread
+   * @throws IOException if a file is unreadable or invalid
    */
   public CertificateReloader(String threadName, TlsInfo files, Listener listener)
       throws IOException {
@@ -84,18 +87,21 @@ public final class CertificateReloader implements AutoCloseable {
             TimeUnit.MILLISECONDS);
   }
 
-  /** What this side shows. */
+  /** Returns the key manager that presents the current certificate. */
   public X509ExtendedKeyManager keyManager() {
     return keyManager;
   }
 
-  /** Whom this side believes. */
+  /**
+   * Returns the trust manager that verifies remote certificates against the current CAs and CRL.
+   */
   public X509ExtendedTrustManager trustManager() {
     return trustManager;
   }
 
   /**
-   * Whether whoever connects must show a certificate; as in etcd, an authority is demand enough.
+   * Returns whether incoming connections must present a certificate. As in etcd, setting a trusted
+   * CA file implies this.
    */
   public boolean requiresClientCert() {
     return files.clientCertAuth() || files.trustedCaFile() != null;
@@ -106,7 +112,7 @@ public final class CertificateReloader implements AutoCloseable {
     scheduler.shutdownNow();
   }
 
-  /** Thread: the poller. */
+  /** Runs one poll. Called on the polling thread. */
   void reloadIfChanged() {
     try {
       List<ByteBuffer> contents = readContents();
@@ -159,7 +165,10 @@ public final class CertificateReloader implements AutoCloseable {
         files.allowedHostnames());
   }
 
-  /** Modification times would miss a file that is replaced with its time preserved. */
+  /**
+   * Reads all files. Comparing modification times instead would miss a replacement that preserves
+   * the timestamp.
+   */
   private List<ByteBuffer> readContents() throws IOException {
     List<Path> paths =
         Stream.of(

@@ -25,13 +25,13 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Verifies certificate chains by the rules of Go's {@code x509.Certificate.Verify}, so that the
- * same certificates are accepted as by etcd.
+ * Verifies certificate chains by the rules of Go's {@code x509.Certificate.Verify}, so that
+ * Tidemark accepts the same certificates as etcd.
  *
  * <p>The JDK's trust manager cannot be configured to do that. It treats a root as a bare key and
- * ignores its validity, usages and constraints; it accepts SHA-1; it rejects a leaf for its key
- * usage and a host name for an underscore; and its rules depend on the JDK's version. Signatures
- * and certificate policies are still checked by the JDK. Thread-safe; never blocks.
+ * ignores its validity, usages and constraints; it accepts SHA-1; it rejects a leaf because of its
+ * key usage and a host name because of an underscore; and its rules depend on the JDK version.
+ * Signatures and certificate policies are still checked by the JDK. Thread-safe; never blocks.
  */
 final class CertificateVerifier {
   /** The extended key usage that a chain must allow. */
@@ -58,7 +58,7 @@ final class CertificateVerifier {
   /** The limit of Go's {@code crypto/rsa}; the cost of a verification grows with the exponent. */
   private static final int MAX_RSA_EXPONENT_BITS = 31;
 
-  /** Bounds the work for a chain that an unauthenticated client made up; Go's limit. */
+  /** Go's limit. Bounds the work that an unauthenticated client can cause with a crafted chain. */
   private static final int MAX_SIGNATURE_CHECKS = 100;
 
   private static final Set<String> UNDERSTOOD_EXTENSIONS =
@@ -93,13 +93,14 @@ final class CertificateVerifier {
   }
 
   /**
-   * Succeeds if any valid path leads from the first certificate to a root.
+   * Verifies that a valid path leads from the first certificate to a root.
    *
-   * @param presented the leaf, then possible intermediates in any order
-   * @throws CertificateException with the reason why the last candidate path is invalid
+   * @param presented the leaf, followed by candidate intermediates in any order
+   * @throws CertificateException if there is no valid path; the message explains why the last
+   *     candidate failed
    */
   void verify(X509Certificate[] presented, Usage usage) throws CertificateException {
-    for (X509Certificate certificate : presented) { // before any of these keys is used
+    for (X509Certificate certificate : presented) { // check before any key is used
       if (certificate.getPublicKey() instanceof RSAPublicKey rsa
           && rsa.getModulus().bitLength() > MAX_PRESENTED_RSA_BITS) {
         throw failure("RSA key is larger than " + MAX_PRESENTED_RSA_BITS + " bits");
@@ -111,12 +112,12 @@ final class CertificateVerifier {
     }
   }
 
-  /** Has the prefix of Go's errors, which runbooks search for. */
+  /** Returns an exception whose message has Go's error prefix, which runbooks search for. */
   static CertificateException failure(String reason) {
     return new CertificateException("failed to verify certificate: x509: " + reason);
   }
 
-  /** A depth-first search from the leaf towards the roots. Thread: the handshake's. */
+  /** A depth-first search from the leaf towards the roots. Confined to the handshake thread. */
   private final class PathSearch {
     private final List<X509Certificate> intermediates;
     private final Usage usage;
@@ -128,7 +129,10 @@ final class CertificateVerifier {
       this.usage = usage;
     }
 
-    /** Whether {@code path}, which starts at the leaf, can be completed by way of {@code next}. */
+    /**
+     * Returns whether {@code path}, which starts at the leaf, can be extended through {@code next}
+     * to a root.
+     */
     boolean extend(List<X509Certificate> path, X509Certificate next, boolean isRoot) {
       List<X509Certificate> longer = Stream.concat(path.stream(), Stream.of(next)).toList();
       try {
@@ -163,13 +167,15 @@ final class CertificateVerifier {
       try {
         certificate.verify(issuer.getPublicKey());
         return true;
-      } catch (GeneralSecurityException otherKey) {
+      } catch (GeneralSecurityException wrongKey) {
         return false;
       }
     }
   }
 
-  /** The rules for every certificate of a path, from the leaf to the root. */
+  /**
+   * Checks the rules that apply to every certificate of a path, including the leaf and the root.
+   */
   private static void checkCertificate(X509Certificate certificate, Usage usage)
       throws CertificateException {
     Instant now = Instant.now();
@@ -204,7 +210,7 @@ final class CertificateVerifier {
     };
   }
 
-  /** The rules for a CA, given the certificates below it. */
+  /** Checks that {@code ca} may issue the certificates in {@code path}. */
   private static void checkIssuer(X509Certificate ca, boolean isRoot, List<X509Certificate> path)
       throws CertificateException {
     // A version 1 certificate has no extensions, so only the operator can declare it a CA.
@@ -232,7 +238,10 @@ final class CertificateVerifier {
     }
   }
 
-  /** NameConstraints is { [0] permitted, [1] excluded }; a subtree starts with its base. */
+  /**
+   * Returns the base names of the CA's permitted or excluded subtrees. NameConstraints is encoded
+   * as { [0] permitted, [1] excluded }, and the base is the first field of a subtree.
+   */
   private static List<GeneralName> subtrees(X509Certificate ca, boolean permitted) {
     return Der.extension(ca, NAME_CONSTRAINTS_OID).stream()
         .filter(field -> (field.tag() == Der.FIELD_0) == permitted)
@@ -241,7 +250,10 @@ final class CertificateVerifier {
         .toList();
   }
 
-  /** Policies can invalidate a path only if a certificate constrains them (RFC 5280, 6.1). */
+  /**
+   * Validates certificate policies. They can invalidate a path only if a certificate has policy
+   * constraints (RFC 5280, 6.1).
+   */
   private static void checkPolicies(List<X509Certificate> path, X509Certificate root)
       throws GeneralSecurityException {
     if (path.stream().anyMatch(each -> each.getExtensionValue(POLICY_CONSTRAINTS_OID) != null)) {

@@ -10,20 +10,27 @@ import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Key and trust managers for a short-lived client, with the same rules as a member's ports. The
- * files are read once; the methods block on them.
+ * Creates key and trust managers for a short-lived client, with the same rules as a member's ports.
+ * The files are read once, and the methods block on file I/O.
  */
 public final class ClientTls {
   private ClientTls() {}
 
-  /** Presents the chain in {@code certFile}, whichever CAs the server names. */
+  /**
+   * Returns a key manager that presents the chain in {@code certFile}, regardless of which CAs the
+   * server requests.
+   */
   public static X509ExtendedKeyManager keyManager(Path certFile, Path keyFile)
       throws IOException, GeneralSecurityException {
     KeyMaterial material = KeyMaterial.read(certFile, keyFile);
     return new ReloadingKeyManager(material, material);
   }
 
-  /** Verifies the server's chain and host name; without a file, against the system's CAs. */
+  /**
+   * Returns a trust manager that verifies the server's chain and host name.
+   *
+   * @param caFile the trusted CAs; null for the operating system's CAs
+   */
   public static X509ExtendedTrustManager trustManager(@Nullable Path caFile)
       throws IOException, GeneralSecurityException {
     CertificateVerifier verifier =

@@ -35,25 +35,28 @@ final class Der {
     return content.clone();
   }
 
-  /** The values inside this one. */
+  /** Parses the content as a sequence of values. */
   List<Der> children() {
     return parse(content);
   }
 
-  /** The first value inside this one. */
+  /** Returns the first child value. */
   Der first() {
     List<Der> children = children();
     require(!children.isEmpty());
     return children.get(0);
   }
 
-  /** The elements of an extension that is a sequence; empty if the certificate lacks it. */
+  /**
+   * Returns the elements of a SEQUENCE-valued extension, or an empty list if the certificate lacks
+   * it.
+   */
   static List<Der> extension(X509Certificate certificate, String oid) {
     byte[] wrapped = certificate.getExtensionValue(oid);
     return wrapped == null ? List.of() : parseOne(wrapped).first().children();
   }
 
-  /** The value at the start of {@code bytes}. */
+  /** Parses the first value in {@code bytes}. */
   static Der parseOne(byte[] bytes) {
     return new Der(SEQUENCE, bytes).first();
   }
@@ -85,7 +88,7 @@ final class Der {
     if (length < 0x80) {
       out.write(length);
     } else {
-      // DER requires the shortest form.
+      // DER requires the shortest encoding of the length.
       int lengthBytes = (39 - Integer.numberOfLeadingZeros(length)) / 8;
       out.write(0x80 | lengthBytes);
       for (int shift = (lengthBytes - 1) * 8; shift >= 0; shift -= 8) {

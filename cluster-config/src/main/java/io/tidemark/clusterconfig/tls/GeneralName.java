@@ -23,7 +23,7 @@ record GeneralName(Der value) {
   private static final int URI_NAME = 0x86;
   private static final int IP_ADDRESS = 0x87;
 
-  /** The alternative names of a certificate, without those of unsupported types. */
+  /** Returns the certificate's subject alternative names, skipping unsupported types. */
   static List<GeneralName> subjectAltNames(X509Certificate certificate) {
     return Der.extension(certificate, SUBJECT_ALT_NAME_OID).stream()
         .map(GeneralName::new)
@@ -31,7 +31,7 @@ record GeneralName(Der value) {
         .toList();
   }
 
-  /** Whether Go evaluates names of this type; it ignores directory names, for example. */
+  /** Returns whether Go evaluates names of this type. For example, Go ignores directory names. */
   boolean isSupported() {
     return List.of(EMAIL, DNS_NAME, URI_NAME, IP_ADDRESS).contains(value.tag());
   }
@@ -44,7 +44,10 @@ record GeneralName(Der value) {
     return value.tag() == IP_ADDRESS && Arrays.equals(value.content(), address);
   }
 
-  /** A wildcard stands for exactly one whole label, the first. */
+  /**
+   * Returns whether this DNS name matches {@code host}. A wildcard matches exactly the whole first
+   * label.
+   */
   boolean matchesDnsName(String host) {
     if (value.tag() != DNS_NAME) {
       return false;
@@ -57,7 +60,7 @@ record GeneralName(Der value) {
         || (dot > 0 && pattern.equalsIgnoreCase("*" + name.substring(dot)));
   }
 
-  /** Whether this name lies in the subtree of a constraint of the same type. */
+  /** Returns whether this name is in the subtree of a constraint of the same type. */
   boolean isWithin(GeneralName subtree) {
     if (value.tag() == IP_ADDRESS) {
       return isInNetwork(value.content(), subtree.value.content());
@@ -75,7 +78,10 @@ record GeneralName(Der value) {
         || domain.endsWith(base.startsWith(".") ? base : "." + base);
   }
 
-  /** As {@link #isWithin}, but also true for a wildcard that could stand for the subtree. */
+  /**
+   * Like {@link #isWithin}, but also returns true for a wildcard name that matches the subtree's
+   * base.
+   */
   boolean overlaps(GeneralName subtree) {
     return isWithin(subtree) || matchesDnsName(subtree.text());
   }
@@ -95,7 +101,7 @@ record GeneralName(Der value) {
     return new String(value.content(), StandardCharsets.US_ASCII);
   }
 
-  /** The part that constraints apply to, in lower case. */
+  /** Returns the lower-case domain part, to which name constraints apply. */
   private String domain() {
     String domain =
         switch (value.tag()) {
@@ -103,7 +109,7 @@ record GeneralName(Der value) {
           case URI_NAME -> HostPort.of(URI.create(text())).host();
           default -> text();
         };
-    // An empty label or an address would escape an excluded subtree.
+    // A name with an empty label, or a URI with an IP address, could bypass an excluded subtree.
     if (Arrays.asList(domain.split("\\.", -1)).contains("")
         || (value.tag() == URI_NAME && SubjectNames.isIpLiteral(domain))) {
       throw new IllegalArgumentException("name \"" + this + "\" cannot be matched to constraints");
@@ -111,7 +117,10 @@ record GeneralName(Der value) {
     return domain.toLowerCase(Locale.ROOT);
   }
 
-  /** {@code network} is an address followed by its mask. */
+  /**
+   * Returns whether {@code address} is in {@code network}, which is an address followed by its
+   * mask.
+   */
   private static boolean isInNetwork(byte[] address, byte[] network) {
     return network.length == 2 * address.length
         && IntStream.range(0, address.length)

@@ -24,7 +24,10 @@ public enum HandshakeFailureLogger {
     this.message = message;
   }
 
-  /** Logs a connection that sent plaintext. What it sent is not logged: it may hold a password. */
+  /**
+   * Logs a connection that sent plaintext. The received bytes are not logged because they may
+   * contain a password.
+   */
   public void logPlaintext(@Nullable SocketAddress remote, @Nullable SocketAddress local) {
     log(Level.WARN, remote, local, "tls: first record does not look like a TLS handshake");
   }
@@ -47,13 +50,13 @@ public enum HandshakeFailureLogger {
         .log(message);
   }
 
-  /** The most common causes have Go's text, which runbooks search for. */
+  /** Describes a failure. The most common causes use Go's wording, which runbooks search for. */
   private static String describe(Throwable cause) {
     String text = String.valueOf(cause.getMessage());
     if (text.contains("Empty client certificate chain")) {
       return "tls: client didn't provide a certificate";
     }
-    // Newer JDKs put the alert in front of the message of the certificate check.
+    // Newer JDKs prefix the certificate error with the TLS alert, so use the cause's message.
     return "tls: "
         + (cause.getCause() instanceof CertificateException check ? check.getMessage() : text);
   }

@@ -6,15 +6,16 @@ import java.security.GeneralSecurityException;
 import java.security.PrivateKey;
 import java.security.cert.X509Certificate;
 
-/** A private key and the chain that begins with its certificate. */
+/** A private key and its certificate chain, leaf first. */
 record KeyMaterial(PrivateKey key, X509Certificate[] chain) {
-  /** Blocks on the files, which may be the same. */
+  /** Reads the chain and the key, which may be in the same file. Blocks on file I/O. */
   static KeyMaterial read(Path certificate, Path key) throws IOException, GeneralSecurityException {
     PrivateKey privateKey = PrivateKeyFile.read(key);
     X509Certificate[] chain = CertificateFile.read(certificate);
-    // The files are renewed one after the other, and may be read in between.
+    // During rotation the two files are replaced one at a time, so a read may see a mismatched
+    // pair.
     if (!KeyPairValidator.matches(privateKey, chain[0].getPublicKey())) {
-      throw new GeneralSecurityException(key + " isn't the key of " + certificate);
+      throw new GeneralSecurityException(key + " does not match the certificate " + certificate);
     }
     return new KeyMaterial(privateKey, chain);
   }

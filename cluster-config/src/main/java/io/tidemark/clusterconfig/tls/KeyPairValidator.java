@@ -6,13 +6,13 @@ import java.security.PublicKey;
 import java.security.Signature;
 import java.security.SignatureException;
 
-/** Whether a private key and a public one, from files of their own, are halves of one pair. */
+/** Checks that a private key and a public key that were loaded separately form a key pair. */
 public final class KeyPairValidator {
   private static final byte[] TEST_MESSAGE = {1};
 
   private KeyPairValidator() {}
 
-  /** Signs with the one and verifies with the other. */
+  /** Returns whether a signature made with the private key verifies with the public key. */
   public static boolean matches(PrivateKey privateKey, PublicKey publicKey)
       throws GeneralSecurityException {
     if (!privateKey.getAlgorithm().equals(publicKey.getAlgorithm())) {

@@ -4,9 +4,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells the log what becomes of a port's certificates.
+ * Logs successful and failed certificate reloads.
  *
- * @param listenerName whose they are, such as {@code peer port}
+ * @param listenerName the port that uses the certificates, such as {@code peer port}
  */
 public record LoggingReloadListener(String listenerName) implements CertificateReloader.Listener {
   private static final Logger LOG = LoggerFactory.getLogger(LoggingReloadListener.class);

@@ -14,8 +14,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Reads an unencrypted private key from a PEM file. The JDK takes PKCS#8 only; the older PKCS#1
- * (RSA) and SEC1 (EC) forms, which etcd's tools still write, are wrapped into it.
+ * Reads an unencrypted private key from a PEM file. The JDK accepts only PKCS#8, so the older
+ * PKCS#1 (RSA) and SEC1 (EC) formats, which etcd's tools still write, are wrapped in PKCS#8.
  */
 public final class PrivateKeyFile {
   private static final Pattern PEM_BLOCK =
@@ -35,7 +35,7 @@ public final class PrivateKeyFile {
 
   private PrivateKeyFile() {}
 
-  /** Blocks on the file. */
+  /** Reads the first private key in the file. Blocks on file I/O. */
   public static PrivateKey read(Path file) throws IOException, GeneralSecurityException {
     return parse(new String(TlsFile.read(file), StandardCharsets.ISO_8859_1), file.toString());
   }
@@ -56,13 +56,16 @@ public final class PrivateKeyFile {
       try {
         return KeyFactory.getInstance(algorithm).generatePrivate(spec);
       } catch (InvalidKeySpecException wrongAlgorithm) {
-        // the next algorithm may fit
+        // Try the next algorithm.
       }
     }
-    throw new InvalidKeySpecException("private key of an unknown kind in " + source);
+    throw new InvalidKeySpecException("unsupported private key type in " + source);
   }
 
-  /** As in Go, the field after the version tells the encoding, whatever the PEM label says. */
+  /**
+   * Converts a key to PKCS#8. As in Go, the PEM label is ignored; the field after the version
+   * identifies the format.
+   */
   private static byte[] toPkcs8(byte[] key) {
     List<Der> fields = Der.parseOne(key).children();
     return switch (fields.size() < 2 ? Der.SEQUENCE : fields.get(1).tag()) {
@@ -80,7 +83,7 @@ public final class PrivateKeyFile {
         Der.encode(Der.OCTET_STRING, key));
   }
 
-  /** The curve's object identifier out of ECPrivateKey { version, key, [0] curve, [1] public }. */
+  /** Extracts the curve OID from ECPrivateKey { version, key, [0] curve, [1] public }. */
   private static byte[] curveOid(List<Der> fields) {
     return fields.stream()
         .filter(field -> field.tag() == Der.FIELD_0)

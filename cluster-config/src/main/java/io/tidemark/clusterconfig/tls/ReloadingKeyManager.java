@@ -11,9 +11,11 @@ import javax.net.ssl.X509ExtendedKeyManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a port shows of itself, as a server and when it dials. Certificates may be replaced at any
- * time: a handshake names one by its alias and fetches chain and key one by one, so the alias
- * carries a generation, and the generation before stays for handshakes under way. Thread-safe.
+ * A key manager whose server and client certificates can be replaced at any time. Thread-safe.
+ *
+ * <p>A handshake first chooses an alias and then fetches the chain and the key in separate calls.
+ * The alias therefore contains a generation number, and the previous generation is kept for
+ * handshakes in progress.
  */
 final class ReloadingKeyManager extends X509ExtendedKeyManager {
   private record Generation(long number, KeyMaterial server, KeyMaterial client) {}
@@ -29,7 +31,7 @@ final class ReloadingKeyManager extends X509ExtendedKeyManager {
     this.previous = current;
   }
 
-  /** Thread: one at a time. */
+  /** Installs new certificates. Must not be called concurrently. */
   void update(KeyMaterial server, KeyMaterial client) {
     previous = current;
     current = new Generation(previous.number() + 1, server, client);
@@ -48,7 +50,7 @@ final class ReloadingKeyManager extends X509ExtendedKeyManager {
     return chooseClientAlias(keyTypes, issuers, null);
   }
 
-  /** As in etcd, the certificate is presented whichever CAs the server names. */
+  /** As in etcd, the certificate is presented regardless of which CAs the server requests. */
   @Override
   public @Nullable String chooseClientAlias(
       String[] keyTypes, Principal @Nullable [] issuers, @Nullable Socket socket) {
@@ -58,7 +60,7 @@ final class ReloadingKeyManager extends X509ExtendedKeyManager {
         : null;
   }
 
-  /** Engines only: neither port uses sockets of the JDK. */
+  /** Not supported: both ports use {@link SSLEngine} instead of JDK sockets. */
   @Override
   public @Nullable String chooseServerAlias(
       String keyType, Principal @Nullable [] issuers, Socket socket) {
@@ -100,7 +102,8 @@ final class ReloadingKeyManager extends X509ExtendedKeyManager {
   }
 
   /**
-   * The JDK asks for RSA, EC, EdDSA, or in older handshakes for EC_RSA: an EC key signed by RSA.
+   * Matches a JDK key type: RSA, EC, EdDSA or, in older handshakes, EC_RSA (an EC key signed with
+   * RSA).
    */
   private static boolean matchesKeyType(KeyMaterial material, String keyType) {
     int end = keyType.indexOf('_');

@@ -19,13 +19,13 @@ import org.jspecify.annotations.Nullable;
  */
 final class ReloadingTrustManager extends X509ExtendedTrustManager {
   /**
-   * What a certificate is checked against.
+   * The rules that a certificate is checked against.
    *
-   * @param verifier verifies the chain; null skips that and the host name check, for auto TLS
-   * @param acceptedIssuers the CAs that a certificate request names
-   * @param revokedSerials serial numbers
-   * @param allowedCommonNames one of them must be the subject's; empty = any
-   * @param allowedHostnames one of them must be an alternative name; empty = any
+   * @param verifier verifies the chain; null (for auto TLS) skips chain and host name verification
+   * @param acceptedIssuers the CAs listed in the TLS certificate request
+   * @param revokedSerials serial numbers of revoked certificates
+   * @param allowedCommonNames the subject's common name must be one of these; empty allows all
+   * @param allowedHostnames one of these must match a subject alternative name; empty allows all
    */
   record Policy(
       @Nullable CertificateVerifier verifier,
@@ -85,8 +85,8 @@ final class ReloadingTrustManager extends X509ExtendedTrustManager {
   }
 
   /**
-   * gRPC leaves the port on a host that {@link java.net.URI} cannot parse, such as {@code etcd_1}.
-   * An unknown host matches no certificate.
+   * Strips the port, which gRPC leaves on a host that {@link java.net.URI} cannot parse, such as
+   * {@code etcd_1}. Returns "" for an unknown host, which matches no certificate.
    */
   private static String dialedHost(@Nullable String peerHost) {
     return peerHost == null ? "" : peerHost.replaceFirst("^([^:]+):\\d+$", "$1");

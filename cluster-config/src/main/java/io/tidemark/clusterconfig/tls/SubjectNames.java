@@ -12,7 +12,10 @@ import javax.naming.ldap.LdapName;
 import javax.naming.ldap.Rdn;
 import javax.security.auth.x500.X500Principal;
 
-/** Whom a certificate speaks for. */
+/**
+ * Extracts and matches the identities in a certificate: its common name and subject alternative
+ * names.
+ */
 public final class SubjectNames {
   private static final String OCTET = "(25[0-5]|2[0-4]\\d|1?\\d?\\d)";
   private static final Pattern IPV4 = Pattern.compile(OCTET + "(\\." + OCTET + "){3}");
@@ -20,9 +23,10 @@ public final class SubjectNames {
   private SubjectNames() {}
 
   /**
-   * The common name of its subject. Of several it is the last in the order of encoding, which is
-   * what Go, and so etcd, takes: who signs may have added it to a subject that others chose. None
-   * if that one is empty, no text, or one of several in the same part.
+   * Returns the subject's common name (CN). If there are several, returns the last in encoding
+   * order, as Go and therefore etcd do; a CA may have appended it to a subject chosen by the
+   * requester. Returns empty if that CN is empty, is not a string, or shares its RDN with another
+   * CN.
    */
   public static Optional<String> commonName(X509Certificate certificate) {
     return commonName(certificate.getSubjectX500Principal());
@@ -31,7 +35,7 @@ public final class SubjectNames {
   static Optional<String> commonName(X500Principal subject) {
     try {
       String text = subject.getName(X500Principal.RFC2253);
-      List<Rdn> parts = new LdapName(text).getRdns(); // in the order of encoding
+      List<Rdn> parts = new LdapName(text).getRdns(); // in encoding order
       for (int i = parts.size() - 1; i >= 0; i--) {
         Attribute names = parts.get(i).toAttributes().get("CN");
         if (names != null) {
@@ -47,8 +51,8 @@ public final class SubjectNames {
   }
 
   /**
-   * Whether a subject alternative name matches this host name or IP address. As in Go, the common
-   * name does not count. No name is resolved.
+   * Returns whether a subject alternative name matches the host name or IP address. As in Go, the
+   * common name is ignored. Performs no DNS lookup.
    */
   static boolean matchesHost(X509Certificate certificate, String host) {
     try {
@@ -56,7 +60,7 @@ public final class SubjectNames {
       if (!isIpLiteral(host)) {
         return names.stream().anyMatch(name -> name.matchesDnsName(host));
       }
-      // In brackets, a malformed IPv6 address is an error instead of a name to resolve.
+      // With brackets, a malformed IPv6 address fails instead of triggering a DNS lookup.
       String literal = host.contains(":") && !host.startsWith("[") ? "[" + host + "]" : host;
       byte[] address = InetAddress.getByName(literal).getAddress();
       return names.stream().anyMatch(name -> name.matchesAddress(address));

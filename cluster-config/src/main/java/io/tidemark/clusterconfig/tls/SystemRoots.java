@@ -13,11 +13,12 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * The CAs of the operating system, found as Go's {@code x509.SystemCertPool} finds them on Linux.
- * The JDK's {@code cacerts} is not used: it lacks the CAs that an operator installs in the system.
+ * Loads the operating system's CAs from the same locations as Go's {@code x509.SystemCertPool} on
+ * Linux. The JDK's {@code cacerts} is not used because it lacks the CAs that an operator installs
+ * system-wide.
  */
 final class SystemRoots {
-  /** The first that exists is read, unless {@code SSL_CERT_FILE} names another. */
+  /** CA bundle locations. The first readable one is used, unless {@code SSL_CERT_FILE} is set. */
   private static final List<String> BUNDLES =
       List.of(
           "/etc/ssl/certs/ca-certificates.crt",
@@ -27,12 +28,12 @@ final class SystemRoots {
           "/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem",
           "/etc/ssl/cert.pem");
 
-  /** All files in them are read, unless {@code SSL_CERT_DIR} names others. */
+  /** Directories whose files are all read, unless {@code SSL_CERT_DIR} is set. */
   private static final String DIRECTORIES = "/etc/ssl/certs:/etc/pki/tls/certs";
 
   private SystemRoots() {}
 
-  /** Blocks on the files. Whatever is unreadable or malformed is skipped. */
+  /** Reads the CAs, skipping unreadable files and malformed certificates. Blocks on file I/O. */
   static List<X509Certificate> read(Map<String, String> environment) {
     Set<String> blocks = new LinkedHashSet<>();
     for (Path file : files(environment)) {
@@ -60,7 +61,7 @@ final class SystemRoots {
     (bundle.isEmpty() ? BUNDLES : List.of(bundle))
         .stream().map(Path::of).filter(Files::isReadable).findFirst().ifPresent(files::add);
     for (String directory : (directories.isEmpty() ? DIRECTORIES : directories).split(":", -1)) {
-      // An empty entry must not stand for the working directory.
+      // Skip empty entries, which would resolve to the working directory.
       if (!directory.isEmpty()) {
         try (Stream<Path> entries = Files.list(Path.of(directory))) {
           entries.filter(Files::isRegularFile).forEach(files::add);

@@ -13,12 +13,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * TLS of one port.
+ * The TLS configuration of one port.
  *
- * @param files what it shows, and what it demands of the other side
- * @param protocols accepted versions in Java's spelling, the best first
- * @param cipherSuites accepted suites of TLS 1.2 in the spelling of the standards, or of etcd's
- *     flag; empty for Go's defaults. As in Go, those of TLS 1.3 are not chosen
+ * @param files the certificates to present and the rules for verifying the remote side
+ * @param protocols enabled TLS versions by their JDK names, newest first
+ * @param cipherSuites enabled TLS 1.2 cipher suites by their IANA or Go names; empty for Go's
+ *     defaults. As in Go, TLS 1.3 suites are not configurable
  */
 public record TlsConfig(TlsInfo files, List<String> protocols, List<String> cipherSuites) {
   private static final Logger LOG = LoggerFactory.getLogger(TlsConfig.class);
@@ -26,7 +26,7 @@ public record TlsConfig(TlsInfo files, List<String> protocols, List<String> ciph
   private static final List<String> TLS_1_3_CIPHER_SUITES =
       List.of("TLS_AES_128_GCM_SHA256", "TLS_AES_256_GCM_SHA384", "TLS_CHACHA20_POLY1305_SHA256");
 
-  /** What Go enables for TLS 1.2 by default. */
+  /** The TLS 1.2 cipher suites that Go enables by default. */
   private static final List<String> DEFAULT_CIPHER_SUITES =
       List.of(
           "TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256",
@@ -40,7 +40,7 @@ public record TlsConfig(TlsInfo files, List<String> protocols, List<String> ciph
           "TLS_ECDHE_ECDSA_WITH_AES_256_CBC_SHA",
           "TLS_ECDHE_RSA_WITH_AES_256_CBC_SHA");
 
-  /** What Go enables only on request: {@code tls.InsecureCipherSuites}. */
+  /** The suites that Go enables only if configured: {@code tls.InsecureCipherSuites}. */
   private static final List<String> LEGACY_CIPHER_SUITES =
       List.of(
           "TLS_RSA_WITH_RC4_128_SHA",
@@ -61,14 +61,14 @@ public record TlsConfig(TlsInfo files, List<String> protocols, List<String> ciph
     cipherSuites = List.copyOf(cipherSuites);
   }
 
-  /** All versions that are still safe, with Go's default suites. */
+  /** Creates a configuration with TLS 1.2 and 1.3 and Go's default cipher suites. */
   public TlsConfig(TlsInfo files) {
     this(files, VERSIONS, List.of());
   }
 
   /**
-   * One side's files under what was chosen for both. Checked before: the least version is no higher
-   * than the highest, which may be open.
+   * Combines the client or peer files with the TLS versions and cipher suites that both ports
+   * share. The version range must already be validated.
    */
   public static TlsConfig of(TlsInfo files, SecurityConfig security) {
     List<String> protocols = new ArrayList<>();
@@ -85,10 +85,11 @@ public record TlsConfig(TlsInfo files, List<String> protocols, List<String> ciph
   }
 
   /**
-   * The suites to enable, in the order of preference. Logs a warning for each configured suite that
-   * Go knows and this JDK has disabled.
+   * Returns the cipher suites to enable, in order of preference. Logs a warning for each configured
+   * suite that Go supports but this JDK has disabled.
    *
-   * @throws GeneralSecurityException if Go does not know a suite, or if no handshake could succeed
+   * @throws GeneralSecurityException if a suite is not one of Go's, or if no handshake could
+   *     succeed
    */
   public List<String> enabledCipherSuites() throws GeneralSecurityException {
     List<String> supported = supportedCipherSuites();
@@ -112,13 +113,15 @@ public record TlsConfig(TlsInfo files, List<String> protocols, List<String> ciph
       throw new GeneralSecurityException(
           "this JDK supports none of --cipher-suites for TLS 1.2; add an ECDHE suite with GCM");
     }
-    // Go ignores the configured order. HTTP/2 forbids the others (RFC 9113, 9.2.2), so they go
-    // last.
+    // Go ignores the configured order. HTTP/2 prohibits suites without ECDHE and AEAD (RFC 9113,
+    // 9.2.2), so they go last.
     enabled.sort(Comparator.comparing(name -> !name.matches("TLS_ECDHE_.*_(GCM|POLY1305)_.*")));
     return Stream.concat(TLS_1_3_CIPHER_SUITES.stream(), enabled.stream()).distinct().toList();
   }
 
-  /** Go named two suites before the standard did, and without their hash. */
+  /**
+   * Converts Go's two legacy ChaCha20 suite names, which lack the hash suffix, to their IANA names.
+   */
   private static String toIanaName(String suite) {
     return suite.endsWith("_WITH_CHACHA20_POLY1305") ? suite + "_SHA256" : suite;
   }

@@ -6,14 +6,17 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 
-/** Reads a certificate, key or CRL file. The JDK's own errors often hold only the file's name. */
+/**
+ * Reads a certificate, key or CRL file with descriptive errors. The JDK's exception messages often
+ * contain only the file name.
+ */
 final class TlsFile {
   private TlsFile() {}
 
   /**
-   * Blocks on the file.
+   * Reads the whole file. Blocks on file I/O.
    *
-   * @throws IOException with the file's name and the cause
+   * @throws IOException with the file name and the cause in its message
    */
   static byte[] read(Path file) throws IOException {
     try {

@@ -1,10 +1,10 @@
 /**
- * The certificates and keys that a configuration names, in the form that TLS libraries take: key
- * and trust managers of the JDK that follow their files, and the versions and suites allowed.
+ * Turns the configured certificates and keys into JDK key and trust managers that reload their
+ * files, and selects the TLS versions and cipher suites.
  *
- * <p>Both ports use it, the client port in {@code server} and the peer port in {@code raft-core};
- * neither Netty nor gRPC belongs here, because those two have different copies of them. Reading
- * files blocks; the managers are asked on event loops and never do.
+ * <p>The client port in {@code server} and the peer port in {@code raft-core} both use this
+ * package. It must not depend on Netty or gRPC, because those modules use different copies of them.
+ * Reading files blocks; the managers are called on event loops and never block.
  */
 @NullMarked
 package io.tidemark.clusterconfig.tls;

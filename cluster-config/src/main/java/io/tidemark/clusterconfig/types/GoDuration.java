@@ -8,7 +8,10 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Durations as Go writes them: {@code 1h30m}, {@code 1.5s}, {@code 250ms}, {@code 0}. Pure. */
+/**
+ * Parses and formats durations in Go syntax: {@code 1h30m}, {@code 1.5s}, {@code 250ms}, {@code 0}.
+ * Stateless.
+ */
 public final class GoDuration {
   private static final Pattern PART =
       Pattern.compile("(\\d+\\.?\\d*|\\.\\d+)(ns|us|µs|μs|ms|s|m|h)");
@@ -25,25 +28,28 @@ public final class GoDuration {
 
   private GoDuration() {}
 
-  /** So many nanoseconds in milliseconds, such as {@code 412.031ms}, for the log. */
+  /** Formats nanoseconds as milliseconds for log messages, such as {@code 412.031ms}. */
   public static String formatMillis(long nanos) {
     return BigDecimal.valueOf(nanos, 6).setScale(3, RoundingMode.HALF_UP).toPlainString() + "ms";
   }
 
-  /** The duration, or empty when the text is not one or exceeds 64-bit nanoseconds. */
+  /**
+   * Parses a duration like Go's {@code time.ParseDuration}. Returns empty if the text is malformed
+   * or overflows 64-bit nanoseconds.
+   */
   public static Optional<Duration> parse(String text) {
     boolean negative = text.startsWith("-");
-    String rest = negative || text.startsWith("+") ? text.substring(1) : text;
-    if (rest.equals("0")) {
+    String unsigned = negative || text.startsWith("+") ? text.substring(1) : text;
+    if (unsigned.equals("0")) {
       return Optional.of(Duration.ZERO);
     }
-    if (rest.isEmpty()) {
+    if (unsigned.isEmpty()) {
       return Optional.empty();
     }
     BigDecimal nanos = BigDecimal.ZERO;
-    Matcher part = PART.matcher(rest);
+    Matcher part = PART.matcher(unsigned);
     int end = 0;
-    while (end < rest.length()) {
+    while (end < unsigned.length()) {
       if (!part.find(end) || part.start() != end) {
         return Optional.empty();
       }

@@ -3,16 +3,19 @@ package io.tidemark.clusterconfig.types;
 import java.net.URI;
 
 /**
- * The address part of a URL. {@link URI#getHost} is null for names with an underscore, which
- * container networks use, so the authority is taken apart here.
+ * The host and port of a URL. This class parses the URL authority itself because {@link
+ * URI#getHost} returns null for names with an underscore, which container networks use.
  *
- * @param host name or IP address, without brackets; empty when there is none
- * @param port 0 to 65,535, or -1 when there is none
+ * @param host host name or IP address, without brackets; empty if absent
+ * @param port 0 to 65,535, or -1 if absent
  */
 public record HostPort(String host, int port) {
   private static final int MAX_PORT = 65_535;
 
-  /** The address of {@code url}. Never fails: what is missing is empty or -1. */
+  /**
+   * Extracts the host and port. Never throws: a missing host is empty, and a missing or invalid
+   * port is -1.
+   */
   public static HostPort of(URI url) {
     String authority = url.getRawAuthority() == null ? "" : url.getRawAuthority();
     authority = authority.substring(authority.indexOf('@') + 1);

@@ -10,18 +10,18 @@ import java.util.List;
 import java.util.OptionalLong;
 
 /**
- * Member and cluster ids: unsigned 64-bit numbers derived by SHA-1, so that all founders of a
- * cluster arrive at the same ids without talking. Pure.
+ * Computes member and cluster IDs as etcd does. IDs are unsigned 64-bit numbers derived with SHA-1,
+ * so all initial members compute the same IDs without communicating. Stateless.
  */
 public final class MemberIds {
   private MemberIds() {}
 
   /**
-   * The id of a member.
+   * Computes a member ID.
    *
-   * @param peerUrls its advertised peer URLs, in any order
+   * @param peerUrls the member's advertised peer URLs, in any order
    * @param token the cluster token
-   * @param unixSeconds the time of {@code member add}; empty for a founder
+   * @param unixSeconds the time of {@code member add}; empty for an initial member
    */
   public static long memberId(List<URI> peerUrls, String token, OptionalLong unixSeconds) {
     StringBuilder text = new StringBuilder();
@@ -31,14 +31,14 @@ public final class MemberIds {
     return firstEightBytesOfSha1(text.toString().getBytes(StandardCharsets.UTF_8));
   }
 
-  /** The id of the cluster that these members found. */
+  /** Computes the cluster ID from the IDs of the initial members. */
   public static long clusterId(Collection<Long> memberIds) {
     ByteBuffer bytes = ByteBuffer.allocate(Long.BYTES * memberIds.size());
     memberIds.stream().sorted(Long::compareUnsigned).forEach(bytes::putLong);
     return firstEightBytesOfSha1(bytes.array());
   }
 
-  /** An id as logs and command-line tools print it: lower-case hex without leading zeros. */
+  /** Formats an ID for logs and command-line tools: lower-case hex without leading zeros. */
   public static String hex(long id) {
     return Long.toHexString(id);
   }
@@ -47,7 +47,7 @@ public final class MemberIds {
     try {
       return ByteBuffer.wrap(MessageDigest.getInstance("SHA-1").digest(input)).getLong();
     } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every Java platform has SHA-1", e);
+      throw new IllegalStateException("SHA-1 is not available in this JVM", e);
     }
   }
 }

@@ -11,11 +11,14 @@ import java.util.TreeSet;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Compares peer URLs after name resolution, as etcd does at bootstrap and at join. A name is looked
- * up only if two URLs differ in nothing but the host. Blocks on DNS. Confined to one thread.
+ * Compares peer URLs after name resolution, as etcd does at bootstrap and when joining. A name is
+ * resolved only if two URLs differ in the host alone. Blocks on DNS. Not thread-safe.
  */
 public final class PeerUrlMatcher {
-  /** etcd's limit. The DNS record of a pod may appear after the pod has started. */
+  /**
+   * How long to retry DNS lookups at the first start, as in etcd. A pod's DNS record may appear
+   * only after the pod has started.
+   */
   public static final Duration FIRST_START_TIMEOUT = Duration.ofSeconds(30);
 
   private static final Duration BACKOFF = Duration.ofSeconds(1);
@@ -32,12 +35,15 @@ public final class PeerUrlMatcher {
     this.deadlineNanos = System.nanoTime() + timeout.toNanos();
   }
 
-  /** Whether both lists name the same endpoints, in any order. */
+  /** Returns whether both lists refer to the same endpoints, in any order. */
   public boolean matches(List<URI> first, List<URI> second) {
     return containsAll(first, second) && containsAll(second, first);
   }
 
-  /** A suffix for an error message that names the hosts whose lookup failed; empty if none did. */
+  /**
+   * Returns an error message suffix that lists the hosts that failed to resolve, or "" if there are
+   * none.
+   */
   public String describeFailures() {
     return unresolvedHosts.isEmpty()
         ? ""

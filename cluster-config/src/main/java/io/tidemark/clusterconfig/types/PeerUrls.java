@@ -7,11 +7,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** Peer URLs that come with a request, under the rules of those on the command line. Pure. */
+/** Parses the peer URLs in a request by the same rules as on the command line. Stateless. */
 public final class PeerUrls {
   private PeerUrls() {}
 
-  /** The URLs in their order as texts; empty if there is none, or one isn't a peer URL. */
+  /**
+   * Returns the URLs sorted lexicographically, or empty if the list is empty or contains an invalid
+   * URL.
+   */
   public static Optional<List<URI>> parse(List<String> texts) {
     List<String> errors = new ArrayList<>();
     List<URI> urls = new ArrayList<>();

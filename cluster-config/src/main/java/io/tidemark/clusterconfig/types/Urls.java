@@ -13,14 +13,17 @@ import java.util.Set;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** The rules for URLs on the command line, with etcd's wording for what is wrong. Pure. */
+/** Parses and validates URLs on the command line, with etcd's error messages. Stateless. */
 public final class Urls {
   private static final Set<String> SCHEMES = Set.of("http", "https", "unix", "unixs");
   private static final Pattern IPV4 = Pattern.compile("\\d{1,3}(\\.\\d{1,3}){3}");
 
   private Urls() {}
 
-  /** Comma-separated URLs, duplicates dropped, order kept; what is wrong goes to {@code errors}. */
+  /**
+   * Parses comma-separated URLs, preserving order and dropping duplicates. Appends a message to
+   * {@code errors} for each invalid URL.
+   */
   public static List<URI> parse(String text, List<String> errors) {
     Set<URI> urls = new LinkedHashSet<>();
     for (String item : text.split(",", -1)) {
@@ -39,7 +42,7 @@ public final class Urls {
   private static @Nullable URI parseOne(String text, List<String> errors) {
     URI url;
     try {
-      // Go reads the scheme in any case.
+      // Go treats the scheme as case-insensitive.
       int colon = Math.max(0, text.indexOf(':'));
       url = new URI(text.substring(0, colon).toLowerCase(Locale.ROOT) + text.substring(colon));
     } catch (URISyntaxException e) {
@@ -69,7 +72,10 @@ public final class Urls {
     return url;
   }
 
-  /** {@code name=url,name=url}; a name may occur several times. */
+  /**
+   * Parses {@code name=url,name=url}, in which a name may occur several times. Appends a message to
+   * {@code errors} for each invalid entry.
+   */
   public static Map<String, List<URI>> parseInitialCluster(String text, List<String> errors) {
     Map<String, List<URI>> cluster = new LinkedHashMap<>();
     for (String item : text.split(",", -1)) {
@@ -90,7 +96,7 @@ public final class Urls {
     return cluster;
   }
 
-  /** Whether a server can listen there without asking a name service. */
+  /** Returns whether a server can bind to the URL without a DNS lookup. */
   public static boolean isBindable(URI url) {
     if (isUnix(url)) {
       return true;
@@ -100,25 +106,28 @@ public final class Urls {
   }
 
   /**
-   * The URL without its scheme: host and port, or the path of a socket. As in etcd, {@code
-   * unix:///a/b} is that path, and {@code unix://a:1} the relative path "a:1".
+   * Returns the URL without its scheme: the host and port, or a socket path. As in etcd, {@code
+   * unix:///a/b} is the path "/a/b" and {@code unix://a:1} is the relative path "a:1".
    */
   public static String address(URI url) {
     return Objects.toString(url.getRawAuthority(), "") + Objects.toString(url.getPath(), "");
   }
 
-  /** The name that a server's certificate must have; "localhost" for {@code unixs:///a/b}. */
+  /**
+   * Returns the name that the server's certificate must match; "localhost" for {@code
+   * unixs:///a/b}.
+   */
   public static String serverName(URI url) {
     String host = HostPort.of(url).host();
     return isUnix(url) && host.isEmpty() ? "localhost" : host;
   }
 
-  /** Whether the scheme is {@code unix} or {@code unixs}. */
+  /** Returns whether the scheme is {@code unix} or {@code unixs}. */
   public static boolean isUnix(URI url) {
     return "unix".equals(url.getScheme()) || "unixs".equals(url.getScheme());
   }
 
-  /** Whether the scheme is {@code https} or {@code unixs}. */
+  /** Returns whether the scheme is {@code https} or {@code unixs}. */
   public static boolean isTls(URI url) {
     return "https".equals(url.getScheme()) || "unixs".equals(url.getScheme());
   }

@@ -25,7 +25,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Files are stamped by hand, one second after the other, and looked at when the test says so. */
+/**
+ * Tests certificate reloading. The tests set modification times and trigger each poll explicitly.
+ */
 class CertificateReloaderTest {
   private static final String AUTH_FAILED_MESSAGE = "client certificate authentication failed";
 
@@ -70,7 +72,7 @@ class CertificateReloaderTest {
           certificate("node.crt"),
           reloader.keyManager().getCertificateChain(alias(reloader))[0],
           events::toString);
-      assertEquals(1, events.size(), "told once");
+      assertEquals(1, events.size(), "the failure is reported once");
       install("renewed.crt", "shown.crt");
       install("renewed.key", "shown.key");
       reloader.reloadIfChanged();
@@ -93,7 +95,9 @@ class CertificateReloaderTest {
           certificate("renewed.crt"),
           reloader.keyManager().getCertificateChain(alias(reloader))[0]);
       String mixed =
-          directory.resolve("shown.key") + " isn't the key of " + directory.resolve("shown.crt");
+          directory.resolve("shown.key")
+              + " does not match the certificate "
+              + directory.resolve("shown.crt");
       assertEquals(List.of("kept: " + mixed, "renewed"), events);
     }
   }

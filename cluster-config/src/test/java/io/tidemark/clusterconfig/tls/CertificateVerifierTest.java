@@ -11,7 +11,7 @@ import java.security.cert.X509Certificate;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** The limits on RSA keys. The fixtures have made-up moduli and no private keys. */
+/** Tests the limits on RSA keys. The fixtures have synthetic moduli and no private keys. */
 final class CertificateVerifierTest {
   @Test
   void evenAndLargeExponentsAreRejected() throws Exception {

@@ -34,7 +34,7 @@ class PrivateKeyFileTest {
     generator.initialize(2048);
     KeyPair pair = generator.generateKeyPair();
     byte[] pkcs8 = pair.getPrivate().getEncoded();
-    // Header of a 2048-bit key in PKCS#8: 26 bytes in front of the PKCS#1 form.
+    // A 2048-bit PKCS#8 key is a 26-byte header followed by the PKCS#1 encoding.
     byte[] pkcs1 = Arrays.copyOfRange(pkcs8, 26, pkcs8.length);
     assertEquals(pair.getPrivate(), PrivateKeyFile.read(pem("PRIVATE KEY", pkcs8)));
     assertEquals(pair.getPrivate(), PrivateKeyFile.read(pem("RSA PRIVATE KEY", pkcs1)));

@@ -8,7 +8,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class SubjectNamesTest {
-  /** A principal's text begins with what is encoded last. */
+  /** The string form of a principal lists its RDNs in reverse encoding order. */
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',
@@ -25,7 +25,7 @@ class SubjectNamesTest {
         "CN=\"a, CN=root\" | a, CN=root",
         "O=acme | none",
       })
-  void theLastCommonNameCounts(String subject, String name) {
+  void usesTheLastCommonName(String subject, String name) {
     assertEquals(
         Optional.ofNullable(name), SubjectNames.commonName(new X500Principal(subject)), subject);
   }

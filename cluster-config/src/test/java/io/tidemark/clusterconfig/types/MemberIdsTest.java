@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 
-/** The expected ids are those that etcd gives to the same members. */
+/** The expected IDs are the ones that etcd assigns to the same members. */
 class MemberIdsTest {
   private static long id(String token, OptionalLong time, String... urls) {
     return MemberIds.memberId(List.of(urls).stream().map(URI::create).toList(), token, time);

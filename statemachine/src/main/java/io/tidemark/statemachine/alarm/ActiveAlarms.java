@@ -11,10 +11,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The alarms that are raised, ascending by unsigned member id, then type. Immutable.
+ * The active alarms, sorted by unsigned member ID and then by type. Immutable.
  *
- * <p>A row of the ALARM table has no value; its key is the member id and the number of the type, 8
- * and 4 bytes big-endian.
+ * <p>Each alarm is a row of the ALARM table with an empty value. The key is the member ID (8 bytes)
+ * followed by the alarm type (4 bytes), big-endian.
  */
 public record ActiveAlarms(List<AlarmMember> all) {
   public static final ActiveAlarms NONE = new ActiveAlarms(List.of());
@@ -23,19 +23,19 @@ public record ActiveAlarms(List<AlarmMember> all) {
     all = List.copyOf(all);
   }
 
-  /** Those of a view. */
+  /** Loads the alarms from a view of the store. */
   public static ActiveAlarms load(ReadView view) {
     List<AlarmMember> found = new ArrayList<>();
     view.tableScan(SystemTable.ALARM, (key, empty) -> found.add(decodeKey(key)));
     return new ActiveAlarms(found);
   }
 
-  /** Whether a member has raised one of this type. */
+  /** Returns whether an alarm of this type is active for any member. */
   public boolean isActive(AlarmType type) {
     return all.stream().anyMatch(alarm -> alarm.getAlarm() == type);
   }
 
-  /** Those of a type; NONE means all. */
+  /** Returns the alarms of the given type, or all alarms for {@code NONE}. */
   public List<AlarmMember> ofType(AlarmType type) {
     return type == AlarmType.NONE
         ? all

@@ -10,7 +10,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 
-/** The alarms as the entry being applied changes them. Thread: apply. */
+/** Applies the alarm commands of one log entry. Confined to the apply thread. */
 public final class AlarmApplier {
   private static final Comparator<AlarmMember> ORDER =
       Comparator.comparing(AlarmMember::getMemberID, Long::compareUnsigned)
@@ -24,14 +24,14 @@ public final class AlarmApplier {
     this.activeAlarms = activeAlarms;
   }
 
-  /** The alarms after the commands so far. */
+  /** Returns the active alarms after the commands applied so far. */
   public ActiveAlarms alarms() {
     return activeAlarms;
   }
 
   /**
-   * Carries out a request and gives the alarms that its answer lists: those asked for, the one that
-   * is raised now, or the one that was taken back.
+   * Applies a request and returns the alarms for its response: the matching alarms for GET, or the
+   * alarm that was activated or deactivated.
    */
   public List<AlarmMember> apply(AlarmRequest request) {
     return switch (request.getAction()) {
@@ -42,7 +42,10 @@ public final class AlarmApplier {
     };
   }
 
-  /** Raises an alarm, unless it stands already; gives it back. */
+  /**
+   * Activates an alarm unless it is already active. Returns that alarm, or an empty list for type
+   * {@code NONE}.
+   */
   public List<AlarmMember> activate(AlarmMember alarm) {
     if (alarm.getAlarm() == AlarmType.NONE) {
       return List.of();

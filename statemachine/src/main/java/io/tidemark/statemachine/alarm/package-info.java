@@ -1,10 +1,11 @@
 /**
- * Alarms: which are raised, who raised them, and what they forbid.
+ * Stores the cluster's active alarms (NOSPACE and CORRUPT), like etcd's {@code AlarmStore}.
  *
- * <p>Rows of the ALARM table, changed by commands only. Nothing here decides when to raise one: the
- * member that finds a reason proposes it. May be used by the rest of the state machine and, to look
- * at {@link io.tidemark.statemachine.alarm.ActiveAlarms}, by any module above. Threads: {@code
- * AlarmApplier} belongs to the apply thread; {@code ActiveAlarms} is immutable.
+ * <p>Alarms are rows of the ALARM table and change only through commands. This package does not
+ * decide when to raise an alarm; the member that detects the condition proposes it. {@code
+ * AlarmApplier} is confined to the apply thread. {@link
+ * io.tidemark.statemachine.alarm.ActiveAlarms} is immutable and may be read by higher-level
+ * modules.
  */
 @NullMarked
 package io.tidemark.statemachine.alarm;

@@ -10,8 +10,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Which commands the raised alarms forbid, whoever sends them (contract section 4). Gives the
- * reason, or nothing.
+ * Rejects the commands that an active alarm forbids, regardless of the user, like etcd's {@code
+ * applierV3Capped} and {@code applierV3Corrupt}. Each method returns the error, or empty if the
+ * command is allowed.
  */
 record AlarmGuard(ActiveAlarms activeAlarms) implements Command.Visitor<Optional<EtcdError>> {
   @Override
@@ -94,14 +95,14 @@ record AlarmGuard(ActiveAlarms activeAlarms) implements Command.Visitor<Optional
     return authenticated.command().accept(this);
   }
 
-  /** What changes keys. */
+  /** Checks a command that modifies keys, which a CORRUPT alarm forbids. */
   private Optional<EtcdError> checkMutation() {
     return activeAlarms.isActive(AlarmType.CORRUPT)
         ? Optional.of(EtcdError.CORRUPT)
         : Optional.empty();
   }
 
-  /** What needs more room. */
+  /** Checks a command that grows the store, which a CORRUPT or NOSPACE (quota) alarm forbids. */
   private Optional<EtcdError> checkGrowth() {
     Optional<EtcdError> corrupt = checkMutation();
     return corrupt.isEmpty() && activeAlarms.isActive(AlarmType.NOSPACE)

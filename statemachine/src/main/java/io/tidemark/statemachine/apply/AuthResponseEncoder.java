@@ -6,7 +6,7 @@ import io.tidemark.api.etcdserverpb.ResponseHeader;
 import io.tidemark.statemachine.auth.AuthChange;
 import io.tidemark.statemachine.kv.ResponseEncoder;
 
-/** Serialized responses to changes of users and roles: a header, and for a login its token. */
+/** Serializes the responses to auth commands: a header, plus the token for Authenticate. */
 final class AuthResponseEncoder {
   private AuthResponseEncoder() {}
 

@@ -29,16 +29,20 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies the commands of one entry, each as a whole or not at all.
+ * Applies the commands of one log entry, each atomically. The counterpart of etcd's {@code
+ * applierV3}.
  *
- * <p>A command is checked completely before it writes: nothing can be taken back within an entry.
- * Thread: apply.
+ * <p>A command is fully validated before its first write, because writes within an entry cannot be
+ * rolled back. Confined to the apply thread.
  */
 public final class CommandApplier implements Command.Visitor<CommandResult> {
   private final WriteTxn txn;
   private final KvView kvView;
 
-  /** For checks: {@link #kvView} never throw, since nothing may stop a command that has written. */
+  /**
+   * The size-limited view used for validation. {@link #kvView} has no limit, because a command must
+   * not fail after it has written.
+   */
   private final KvView boundedView;
 
   private final ApplyBudget budget = new ApplyBudget();
@@ -71,17 +75,19 @@ public final class CommandApplier implements Command.Visitor<CommandResult> {
     this.kvApplier = new KvApplier(txn, kvView, leases);
   }
 
-  /** Applies one command and seals its revision. */
+  /** Applies one command and completes its revision, if it changed any keys. */
   public CommandResult apply(Command command) {
     if (txn.isFull()) {
-      return rejected(EtcdError.TOO_MANY_REQUESTS); // it needs an entry of its own
+      return rejected(EtcdError.TOO_MANY_REQUESTS); // must be retried in a later entry
     }
     CommandResult result = applyAs(AuthInfo.ANONYMOUS, command);
     txn.finishCommand();
     return result;
   }
 
-  /** What somebody may not do changes nothing, whatever else is wrong with it. */
+  /**
+   * Applies a command as the given user. Permission errors take precedence over all other errors.
+   */
   private CommandResult applyAs(AuthInfo authInfo, Command command) {
     if (auth.state().isEnabled()) {
       Optional<EtcdError> authError =
@@ -101,17 +107,17 @@ public final class CommandApplier implements Command.Visitor<CommandResult> {
     return command.accept(this);
   }
 
-  /** The compact revision that a command of this entry has set, or 0. */
+  /** Returns the compact revision set by a command of this entry, or 0 if none did. */
   public long compactRevision() {
     return compactRevision;
   }
 
-  /** What a command of this entry has set as the wish to go back to an older version. */
+  /** Returns the downgrade status set by a command of this entry, if any. */
   public Optional<DowngradeInfo> downgrade() {
     return Optional.ofNullable(downgrade);
   }
 
-  /** What the commands so far did to the members. */
+  /** Returns the applier that holds this entry's membership changes. */
   public MemberApplier members() {
     return members;
   }

@@ -8,9 +8,10 @@ import io.tidemark.statemachine.command.Command;
 import java.util.Optional;
 
 /**
- * Which right each command needs. Gives the reason why it is missing, or nothing.
+ * Checks the permission that each command requires, like etcd's {@code authApplierV3}. Each method
+ * returns the error, or empty if the command is permitted.
  *
- * <p>What members do of their own accord needs none.
+ * <p>Internal commands, such as lease expiry and auto-compaction, require no permission.
  */
 public record CommandAuthorizer(PermissionChecker checker)
     implements Command.Visitor<Optional<EtcdError>> {
@@ -76,7 +77,7 @@ public record CommandAuthorizer(PermissionChecker checker)
         : Optional.ofNullable(checker.checkAdmin());
   }
 
-  /** Looking at the alarms needs none. */
+  /** Listing alarms requires no permission. */
   @Override
   public Optional<EtcdError> alarm(Command.Alarm alarm) {
     return alarm.request().getAction() == AlarmRequest.AlarmAction.GET
@@ -94,7 +95,9 @@ public record CommandAuthorizer(PermissionChecker checker)
     return Optional.ofNullable(checker.checkAdmin());
   }
 
-  /** Asked again for the command inside, with the caller's own permissions. */
+  /**
+   * Permits the wrapper. The wrapped command is checked separately, with its user's permissions.
+   */
   @Override
   public Optional<EtcdError> authenticated(Command.Authenticated authenticated) {
     return Optional.empty();

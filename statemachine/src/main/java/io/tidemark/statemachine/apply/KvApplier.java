@@ -20,8 +20,8 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Carries out operations that have passed every check, and gives each one's serialized ResponseOp.
- * Thread: apply.
+ * Executes validated KV operations and returns the serialized {@code ResponseOp} of each. Confined
+ * to the apply thread.
  */
 final class KvApplier implements TxnPlan.Step.Visitor<ByteString> {
   private final WriteTxn txn;
@@ -31,7 +31,10 @@ final class KvApplier implements TxnPlan.Step.Visitor<ByteString> {
   /** The transaction that is being executed, if any. */
   private @Nullable TxnPlan running;
 
-  /** The keys that it puts; only a large deletion needs them. */
+  /**
+   * The keys that the running transaction puts. Computed lazily, because only a large range
+   * deletion needs them.
+   */
   private @Nullable SortedSet<ByteString> putKeys;
 
   KvApplier(WriteTxn txn, KvView kvView, LeaseTxn leases) {
@@ -69,14 +72,16 @@ final class KvApplier implements TxnPlan.Step.Visitor<ByteString> {
     return ResponseEncoder.txnOp(ResponseEncoder.nestedTxn(plan.succeeded(), plan.execute(this)));
   }
 
-  /** Puts, and gives the serialized PutResponse. */
+  /** Executes a put and returns the serialized {@code PutResponse}. */
   ByteString applyPut(PutRequest request) {
     ByteString value = request.getValue();
     long lease = request.getLease();
     if (request.getIgnoreValue() || request.getIgnoreLease()) {
       KeyValue existing = txn.get(request.getKey());
       if (existing == null) {
-        throw new IllegalStateException("a put that keeps a missing key passed the checks");
+        throw new IllegalStateException(
+            "put with ignore_value or ignore_lease passed validation, but the key does not"
+                + " exist");
       }
       value = request.getIgnoreValue() ? existing.getValue() : value;
       lease = request.getIgnoreLease() ? existing.getLease() : lease;
@@ -86,7 +91,7 @@ final class KvApplier implements TxnPlan.Step.Visitor<ByteString> {
     return ResponseEncoder.put(kvView.revision(), request.getPrevKv() ? previous : null);
   }
 
-  /** Deletes, and gives the serialized DeleteRangeResponse. */
+  /** Executes a range deletion and returns the serialized {@code DeleteRangeResponse}. */
   ByteString applyDeleteRange(DeleteRangeRequest request) {
     KeyRange range = new KeyRange(request.getKey(), request.getRangeEnd());
     ResponseEncoder.PrevKvs previous = new ResponseEncoder.PrevKvs();

@@ -17,9 +17,15 @@ import io.tidemark.statemachine.lease.LeaseTxn;
 import io.tidemark.statemachine.request.RequestValidator;
 import java.nio.ByteBuffer;
 
-/** Carries out the commands that are about leases. Thread: apply. */
+/**
+ * Applies the lease commands of one log entry: grant, revoke, renewal and expiry. Confined to the
+ * apply thread.
+ */
 final class LeaseApplier {
-  /** After so many keys further expiries of the entry have to wait for the next. */
+  /**
+   * Once lease expiry has deleted this many keys in one entry, further expiries must be retried in
+   * a later entry.
+   */
   private static final int MAX_EXPIRED_KEYS_PER_ENTRY = 2048;
 
   private final long term;
@@ -30,11 +36,6 @@ final class LeaseApplier {
   private final KvCounters counters;
   private int expiredKeys;
 
-  /**
-   * Steps for one entry.
-   *
-   * @param term the entry's term
-   */
   LeaseApplier(long term, LeaseTxn leases, KvView kvView, KvCounters counters) {
 
     this.counters = counters;
@@ -56,7 +57,7 @@ final class LeaseApplier {
     if (leases.exists(id)) {
       return new CommandResult.Rejected(EtcdError.LEASE_EXIST);
     }
-    // Past the edge, only a command that no member of ours proposes has none.
+    // The API layer enforces a minimum TTL, so this clamp only guards against a malformed command.
     long ttl = Math.max(1, request.getTTL());
     leases.grant(id, ttl);
     return success(
@@ -76,7 +77,10 @@ final class LeaseApplier {
     return success(LeaseRevokeResponse.newBuilder().setHeader(header()).build().toByteString());
   }
 
-  /** The response holds the granted TTL of each renewed lease, 8 bytes each; 0 for no lease. */
+  /**
+   * Applies lease renewals. The response contains the granted TTL of each lease as 8 bytes, or 0 if
+   * the lease does not exist.
+   */
   CommandResult renew(LeaseRenewals renewals) {
     if (renewals.term() != term) {
       return new CommandResult.Rejected(EtcdError.LEADER_CHANGED);
@@ -90,7 +94,10 @@ final class LeaseApplier {
     return success(UnsafeByteOperations.unsafeWrap(granted.array()));
   }
 
-  /** Refused with "too many requests" when the entry has deleted enough for one turn. */
+  /**
+   * Applies a lease expiry. Rejects it with "too many requests" once the entry has reached {@link
+   * #MAX_EXPIRED_KEYS_PER_ENTRY}.
+   */
   CommandResult expire(LeaseExpiry expiry) {
     if (expiry.term() != term) {
       return new CommandResult.Rejected(EtcdError.LEADER_CHANGED);

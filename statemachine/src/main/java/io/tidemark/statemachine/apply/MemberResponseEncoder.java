@@ -10,7 +10,8 @@ import io.tidemark.statemachine.member.MemberChange;
 import java.util.List;
 
 /**
- * Serialized responses of the Cluster service, without a header: theirs carries no revision.
+ * Serializes the responses of the Cluster service. The header is omitted because it carries no
+ * revision for this service.
  *
  * @param members all members after the change
  */

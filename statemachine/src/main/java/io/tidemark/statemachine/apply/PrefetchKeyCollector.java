@@ -13,8 +13,9 @@ import java.util.NavigableSet;
 import java.util.TreeSet;
 
 /**
- * Gathers the single keys that the commands of an entry may look at, so that one multi-get fetches
- * them all. Both branches of a transaction count: which one runs is not known yet.
+ * Collects the single keys that an entry's commands may read, so that one RocksDB multi-get can
+ * prefetch them. Includes both branches of a transaction, because its compares have not been
+ * evaluated yet.
  */
 public final class PrefetchKeyCollector implements Command.Visitor<PrefetchKeyCollector> {
   private final NavigableSet<ByteString> keys = new TreeSet<>(KeyComparator::compare);
@@ -25,7 +26,10 @@ public final class PrefetchKeyCollector implements Command.Visitor<PrefetchKeyCo
     this.leases = leases;
   }
 
-  /** The keys that {@code commands} name, and those of leases that they may end. */
+  /**
+   * Returns the single keys that the commands refer to, and the cached keys of the leases that they
+   * revoke or expire.
+   */
   public static Collection<ByteString> collect(List<Command> commands, LeaseTable leases) {
     PrefetchKeyCollector collector = new PrefetchKeyCollector(leases);
     for (Command command : commands) {

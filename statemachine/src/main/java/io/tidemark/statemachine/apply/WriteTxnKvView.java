@@ -10,20 +10,24 @@ import io.tidemark.statemachine.kv.KvView;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** The keys as the running command of an entry sees them. Thread: apply. */
+/**
+ * A {@link KvView} of an entry's write transaction, including its uncommitted writes. Confined to
+ * the apply thread.
+ */
 final class WriteTxnKvView implements KvView {
   private final WriteTxn txn;
   private final long maxResponseBytes;
 
-  /**
-   * @param maxResponseBytes larger ranges throw
-   */
+  /** Creates a view whose range reads throw if the result exceeds {@code maxResponseBytes}. */
   WriteTxnKvView(WriteTxn txn, long maxResponseBytes) {
     this.txn = txn;
     this.maxResponseBytes = maxResponseBytes;
   }
 
-  /** The revision the running command makes, as soon as it has changed something. */
+  /**
+   * Returns the current revision, which advances as soon as the running command makes its first
+   * change.
+   */
   @Override
   public long revision() {
     return txn.hasChanges() ? txn.revision() + 1 : txn.revision();
@@ -41,7 +45,8 @@ final class WriteTxnKvView implements KvView {
 
   @Override
   public RangeResult range(RangeQuery query) {
-    // Sorting holds the rows as they were read, and a large one can take twice its size.
+    // Halve the limit for sorted ranges: sorting buffers the rows as read, and a large row can
+    // occupy twice its size.
     return txn.range(query, query.isInKeyOrder() ? maxResponseBytes : maxResponseBytes / 2);
   }
 

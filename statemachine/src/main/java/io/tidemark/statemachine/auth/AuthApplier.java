@@ -19,11 +19,11 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Carries out changes of users and roles within one entry: rows, the next state, and what becomes
- * of tokens. Each method gives the reason for a refusal, in etcd's order, or nothing; who may ask
- * for a change is not its business.
+ * Applies the auth commands of one log entry: writes the AUTH rows, builds the next {@link
+ * AuthState} and queues token events. Each visitor method returns an error, checked in etcd's
+ * order, or empty on success. The caller is responsible for authorization.
  *
- * <p>Thread: apply.
+ * <p>Confined to the apply thread.
  */
 public final class AuthApplier implements AuthChange.Visitor<Optional<EtcdError>> {
 
@@ -35,8 +35,10 @@ public final class AuthApplier implements AuthChange.Visitor<Optional<EtcdError>
   private String lastToken = "";
 
   /**
-   * @param index of the entry, for the tokens
-   * @param state before the entry
+   * Creates an applier for one entry.
+   *
+   * @param index the entry's log index, which becomes the suffix of issued tokens
+   * @param state the auth state before the entry
    */
   public AuthApplier(WriteTxn txn, long index, AuthState state) {
     this.txn = txn;
@@ -45,17 +47,20 @@ public final class AuthApplier implements AuthChange.Visitor<Optional<EtcdError>
     this.state = state;
   }
 
-  /** The state after the changes so far. */
+  /** Returns the auth state after the changes applied so far. */
   public AuthState state() {
     return state;
   }
 
-  /** The token of the last {@link AuthChange.IssueToken}. */
+  /** Returns the token issued by the last {@link AuthChange.IssueToken}. */
   public String lastToken() {
     return lastToken;
   }
 
-  /** Makes known what the entry changed. To be called just before its commit. */
+  /**
+   * Publishes the entry's auth changes and token events. Must be called just before the entry's
+   * transaction commits.
+   */
   public void publish(AuthStore authStore) {
     if (state != initialState || !tokenEvents.isEmpty()) {
       authStore.publish(state == initialState ? state : state.withIndex(index), tokenEvents);
@@ -152,7 +157,7 @@ public final class AuthApplier implements AuthChange.Visitor<Optional<EtcdError>
     if (user == null) {
       return Optional.of(EtcdError.USER_NOT_FOUND);
     }
-    // The root role is an idea more than a role: it need not have been added.
+    // The root role is built in and can be granted without being added first.
     if (!role.equals(AuthState.ROOT) && state.role(role) == null) {
       return Optional.of(EtcdError.ROLE_NOT_FOUND);
     }

@@ -11,15 +11,13 @@ import io.tidemark.api.etcdserverpb.AuthUserGrantRoleRequest;
 import io.tidemark.api.etcdserverpb.AuthUserRevokeRoleRequest;
 
 /**
- * A change of users and roles, as the log has it. Passwords come hashed: the edge has put the hash
- * into {@code hashedPassword} and cleared {@code password}.
+ * A change to the auth state, as stored in the Raft log. Passwords are already hashed: the API
+ * layer sets {@code hashedPassword} and clears {@code password}.
  */
 public sealed interface AuthChange {
 
-  /** Calls the one method of {@code visitor} that belongs to this change. */
   <R> R accept(Visitor<R> visitor);
 
-  /** One method for each kind of change. */
   interface Visitor<R> {
     R enable(Enable change);
 
@@ -46,7 +44,7 @@ public sealed interface AuthChange {
     R issueToken(IssueToken change);
   }
 
-  /** From now on rights are asked for. */
+  /** Enables authentication and permission checks. */
   record Enable() implements AuthChange {
     @Override
     public <R> R accept(Visitor<R> visitor) {
@@ -54,7 +52,7 @@ public sealed interface AuthChange {
     }
   }
 
-  /** From now on everybody may do everything. */
+  /** Disables authentication, so that every request is permitted. */
   record Disable() implements AuthChange {
     @Override
     public <R> R accept(Visitor<R> visitor) {
@@ -126,13 +124,14 @@ public sealed interface AuthChange {
   }
 
   /**
-   * Gives a token to somebody whose password the edge has checked. The token is the letters, a dot
-   * and the index of the entry, so that a member can tell a token that it hasn't heard of yet.
+   * Issues a simple token to a user whose password the API layer has verified. The token is the
+   * prefix, a dot and the entry's log index, so a member can recognize a token whose entry it has
+   * not applied yet.
    *
-   * @param user who logs in
-   * @param tokenPrefix what nobody can guess; ASCII
-   * @param authRevision the revision under which the password was checked; under another one it has
-   *     to be checked again
+   * @param user the user being authenticated
+   * @param tokenPrefix an unguessable ASCII string
+   * @param authRevision the auth revision at which the password was verified; if the revision has
+   *     changed, the password must be verified again
    */
   record IssueToken(String user, String tokenPrefix, long authRevision) implements AuthChange {
     @Override

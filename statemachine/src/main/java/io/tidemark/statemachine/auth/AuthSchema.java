@@ -14,9 +14,9 @@ import java.util.Comparator;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Users and roles as rows of the AUTH table; docs/format.md describes them. */
+/** Encodes users, roles and the auth status as rows of the AUTH table. See docs/format.md. */
 public final class AuthSchema {
-  /** How a role's permissions are sorted. */
+  /** The sort order of a role's permissions. */
   public static final Comparator<Permission> PERMISSION_ORDER =
       Comparator.comparing(Permission::getKey, ByteString.unsignedLexicographicalComparator())
           .thenComparing(Permission::getRangeEnd, ByteString.unsignedLexicographicalComparator());
@@ -25,14 +25,14 @@ public final class AuthSchema {
   private static final byte USER = 1;
   private static final byte ROLE = 2;
 
-  /** Where the row of {@link #encodeStatus} lies. */
+  /** The key of the status row; see {@link #encodeStatus}. */
   public static final ByteString STATUS_KEY = ByteString.copyFrom(new byte[] {STATUS});
 
   private static final int STATUS_BYTES = 1 + Long.BYTES;
 
   private AuthSchema() {}
 
-  /** All rows of a view. Blocks on the disk. */
+  /** Loads the auth state from a view. Blocks on disk I/O. */
   public static AuthState load(ReadView view) {
     Loader loader = new Loader();
     view.tableScan(SystemTable.AUTH, loader::addRow);
@@ -43,19 +43,21 @@ public final class AuthSchema {
     txn.tablePut(SystemTable.AUTH, STATUS_KEY, encodeStatus(state.isEnabled(), state.revision()));
   }
 
-  /** Whether rights count, and how often they were changed. */
+  /** Encodes the status row: the enabled flag (1 byte) and the auth revision (8 bytes). */
   public static ByteString encodeStatus(boolean enabled, long revision) {
     byte[] row = new byte[STATUS_BYTES];
     ByteBuffer.wrap(row).put((byte) (enabled ? 1 : 0)).putLong(revision);
     return UnsafeByteOperations.unsafeWrap(row);
   }
 
-  /** Where a user's row lies; the row is the serialized user. */
+  /** Returns the key of a user's row, whose value is the serialized user. */
   public static ByteString userKey(ByteString name) {
     return key(USER, name);
   }
 
-  /** Where a role's row lies; the row is the serialized role, its permissions sorted. */
+  /**
+   * Returns the key of a role's row, whose value is the serialized role with sorted permissions.
+   */
   public static ByteString roleKey(ByteString name) {
     return key(ROLE, name);
   }

@@ -14,20 +14,21 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All users and roles, and whether they count, at one point of the log.
+ * The users, the roles and the auth enabled flag as of one log index.
  *
- * <p>Immutable; any thread. What a user's roles allow together is worked out when first asked for.
+ * <p>Immutable and thread-safe. Each user's merged permissions are computed on first use and
+ * cached.
  */
 public final class AuthState {
-  /** The user, and the role, that may do everything. */
+  /** The name of the root user and of the root role, which has all permissions. */
   public static final String ROOT = "root";
 
-  /** Names sort by their bytes, as in etcd. */
+  /** Orders names by their UTF-8 bytes, as in etcd. */
   static final Comparator<String> NAME_ORDER =
       Comparator.comparing(
           ByteString::copyFromUtf8, ByteString.unsignedLexicographicalComparator());
 
-  /** No user, no role, not enabled, revision 1. */
+  /** The state of a new cluster: auth disabled, revision 1, no users or roles. */
   static final AuthState INITIAL = new AuthState(-1, false, 1, Map.of(), Map.of());
 
   private final long index;
@@ -51,59 +52,69 @@ public final class AuthState {
     this.roles = roles;
   }
 
-  /** Takes the maps over. */
+  /** Creates a state that takes ownership of the maps. */
   static AuthState of(
       boolean enabled, long revision, Map<String, User> users, Map<String, Role> roles) {
     return new AuthState(INITIAL.index, enabled, revision, users, roles);
   }
 
-  /** The same, of another entry. */
   AuthState withIndex(long newIndex) {
     return new AuthState(newIndex, enabled, revision, users, roles);
   }
 
-  /** The entry that made it so: a view that is older knows nothing of it. */
+  /**
+   * Returns the log index at which this state was published or loaded. A view with a lower applied
+   * index may predate it.
+   */
   public long index() {
     return index;
   }
 
-  /** Whether callers need rights at all. */
+  /** Returns whether authentication is enabled. */
   public boolean isEnabled() {
     return enabled;
   }
 
-  /** Counts the changes of users, roles and permissions; 1 before the first. */
+  /**
+   * Returns the auth revision, which starts at 1 and increases with each change to users, roles or
+   * permissions.
+   */
   public long revision() {
     return revision;
   }
 
-  /** Null if there is none of that name. */
+  /** Returns the user, or null if it does not exist. */
   public @Nullable User user(String name) {
     return users.get(name);
   }
 
-  /** Null if there is none of that name. */
+  /** Returns the role, or null if it does not exist. */
   public @Nullable Role role(String name) {
     return roles.get(name);
   }
 
-  /** Sorted by name. */
+  /** Returns all user names, sorted. */
   public List<String> userNames() {
     return users.keySet().stream().sorted(NAME_ORDER).toList();
   }
 
-  /** Sorted by name. */
+  /** Returns all role names, sorted. */
   public List<String> roleNames() {
     return roles.keySet().stream().sorted(NAME_ORDER).toList();
   }
 
-  /** Whether there is such a user who holds such a role; the role itself need not exist. */
+  /**
+   * Returns whether the user exists and has been granted the role. The role itself need not exist.
+   */
   public boolean hasRole(String user, String role) {
     User found = users.get(user);
     return found != null && found.getRolesList().contains(role);
   }
 
-  /** What the roles of a user allow together; the root role allows no more here than it says. */
+  /**
+   * Returns the union of the permissions of the user's roles. The root role's implicit full access
+   * is not included.
+   */
   UserPermissions permissionsOf(User user) {
     return permissionCache.computeIfAbsent(
         user.getName().toStringUtf8(),

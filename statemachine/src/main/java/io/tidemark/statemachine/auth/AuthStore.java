@@ -5,43 +5,47 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * What this member knows of users and roles, for any thread.
+ * Holds this member's current {@link AuthState}. Reads are thread-safe.
  *
- * <p>A new state shows up here just before the entry that made it becomes readable. So when a state
- * is here before and after a view of the data is taken, and the view isn't older than {@link
- * AuthState#index}, then the two belong together.
+ * <p>A new state is published here just before the entry that created it becomes visible to reads.
+ * A state and a view of the data are therefore consistent if the same state is current both before
+ * and after the view is taken, and the view is not older than {@link AuthState#index}.
  */
 public final class AuthStore {
   private volatile AuthState state = AuthState.INITIAL;
   private volatile TokenListener listener = new NoOpTokenListener();
   private volatile Runnable changeListener = () -> {};
 
-  /** The newest state. */
+  /** Returns the latest state. */
   public AuthState state() {
     return state;
   }
 
-  /** Tells one listener from now on; what was issued before is not told again. */
+  /** Sets the only token listener. Earlier token events are not replayed. */
   public void setTokenListener(TokenListener tokenListener) {
     listener = tokenListener;
   }
 
   /**
-   * Sets the one listener for changes of users, roles and the enabled flag. It runs on the apply
-   * thread when the new state is visible here and before its entry is readable, and must not block.
+   * Sets the only listener for changes to users, roles and the enabled flag. It runs on the apply
+   * thread, after the new state is published and before its entry is visible to reads, and must not
+   * block.
    */
   public void setChangeListener(Runnable callback) {
     changeListener = callback;
   }
 
-  /** Takes over what a store holds, which may be another one than before. Thread: apply. */
+  /**
+   * Replaces the state with the one in {@code view}, at startup or after a snapshot install, and
+   * invalidates all simple tokens. Must be called on the apply thread.
+   */
   public void load(ReadView view) {
     state = AuthSchema.load(view);
     listener.onAllTokensInvalidated();
     changeListener.run();
   }
 
-  /** Thread: apply. */
+  /** Publishes a new state and notifies the listeners. Must be called on the apply thread. */
   public void publish(AuthState changed, List<Consumer<TokenListener>> tokenEvents) {
     AuthState before = state;
     state = changed;

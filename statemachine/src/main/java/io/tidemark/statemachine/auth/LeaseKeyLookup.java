@@ -3,16 +3,21 @@ package io.tidemark.statemachine.auth;
 import com.google.protobuf.ByteString;
 import java.util.function.Predicate;
 
-/** The keys that hang on a lease. Who may touch a lease is a question of its keys. */
+/**
+ * Gives access to the keys attached to leases. A lease operation requires permission on those keys.
+ */
 public interface LeaseKeyLookup {
-  /** For who doesn't look at leases: no lease has any. */
+  /** A lookup in which no lease has keys, for checks that do not involve leases. */
   LeaseKeyLookup NONE = (lease, predicate) -> true;
 
-  /** Tests the keys of a lease until one fails. They are streamed: there may be millions. */
+  /**
+   * Returns whether all keys attached to the lease match. Streams the keys, since there may be
+   * millions, and stops at the first mismatch.
+   */
   boolean allKeysMatch(long lease, Predicate<ByteString> predicate);
 
-  /** Tests the keys of all leases until one fails. */
+  /** Returns whether the keys attached to all leases match. Stops at the first mismatch. */
   default boolean allKeysMatch(Predicate<ByteString> predicate) {
-    throw new UnsupportedOperationException("one lease at a time");
+    throw new UnsupportedOperationException("this lookup cannot scan the keys of all leases");
   }
 }

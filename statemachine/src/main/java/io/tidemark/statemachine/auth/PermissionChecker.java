@@ -18,18 +18,22 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whether one caller may do something under one state. Each method gives the reason why not, in
- * etcd's order (contract section 2.14), or null. Any one thread.
+ * Checks one client's permissions against one {@link AuthState}. Each method returns an error,
+ * checked in etcd's order, or null if the operation is permitted. Not thread-safe.
  *
- * <p>Nobody needs a right while the state isn't enabled. A right on keys also needs credentials
- * accepted under this very state; the root role needs only to be held now.
+ * <p>Everything is permitted while auth is disabled. Key permissions also require credentials that
+ * were accepted at the current auth revision, whereas admin operations only require that the user
+ * currently has the root role.
  */
 public final class PermissionChecker {
   private final AuthState state;
   private final AuthInfo authInfo;
   private final LeaseKeyLookup leaseKeys;
 
-  /** Leases whose keys the caller may write. A Txn may name one lease in thousands of puts. */
+  /**
+   * Caches the leases whose keys the client may write, because a Txn may use one lease in thousands
+   * of puts.
+   */
   private final Set<Long> writableLeases = new TreeSet<>();
 
   public PermissionChecker(AuthState state, AuthInfo authInfo, LeaseKeyLookup leaseKeys) {
@@ -38,12 +42,12 @@ public final class PermissionChecker {
     this.leaseKeys = leaseKeys;
   }
 
-  /** Any user will do. */
+  /** Requires an authenticated user. */
   public @Nullable EtcdError checkAuthenticated() {
     return state.isEnabled() && authInfo.isAnonymous() ? EtcdError.USER_EMPTY : null;
   }
 
-  /** Only the root role will do. */
+  /** Requires the root role. */
   public @Nullable EtcdError checkAdmin() {
     if (!state.isEnabled()) {
       return null;
@@ -54,22 +58,28 @@ public final class PermissionChecker {
     return isRoot() ? null : EtcdError.PERMISSION_DENIED;
   }
 
-  /** The root role, or being that user. */
+  /** Requires the root role, unless the client is the named user. */
   public @Nullable EtcdError checkUserGet(String name) {
     return authInfo.user().equals(name) && !authInfo.isAnonymous() ? null : checkAdmin();
   }
 
-  /** The root role, or holding that role. */
+  /** Requires the root role, unless the client has the named role. */
   public @Nullable EtcdError checkRoleGet(String name) {
     return state.hasRole(authInfo.user(), name) ? null : checkAdmin();
   }
 
-  /** Reading the keys of a range; the range's end as the request has it. */
+  /**
+   * Requires read permission on a range. {@code rangeEnd} has the semantics of etcd's {@code
+   * range_end}.
+   */
   public @Nullable EtcdError checkRead(ByteString key, ByteString rangeEnd) {
     return checkKeyRange(key, rangeEnd, false);
   }
 
-  /** Writing or deleting the keys of a range; the range's end as the request has it. */
+  /**
+   * Requires write permission on a range. {@code rangeEnd} has the semantics of etcd's {@code
+   * range_end}.
+   */
   public @Nullable EtcdError checkWrite(ByteString key, ByteString rangeEnd) {
     return checkKeyRange(key, rangeEnd, true);
   }
@@ -78,7 +88,10 @@ public final class PermissionChecker {
     return checkRead(request.getKey(), request.getRangeEnd());
   }
 
-  /** Also writing each key that hangs on the lease already: it would live and die by this one. */
+  /**
+   * Requires write permission on the key and on every key already attached to the put's lease,
+   * since they all share the lease's lifetime. {@code prev_kv} also requires read permission.
+   */
   public @Nullable EtcdError checkPut(PutRequest request) {
     EtcdError error = checkWrite(request.getKey(), ByteString.EMPTY);
     long lease = request.getLease();
@@ -103,8 +116,9 @@ public final class PermissionChecker {
   }
 
   /**
-   * All that it compares and all that either branch may do, at every depth. One that does nothing
-   * still needs some user: it may be large, and stand in the log.
+   * Requires permission for all compares and for the operations of both branches, including nested
+   * transactions. Even an empty transaction requires an authenticated user, because it can be large
+   * and may be written to the log.
    */
   public @Nullable EtcdError checkTxn(TxnRequest request) {
     EtcdError authError = checkAuthenticated();
@@ -121,13 +135,13 @@ public final class PermissionChecker {
     return error != null ? error : checkOperations(request.getFailureList());
   }
 
-  /** Seeing which keys hang on a lease. */
+  /** Requires read permission on all keys attached to the lease. */
   public @Nullable EtcdError checkLeaseRead(long lease) {
     EtcdError authError = checkAuthenticated();
     return authError != null ? authError : checkAttachedKeys(lease, false);
   }
 
-  /** Seeing which leases there are: a question of all keys that hang on any. */
+  /** Requires read permission on all keys attached to any lease. */
   public @Nullable EtcdError checkLeaseList() {
     EtcdError authError = checkAuthenticated();
     return authError != null || checkAdmin() == null
@@ -135,7 +149,10 @@ public final class PermissionChecker {
         : checkKeys(leaseKeys::allKeysMatch, false);
   }
 
-  /** Ending a lease or keeping it alive, which is the end or the life of its keys. */
+  /**
+   * Requires write permission on all keys attached to the lease, because revoking or renewing it
+   * determines their lifetime.
+   */
   public @Nullable EtcdError checkLeaseWrite(long lease) {
     EtcdError authError = checkAuthenticated();
     return authError != null ? authError : checkAttachedKeys(lease, true);
@@ -181,8 +198,9 @@ public final class PermissionChecker {
     if (authInfo.authRevision() == 0) {
       return EtcdError.USER_EMPTY;
     }
-    // What was given under a state that this one doesn't know yet, or that a restored backup took
-    // back, says nothing about this one. etcd, too, lets it write only.
+    // Credentials can have a future auth revision if this member is behind or a backup was
+    // restored. They prove nothing about the current state; as in etcd, they are accepted for
+    // writes only.
     if (authInfo.authRevision() < state.revision()
         || (!writing && authInfo.authRevision() > state.revision())) {
       return EtcdError.AUTH_OLD_REVISION;

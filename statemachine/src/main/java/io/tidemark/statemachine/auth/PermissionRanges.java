@@ -7,8 +7,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The keys that a set of permissions covers together: disjoint intervals, ascending, so that a
- * question costs the logarithm of their number. Immutable.
+ * The union of the key ranges of a set of permissions, stored as sorted, disjoint intervals for
+ * O(log n) lookups. Immutable.
  */
 final class PermissionRanges {
   static final PermissionRanges EMPTY = new PermissionRanges(List.of());
@@ -17,19 +17,22 @@ final class PermissionRanges {
       ByteString.unsignedLexicographicalComparator();
   private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
 
-  /** Neither overlapping nor touching. */
+  /** Sorted; no two intervals overlap or are adjacent. */
   private final List<Interval> intervals;
 
   /**
-   * Half-open.
+   * A half-open key interval.
    *
-   * @param end null for no end
+   * @param end the exclusive end; null if unbounded
    */
   record Interval(ByteString begin, @Nullable ByteString end) {
-    /** In the words of a request: no end is the single key, one zero byte is no end. */
+    /**
+     * Converts etcd's key and {@code range_end}: an empty end selects the single key, and a single
+     * zero byte means unbounded.
+     */
     static Interval of(ByteString key, ByteString rangeEnd) {
       if (rangeEnd.isEmpty()) {
-        return new Interval(key, key.concat(ZERO)); // nothing sorts between the two
+        return new Interval(key, key.concat(ZERO)); // the key's immediate successor
       }
       return new Interval(key, rangeEnd.equals(ZERO) ? null : rangeEnd);
     }
@@ -60,8 +63,8 @@ final class PermissionRanges {
   }
 
   /**
-   * Whether every key of a request's range is covered. A range that holds no key counts as its
-   * first key, so that asking for nothing tells nothing either.
+   * Returns whether every key in a request's range is covered. An empty range is checked as its
+   * start key, so that it reveals nothing to a client without permission.
    */
   boolean covers(ByteString key, ByteString rangeEnd) {
     Interval interval = floor(key);
@@ -75,12 +78,12 @@ final class PermissionRanges {
     return rangeEnd.isEmpty() || reaches(end, rangeEnd.equals(ZERO) ? null : rangeEnd);
   }
 
-  /** Whether an interval that begins early enough and ends at {@code end} goes on up to there. */
+  /** Returns whether {@code end} is at or after {@code target}. Null means unbounded. */
   private static boolean reaches(@Nullable ByteString end, @Nullable ByteString target) {
     return end == null || (target != null && ORDER.compare(end, target) >= 0);
   }
 
-  /** The last interval that doesn't begin after the key. */
+  /** Returns the last interval that starts at or before the key, or null if there is none. */
   private @Nullable Interval floor(ByteString key) {
     int low = 0;
     int high = intervals.size();

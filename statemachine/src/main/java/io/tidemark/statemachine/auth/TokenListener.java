@@ -1,18 +1,19 @@
 package io.tidemark.statemachine.auth;
 
 /**
- * Hears which simple tokens the log gives out and takes back. Thread: apply; must not block.
+ * Is notified when applied entries issue or invalidate simple tokens. Called on the apply thread;
+ * must not block.
  *
- * <p>Tokens are no part of the state: each member keeps those that it has heard of, and lets them
- * grow old by its own clock.
+ * <p>Tokens are not part of the replicated state: each member keeps the tokens that it was notified
+ * of and expires them by its own clock.
  */
 public interface TokenListener {
-  /** Somebody has logged in. */
+  /** Called when a user has authenticated. */
   void onTokenIssued(String token, String user);
 
-  /** No token of this user holds any longer. */
+  /** Called when all tokens of a user become invalid. */
   void onUserTokensInvalidated(String user);
 
-  /** No token holds any longer. */
+  /** Called when all tokens become invalid. */
   void onAllTokensInvalidated();
 }

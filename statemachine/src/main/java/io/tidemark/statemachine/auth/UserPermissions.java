@@ -6,7 +6,7 @@ import io.tidemark.api.authpb.Role;
 import java.util.ArrayList;
 import java.util.List;
 
-/** What all roles of one user allow together. Immutable. */
+/** The union of the read and write permissions of a user's roles. Immutable. */
 record UserPermissions(PermissionRanges read, PermissionRanges write) {
   static UserPermissions of(Iterable<Role> roles) {
     List<PermissionRanges.Interval> read = new ArrayList<>();

@@ -1,11 +1,12 @@
 /**
- * Users, roles and what they allow: the state that all members share, the changes that the log
- * brings, and the questions whether somebody may do something.
+ * The replicated auth state (users, roles and permissions), the commands that change it, and
+ * permission checks. The counterpart of etcd's {@code auth} package.
  *
- * <p>Knows rows and requests, not commands, tokens' life times or passwords: those are checked at
- * the edge, and only a hash comes this far. The apply thread owns the changes; the state itself is
- * immutable and {@link io.tidemark.statemachine.auth.AuthStore} shows the newest one to any thread.
- * Used by {@code statemachine}, {@code raft-core} (hands the authority on) and {@code server}.
+ * <p>Password verification and token expiry belong to the API layer; this package only sees
+ * password hashes and does not depend on the {@code command} package. Changes are made on the apply
+ * thread. The state is immutable, and {@link io.tidemark.statemachine.auth.AuthStore} publishes the
+ * latest version to other threads. Used by {@code statemachine}, {@code raft-core} and {@code
+ * server}.
  */
 @NullMarked
 package io.tidemark.statemachine.auth;

@@ -9,8 +9,8 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * Bucket {@code alarm}: a serialized {@link AlarmMember} to nothing. An alarm speaks of a member of
- * the old cluster, so a new one doesn't take it over.
+ * Codec for etcd's {@code alarm} bucket. Keys are serialized {@link AlarmMember} messages and
+ * values are empty.
  */
 final class AlarmBucket implements BucketCodec {
   @Override
@@ -32,6 +32,6 @@ final class AlarmBucket implements BucketCodec {
 
   @Override
   public void restore(ByteString key, ByteString value, BulkLoader loader) {
-    // the old cluster's
+    // Alarms refer to members of the old cluster and are not restored.
   }
 }

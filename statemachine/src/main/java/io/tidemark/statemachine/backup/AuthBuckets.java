@@ -18,11 +18,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 
-/** The three buckets of users, roles and whether they count. Values are etcd's own messages. */
+/** Codecs for etcd's three auth buckets. Users and roles are stored as etcd's protobuf messages. */
 final class AuthBuckets {
   private AuthBuckets() {}
 
-  /** Bucket {@code auth}: {@code authEnabled} (1), {@code authRevision} (8). */
+  /**
+   * Codec for the {@code auth} bucket: {@code authEnabled} (1 byte) and {@code authRevision} (8
+   * bytes).
+   */
   static final class Status implements BucketCodec {
     private static final ByteString ENABLED = ByteString.copyFromUtf8("authEnabled");
     private static final ByteString REVISION = ByteString.copyFromUtf8("authRevision");
@@ -51,14 +54,14 @@ final class AuthBuckets {
       } else if (key.equals(REVISION) && value.size() == Long.BYTES) {
         revision = Math.max(1, value.asReadOnlyByteBuffer().getLong());
       } else {
-        throw new CorruptFileException("an entry of bucket auth can't be read");
+        throw new CorruptFileException("malformed entry in the auth bucket");
       }
       loader.tablePut(
           SystemTable.AUTH, AuthSchema.STATUS_KEY, AuthSchema.encodeStatus(enabled, revision));
     }
   }
 
-  /** Bucket {@code authUsers}: name to {@link User}. */
+  /** Codec for the {@code authUsers} bucket, which maps names to {@link User} messages. */
   static final class Users implements BucketCodec {
     @Override
     public String name() {
@@ -81,12 +84,12 @@ final class AuthBuckets {
         loader.tablePut(
             SystemTable.AUTH, AuthSchema.userKey(key), User.parseFrom(value).toByteString());
       } catch (InvalidProtocolBufferException e) {
-        throw new CorruptFileException("a user can't be read");
+        throw new CorruptFileException("malformed user in the authUsers bucket");
       }
     }
   }
 
-  /** Bucket {@code authRoles}: name to {@link Role}. */
+  /** Codec for the {@code authRoles} bucket, which maps names to {@link Role} messages. */
   static final class Roles implements BucketCodec {
     @Override
     public String name() {
@@ -112,7 +115,7 @@ final class AuthBuckets {
         Role row = role.toBuilder().clearKeyPermission().addAllKeyPermission(sorted).build();
         loader.tablePut(SystemTable.AUTH, AuthSchema.roleKey(key), row.toByteString());
       } catch (InvalidProtocolBufferException e) {
-        throw new CorruptFileException("a role can't be read");
+        throw new CorruptFileException("malformed role in the authRoles bucket");
       }
     }
   }

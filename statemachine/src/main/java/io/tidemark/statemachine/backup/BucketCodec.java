@@ -6,20 +6,22 @@ import io.tidemark.mvcc.ReadView;
 import io.tidemark.statemachine.backup.bbolt.CorruptFileException;
 import java.io.IOException;
 
-/** One of etcd's buckets, and what it stands for in a store. */
+/** Converts between one of etcd's bbolt buckets and the corresponding data in a Tidemark store. */
 interface BucketCodec {
-  /** Takes the entries of a bucket, ascending by key. */
+  /** Receives the entries of a bucket in ascending key order. */
   @FunctionalInterface
   interface EntrySink {
     void put(ByteString key, ByteString value) throws IOException;
   }
 
-  /** The bucket's name. */
   String name();
 
-  /** Gives the bucket's entries, ascending by key and the same each time. */
+  /**
+   * Writes the bucket's entries in ascending key order. Must produce the same entries on every call
+   * with the same view.
+   */
   void export(ReadView view, EntrySink entrySink) throws IOException;
 
-  /** Takes over an entry of a file; what a new cluster decides for itself is left out. */
+  /** Restores one entry of a snapshot file. Entries specific to the old cluster are skipped. */
   void restore(ByteString key, ByteString value, BulkLoader loader) throws CorruptFileException;
 }

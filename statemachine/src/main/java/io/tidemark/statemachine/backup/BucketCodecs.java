@@ -2,11 +2,11 @@ package io.tidemark.statemachine.backup;
 
 import java.util.List;
 
-/** etcd's buckets in the order of their names. */
+/** Lists the codecs of all etcd buckets, sorted by bucket name. */
 final class BucketCodecs {
   private BucketCodecs() {}
 
-  /** For one file: some remember what they have read. */
+  /** Returns new codecs for a single file. Some codecs are stateful and cannot be reused. */
   static List<BucketCodec> all(Runnable throttle) {
     return List.of(
         new AlarmBucket(),

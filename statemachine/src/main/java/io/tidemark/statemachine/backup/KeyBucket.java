@@ -13,11 +13,13 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * Bucket {@code key}: main revision 8, {@code _}, sub-revision 8, and {@code t} for a deletion, to
- * a serialized {@link KeyValue}, which for a deletion holds the key alone. An entry without a value
- * only says that its revision has been.
+ * Codec for etcd's {@code key} bucket, which holds the MVCC history.
  *
- * @param throttle called while it looks for rows
+ * <p>A key is the main revision (8 bytes), {@code _}, the sub-revision (8 bytes) and, for a
+ * tombstone, {@code t}. The value is a serialized {@link KeyValue}, which for a tombstone contains
+ * only the key. An entry with an empty value is a placeholder that only records its revision.
+ *
+ * @param throttle called repeatedly while the store is scanned
  */
 record KeyBucket(Runnable throttle) implements BucketCodec {
   static final String NAME = "key";
@@ -39,7 +41,8 @@ record KeyBucket(Runnable throttle) implements BucketCodec {
         entrySink.put(revisionKey(next.main(), next.sub(), next.tombstone()), encodeValue(next));
       }
     }
-    // The store's revision is that of its last entry. A new store is at 1 without having any.
+    // etcd derives the current revision from the last entry, so add a placeholder if needed. A new
+    // store is at revision 1 without any entries.
     if (newest < view.revision() && view.revision() > 1) {
       entrySink.put(revisionKey(view.revision(), 0, false), ByteString.EMPTY);
     }
@@ -57,7 +60,7 @@ record KeyBucket(Runnable throttle) implements BucketCodec {
     long main = mainRevision(key);
     long sub = key.substring(9, KEY_BYTES).asReadOnlyByteBuffer().getLong();
     if (sub < 0 || sub > Integer.MAX_VALUE) {
-      throw new CorruptFileException("revision " + main + " has no part " + sub);
+      throw new CorruptFileException("revision " + main + " has an invalid sub-revision " + sub);
     }
     boolean tombstone = isTombstone(key);
     if (value.isEmpty() && !tombstone) {
@@ -67,11 +70,11 @@ record KeyBucket(Runnable throttle) implements BucketCodec {
     try {
       kv = KeyValue.parseFrom(value);
     } catch (InvalidProtocolBufferException e) {
-      throw new CorruptFileException("revision " + main + " can't be read");
+      throw new CorruptFileException("revision " + main + " has a malformed value");
     }
     if (!tombstone && kv.getModRevision() != main) {
       throw new CorruptFileException(
-          "revision " + main + " holds a key of revision " + kv.getModRevision());
+          "revision " + main + " contains a key with mod revision " + kv.getModRevision());
     }
     loader.add(new StoredRecord(main, (int) sub, tombstone, kv));
   }
@@ -80,20 +83,20 @@ record KeyBucket(Runnable throttle) implements BucketCodec {
     return key.size() > KEY_BYTES;
   }
 
-  /** The main revision of an entry. */
+  /** Parses the main revision from a bucket key. */
   static long mainRevision(ByteString key) throws CorruptFileException {
     boolean tombstone = key.size() == KEY_BYTES + 1 && key.byteAt(KEY_BYTES) == TOMBSTONE;
     if ((key.size() != KEY_BYTES && !tombstone) || key.byteAt(8) != SEPARATOR) {
-      throw new CorruptFileException("an entry of bucket key has no revision");
+      throw new CorruptFileException("malformed revision in the key bucket");
     }
     long main = key.asReadOnlyByteBuffer().getLong();
     if (main <= 0) {
-      throw new CorruptFileException("there is no revision " + main);
+      throw new CorruptFileException("invalid revision " + main);
     }
     return main;
   }
 
-  /** A revision as etcd writes it, here and in bucket {@code meta}. */
+  /** Encodes a revision in etcd's format, which the {@code meta} bucket also uses. */
   static ByteString revisionKey(long main, int sub, boolean tombstone) {
     ByteBuffer key = ByteBuffer.allocate(tombstone ? KEY_BYTES + 1 : KEY_BYTES);
     key.putLong(main).put(SEPARATOR).putLong(sub);

@@ -19,8 +19,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Bucket {@code lease}: lease id (8) to etcd's message, id as field 1 and granted TTL in seconds as
- * field 2. The time that is left isn't told: a restored lease begins anew, as in etcd.
+ * Codec for etcd's {@code lease} bucket. The key is the lease ID (8 bytes); the value is etcd's
+ * lease message with the ID (field 1) and the granted TTL in seconds (field 2). The remaining TTL
+ * is not exported, so a restored lease starts with its full TTL, as in etcd.
  */
 final class LeaseBucket implements BucketCodec {
   private static final int ID_FIELD_NUMBER = 1;
@@ -59,7 +60,7 @@ final class LeaseBucket implements BucketCodec {
       throws CorruptFileException {
     LeaseRecord parsed = parse(value);
     if (!key.equals(LeaseSchema.encodeId(parsed.id())) || parsed.ttlSeconds() <= 0) {
-      throw new CorruptFileException("a lease can't be read");
+      throw new CorruptFileException("malformed lease in the lease bucket");
     }
     Lease lease = new Lease(parsed.ttlSeconds(), Lease.NOT_LOGGED);
     loader.tablePut(SystemTable.LEASE, key, LeaseSchema.encodeLease(lease));
@@ -78,14 +79,17 @@ final class LeaseBucket implements BucketCodec {
         }
       }
     } catch (InvalidProtocolBufferException e) {
-      throw new CorruptFileException("a lease can't be read");
+      throw new CorruptFileException("malformed lease in the lease bucket");
     } catch (IOException e) {
-      throw new IllegalStateException("reading from memory failed", e);
+      throw new IllegalStateException("unexpected I/O error while reading from memory", e);
     }
     return new LeaseRecord(id, ttl);
   }
 
-  /** Keeps the rows of the keys that leases hold. */
+  /**
+   * Updates the LEASE_KEY table when a key moves from one lease to another. A lease ID of 0 means
+   * no lease.
+   */
   static void reattachKey(BulkLoader loader, ByteString key, long from, long to) {
     if (from != 0) {
       loader.tableDelete(SystemTable.LEASE_KEY, LeaseAttachments.encode(from, key));

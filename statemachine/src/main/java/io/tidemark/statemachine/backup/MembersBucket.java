@@ -12,8 +12,8 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * Bucket {@code members}: id in hexadecimal to JSON. It tells where a backup came from; a restored
- * cluster has the members that it is restored for.
+ * Codec for etcd's {@code members} bucket, which maps hexadecimal member IDs to JSON. The bucket
+ * only documents which cluster a backup came from.
  */
 final class MembersBucket implements BucketCodec {
   @Override
@@ -34,7 +34,7 @@ final class MembersBucket implements BucketCodec {
 
   @Override
   public void restore(ByteString key, ByteString value, BulkLoader loader) {
-    // the old cluster's
+    // A restored cluster gets its members from the restore's initial cluster.
   }
 
   private static String toJson(Member member) {

@@ -15,7 +15,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
 
-/** Bucket {@code meta}: position in the log, members that vote, how far history is compacted. */
+/**
+ * Codec for etcd's {@code meta} bucket: the consistent index and term, the voters, and the compact
+ * revision.
+ */
 final class MetaBucket implements BucketCodec {
   static final String NAME = "meta";
   private static final String FINISHED_COMPACTION = "finishedCompactRev";
@@ -41,22 +44,26 @@ final class MetaBucket implements BucketCodec {
 
   @Override
   public void restore(ByteString key, ByteString value, BulkLoader loader) {
-    // Positions and voters are the old cluster's; compaction is asked for beforehand.
+    // The log position and voters belong to the old cluster. SnapshotRestorer reads the compact
+    // revision before it restores the buckets.
   }
 
   /**
-   * The oldest revision that a file wants readable; -1 for all. An unfinished compaction counts.
+   * Returns the file's compact revision, including a scheduled but unfinished compaction, or -1 if
+   * it was never compacted.
    */
   static long compactRevision(BboltReader file) throws IOException {
     return Math.max(revision(file, FINISHED_COMPACTION), revision(file, SCHEDULED_COMPACTION));
   }
 
-  /** Whether the entries that the last compaction made obsolete are gone. */
+  /** Returns whether the last compaction has finished deleting obsolete entries. */
   static boolean isCompactionFinished(BboltReader file) throws IOException {
     return revision(file, FINISHED_COMPACTION) >= revision(file, SCHEDULED_COMPACTION);
   }
 
-  /** The version of etcd's storage schema; empty before etcd 3.6, and in Tidemark's backups. */
+  /**
+   * Returns etcd's storage schema version. It is empty before etcd 3.6 and in Tidemark's backups.
+   */
   static String storageVersion(BboltReader file) throws IOException {
     return value(file, STORAGE_VERSION).map(ByteString::toStringUtf8).orElse("");
   }
@@ -64,7 +71,7 @@ final class MetaBucket implements BucketCodec {
   private static long revision(BboltReader file, String name) throws IOException {
     Optional<ByteString> value = value(file, name);
     if (value.isPresent() && value.get().size() < Long.BYTES) {
-      throw new CorruptFileException(name + " is no revision");
+      throw new CorruptFileException(name + " is not a valid revision");
     }
     return value.map(bytes -> bytes.asReadOnlyByteBuffer().getLong()).orElse(-1L);
   }

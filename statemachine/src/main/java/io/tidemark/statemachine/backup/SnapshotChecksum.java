@@ -3,9 +3,9 @@ package io.tidemark.statemachine.backup;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 
-/** The digest that ends a snapshot file. */
+/** The SHA-256 checksum at the end of a snapshot file. */
 final class SnapshotChecksum {
-  /** Length of the tail. */
+  /** The length of the checksum. */
   static final int BYTES = 32;
 
   private SnapshotChecksum() {}
@@ -14,7 +14,7 @@ final class SnapshotChecksum {
     try {
       return MessageDigest.getInstance("SHA-256");
     } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every Java platform has SHA-256", e);
+      throw new IllegalStateException("SHA-256 is not available in this JVM", e);
     }
   }
 }

@@ -13,12 +13,12 @@ import java.util.HexFormat;
 import java.util.zip.CRC32C;
 
 /**
- * A snapshot file of etcd or of ours, or the data file of an etcd member that isn't running. One
- * thread; blocks on the disk.
+ * Reads a snapshot file written by etcd or Tidemark, or the database file of a stopped etcd member.
+ * Not thread-safe; blocks on disk I/O.
  */
 public final class SnapshotFileReader implements AutoCloseable {
-  // A file's pages are a multiple of this, so the rest of the division tells whether there's a
-  // tail.
+  // Page sizes are multiples of this, so the file size modulo 512 shows whether a checksum is
+  // appended.
   private static final int SECTOR_BYTES = 512;
   private static final int READ_BUFFER_BYTES = 256 * 1024;
 
@@ -28,32 +28,32 @@ public final class SnapshotFileReader implements AutoCloseable {
     this.file = file;
   }
 
-  /** What is made of the digest at the end. */
+  /** How to treat the checksum at the end of the file. */
   public enum HashCheck {
-    /** It must be there and right. */
+    /** The checksum must be present and correct. */
     REQUIRED,
-    /** It must be right if it is there. */
+    /** The checksum is verified if present. */
     IF_PRESENT,
-    /** It isn't looked at. */
+    /** The checksum is not verified. */
     IGNORED
   }
 
   /**
-   * What a file holds.
+   * A summary of a snapshot file, as printed by {@code etcdutl snapshot status}.
    *
-   * @param hash CRC-32C of all names of buckets, keys and values, unsigned
-   * @param revision of the last entry; 0 for none
-   * @param totalKeys keys that exist at that revision
-   * @param totalSize size of all pages
+   * @param hash unsigned CRC-32C of all bucket names, keys and values
+   * @param revision the revision of the last entry; 0 if there are none
+   * @param totalKeys the number of keys that exist at that revision
+   * @param totalSize the size of all pages in bytes
    * @param version etcd's storage version; empty if the file has none
    */
   public record Status(long hash, long revision, long totalKeys, long totalSize, String version) {}
 
   /**
-   * Opens a file.
+   * Opens a snapshot file.
    *
-   * @throws CorruptFileException if it is cut short, altered or something else; the message is for
-   *     the user
+   * @throws CorruptFileException if the file is truncated, corrupt or not a snapshot; the message
+   *     is suitable for the user
    */
   public static SnapshotFileReader open(Path path, HashCheck hashCheck) throws IOException {
     long size = Files.size(path);
@@ -76,7 +76,7 @@ public final class SnapshotFileReader implements AutoCloseable {
       while (remaining > 0) {
         int read = in.readNBytes(buffer, 0, (int) Math.min(buffer.length, remaining));
         if (read == 0) {
-          throw new CorruptFileException("the file is cut short");
+          throw new CorruptFileException("the file is truncated");
         }
         digest.update(buffer, 0, read);
         remaining -= read;
@@ -91,7 +91,7 @@ public final class SnapshotFileReader implements AutoCloseable {
     }
   }
 
-  /** Reads all of it. */
+  /** Scans the whole file and returns its summary. */
   public Status status() throws IOException {
     StatusAccumulator accumulator = new StatusAccumulator();
     SnapshotKeyCounter liveKeys =

@@ -8,13 +8,13 @@ import java.security.MessageDigest;
 import java.util.List;
 
 /**
- * A view of a store as etcd's snapshot file: bbolt pages with etcd's buckets, then the SHA-256 of
- * all that.
+ * Writes a view of the store as an etcd snapshot file: a bbolt database with etcd's buckets,
+ * followed by its SHA-256 checksum. The file contains the history from the compact revision
+ * onwards.
  *
- * <p>The view is gone through twice, since the first pages name the last ones: once to learn the
- * size, once to write. Nothing is kept in between but the layout, so that a backup needs neither
- * memory nor disk that grows with the store. Holds history from the compact revision on. One
- * thread.
+ * <p>The meta pages at the start of the file refer to the last pages, so the view is scanned twice:
+ * once to compute the layout and once to write. Only the layout is kept between passes, so a
+ * backup's memory and disk usage do not grow with the store. Not thread-safe.
  */
 public final class SnapshotFileWriter {
   private final BboltWriter.Source source;
@@ -26,11 +26,11 @@ public final class SnapshotFileWriter {
   }
 
   /**
-   * Goes through the view for the first time.
+   * Runs the first pass, which computes the file's layout.
    *
-   * @param view stays the caller's, and open until the file is written
-   * @param throttle called often, also while the file is written: for who wants to leave time to
-   *     others; throws to give up
+   * @param view remains owned by the caller, which must keep it open until the file is written
+   * @param throttle called frequently during both passes; may sleep to limit the rate or throw to
+   *     abort
    */
   public static SnapshotFileWriter measure(ReadView view, Runnable throttle) throws IOException {
     List<BucketCodec> buckets = BucketCodecs.all(throttle);
@@ -46,16 +46,16 @@ public final class SnapshotFileWriter {
         source, BboltWriter.measure(source, (bytes, length) -> throttle.run()));
   }
 
-  /** Size of the file without the digest at its end. */
+  /** Returns the size of the file, excluding the checksum. */
   public long sizeBytes() {
     return layout.sizeBytes();
   }
 
   /**
-   * Goes through the view for the second time.
+   * Runs the second pass, which writes the file.
    *
-   * @param sink takes the file without the digest; throws to give up
-   * @return the digest, which ends the file
+   * @param sink receives the file without the checksum; may throw to abort
+   * @return the SHA-256 checksum, which the caller appends to the file
    */
   public byte[] writeTo(PageSink sink) throws IOException {
     MessageDigest digest = SnapshotChecksum.sha256();

@@ -9,11 +9,11 @@ import java.util.TreeSet;
 
 /**
  * Counts the keys that exist at a snapshot's last revision, as {@code etcdutl snapshot status}
- * does. It takes the entries of bucket {@code key} in revision order. Not thread-safe.
+ * does. The entries of the {@code key} bucket must be added in revision order. Not thread-safe.
  *
- * <p>Memory is constant, because up to the compact revision a key has one entry, and above it each
- * creation has version 1 and each deletion a tombstone. Only an unfinished compaction leaves
- * several entries of a key below the compact revision; those keys are kept in a set.
+ * <p>Uses constant memory, because a key has one entry up to the compact revision, and above it
+ * each creation has version 1 and each deletion has a tombstone. Only an unfinished compaction
+ * leaves several entries per key below the compact revision; those keys are tracked in a set.
  */
 final class SnapshotKeyCounter {
   private final long compactRevision;
@@ -34,7 +34,7 @@ final class SnapshotKeyCounter {
     try {
       kv = KeyValue.parseFrom(value);
     } catch (InvalidProtocolBufferException e) {
-      throw new CorruptFileException("revision " + revision + " can't be read");
+      throw new CorruptFileException("revision " + revision + " has a malformed value");
     }
     if (revision > compactRevision) {
       count += tombstone ? -1 : kv.getVersion() <= 1 ? 1 : 0;

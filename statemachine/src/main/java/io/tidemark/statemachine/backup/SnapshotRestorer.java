@@ -18,45 +18,47 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Makes a new cluster's first store out of a snapshot file. The same file and the same founders
- * give the same store, so that each founder can be restored where it will run. Blocks.
+ * Creates the initial store of a new cluster from a snapshot file, like {@code etcdutl snapshot
+ * restore}. The same file and initial cluster always produce the same store, so each member can be
+ * restored on its own host. Blocks on disk I/O.
  */
 public final class SnapshotRestorer {
   /**
-   * The position of a restored store. It isn't the one before all entries: a founder that comes
-   * without the restored store must get it, and would replay the log over nothing otherwise.
+   * The applied position of a restored store. It is past the start of the log, so that an initial
+   * member that was not restored receives a snapshot instead of replaying the log on an empty
+   * store.
    */
   private static final AppliedPosition RESTORED_POSITION = new AppliedPosition(1, 1);
 
   private SnapshotRestorer() {}
 
   /**
-   * What is changed on the way.
+   * Options that adjust the restored revision.
    *
-   * @param bumpRevision added to the revision, so that nothing new gets a revision that clients of
-   *     the lost cluster may have seen; 0 for none
-   * @param markCompacted whether everything up to the new revision counts as compacted, so that
-   *     watchers of the lost cluster begin again
+   * @param bumpRevision amount added to the revision, so that new writes do not reuse revisions
+   *     that clients of the old cluster may have seen; 0 for none
+   * @param markCompacted whether to mark the new revision as compacted, which forces watchers of
+   *     the old cluster to resynchronize
    */
   public record Options(long bumpRevision, boolean markCompacted) {
-    /** The store as it was. */
+    /** Restores the revisions unchanged. */
     public static final Options NONE = new Options(0, false);
 
     public Options {
       if (bumpRevision < 0) {
-        throw new IllegalArgumentException("the revision can't go back");
+        throw new IllegalArgumentException("the revision bump must not be negative");
       }
     }
   }
 
-  /** Revisions of a new store. */
+  /** The revision and compact revision of the restored store. */
   public record Result(long revision, long compactRevision) {}
 
   /**
-   * Loads a file into an empty or absent directory.
+   * Restores a snapshot file into an empty or nonexistent directory.
    *
-   * @throws CorruptFileException if the file holds what etcd never writes; the message is for the
-   *     user, the directory is of no use then
+   * @throws CorruptFileException if the file contains data that etcd never writes; the message is
+   *     suitable for the user, and the directory is left unusable
    */
   public static Result restore(
       SnapshotFileReader file,

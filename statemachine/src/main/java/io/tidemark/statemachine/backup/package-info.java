@@ -1,10 +1,10 @@
 /**
- * Backups: a store as the file that etcd's snapshot tools read and write, and such a file as a new
- * store.
+ * Backup and restore: exports a store in etcd's snapshot file format, and creates a new store from
+ * such a file.
  *
- * <p>Knows etcd's buckets and the store's tables, through {@code mvcc}'s public interface alone;
- * must not know Raft, gRPC or RocksDB. {@code server} depends on it. Nothing here has a thread of
- * its own; everything blocks on the disk.
+ * <p>This package maps etcd's buckets to the store's tables using only the public API of {@code
+ * mvcc}, and must not depend on Raft, gRPC or RocksDB. Used by {@code server}. It starts no
+ * threads; all operations block on disk I/O.
  */
 @NullMarked
 package io.tidemark.statemachine.backup;

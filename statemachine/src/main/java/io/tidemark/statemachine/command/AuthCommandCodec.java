@@ -19,7 +19,7 @@ import io.tidemark.statemachine.auth.AuthInfo;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
-/** The kinds of {@link CommandCodec} that have to do with users and roles: 32 to 44. */
+/** Encodes and decodes the auth commands, which are kinds 32 to 44 of {@link CommandCodec}. */
 final class AuthCommandCodec implements AuthChange.Visitor<ByteString> {
   static final byte AUTHENTICATED = 32;
   static final byte ENABLE = 33;
@@ -41,7 +41,10 @@ final class AuthCommandCodec implements AuthChange.Visitor<ByteString> {
     return change.accept(new AuthCommandCodec());
   }
 
-  /** Revision (8), length of the user's name (4), name, then the command: kind (1), message. */
+  /**
+   * Wraps an encoded command with its user's identity: auth revision (8 bytes), user name length
+   * (4), user name, command kind (1) and the command's message.
+   */
   static ByteString encode(AuthInfo authInfo, ByteString command) {
     byte[] user = authInfo.user().getBytes(StandardCharsets.UTF_8);
     byte kind = command.byteAt(0);
@@ -98,11 +101,11 @@ final class AuthCommandCodec implements AuthChange.Visitor<ByteString> {
     long revision = readRevision(in);
     String user = readString(in, message);
     if (!in.hasRemaining()) {
-      throw new EntryFormatException("nothing on behalf of somebody");
+      throw new EntryFormatException("authenticated command contains no inner command");
     }
     byte kind = in.get();
     if (kind == AUTHENTICATED) {
-      throw new EntryFormatException("on behalf of two");
+      throw new EntryFormatException("authenticated commands must not be nested");
     }
     return new Command.Authenticated(
         new AuthInfo(user, revision), CommandCodec.decode(kind, message.substring(in.position())));
@@ -114,14 +117,14 @@ final class AuthCommandCodec implements AuthChange.Visitor<ByteString> {
     String user = readString(in, message);
     String tokenPrefix = readString(in, message);
     if (in.hasRemaining()) {
-      throw new EntryFormatException(in.remaining() + " bytes after a token");
+      throw new EntryFormatException(in.remaining() + " trailing bytes after a token command");
     }
     return new AuthChange.IssueToken(user, tokenPrefix, revision);
   }
 
   private static long readRevision(ByteBuffer in) {
     if (in.remaining() < Long.BYTES) {
-      throw new EntryFormatException("a command ends before its revision");
+      throw new EntryFormatException("command is truncated before its auth revision");
     }
     return in.getLong();
   }
@@ -129,7 +132,7 @@ final class AuthCommandCodec implements AuthChange.Visitor<ByteString> {
   private static String readString(ByteBuffer in, ByteString message) {
     int length = in.remaining() < Integer.BYTES ? -1 : in.getInt();
     if (length < 0 || length > in.remaining()) {
-      throw new EntryFormatException("a command announces a text of " + length + " bytes");
+      throw new EntryFormatException("invalid string length in a command: " + length + " bytes");
     }
     ByteString text = message.substring(in.position(), in.position() + length);
     in.position(in.position() + length);

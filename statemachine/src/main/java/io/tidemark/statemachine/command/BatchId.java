@@ -1,12 +1,12 @@
 package io.tidemark.statemachine.command;
 
 /**
- * Names a batch of commands from the moment it is proposed, on every member that sees it.
+ * Identifies a batch of commands across the cluster, for deduplication. Assigned when the batch is
+ * proposed.
  *
- * @param memberId the member that built the batch
- * @param incarnation tells one run of that member's process from another; later runs have higher
- *     ones
- * @param sequence counts the batches of that run; negative for one that is sent once at most, and
- *     that no member has to remember
+ * @param memberId the member that proposed the batch
+ * @param incarnation identifies one run of that member's process; increases with each restart
+ * @param sequence the batch's sequence number within the incarnation; negative for a batch that is
+ *     never retried and needs no deduplication
  */
 public record BatchId(long memberId, long incarnation, long sequence) {}

@@ -18,20 +18,19 @@ import io.tidemark.statemachine.lease.LeaseRenewals;
 import io.tidemark.statemachine.member.MemberChange;
 
 /**
- * A change that a client or a member asked for, as the log stores it.
+ * A state change proposed by a client or a member, as stored in the Raft log. The counterpart of
+ * etcd's {@code InternalRaftRequest}.
  *
- * <p>Immutable. A command carries every fact that applying it needs, so that every member that
- * applies it to the same state gets the same outcome.
+ * <p>Immutable. A command contains every input needed to apply it, so all members that apply it to
+ * the same state get the same result.
  */
 public sealed interface Command {
 
-  /** Kind, length and request, ready to be put into an entry by {@link EntryCodec#encode}. */
+  /** Encodes the command as kind, length and message, for {@link EntryCodec#encode}. */
   ByteString encode();
 
-  /** Calls the one method of {@code visitor} that belongs to this command. */
   <R> R accept(Visitor<R> visitor);
 
-  /** One method for each kind of command. */
   interface Visitor<R> {
     R put(Put put);
 
@@ -66,7 +65,7 @@ public sealed interface Command {
     R authenticated(Authenticated authenticated);
   }
 
-  /** Sets one key. */
+  /** Puts one key. */
   record Put(PutRequest request) implements Command {
     @Override
     public ByteString encode() {
@@ -79,7 +78,7 @@ public sealed interface Command {
     }
   }
 
-  /** Deletes every key of a range. */
+  /** Deletes the keys in a range. */
   record DeleteRange(DeleteRangeRequest request) implements Command {
     @Override
     public ByteString encode() {
@@ -92,7 +91,7 @@ public sealed interface Command {
     }
   }
 
-  /** Compares, then runs one of two lists of operations in one revision. */
+  /** Evaluates the compares, then executes the success or failure operations in one revision. */
   record Txn(TxnRequest request) implements Command {
     @Override
     public ByteString encode() {
@@ -105,7 +104,7 @@ public sealed interface Command {
     }
   }
 
-  /** Gives up the history below a revision. */
+  /** Compacts the history below a revision. */
   record Compact(CompactionRequest request) implements Command {
     @Override
     public ByteString encode() {
@@ -118,10 +117,7 @@ public sealed interface Command {
     }
   }
 
-  /**
-   * The leader gives up the history below a revision, as it was configured to. Nobody's rights are
-   * asked for.
-   */
+  /** A compaction proposed by the leader's auto-compactor. Requires no permission. */
   record AutoCompact(CompactionRequest request) implements Command {
     @Override
     public ByteString encode() {
@@ -135,10 +131,10 @@ public sealed interface Command {
   }
 
   /**
-   * A member that has started tells its name and its client URLs.
+   * Publishes a member's name and client URLs after it has started.
    *
-   * @param member the id of a member of the table, its name and its client URLs; the other fields
-   *     are not looked at
+   * @param member the ID of an existing member, its name and its client URLs; other fields are
+   *     ignored
    */
   record PublishMember(Member member) implements Command {
     @Override
@@ -152,7 +148,7 @@ public sealed interface Command {
     }
   }
 
-  /** Adds, removes, changes or promotes a member. */
+  /** Adds, removes, updates or promotes a member. */
   record ChangeMembers(MemberChange change) implements Command {
     @Override
     public ByteString encode() {
@@ -165,7 +161,7 @@ public sealed interface Command {
     }
   }
 
-  /** A member raises an alarm of its own accord. */
+  /** Raises an alarm on a member's own initiative. Requires no permission. */
   record RaiseAlarm(AlarmMember alarm) implements Command {
     @Override
     public ByteString encode() {
@@ -178,7 +174,7 @@ public sealed interface Command {
     }
   }
 
-  /** Lists, raises or takes back alarms. */
+  /** Lists, activates or deactivates alarms for a client. */
   record Alarm(AlarmRequest request) implements Command {
     @Override
     public ByteString encode() {
@@ -192,9 +188,9 @@ public sealed interface Command {
   }
 
   /**
-   * Notes whether the cluster is to go back to an older version, and to which.
+   * Records the cluster's downgrade status and target version.
    *
-   * @param info checked by the member that proposes it
+   * @param info already validated by the proposing member
    */
   record Downgrade(DowngradeInfo info) implements Command {
     @Override
@@ -209,10 +205,10 @@ public sealed interface Command {
   }
 
   /**
-   * Makes a lease.
+   * Grants a lease.
    *
-   * @param request with the id and the TTL that the lease gets: the member that took the request
-   *     has chosen the one and raised the other
+   * @param request has the final ID and TTL: the member that received the request has already
+   *     assigned an ID and applied the minimum TTL
    */
   record LeaseGrant(LeaseGrantRequest request) implements Command {
     @Override
@@ -226,7 +222,7 @@ public sealed interface Command {
     }
   }
 
-  /** Ends a lease and deletes its keys in one revision. */
+  /** Revokes a lease and deletes its keys in one revision. */
   record LeaseRevoke(LeaseRevokeRequest request) implements Command {
     @Override
     public ByteString encode() {
@@ -239,7 +235,7 @@ public sealed interface Command {
     }
   }
 
-  /** The leader tells its lease clock and who was renewed. */
+  /** Records the leader's lease clock and a batch of lease renewals (keep-alives). */
   record RenewLeases(LeaseRenewals renewals) implements Command {
     @Override
     public ByteString encode() {
@@ -252,7 +248,7 @@ public sealed interface Command {
     }
   }
 
-  /** The leader finds that a lease is over. */
+  /** Revokes a lease that the leader has found to be expired. */
   record ExpireLease(LeaseExpiry expiry) implements Command {
     @Override
     public ByteString encode() {
@@ -265,7 +261,7 @@ public sealed interface Command {
     }
   }
 
-  /** Changes users or roles. */
+  /** Changes the auth state or issues a token. */
   record Auth(AuthChange change) implements Command {
     @Override
     public ByteString encode() {
@@ -279,15 +275,16 @@ public sealed interface Command {
   }
 
   /**
-   * A command of somebody with credentials. What a client sends without credentials stands alone.
+   * Wraps a command with the identity of the client that sent it. Commands from unauthenticated
+   * clients are not wrapped.
    *
-   * @param authInfo who, and under which revision of users and roles that was found
-   * @param command anything but another one on behalf
+   * @param authInfo the user and the auth revision at which it was authenticated
+   * @param command any command except another {@code Authenticated}
    */
   record Authenticated(AuthInfo authInfo, Command command) implements Command {
     public Authenticated {
       if (command instanceof Authenticated) {
-        throw new IllegalArgumentException("on behalf of two");
+        throw new IllegalArgumentException("authenticated commands must not be nested");
       }
     }
 

@@ -3,10 +3,10 @@ package io.tidemark.statemachine.command;
 import java.util.List;
 
 /**
- * One decoded log entry.
+ * A decoded log entry.
  *
- * @param id the batch it carries
- * @param commands in the order in which they are applied
+ * @param id the batch ID
+ * @param commands the commands in apply order
  */
 public record CommandBatch(BatchId id, List<Command> commands) {
   public CommandBatch {

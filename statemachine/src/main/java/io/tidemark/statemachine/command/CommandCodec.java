@@ -24,9 +24,10 @@ import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 
 /**
- * One command inside an entry: kind (1 byte), length (4 bytes, big-endian), serialized message.
+ * Encodes one command within a log entry: kind (1 byte), length (4 bytes, big-endian) and the
+ * serialized message.
  *
- * <p>The kinds are part of the log's format: none is ever changed or given away again.
+ * <p>The kind values are part of the log format and must never be changed or reused.
  */
 final class CommandCodec {
   static final byte PUT = 1;
@@ -47,12 +48,12 @@ final class CommandCodec {
   static final byte RENEW_LEASES = 18;
   static final byte EXPIRE_LEASE = 19;
 
-  /** Kind and length. */
+  /** The size of the kind and length fields. */
   static final int HEADER_BYTES = 5;
 
   /**
-   * Twice what the edge's parser lets through. A request that was accepted and cannot be read back
-   * would stop every member.
+   * Twice the nesting depth that the API layer accepts. An accepted request that could not be
+   * decoded from the log would stop every member.
    */
   private static final int MAX_MESSAGE_DEPTH = 200;
 
@@ -66,7 +67,7 @@ final class CommandCodec {
     try {
       message.writeTo(out);
     } catch (IOException e) {
-      throw new UncheckedIOException("a message outgrew its own serialized size", e);
+      throw new UncheckedIOException("message is larger than its computed serialized size", e);
     }
     out.checkNoSpaceLeft();
     return UnsafeByteOperations.unsafeWrap(bytes);

@@ -3,13 +3,11 @@ package io.tidemark.statemachine.command;
 import com.google.protobuf.ByteString;
 import io.tidemark.api.errors.EtcdError;
 
-/** What became of one command; the same on every member. */
+/** The result of applying one command. Identical on every member. */
 public sealed interface CommandResult {
 
-  /** Calls the one method of {@code visitor} that belongs to this outcome. */
   <R> R accept(Visitor<R> visitor);
 
-  /** One method for each kind of outcome. */
   interface Visitor<R> {
     R success(Success success);
 
@@ -17,13 +15,14 @@ public sealed interface CommandResult {
   }
 
   /**
-   * The command was carried out.
+   * The command was applied.
    *
-   * @param response the serialized response message of the command's RPC. Its header holds nothing
-   *     but the revision; the member that answers appends its ids and the term. Empty for what
-   *     members do of their own accord, but for {@link Command.RenewLeases}: the granted TTL of
-   *     each lease in order, 8 bytes each, 0 for one that isn't there
-   * @param revision the revision that the command made, or the current one if it changed nothing
+   * @param response the serialized response of the command's RPC. Its header contains only the
+   *     revision; the responding member adds the cluster ID, member ID and term. Empty for internal
+   *     commands, except {@link Command.RenewLeases}, whose response is the granted TTL of each
+   *     lease in order, 8 bytes each, or 0 if the lease does not exist
+   * @param revision the revision that the command created, or the current revision if it changed no
+   *     keys
    */
   record Success(ByteString response, long revision) implements CommandResult {
     @Override
@@ -32,7 +31,7 @@ public sealed interface CommandResult {
     }
   }
 
-  /** The command was refused and has changed nothing. */
+  /** The command was rejected and changed nothing. */
   record Rejected(EtcdError error) implements CommandResult {
     @Override
     public <R> R accept(Visitor<R> visitor) {

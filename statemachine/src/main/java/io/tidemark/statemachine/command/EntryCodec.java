@@ -7,14 +7,13 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The bytes of a log entry. Layout, big-endian, all of it described in {@code docs/format.md}:
+ * Encodes and decodes Raft log entries, as specified in {@code docs/format.md}.
  *
- * <pre>
- * version 1 | member id 8 | incarnation 8 | sequence 8 | count 4 | count x (kind 1 | length 4 | message)
- * </pre>
+ * <p>An entry is version (1 byte), member ID (8), incarnation (8), sequence (8) and command count
+ * (4), followed by the kind (1), length (4) and message of each command. Integers are big-endian.
  *
- * <p>Reading is strict. A version, kind or length that this class would not have written, or a byte
- * too many, is an {@link EntryFormatException}: guessing would let members differ.
+ * <p>Decoding is strict: an unknown version or kind, an invalid length or a trailing byte throws
+ * {@link EntryFormatException}, because lenient decoding could make members diverge.
  */
 public final class EntryCodec {
   /** The version that this class writes, and the only one it reads. */
@@ -24,15 +23,15 @@ public final class EntryCodec {
 
   private EntryCodec() {}
 
-  /** Bytes that an entry needs beside its encoded commands. */
+  /** Returns the size of an entry's header, which precedes the encoded commands. */
   public static int overheadBytes() {
     return HEADER_BYTES;
   }
 
   /**
-   * Joins commands into one entry.
+   * Encodes a batch of commands as one entry.
    *
-   * @param encodedCommands each from {@link Command#encode()}, in the order of application
+   * @param encodedCommands results of {@link Command#encode()}, in apply order
    */
   public static ByteString encode(BatchId id, List<ByteString> encodedCommands) {
     int size = HEADER_BYTES;
@@ -51,42 +50,43 @@ public final class EntryCodec {
   }
 
   /**
-   * Reads a whole entry.
+   * Decodes an entry.
    *
-   * @throws EntryFormatException if it is not exactly what {@link #encode} writes
+   * @throws EntryFormatException if the entry is malformed or has an unsupported version
    */
   public static CommandBatch decode(ByteString entry) {
     ByteBuffer in = header(entry);
     BatchId id = readId(in);
     int count = in.getInt();
-    // A damaged count must not be trusted with an allocation.
+    // Validate the count before using it to size an allocation.
     if (count < 0 || count > in.remaining() / CommandCodec.HEADER_BYTES) {
-      throw new EntryFormatException("entry announces " + count + " commands");
+      throw new EntryFormatException("invalid command count in entry: " + count + " commands");
     }
     List<Command> commands = new ArrayList<>(count);
     for (int i = 0; i < count; i++) {
       if (in.remaining() < CommandCodec.HEADER_BYTES) {
-        throw new EntryFormatException("entry ends before command " + i);
+        throw new EntryFormatException("entry is truncated before command " + i);
       }
       byte kind = in.get();
       int length = in.getInt();
       if (length < 0 || length > in.remaining()) {
-        throw new EntryFormatException("command " + i + " announces " + length + " bytes");
+        throw new EntryFormatException(
+            "command " + i + " has an invalid length of " + length + " bytes");
       }
       int start = in.position();
       commands.add(CommandCodec.decode(kind, entry.substring(start, start + length)));
       in.position(start + length);
     }
     if (in.hasRemaining()) {
-      throw new EntryFormatException(in.remaining() + " bytes after the last command");
+      throw new EntryFormatException(in.remaining() + " trailing bytes after the last command");
     }
     return new CommandBatch(id, commands);
   }
 
   /**
-   * Reads only the batch id, without looking at the commands.
+   * Decodes only the batch ID.
    *
-   * @throws EntryFormatException if the header is not one of this version
+   * @throws EntryFormatException if the header is truncated or has an unsupported version
    */
   public static BatchId peekId(ByteString entry) {
     return readId(header(entry));
@@ -95,7 +95,8 @@ public final class EntryCodec {
   private static ByteBuffer header(ByteString entry) {
     ByteBuffer in = entry.asReadOnlyByteBuffer();
     if (in.remaining() < HEADER_BYTES) {
-      throw new EntryFormatException("entry of only " + in.remaining() + " bytes");
+      throw new EntryFormatException(
+          "entry header is truncated: only " + in.remaining() + " bytes");
     }
     byte version = in.get();
     if (version != VERSION) {

@@ -4,14 +4,14 @@ import com.google.protobuf.ByteString;
 import io.tidemark.statemachine.request.RequestSummary;
 import java.util.List;
 
-/** An entry as the log may show it; see {@link RequestSummary}. Pure. */
+/** Summarizes a Raft log entry for log messages; see {@link RequestSummary}. Stateless. */
 public final class EntrySummary {
   private EntrySummary() {}
 
   /**
-   * How many commands it holds, and the largest of them.
+   * Returns the number of commands in the entry and a summary of the largest one.
    *
-   * @throws EntryFormatException if it is none
+   * @throws EntryFormatException if the entry is malformed
    */
   public static String of(ByteString entry) {
     List<Command> commands = EntryCodec.decode(entry).commands();
@@ -63,7 +63,7 @@ public final class EntrySummary {
 
     @Override
     public String changeMembers(Command.ChangeMembers change) {
-      return "change of members";
+      return "membership change";
     }
 
     @Override
@@ -101,10 +101,10 @@ public final class EntrySummary {
       return "lease expiry";
     }
 
-    /** Passwords are near, so nothing is shown. */
+    /** Omits all details, because auth commands may contain password hashes. */
     @Override
     public String auth(Command.Auth auth) {
-      return "change of users or roles";
+      return "auth change";
     }
 
     @Override

@@ -7,7 +7,7 @@ import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.statemachine.member.MemberChange;
 import java.nio.ByteBuffer;
 
-/** The kinds of {@link CommandCodec} that change the members: 9 to 12. */
+/** Encodes and decodes the membership commands, which are kinds 9 to 12 of {@link CommandCodec}. */
 final class MemberCommandCodec implements MemberChange.Visitor<ByteString> {
   private static final int ID_BYTES = 1 + Long.BYTES;
   private static final int ADD_HEADER_BYTES = 1 + Integer.BYTES;
@@ -23,13 +23,14 @@ final class MemberCommandCodec implements MemberChange.Visitor<ByteString> {
         Member member = Member.parseFrom(message);
         yield new MemberChange.Update(member.getID(), member.getPeerURLsList());
       }
-      default -> throw new EntryFormatException("no change of members: kind " + kind);
+      default -> throw new EntryFormatException("unknown membership command kind " + kind);
     };
   }
 
   private static MemberChange add(ByteString message) throws InvalidProtocolBufferException {
     if (message.size() < ADD_HEADER_BYTES) {
-      throw new EntryFormatException("a member to add takes more than " + message.size());
+      throw new EntryFormatException(
+          "member add command is truncated: only " + message.size() + " bytes");
     }
     return new MemberChange.Add(
         Member.parseFrom(message.substring(ADD_HEADER_BYTES)),
@@ -39,7 +40,8 @@ final class MemberCommandCodec implements MemberChange.Visitor<ByteString> {
 
   private static ByteBuffer requireIdMessage(ByteString message) {
     if (message.size() != ID_BYTES) {
-      throw new EntryFormatException("a member's id in " + message.size() + " bytes");
+      throw new EntryFormatException(
+          "member command has an invalid length of " + message.size() + " bytes");
     }
     return message.asReadOnlyByteBuffer().slice();
   }
@@ -48,11 +50,13 @@ final class MemberCommandCodec implements MemberChange.Visitor<ByteString> {
     return switch (message.byteAt(0)) {
       case 0 -> false;
       case 1 -> true;
-      default -> throw new EntryFormatException("neither strict nor not: " + message.byteAt(0));
+      default ->
+          throw new EntryFormatException(
+              "invalid strict flag in member command: " + message.byteAt(0));
     };
   }
 
-  /** Strict (1), most learners (4), then the member. */
+  /** Encodes the strict flag (1 byte), the learner limit (4) and the serialized member. */
   @Override
   public ByteString add(MemberChange.Add add) {
     byte[] header =
@@ -65,13 +69,13 @@ final class MemberCommandCodec implements MemberChange.Visitor<ByteString> {
         UnsafeByteOperations.unsafeWrap(header).concat(add.member().toByteString()));
   }
 
-  /** Strict (1), id (8). */
+  /** Encodes the strict flag (1 byte) and the member ID (8). */
   @Override
   public ByteString remove(MemberChange.Remove remove) {
     return CommandCodec.encode(CommandCodec.MEMBER_REMOVE, encodeId(remove.strict(), remove.id()));
   }
 
-  /** A member with nothing but id and peer URLs. */
+  /** Encodes a {@link Member} with only its ID and peer URLs set. */
   @Override
   public ByteString update(MemberChange.Update update) {
     return CommandCodec.encode(
@@ -79,7 +83,7 @@ final class MemberCommandCodec implements MemberChange.Visitor<ByteString> {
         Member.newBuilder().setID(update.id()).addAllPeerURLs(update.peerUrls()).build());
   }
 
-  /** Strict (1), id (8). */
+  /** Encodes the strict flag (1 byte) and the member ID (8). */
   @Override
   public ByteString promote(MemberChange.Promote promote) {
     return CommandCodec.encode(

@@ -4,35 +4,49 @@ import io.tidemark.api.errors.EtcdError;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the commands of one entry may do together. Every member holds all of it in memory until the
- * entry is committed, and what the log holds is applied again after a restart, until it succeeds:
- * an entry that took more than the heap would end all members for good. So the bounds are the same
- * on all members, whatever memory they have. A command that would fit into an entry of its own is
- * rejected with "too many requests", which no client sees: its proposer proposes it again. Thread:
- * apply.
+ * Limits the memory that applying one log entry may use. Confined to the apply thread.
+ *
+ * <p>Every member holds an entry's writes and responses in memory until the entry's transaction
+ * commits, and replays the entry after a restart. An entry that exceeded the heap would therefore
+ * crash all members permanently. The limits are constants, regardless of a member's memory, so that
+ * apply stays deterministic.
+ *
+ * <p>A command that exceeds the remaining budget but would fit in an entry of its own is rejected
+ * with "too many requests". The client does not see this error, because the proposer proposes the
+ * command again.
  */
 public final class ApplyBudget {
 
-  /** Of all responses. The smallest heap, 192 MiB, also holds the Raft log cache and the batch. */
+  /**
+   * The maximum total size of an entry's responses. The minimum heap of 192 MiB must also hold the
+   * Raft log cache and the batch.
+   */
   public static final long MAX_RESPONSE_BYTES = 32L * 1024 * 1024;
 
   /**
-   * Of the values that one transaction replaces by puts: they become history in the same write, and
-   * take twice as much memory until that is done.
+   * The maximum total size of the values that one transaction overwrites. They are moved to the
+   * history in the same write, which needs twice their size in memory until it completes.
    */
   public static final long MAX_REPLACED_BYTES = 512L * 1024 * 1024;
 
-  /** So many values are never more than that, at the usual size of a request. */
+  /**
+   * The number of puts in a transaction up to which {@link #MAX_REPLACED_BYTES} is not checked.
+   * That many values cannot exceed it at the default request size limit.
+   */
   public static final int SIZE_CHECK_KEY_THRESHOLD = 300;
 
   /**
-   * Of the values that one transaction keeps by {@code ignore_value}; it holds them on the heap.
+   * The maximum total size of the values that one transaction keeps with {@code ignore_value},
+   * which it holds on the heap.
    */
   public static final long MAX_KEPT_VALUE_BYTES = 16L * 1024 * 1024;
 
   private long responseBytes;
 
-  /** Takes room for a command. Null if there was some, else the reason for refusing it. */
+  /**
+   * Reserves response bytes for a command. Returns null on success, or the error with which to
+   * reject the command.
+   */
   public @Nullable EtcdError tryReserve(long bytes) {
     if (bytes > MAX_RESPONSE_BYTES) {
       return EtcdError.REQUEST_TOO_LARGE;

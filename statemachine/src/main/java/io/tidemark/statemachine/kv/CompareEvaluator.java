@@ -7,14 +7,14 @@ import io.tidemark.mvcc.model.KeyRange;
 import java.util.Comparator;
 import java.util.List;
 
-/** Tells whether a transaction's conditions hold. */
+/** Evaluates the compares of a transaction, like etcd's {@code applyCompares}. */
 final class CompareEvaluator {
   private static final Comparator<ByteString> UNSIGNED =
       ByteString.unsignedLexicographicalComparator();
 
   private CompareEvaluator() {}
 
-  /** True if every compare holds; true for none. */
+  /** Returns true if every compare succeeds or the list is empty. */
   static boolean evaluateAll(KvView view, List<Compare> compares) {
     for (Compare compare : compares) {
       if (!evaluate(view, compare)) {
@@ -35,9 +35,9 @@ final class CompareEvaluator {
   }
 
   /**
-   * A key that does not exist compares like a pair of zeroes, so that version 0 means "absent". A
-   * value cannot be told from an empty one on the wire, so a compare of values is false then,
-   * whatever it asks.
+   * Evaluates a compare against a missing key, whose version, revisions and lease are zero. A value
+   * compare always fails, because a missing value cannot be distinguished from an empty one on the
+   * wire.
    */
   private static boolean matchesMissingKey(Compare compare) {
     return compare.getTarget() != Compare.CompareTarget.VALUE
@@ -51,11 +51,14 @@ final class CompareEvaluator {
       case NOT_EQUAL -> order != 0;
       case GREATER -> order > 0;
       case LESS -> order < 0;
-      case UNRECOGNIZED -> true; // as etcd has it: a relation nobody knows forbids nothing
+      case UNRECOGNIZED -> true; // as in etcd, an unknown operator succeeds
     };
   }
 
-  /** An operand that is absent, or belongs to another target, counts as zero or empty. */
+  /**
+   * Compares the target field with the operand. A missing operand, or one for a different target,
+   * is zero or empty.
+   */
   private static int compareTarget(Compare compare, KeyValue kv) {
     return switch (compare.getTarget()) {
       case VERSION -> Long.compare(kv.getVersion(), compare.getVersion());
@@ -63,11 +66,11 @@ final class CompareEvaluator {
       case MOD -> Long.compare(kv.getModRevision(), compare.getModRevision());
       case LEASE -> Long.compare(kv.getLease(), compare.getLease());
       case VALUE -> UNSIGNED.compare(kv.getValue(), compare.getValue());
-      case UNRECOGNIZED -> 0; // as etcd has it: nothing to compare is equal
+      case UNRECOGNIZED -> 0; // as in etcd, an unknown target compares as equal
     };
   }
 
-  /** Folds the pairs of a range into one verdict; stops at the first pair that fails. */
+  /** Evaluates a compare against every key in a range, stopping at the first mismatch. */
   private static final class RangeComparison {
     private final Compare compare;
     private boolean seen;

@@ -9,9 +9,9 @@ import java.util.List;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * Counts store operations as etcd's {@code etcd_mvcc_*_total} metrics do: a compare is a range, so
- * is reading the previous key-value pair, and a transaction is any request with more than one
- * operation. Nothing that is applied reads these counters. Thread-safe.
+ * Counts store operations in the same way as etcd's {@code etcd_mvcc_*_total} metrics: a compare
+ * counts as a range, as does reading the previous key-value pair, and any request with more than
+ * one operation counts as a transaction. The counters never affect apply. Thread-safe.
  */
 public final class KvCounters {
   private final LongAdder ranges = new LongAdder();
@@ -39,14 +39,14 @@ public final class KvCounters {
     countTransaction(keys);
   }
 
-  /** Counts the compares of a Txn and the operations of the branch that it took. */
+  /** Counts the compares of a Txn and the operations of the executed branch. */
   public void countTxn(TxnRequest request, TxnPlan plan, boolean readOnly) {
     int compares = countCompares(request, plan);
     ranges.add(compares);
     int steps = operationCounter.nested(plan);
     if (readOnly) {
       countTransaction(compares + steps);
-    } else { // etcd evaluates the compares in a transaction of their own
+    } else { // etcd evaluates the compares in a separate transaction
       countTransaction(compares);
       countTransaction(steps);
     }
@@ -68,7 +68,7 @@ public final class KvCounters {
     return txns.sum();
   }
 
-  /** Bytes of the keys and values in put requests. */
+  /** Returns the total size of the keys and values in put requests. */
   public long putBytes() {
     return putBytes.sum();
   }

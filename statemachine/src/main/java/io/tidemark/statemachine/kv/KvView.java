@@ -9,32 +9,41 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The keys that a request reads: a pinned view of the store, or the store as an entry being applied
- * sees it, with that entry's own writes.
+ * Read access to the keys, backed either by a pinned view of the store or by the write transaction
+ * of the entry being applied, including its uncommitted writes.
  *
- * <p>Owned by one thread at a time. Every method may read from disk.
+ * <p>Not thread-safe. Every method may block on disk reads.
  */
 public interface KvView {
-  /** The revision that an answer's header tells: the newest one, a running command's included. */
+  /**
+   * Returns the latest revision, for the response header. Includes the changes of the running
+   * command.
+   */
   long revision();
 
-  /** The oldest readable revision; negative if nothing was ever compacted. */
+  /** Returns the oldest readable revision, or a negative value if the store was never compacted. */
   long compactRevision();
 
-  /** The newest pair of a key, or null if there is none. */
+  /** Returns the latest version of a key, or null if the key does not exist. */
   @Nullable KeyValue get(ByteString key);
 
   /**
-   * Runs a query.
+   * Executes a range query.
    *
-   * @throws io.tidemark.mvcc.model.RevisionException if its revision is out of bounds
+   * @throws io.tidemark.mvcc.model.RevisionException if the revision is compacted or in the future
    */
   RangeResult range(RangeQuery query);
 
-  /** Visits the newest pairs of a range, ascending, until {@code visitor} returns false. */
+  /**
+   * Visits the latest version of each key in the range, in ascending order, until {@code visitor}
+   * returns false.
+   */
   void forEach(KeyRange range, Predicate<KeyValue> visitor);
 
-  /** Bytes of the values in a range. Stops reading when they are more than {@code max}. */
+  /**
+   * Returns the total size of the values in a range. Stops reading once the total exceeds {@code
+   * max}.
+   */
   default long valueBytes(KeyRange range, long max) {
     long[] sum = new long[1];
     forEach(range, kv -> (sum[0] += kv.getValue().size()) <= max);

@@ -13,14 +13,14 @@ import io.tidemark.mvcc.model.SortOrder;
 import io.tidemark.mvcc.model.SortTarget;
 import org.jspecify.annotations.Nullable;
 
-/** What a range request means, and its answer. */
+/** Translates range requests into store queries and executes them. */
 public final class RangeEvaluator {
   private RangeEvaluator() {}
 
   /**
-   * The store's query for a request.
+   * Converts a request to a store query.
    *
-   * @param request a request that has passed the request checks: its sort options are known ones
+   * @param request a validated request, whose sort options are recognized
    */
   public static RangeQuery toQuery(RangeRequest request) {
     RevisionBounds bounds =
@@ -41,10 +41,11 @@ public final class RangeEvaluator {
   }
 
   /**
-   * Why a transaction may not read at the revision that a range in it asks for; null if it may.
+   * Checks the revision of a range inside a transaction. Returns the error, or null if the revision
+   * is readable.
    *
-   * <p>Unlike a range on its own, a negative revision is not taken for "newest" here: it is
-   * compacted as soon as it lies below the compact revision.
+   * <p>Unlike in a standalone range, a negative revision is not exempt from the check: it is
+   * reported as compacted if it is below the compact revision.
    *
    * @param before the state before the transaction
    */
@@ -61,15 +62,15 @@ public final class RangeEvaluator {
         : null;
   }
 
-  /** The error that tells a client why a revision cannot be read. */
+  /** Maps an unreadable revision to etcd's compacted or future revision error. */
   public static EtcdError toEtcdError(RevisionException exception) {
     return exception instanceof CompactedException ? EtcdError.COMPACTED : EtcdError.FUTURE_REV;
   }
 
   /**
-   * The serialized RangeResponse.
+   * Executes a range and returns the serialized {@code RangeResponse}.
    *
-   * @throws io.tidemark.mvcc.model.RevisionException if the revision asked for is out of bounds
+   * @throws io.tidemark.mvcc.model.RevisionException if the revision is compacted or in the future
    */
   public static ByteString execute(RangeRequest request, KvView view) {
     return ResponseEncoder.range(view.revision(), view.range(toQuery(request)));
@@ -81,7 +82,7 @@ public final class RangeEvaluator {
       case ASCEND -> SortOrder.ASCEND;
       case DESCEND -> SortOrder.DESCEND;
       case UNRECOGNIZED ->
-          throw new IllegalArgumentException("an unknown sort order passed the checks");
+          throw new IllegalArgumentException("unknown sort order passed validation");
     };
   }
 
@@ -93,7 +94,7 @@ public final class RangeEvaluator {
       case MOD -> SortTarget.MOD;
       case VALUE -> SortTarget.VALUE;
       case UNRECOGNIZED ->
-          throw new IllegalArgumentException("an unknown sort target passed the checks");
+          throw new IllegalArgumentException("unknown sort target passed validation");
     };
   }
 }

@@ -7,9 +7,9 @@ import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.mvcc.model.RevisionException;
 
 /**
- * Runs the steps of a plan that only reads; each gives its serialized ResponseOp. A range at a
- * revision that cannot be read throws {@link RevisionException}: nothing was written that would
- * have to be taken back.
+ * Executes the steps of a read-only transaction and returns the serialized {@code ResponseOp} of
+ * each. A range at an unreadable revision throws {@link RevisionException}; no prior validation is
+ * needed because there are no writes to roll back.
  */
 public final class ReadOnlyTxnExecutor implements TxnPlan.Step.Visitor<ByteString> {
   private final KvView view;
@@ -34,11 +34,11 @@ public final class ReadOnlyTxnExecutor implements TxnPlan.Step.Visitor<ByteStrin
 
   @Override
   public ByteString put(PutRequest request) {
-    throw new IllegalArgumentException("a put in a transaction that only reads");
+    throw new IllegalArgumentException("put in a read-only transaction");
   }
 
   @Override
   public ByteString deleteRange(DeleteRangeRequest request) {
-    throw new IllegalArgumentException("a delete in a transaction that only reads");
+    throw new IllegalArgumentException("delete in a read-only transaction");
   }
 }

@@ -19,13 +19,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Puts serialized responses together from stored bytes, without a message object for each pair.
+ * Assembles serialized KV responses from stored bytes, without allocating a protobuf message per
+ * key-value pair.
  *
- * <p>The bytes are those that the generated classes would write, fields in the order of their
- * numbers. A header holds nothing but the revision.
+ * <p>The output is identical to that of the generated classes, with fields in field number order.
+ * Headers contain only the revision.
  */
 public final class ResponseEncoder {
-  /** The wire type of messages and strings. */
+  /** The protobuf wire type of messages and strings. */
   private static final int LENGTH_DELIMITED = 2;
 
   private static final ByteString EMPTY_HEADER =
@@ -33,7 +34,7 @@ public final class ResponseEncoder {
 
   private ResponseEncoder() {}
 
-  /** A serialized PutResponse. */
+  /** Returns a serialized {@code PutResponse}. */
   public static ByteString put(long revision, @Nullable KeyValue previous) {
     ByteString header = header(revision);
     return previous == null
@@ -45,9 +46,9 @@ public final class ResponseEncoder {
   }
 
   /**
-   * A serialized DeleteRangeResponse.
+   * Returns a serialized {@code DeleteRangeResponse}.
    *
-   * @param previous the deleted pairs to tell; empty if they were not asked for
+   * @param previous the deleted key-value pairs; empty unless {@code prev_kv} was requested
    */
   public static ByteString deleteRange(long revision, long deleted, PrevKvs previous) {
     return header(revision)
@@ -77,51 +78,53 @@ public final class ResponseEncoder {
     }
   }
 
-  /** A serialized RangeResponse. */
-  public static ByteString range(long revision, RangeResult page) {
-    return header(revision).concat(page.kvs()).concat(rangeTail(page.more(), page.count()));
+  /** Returns a serialized {@code RangeResponse}. */
+  public static ByteString range(long revision, RangeResult result) {
+    return header(revision).concat(result.kvs()).concat(rangeTail(result.more(), result.count()));
   }
 
-  /** Any serialized response that has nothing but a header. */
+  /** Returns a serialized response of any type that contains only a header. */
   public static ByteString headerOnly(long revision) {
     return header(revision);
   }
 
   /**
-   * A serialized TxnResponse of a whole transaction.
+   * Returns the serialized {@code TxnResponse} of a top-level transaction.
    *
-   * @param operations serialized ResponseOps, in execution order
+   * @param operations serialized {@code ResponseOp} messages, in execution order
    */
   public static ByteString txn(long revision, boolean succeeded, List<ByteString> operations) {
     return txn(header(revision), succeeded, operations);
   }
 
-  /** A serialized TxnResponse of a transaction inside a transaction: its header is empty. */
+  /**
+   * Returns the serialized {@code TxnResponse} of a nested transaction, which has an empty header.
+   */
   public static ByteString nestedTxn(boolean succeeded, List<ByteString> operations) {
     return txn(EMPTY_HEADER, succeeded, operations);
   }
 
-  /** A serialized ResponseOp around a serialized RangeResponse. */
+  /** Wraps a serialized {@code RangeResponse} in a {@code ResponseOp}. */
   public static ByteString rangeOp(ByteString response) {
     return field(ResponseOp.RESPONSE_RANGE_FIELD_NUMBER, response);
   }
 
-  /** A serialized ResponseOp around a serialized PutResponse. */
+  /** Wraps a serialized {@code PutResponse} in a {@code ResponseOp}. */
   public static ByteString putOp(ByteString response) {
     return field(ResponseOp.RESPONSE_PUT_FIELD_NUMBER, response);
   }
 
-  /** A serialized ResponseOp around a serialized DeleteRangeResponse. */
+  /** Wraps a serialized {@code DeleteRangeResponse} in a {@code ResponseOp}. */
   public static ByteString deleteRangeOp(ByteString response) {
     return field(ResponseOp.RESPONSE_DELETE_RANGE_FIELD_NUMBER, response);
   }
 
-  /** A serialized ResponseOp around a serialized TxnResponse. */
+  /** Wraps a serialized {@code TxnResponse} in a {@code ResponseOp}. */
   public static ByteString txnOp(ByteString response) {
     return field(ResponseOp.RESPONSE_TXN_FIELD_NUMBER, response);
   }
 
-  /** What follows the pairs in a RangeResponse. */
+  /** Serializes the fields that follow {@code kvs} in a {@code RangeResponse}. */
   static ByteString rangeTail(boolean more, long count) {
     return RangeResponse.newBuilder().setMore(more).setCount(count).build().toByteString();
   }
@@ -138,7 +141,7 @@ public final class ResponseEncoder {
     return ByteString.copyFrom(parts);
   }
 
-  /** The header field, which has number 1 in every response. */
+  /** Serializes the header, which is field 1 of every response. */
   private static ByteString header(long revision) {
     int length = CodedOutputStream.computeInt64Size(ResponseHeader.REVISION_FIELD_NUMBER, revision);
     return write(
@@ -170,7 +173,7 @@ public final class ResponseEncoder {
     try {
       content.writeTo(out);
     } catch (IOException e) {
-      throw new UncheckedIOException("a field outgrew its own size", e);
+      throw new UncheckedIOException("field is larger than its computed size", e);
     }
     out.checkNoSpaceLeft();
     return UnsafeByteOperations.unsafeWrap(bytes);

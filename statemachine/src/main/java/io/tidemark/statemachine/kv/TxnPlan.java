@@ -9,13 +9,14 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A transaction with every branch chosen, those of nested transactions too.
+ * A transaction whose branches, including nested ones, have all been selected. The counterpart of
+ * the path that etcd's {@code compareToPath} computes.
  *
- * <p>All compares are judged against the state before the transaction, so the plan is complete
+ * <p>All compares are evaluated against the state before the transaction, so the plan is complete
  * before the first step runs and no step can change it.
  *
- * @param succeeded whether the transaction's own compares held
- * @param steps the chosen branch, in execution order
+ * @param succeeded whether this transaction's compares succeeded
+ * @param steps the operations of the selected branch, in execution order
  */
 public record TxnPlan(boolean succeeded, List<Step> steps) {
   public TxnPlan {
@@ -23,9 +24,9 @@ public record TxnPlan(boolean succeeded, List<Step> steps) {
   }
 
   /**
-   * Chooses the branches.
+   * Evaluates the compares and selects the branches.
    *
-   * @param request a request that has passed the request checks: it has no unset operation
+   * @param request a validated request, which has no unset operation
    * @param before the state before the transaction
    */
   public static TxnPlan of(TxnRequest request, KvView before) {
@@ -38,7 +39,7 @@ public record TxnPlan(boolean succeeded, List<Step> steps) {
     return new TxnPlan(succeeded, steps);
   }
 
-  /** Runs the steps in order and gives what each of them gave. */
+  /** Executes the steps in order and returns their results. */
   public <R> List<R> execute(Step.Visitor<R> executor) {
     List<R> results = new ArrayList<>(steps.size());
     for (Step step : steps) {
@@ -54,16 +55,14 @@ public record TxnPlan(boolean succeeded, List<Step> steps) {
       case REQUEST_DELETE_RANGE -> new Step.DeleteRange(operation.getRequestDeleteRange());
       case REQUEST_TXN -> new Step.Nested(of(operation.getRequestTxn(), before));
       case REQUEST_NOT_SET ->
-          throw new IllegalArgumentException("an operation without a request passed the checks");
+          throw new IllegalArgumentException("operation without a request passed validation");
     };
   }
 
-  /** One operation of a chosen branch. */
+  /** One operation of the selected branch. */
   public sealed interface Step {
-    /** Calls the one method of {@code visitor} that belongs to this step. */
     <R> R accept(Visitor<R> visitor);
 
-    /** One method for each kind of step. */
     interface Visitor<R> {
       R range(RangeRequest request);
 
@@ -74,7 +73,7 @@ public record TxnPlan(boolean succeeded, List<Step> steps) {
       R nested(TxnPlan plan);
     }
 
-    /** Reads. */
+    /** Reads a range. */
     record Range(RangeRequest request) implements Step {
       @Override
       public <R> R accept(Visitor<R> visitor) {
@@ -82,7 +81,7 @@ public record TxnPlan(boolean succeeded, List<Step> steps) {
       }
     }
 
-    /** Sets a key. */
+    /** Puts a key. */
     record Put(PutRequest request) implements Step {
       @Override
       public <R> R accept(Visitor<R> visitor) {
@@ -98,7 +97,7 @@ public record TxnPlan(boolean succeeded, List<Step> steps) {
       }
     }
 
-    /** Runs the chosen branch of a transaction inside the transaction. */
+    /** Executes the selected branch of a nested transaction. */
     record Nested(TxnPlan plan) implements Step {
       @Override
       public <R> R accept(Visitor<R> visitor) {

@@ -16,18 +16,23 @@ import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Looks along a plan for a step that could not be carried out, before the first one is: once a
- * transaction has begun to write, nothing may stop it.
+ * Checks that every step of a {@link TxnPlan} can be executed, like etcd's {@code checkTxn}, and
+ * enforces limits on memory and scanned keys. This runs before the first step because a transaction
+ * must not fail once it has written.
  *
- * <p>Each step answers true if the walk may go on.
+ * <p>Each visitor method returns true if validation should continue.
  */
 public final class TxnValidator implements TxnPlan.Step.Visitor<Boolean> {
-  /** What a pair takes in an answer beside key and value, and while answers are sorted. */
+  /**
+   * The estimated memory per key-value pair in a response, besides key and value, including the
+   * overhead of sorting.
+   */
   private static final long KV_OVERHEAD_BYTES = 200;
 
   /**
-   * Of ranges that look at each pair before they answer, which may be few. Everybody else's writes
-   * wait for that, some seconds at most.
+   * The maximum number of keys that a transaction's ranges may scan. A range that needs a full scan
+   * can read many keys and return few, and it blocks all other writes meanwhile; this limit bounds
+   * the stall to a few seconds.
    */
   static final long MAX_SCANNED_KEYS = 4_000_000;
 
@@ -49,7 +54,9 @@ public final class TxnValidator implements TxnPlan.Step.Visitor<Boolean> {
   private final NavigableMap<ByteString, Long> putBytesByKey =
       new TreeMap<>(KeyComparator::compare);
 
-  /** Ranges that may show all that was put. */
+  /**
+   * The number of multi-key reads, each of which may return everything that the transaction puts.
+   */
   private int rangeReads;
 
   private @Nullable EtcdError error;
@@ -60,12 +67,12 @@ public final class TxnValidator implements TxnPlan.Step.Visitor<Boolean> {
   }
 
   /**
-   * The error of the first step that cannot be carried out, or null if all can, and then they have
-   * their room.
+   * Validates a plan and, if it is valid, reserves its response size in {@code budget}.
    *
-   * @param before the state before the transaction; answers above {@link
-   *     ApplyBudget#MAX_RESPONSE_BYTES} may throw
-   * @param leaseExists tells whether a lease may be attached
+   * @param before the state before the transaction; its ranges may throw above {@link
+   *     ApplyBudget#MAX_RESPONSE_BYTES}
+   * @param leaseExists tests whether a lease ID exists
+   * @return the first error, or null if all steps can be executed
    */
   public static @Nullable EtcdError validate(
       TxnPlan plan, KvView before, LongPredicate leaseExists, ApplyBudget budget) {
@@ -94,7 +101,7 @@ public final class TxnValidator implements TxnPlan.Step.Visitor<Boolean> {
     }
     KeyRange key = KeyRange.single(request.getKey());
     if (error == null && request.getIgnoreValue()) {
-      // Checked before the addition, so that one value of any size can be kept.
+      // Check before adding, so that a single value of any size is allowed.
       error =
           keptValueBytes > ApplyBudget.MAX_KEPT_VALUE_BYTES ? EtcdError.REQUEST_TOO_LARGE : null;
       keptValueBytes += before.valueBytes(key, Long.MAX_VALUE);
@@ -129,7 +136,10 @@ public final class TxnValidator implements TxnPlan.Step.Visitor<Boolean> {
     return error == null;
   }
 
-  /** Sees to the values that are replaced, if there are enough keys for them to matter. */
+  /**
+   * Enforces {@link ApplyBudget#MAX_REPLACED_BYTES} once the transaction has enough puts to be able
+   * to exceed it.
+   */
   private void checkReplacedBytes(KeyRange range, long keys) {
     if (error != null || keys <= ApplyBudget.SIZE_CHECK_KEY_THRESHOLD) {
       return;
@@ -140,7 +150,10 @@ public final class TxnValidator implements TxnPlan.Step.Visitor<Boolean> {
     }
   }
 
-  /** Whether there is room for one more answer, even if it shows all that the steps put. */
+  /**
+   * Returns whether another read fits in the response limit, assuming that it also returns the
+   * transaction's own puts.
+   */
   private boolean checkResponseSize(RangeQuery query) {
     if (query.range().isSingle()) {
       responseBytes += putBytesByKey.getOrDefault(query.range().key(), 0L);
@@ -170,8 +183,9 @@ public final class TxnValidator implements TxnPlan.Step.Visitor<Boolean> {
   }
 
   /**
-   * Whether a put that keeps something of the key will find it. The duplicate-key rule misses
-   * deletes with an open end, so that one of them may have deleted the key by then.
+   * Returns whether the key will exist when a put with {@code ignore_value} or {@code ignore_lease}
+   * runs. The duplicate key check does not cover open-ended deletes, so an earlier step may have
+   * deleted the key.
    */
   private boolean keyExists(ByteString key) {
     return !isDeleted(key) && before.get(key) != null;

@@ -1,10 +1,11 @@
 /**
- * The rules of key-value requests that a read and an applied command share: compares, branch
- * choice, revision bounds and how an answer's bytes are put together.
+ * The KV request semantics shared by the read path and the apply path: compares, branch selection,
+ * revision checks and response encoding.
  *
- * <p>Knows no store: it reads through {@link io.tidemark.statemachine.kv.KvView}. Only {@code
- * io.tidemark.statemachine} and its packages {@code apply} and {@code read} may depend on it. Holds
- * no state, so any thread may use it, but for {@link io.tidemark.statemachine.kv.ApplyBudget}.
+ * <p>This package reads only through {@link io.tidemark.statemachine.kv.KvView}. Only {@code
+ * io.tidemark.statemachine} and its {@code apply} and {@code read} packages may depend on it. Any
+ * thread may use it, except for {@link io.tidemark.statemachine.kv.ApplyBudget}, which is confined
+ * to the apply thread.
  */
 @NullMarked
 package io.tidemark.statemachine.kv;

@@ -3,18 +3,19 @@ package io.tidemark.statemachine.lease;
 import java.util.List;
 
 /**
- * What an entry did to the leases.
+ * The lease changes made by one log entry.
  *
- * @param clock the newest logged clock if the entry moved it, else {@link #CLOCK_UNCHANGED}
- * @param granted ids of new leases, in order; some may be revoked by the same entry
- * @param revoked how many were revoked, expired ones included
- * @param expired how many of them had expired
+ * @param clock the new lease clock if the entry advanced it, otherwise {@link #CLOCK_UNCHANGED}
+ * @param granted the IDs of granted leases, in order; the same entry may also have revoked some of
+ *     them
+ * @param revoked the number of revoked leases, including expired ones
+ * @param expired the number of expired leases
  */
 public record LeaseChanges(long clock, List<Long> granted, int revoked, int expired) {
-  /** The entry said nothing about the time. */
+  /** Indicates that the entry did not advance the lease clock. */
   public static final long CLOCK_UNCHANGED = -1;
 
-  /** An entry without leases. */
+  /** No lease changes. */
   public static final LeaseChanges NONE = new LeaseChanges(CLOCK_UNCHANGED, List.of(), 0, 0);
 
   public LeaseChanges {

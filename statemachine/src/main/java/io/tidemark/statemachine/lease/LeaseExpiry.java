@@ -5,18 +5,19 @@ import com.google.protobuf.UnsafeByteOperations;
 import java.nio.ByteBuffer;
 
 /**
- * The leader's finding that a lease is over. Whether it is true is judged again when it is applied:
- * a renewal that came into the log before it wins.
+ * The leader's proposal to expire a lease. The expiry is checked again at apply time, so a renewal
+ * that precedes it in the log wins.
  *
- * @param term the term in which the clock ran; in an entry of another term it means nothing
- * @param clock milliseconds of the lease clock at the finding
- * @param id the lease
- * @param renewedAt the renewal that the finding rests on
+ * @param term the term of the leader whose clock was read; the command is rejected in an entry of
+ *     another term
+ * @param clock lease clock time in milliseconds at which the leader detected the expiry
+ * @param id the lease ID
+ * @param renewedAt the time of the last renewal that the leader had seen
  */
 public record LeaseExpiry(long term, long clock, long id, long renewedAt) {
   private static final int BYTES = 4 * Long.BYTES;
 
-  /** Term (8), clock (8), id (8), renewed at (8). */
+  /** Encodes term, clock, ID and renewal time, 8 bytes each. */
   public ByteString encode() {
     return UnsafeByteOperations.unsafeWrap(
         ByteBuffer.allocate(BYTES)
@@ -28,19 +29,23 @@ public record LeaseExpiry(long term, long clock, long id, long renewedAt) {
   }
 
   /**
-   * Reads what {@link #encode} writes.
+   * Decodes the output of {@link #encode}.
    *
-   * @throws IllegalArgumentException if it is anything else
+   * @throws IllegalArgumentException if the length is invalid
    */
   public static LeaseExpiry decode(ByteString bytes) {
     if (bytes.size() != BYTES) {
-      throw new IllegalArgumentException("an expiry of " + bytes.size() + " bytes");
+      throw new IllegalArgumentException(
+          "lease expiry has an invalid length of " + bytes.size() + " bytes");
     }
     ByteBuffer in = bytes.asReadOnlyByteBuffer();
     return new LeaseExpiry(in.getLong(), in.getLong(), in.getLong(), in.getLong());
   }
 
-  /** Whether the lease, as it is now, is over at the time of the finding. */
+  /**
+   * Returns whether the lease has not been renewed since {@code renewedAt} and is expired at {@code
+   * clock}.
+   */
   public boolean isValidFor(Lease lease) {
     return lease.hasLoggedRenewal()
         && lease.renewedAt() == renewedAt

@@ -11,20 +11,28 @@ import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** Leases as a view shows them. Thread: the one that holds the view; blocks on disk. */
+/**
+ * Reads leases from a view of the store. Must be called on the thread that owns the view; blocks on
+ * disk I/O.
+ */
 public final class LeaseReader {
-  /** Heap for a listed key, besides its bytes as they are read and as they are sent. */
+  /**
+   * Heap overhead per listed key, in addition to the two copies of its bytes (as read and as sent).
+   */
   private static final int KEY_OVERHEAD_BYTES = 96;
 
   private LeaseReader() {}
 
-  /** The lease, or null if there is none. */
+  /** Returns the lease, or null if it does not exist. */
   public static @Nullable Lease find(ReadView view, long id) {
     ByteString row = view.tableGet(SystemTable.LEASE, LeaseSchema.encodeId(id));
     return row == null ? null : LeaseSchema.decodeLease(row);
   }
 
-  /** The keys that a lease holds, ascending. They count against the view's response limit. */
+  /**
+   * Returns the keys attached to a lease in ascending order. They count against the view's response
+   * size limit.
+   */
   public static List<ByteString> keys(ReadView view, long id) {
     List<ByteString> keys = new ArrayList<>();
     keyLookup(view)
@@ -37,7 +45,7 @@ public final class LeaseReader {
     return keys;
   }
 
-  /** The keys on leases, for questions of rights. */
+  /** Returns a lookup of the keys attached to leases, for permission checks. */
   public static LeaseKeyLookup keyLookup(ReadView view) {
     return new LeaseKeyLookup() {
       @Override
@@ -59,14 +67,14 @@ public final class LeaseReader {
     };
   }
 
-  /** Visits every lease, ascending by unsigned id. */
+  /** Visits every lease in unsigned ID order. */
   public static void forEach(ReadView view, BiConsumer<Long, Lease> visitor) {
     view.tableScan(
         SystemTable.LEASE,
         (key, row) -> visitor.accept(LeaseSchema.decodeId(key), LeaseSchema.decodeLease(row)));
   }
 
-  /** The newest clock that the log holds, in milliseconds; 0 before the first. */
+  /** Returns the latest logged lease clock in milliseconds, or 0 if none has been logged. */
   public static long clock(ReadView view) {
     ByteString row = view.tableGet(SystemTable.META, LeaseSchema.CLOCK_KEY);
     return row == null ? 0 : LeaseSchema.decodeClock(row);

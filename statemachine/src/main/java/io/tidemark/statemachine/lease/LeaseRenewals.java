@@ -7,10 +7,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The leader's clock, and the leases that were renewed since it last told it.
+ * The leader's lease clock and the leases renewed since it last logged the clock.
  *
- * @param term the term in which the clock ran; in an entry of another term it means nothing
- * @param clock milliseconds of the lease clock; no renewal is later
+ * @param term the term of the leader whose clock was read; the command is rejected in an entry of
+ *     another term
+ * @param clock lease clock time in milliseconds; no renewal is later than this
  * @param renewals in no particular order; may be empty
  */
 public record LeaseRenewals(long term, long clock, List<Renewal> renewals) {
@@ -22,13 +23,13 @@ public record LeaseRenewals(long term, long clock, List<Renewal> renewals) {
   }
 
   /**
-   * One lease.
+   * The renewal of one lease.
    *
-   * @param renewedAt when it was renewed, on the same clock
+   * @param renewedAt lease clock time of the renewal in milliseconds
    */
   public record Renewal(long id, long renewedAt) {}
 
-  /** Term (8), clock (8), then id (8) and time (8) of each. */
+  /** Encodes term and clock, followed by the ID and time of each renewal, 8 bytes each. */
   public ByteString encode() {
     ByteBuffer out = ByteBuffer.allocate(HEADER_BYTES + renewals.size() * RENEWAL_BYTES);
     out.putLong(term).putLong(clock);
@@ -39,14 +40,15 @@ public record LeaseRenewals(long term, long clock, List<Renewal> renewals) {
   }
 
   /**
-   * Reads what {@link #encode} writes.
+   * Decodes the output of {@link #encode}.
    *
-   * @throws IllegalArgumentException if it is anything else
+   * @throws IllegalArgumentException if the length is invalid
    */
   public static LeaseRenewals decode(ByteString bytes) {
     int bodyBytes = bytes.size() - HEADER_BYTES;
     if (bodyBytes < 0 || bodyBytes % RENEWAL_BYTES != 0) {
-      throw new IllegalArgumentException("renewals of " + bytes.size() + " bytes");
+      throw new IllegalArgumentException(
+          "lease renewals have an invalid length of " + bytes.size() + " bytes");
     }
     ByteBuffer in = bytes.asReadOnlyByteBuffer();
     long term = in.getLong();

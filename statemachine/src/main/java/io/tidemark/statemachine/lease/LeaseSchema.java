@@ -5,19 +5,23 @@ import com.google.protobuf.UnsafeByteOperations;
 import java.nio.ByteBuffer;
 
 /**
- * The rows of leases, as {@code docs/format.md} describes them.
+ * Encodes lease rows, as specified in {@code docs/format.md}.
  *
- * <p>{@code LEASE}: id to TTL and renewal. {@code META}: the newest logged clock.
+ * <p>The {@code LEASE} table maps a lease ID to its TTL and last renewal time. The {@code META}
+ * table holds the latest logged lease clock.
  */
 public final class LeaseSchema {
   static final ByteString CLOCK_KEY = ByteString.copyFromUtf8("lease_clock");
 
-  /** Is there in a store made of a backup, whose keys may name leases that the backup lacked. */
+  /**
+   * A META key that marks a store restored from a backup. Keys in such a store may refer to leases
+   * that the backup did not contain.
+   */
   public static final ByteString RESTORED_KEY = ByteString.copyFromUtf8("restored");
 
   private LeaseSchema() {}
 
-  /** The key of a lease's row. */
+  /** Returns the key of a lease's row. */
   public static ByteString encodeId(long id) {
     return encodeLongs(id);
   }
@@ -26,7 +30,7 @@ public final class LeaseSchema {
     return key.asReadOnlyByteBuffer().getLong();
   }
 
-  /** A lease's row. */
+  /** Returns the value of a lease's row. */
   public static ByteString encodeLease(Lease lease) {
     return encodeLongs(lease.ttlSeconds(), lease.renewedAt());
   }

@@ -12,10 +12,11 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The leases of a store as of its last entry, in memory, without their keys.
+ * An in-memory copy of the store's leases as of the last applied entry, without their attached
+ * keys.
  *
- * <p>Written by the apply thread after each commit; any thread may read. A walk is weakly
- * consistent: it may miss or show what changes meanwhile.
+ * <p>The apply thread updates it after each commit; any thread may read it. Iteration is weakly
+ * consistent and may or may not reflect concurrent changes.
  */
 public final class LeaseTable {
   private final Map<Long, Lease> leases = new ConcurrentHashMap<>();
@@ -25,7 +26,10 @@ public final class LeaseTable {
 
   private LeaseTable() {}
 
-  /** Reads the leases of a store; its cost grows with their number, not with that of their keys. */
+  /**
+   * Loads the leases from a store. The cost is proportional to the number of leases, not of
+   * attached keys.
+   */
   public static LeaseTable load(MvccStore store) {
     LeaseTable table = new LeaseTable();
     try (ReadView view = store.view()) {
@@ -36,46 +40,51 @@ public final class LeaseTable {
     return table;
   }
 
-  /** The lease, or null if there is none. */
+  /** Returns the lease, or null if it does not exist. */
   public @Nullable Lease find(long id) {
     return leases.get(id);
   }
 
-  /** Number of leases. */
   public int size() {
     return leases.size();
   }
 
-  /** The newest clock that the log holds, in milliseconds; 0 before the first. */
+  /** Returns the latest logged lease clock in milliseconds, or 0 if none has been logged. */
   public long clock() {
     return clock;
   }
 
-  /** Whether a new lease may hold keys already. */
+  /**
+   * Returns whether the store was restored from a backup, in which case a newly granted lease may
+   * already have keys.
+   */
   boolean isRestored() {
     return restored;
   }
 
-  /** Thread: apply. */
+  /** Returns the cache, which is confined to the apply thread. */
   SingleKeyLeaseCache singleKeyCache() {
     return singleKeyCache;
   }
 
   /**
-   * The keys that a lease holds, as far as that is known without asking the store: a hint of what
-   * will be read. Thread: apply.
+   * Returns the lease's keys if they are cached, and otherwise an empty list. Used as a prefetch
+   * hint. Must be called on the apply thread.
    */
   public List<ByteString> cachedKeys(long id) {
     List<ByteString> cached = singleKeyCache.get(id);
     return cached == null ? List.of() : cached;
   }
 
-  /** Visits every lease in no order. */
+  /** Visits every lease in unspecified order. */
   public void forEach(BiConsumer<Long, Lease> visitor) {
     leases.forEach(visitor);
   }
 
-  /** Takes over what an entry changed, once it is committed. Thread: apply. */
+  /**
+   * Applies an entry's changes after its transaction has committed. Must be called on the apply
+   * thread.
+   */
   void publish(Map<Long, Optional<Lease>> changes, long newClock) {
     changes.forEach(
         (id, lease) ->

@@ -12,8 +12,9 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The leases as the entry being applied sees them: its own changes over the table's. The rows go
- * into the entry's batch, the table changes with {@link #publish}. Thread: apply.
+ * Overlays the lease changes of the entry being applied on the {@link LeaseTable}. Rows are written
+ * to the entry's write transaction; the table is updated only by {@link #publish}. Confined to the
+ * apply thread.
  */
 public final class LeaseTxn {
   private final WriteTxn txn;
@@ -32,18 +33,17 @@ public final class LeaseTxn {
     this.clock = table.clock();
   }
 
-  /** The lease, or null if there is none. */
+  /** Returns the lease, or null if it does not exist. */
   public @Nullable Lease find(long id) {
     Optional<Lease> edit = pendingChanges.get(id);
     return edit != null ? edit.orElse(null) : table.find(id);
   }
 
-  /** Whether a lease may be attached now. */
   public boolean exists(long id) {
     return find(id) != null;
   }
 
-  /** Makes a lease that isn't there yet. */
+  /** Creates a lease. The ID must not be in use. */
   public void grant(long id, long ttlSeconds) {
     set(id, new Lease(ttlSeconds, Lease.NOT_LOGGED));
     if (!table.isRestored() || allKeysMatch(id, key -> false)) {
@@ -52,7 +52,10 @@ public final class LeaseTxn {
     granted.add(id);
   }
 
-  /** Notes a renewal; an older one than is known changes nothing. Null if there is no lease. */
+  /**
+   * Records a renewal, unless a later one is already recorded. Returns the lease, or null if it
+   * does not exist.
+   */
   public @Nullable Lease renew(long id, long renewedAt) {
     Lease lease = find(id);
     if (lease == null) {
@@ -66,7 +69,7 @@ public final class LeaseTxn {
     return renewed;
   }
 
-  /** The newest logged clock, this entry's included; it never goes back. */
+  /** Advances the logged lease clock. An earlier time is ignored, so the clock is monotonic. */
   public void advanceClock(long to) {
     if (to > clock) {
       clock = to;
@@ -74,7 +77,10 @@ public final class LeaseTxn {
     }
   }
 
-  /** Tests the keys that are attached to the lease in ascending order, until one fails. */
+  /**
+   * Returns whether all keys attached to the lease match. Tests them in ascending order and stops
+   * at the first mismatch.
+   */
   public boolean allKeysMatch(long id, Predicate<ByteString> predicate) {
     List<ByteString> cached = singleKeyCache.get(id);
     return cached != null
@@ -82,7 +88,7 @@ public final class LeaseTxn {
         : txn.allAttachedKeysMatch(id, predicate);
   }
 
-  /** Removes a lease, deletes its keys and returns their number. */
+  /** Removes a lease and deletes its keys. Returns the number of deleted keys. */
   public int revoke(long id, boolean byExpiry) {
     List<ByteString> cached = singleKeyCache.get(id);
     if (cached != null) {
@@ -97,7 +103,10 @@ public final class LeaseTxn {
     return deleted;
   }
 
-  /** Records that a put or a deletion has moved a key to another lease; 0 stands for none. */
+  /**
+   * Records that a put or a delete has moved a key from one lease to another. A lease ID of 0 means
+   * no lease.
+   */
   public void reattachKey(ByteString key, long from, long to) {
     if (from == to) {
       return;
@@ -112,7 +121,10 @@ public final class LeaseTxn {
     }
   }
 
-  /** The table shows from now on what the entry did, which is committed; tells what that was. */
+  /**
+   * Publishes the entry's changes to the lease table and returns them. Must be called after the
+   * entry's transaction has committed.
+   */
   public LeaseChanges publish() {
     boolean clockMoved = clock != table.clock();
     if (pendingChanges.isEmpty() && !clockMoved) {

@@ -7,24 +7,25 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The only key of each lease that holds one, or that it holds none. Most leases are like that, and
- * when thousands end together, to search the store for the keys of each costs more than the rest.
+ * Caches the attached key of each lease that has at most one. Most leases do, and when thousands
+ * expire together, scanning the store for each lease's keys dominates the cost.
  *
- * <p>It knows leases granted since the store was opened, until they hold a second key; about the
- * others the store has to be asked, which gives the same. Bound: bytes; policy: what doesn't fit
- * isn't known. What is known is ahead of the store by the entry that is being applied: if that
- * fails, all of this is given up. Thread: apply.
+ * <p>A lease is cached from its grant, if that happened after the store was opened, until it gets a
+ * second key. On a miss the caller reads the store, with the same result. Holds at most {@link
+ * #MAX_BYTES}; when full, new entries are not cached. The cache includes the uncommitted changes of
+ * the log entry being applied, and must be discarded if that entry fails. Confined to the apply
+ * thread.
  */
 final class SingleKeyLeaseCache {
   static final long MAX_BYTES = 32L << 20;
 
-  /** What an entry takes beside the bytes of its key. */
+  /** The estimated size of a cache entry, excluding the key bytes. */
   static final int ENTRY_OVERHEAD_BYTES = 128;
 
   private final Map<Long, ByteString> keys = new HashMap<>();
   private long bytes;
 
-  /** A new lease, which holds no key. */
+  /** Caches a new lease with no keys. */
   void onGrant(long id) {
     putIfFits(id, ByteString.EMPTY);
   }
@@ -48,7 +49,7 @@ final class SingleKeyLeaseCache {
     remove(id);
   }
 
-  /** All keys of the lease, or null if that isn't known here. */
+  /** Returns all keys of the lease, or null on a cache miss. */
   @Nullable List<ByteString> get(long id) {
     ByteString key = keys.get(id);
     if (key == null) {
@@ -61,7 +62,7 @@ final class SingleKeyLeaseCache {
     long needed = ENTRY_OVERHEAD_BYTES + key.size();
     if (bytes + needed <= MAX_BYTES) {
       bytes += needed;
-      // A copy: the key may be a part of a whole entry of the log.
+      // Copy the key: it may be a slice that would retain the whole log entry.
       keys.put(id, ByteString.copyFrom(key.toByteArray()));
     }
   }

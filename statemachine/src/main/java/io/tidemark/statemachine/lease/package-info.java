@@ -1,12 +1,15 @@
 /**
- * Leases: who has one, when it was last renewed, and which keys it holds.
+ * The replicated lease state: each lease's TTL, last renewal and attached keys. The counterpart of
+ * the persistent part of etcd's {@code lessor}.
  *
- * <p>Everything is decided by the log. Time is the lease clock, in milliseconds, that the leader
- * writes into it; nothing here asks a clock. The rows of the store are the truth, {@link
- * io.tidemark.statemachine.lease.LeaseTable} a copy of the short ones in memory, with the key of
- * most leases that hold one. Knows the store and neither commands nor their outcomes. {@code
- * io.tidemark.statemachine.apply} applies with it on the apply thread; {@code raft-core} and the
- * edge read from it.
+ * <p>All changes come from the log. Time is the lease clock, in milliseconds, that the leader
+ * writes to the log; this package never reads a system clock. The store's rows are authoritative.
+ * {@link io.tidemark.statemachine.lease.LeaseTable} is an in-memory copy of the leases that also
+ * caches the key of most single-key leases.
+ *
+ * <p>This package depends on the store but not on commands or their results. {@code
+ * io.tidemark.statemachine.apply} changes leases on the apply thread; {@code raft-core} and the API
+ * layer read them.
  */
 @NullMarked
 package io.tidemark.statemachine.lease;

@@ -6,17 +6,20 @@ import io.tidemark.api.etcdserverpb.DowngradeInfo;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.model.SystemTable;
 
-/** Whether the cluster is to go back to an older version: a row of the META table. */
+/** Stores the cluster's downgrade status in a row of the META table. */
 public final class DowngradeSchema {
-  /** Where the META table holds the serialized {@link DowngradeInfo}; absent: no downgrade. */
+  /**
+   * The META key of the serialized {@link DowngradeInfo}. The row is absent if no downgrade was
+   * requested.
+   */
   public static final ByteString KEY = ByteString.copyFromUtf8("downgrade");
 
   private DowngradeSchema() {}
 
   /**
-   * What the view holds.
+   * Loads the downgrade status.
    *
-   * @throws IllegalStateException if the store is damaged
+   * @throws IllegalStateException if the row is corrupt
    */
   public static DowngradeInfo load(ReadView view) {
     ByteString row = view.tableGet(SystemTable.META, KEY);
@@ -26,7 +29,7 @@ public final class DowngradeSchema {
     try {
       return DowngradeInfo.parseFrom(row);
     } catch (InvalidProtocolBufferException e) {
-      throw new IllegalStateException("unreadable row of the downgrade", e);
+      throw new IllegalStateException("unreadable downgrade row in the META table", e);
     }
   }
 }

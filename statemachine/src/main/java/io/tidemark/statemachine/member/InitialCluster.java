@@ -4,11 +4,11 @@ import io.tidemark.api.etcdserverpb.Member;
 import java.util.List;
 
 /**
- * What the founders of a cluster agree on before their first entry: it is in the store from the
- * first position on, and the same on every founder.
+ * The cluster ID and initial membership. It is identical on all initial members and is written to
+ * the store with the first applied entry.
  *
- * @param clusterId the cluster's id, unsigned
- * @param initialMembers the first members, each with id and peer URLs; the order does not matter
+ * @param clusterId the unsigned cluster ID
+ * @param initialMembers the initial members with their IDs and peer URLs, in any order
  */
 public record InitialCluster(long clusterId, List<Member> initialMembers) {
   public InitialCluster {

@@ -13,11 +13,11 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Carries out changes of the members within one entry. Each method gives the reason for a refusal,
- * in etcd's order, or nothing.
+ * Applies the membership changes of one log entry. Each visitor method returns an error, checked in
+ * etcd's order, or empty on success.
  *
- * <p>What only the leader can know (who answers, how far a learner is) was asked before the change
- * was proposed. Thread: apply.
+ * <p>Conditions that only the leader can evaluate, such as peer connectivity and learner progress,
+ * are checked before the change is proposed. Confined to the apply thread.
  */
 public final class MemberApplier implements MemberChange.Visitor<Optional<EtcdError>> {
   private final WriteTxn txn;
@@ -28,24 +28,24 @@ public final class MemberApplier implements MemberChange.Visitor<Optional<EtcdEr
     this.txn = txn;
   }
 
-  /** The members after the changes so far, ascending by unsigned id. */
+  /** Returns the members after the changes applied so far, in unsigned ID order. */
   public List<Member> members() {
     List<Member> members = new ArrayList<>();
     txn.tableScan(SystemTable.MEMBER, (id, row) -> members.add(MemberTable.decodeMember(row)));
     return members;
   }
 
-  /** Whether there was any change. */
+  /** Returns whether this entry has changed the member table. */
   public boolean hasChanges() {
     return changed;
   }
 
-  /** Those that this entry has removed. */
+  /** Returns the IDs of the members that this entry has removed. */
   public Set<Long> removedIds() {
     return removedIds;
   }
 
-  /** Takes over name and client URLs of a member that has started. */
+  /** Stores the name and client URLs that a member publishes at startup. */
   public Optional<EtcdError> publish(Member member) {
     Member existing = find(member.getID());
     if (existing == null) {
@@ -59,7 +59,7 @@ public final class MemberApplier implements MemberChange.Visitor<Optional<EtcdEr
             .build();
     if (!published.equals(existing)) {
       write(published);
-    } // else it was only started again, which is no reason for all the others to do anything
+    } // Otherwise the member only restarted, which must not be reported as a membership change.
     return Optional.empty();
   }
 
@@ -102,10 +102,9 @@ public final class MemberApplier implements MemberChange.Visitor<Optional<EtcdEr
   }
 
   /**
-   * Leaves one member and gives it a vote, whatever that costs the quorum: the others count as
-   * removed.
+   * Removes all other members and makes {@code self} a voter, without any quorum check.
    *
-   * @param self with id and peer URLs, for a table that doesn't have it yet
+   * @param self the ID and peer URLs to store if the member is not in the table yet
    */
   public void removeAllExcept(Member self) {
     for (Member member : members()) {

@@ -4,14 +4,12 @@ import io.tidemark.api.etcdserverpb.Member;
 import java.util.List;
 
 /**
- * A change of the members. Carries the settings of the member that took the request, so that all
- * decide alike.
+ * A membership change. It carries the relevant settings of the member that received the request, so
+ * that all members apply it identically.
  */
 public sealed interface MemberChange {
-  /** Calls the one method of {@code visitor} that belongs to this change. */
   <R> R accept(Visitor<R> visitor);
 
-  /** One method for each kind of change. */
   interface Visitor<R> {
     R add(Add add);
 
@@ -23,11 +21,11 @@ public sealed interface MemberChange {
   }
 
   /**
-   * A new member, which hasn't started yet.
+   * Adds a member that has not started yet.
    *
-   * @param member id, peer URLs, and whether it is a learner; nothing else
-   * @param strict refuse what could lose the quorum
-   * @param maxLearners how many learners there may be with this one
+   * @param member has only the ID, peer URLs and learner flag set
+   * @param strict whether to reject the change if it could cause quorum loss
+   * @param maxLearners the maximum number of learners, including the new member
    */
   record Add(Member member, boolean strict, int maxLearners) implements MemberChange {
     @Override
@@ -37,9 +35,9 @@ public sealed interface MemberChange {
   }
 
   /**
-   * A member that belongs to the cluster no more, whose id never comes back.
+   * Removes a member. Its ID can never be reused.
    *
-   * @param strict refuse what could lose the quorum
+   * @param strict whether to reject the change if it could cause quorum loss
    */
   record Remove(long id, boolean strict) implements MemberChange {
     @Override
@@ -49,9 +47,9 @@ public sealed interface MemberChange {
   }
 
   /**
-   * A member that listens elsewhere.
+   * Replaces a member's peer URLs.
    *
-   * @param peerUrls all of its peer URLs, taken as they are
+   * @param peerUrls the complete new list, stored as given
    */
   record Update(long id, List<String> peerUrls) implements MemberChange {
     public Update {
@@ -65,9 +63,9 @@ public sealed interface MemberChange {
   }
 
   /**
-   * A learner that gets a vote.
+   * Promotes a learner to a voter.
    *
-   * @param strict refuse what could lose the quorum
+   * @param strict whether to reject the change if it could cause quorum loss
    */
   record Promote(long id, boolean strict) implements MemberChange {
     @Override

@@ -13,45 +13,46 @@ import java.util.List;
 import java.util.OptionalLong;
 
 /**
- * The cluster's identity and members, as the store holds them.
+ * Reads and encodes the cluster ID and the members in the store.
  *
- * <p>A row of the member table is a serialized {@link Member} under its id, 8 bytes big-endian.
+ * <p>A row of the MEMBER table maps a member ID (8 bytes, big-endian) to a serialized {@link
+ * Member}.
  */
 public final class MemberTable {
-  /** Where the store's META table holds the cluster id, 8 bytes big-endian. */
+  /** The META key of the cluster ID, which is stored as 8 bytes, big-endian. */
   public static final ByteString CLUSTER_ID_KEY = ByteString.copyFromUtf8("cluster_id");
 
-  /** Where the META table holds the founders as they were, a {@code MemberListResponse}. */
+  /** The META key of the initial members, which are stored as a {@code MemberListResponse}. */
   public static final ByteString INITIAL_MEMBERS_KEY = ByteString.copyFromUtf8("founders");
 
   private MemberTable() {}
 
-  /** All members, ascending by unsigned id. */
+  /** Returns all members in unsigned ID order. */
   public static List<Member> members(ReadView view) {
     List<Member> members = new ArrayList<>();
     view.tableScan(SystemTable.MEMBER, (id, row) -> members.add(decodeMember(row)));
     return members;
   }
 
-  /** Whether a member was removed; its id never comes back. */
+  /** Returns whether the member has been removed. A removed ID can never be reused. */
   public static boolean isRemoved(ReadView view, long id) {
     return view.tableGet(SystemTable.REMOVED_MEMBER, encodeId(id)) != null;
   }
 
   /**
-   * The members that the cluster was founded with, which its first position wrote; empty if the
-   * store was restored from a backup or has no position yet.
+   * Returns the members that bootstrapped the cluster. Empty if the store was restored from a
+   * backup, was forced into a new cluster, or has not applied any entry yet.
    */
   public static List<Member> initialMembers(ReadView view) {
     ByteString row = view.tableGet(SystemTable.META, INITIAL_MEMBERS_KEY);
     try {
       return row == null ? List.of() : MemberListResponse.parseFrom(row).getMembersList();
     } catch (InvalidProtocolBufferException e) {
-      throw new IllegalStateException("unreadable founders", e);
+      throw new IllegalStateException("unreadable initial members row in the META table", e);
     }
   }
 
-  /** The cluster id, once the store has its first position. */
+  /** Returns the cluster ID, or empty if the store has not applied any entry yet. */
   public static OptionalLong clusterId(ReadView view) {
     ByteString row = view.tableGet(SystemTable.META, CLUSTER_ID_KEY);
     return row == null
@@ -59,7 +60,7 @@ public final class MemberTable {
         : OptionalLong.of(row.asReadOnlyByteBuffer().getLong());
   }
 
-  /** An id as a row's key: big-endian, so that the table's order is the unsigned one. */
+  /** Encodes an ID as a big-endian row key, so that rows sort in unsigned ID order. */
   public static ByteString encodeId(long id) {
     byte[] bytes = new byte[Long.BYTES];
     ByteBuffer.wrap(bytes).putLong(id);
@@ -67,9 +68,9 @@ public final class MemberTable {
   }
 
   /**
-   * Reads a row.
+   * Decodes a row of the MEMBER table.
    *
-   * @throws IllegalStateException if the store is damaged
+   * @throws IllegalStateException if the row is corrupt
    */
   public static Member decodeMember(ByteString row) {
     try {

@@ -6,8 +6,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Whether enough voters have started that a change can't cost the quorum: a member has started once
- * it has told its name. Pure.
+ * Implements {@code --strict-reconfig-check}: rejects a membership change after which the started
+ * voters would not form a quorum. A member has started once it has published its name. The
+ * counterpart of etcd's {@code IsReadyToAddVotingMember} and related checks. Immutable.
  */
 public record StrictReconfigCheck(List<Member> members)
     implements MemberChange.Visitor<Optional<EtcdError>> {
@@ -26,7 +27,7 @@ public record StrictReconfigCheck(List<Member> members)
     }
     long voters = countVoters(0, false) + 1;
     long started = countVoters(0, true);
-    // A lone member may get company: how else would it ever.
+    // Allow growing from one voter to two; otherwise a single-member cluster could never grow.
     return voters == 2 && started == 1 ? ALLOWED : checkQuorum(voters, started);
   }
 
@@ -39,7 +40,7 @@ public record StrictReconfigCheck(List<Member> members)
     }
     boolean voter = members.stream().anyMatch(m -> m.getID() == id);
     if (voter && countVoters(id, false) == 0) {
-      return NOT_ENOUGH_STARTED; // nobody would be left to undo it, strict or not
+      return NOT_ENOUGH_STARTED; // the last voter can never be removed, even if not strict
     }
     return remove.strict() ? checkQuorum(countVoters(id, false), countVoters(id, true)) : ALLOWED;
   }
@@ -49,7 +50,7 @@ public record StrictReconfigCheck(List<Member> members)
     return ALLOWED;
   }
 
-  /** The learner counts as started: it is in sync. */
+  /** Counts the learner as started, because it has caught up with the leader. */
   @Override
   public Optional<EtcdError> promote(MemberChange.Promote promote) {
     return promote.strict()
@@ -57,7 +58,7 @@ public record StrictReconfigCheck(List<Member> members)
         : ALLOWED;
   }
 
-  /** Voters but one; an id of 0 leaves none out. */
+  /** Counts the voters other than {@code excludedId}; 0 excludes none. */
   private long countVoters(long excludedId, boolean startedOnly) {
     return members.stream()
         .filter(member -> !member.getIsLearner() && member.getID() != excludedId)

@@ -18,54 +18,56 @@ import io.tidemark.statemachine.kv.ResponseEncoder;
 import io.tidemark.statemachine.kv.TxnPlan;
 
 /**
- * Ranges and read-only transactions on a pinned view.
+ * Executes ranges and read-only transactions on a pinned view.
  *
- * <p>Whether the view is fresh enough for a linearizable read is the caller's affair. Requests must
- * have passed the request checks. Thread: the one that holds the view; blocks on disk.
+ * <p>Requests must already be validated. For a linearizable read, the caller must complete
+ * ReadIndex before taking the view. Must be called on the thread that owns the view; blocks on disk
+ * I/O.
  */
 public final class KvReader {
   private KvReader() {}
 
-  /** The store's query for a range request. */
+  /** Converts a range request to a store query. */
   public static RangeQuery toQuery(RangeRequest request) {
     return RangeEvaluator.toQuery(request);
   }
 
   /**
-   * The pairs that a range asks for.
+   * Executes a range.
    *
-   * @throws RevisionException if its revision is compacted or in the future
+   * @throws RevisionException if the revision is compacted or in the future
    */
   public static RangeResult range(ReadView view, RangeRequest request) {
     return view.range(RangeEvaluator.toQuery(request));
   }
 
   /**
-   * The serialized RangeResponse; its header holds nothing but the view's revision.
+   * Executes a range and returns the serialized {@code RangeResponse}, whose header contains only
+   * the view's revision.
    *
-   * @throws RevisionException if its revision is compacted or in the future
+   * @throws RevisionException if the revision is compacted or in the future
    */
   public static ByteString rangeResponse(ReadView view, RangeRequest request) {
     return RangeEvaluator.execute(request, new ReadOnlyKvView(view));
   }
 
   /**
-   * The answer of a transaction that only reads; headers hold nothing but revisions.
+   * Executes a read-only transaction. The response headers contain only revisions.
    *
-   * @throws RevisionException if a range of the chosen branch cannot be read
+   * @throws RevisionException if a range in the selected branch has a compacted or future revision
    */
   public static TxnResponse readOnlyTxn(ReadView view, TxnRequest request) {
     try {
       return TxnResponse.parseFrom(readOnlyTxnResponse(view, request, new KvCounters()));
     } catch (InvalidProtocolBufferException e) {
-      throw new IllegalStateException("a response of our own making is unreadable", e);
+      throw new IllegalStateException("failed to parse a locally encoded TxnResponse", e);
     }
   }
 
   /**
-   * As {@link #readOnlyTxn}, serialized, and counted in {@code counters}.
+   * Like {@link #readOnlyTxn}, but returns the serialized response and updates {@code counters}.
    *
-   * @throws RevisionException if a range of the chosen branch cannot be read
+   * @throws RevisionException if a range in the selected branch has a compacted or future revision
    */
   public static ByteString readOnlyTxnResponse(
       ReadView view, TxnRequest request, KvCounters counters) {
@@ -76,7 +78,7 @@ public final class KvReader {
         view.revision(), plan.succeeded(), plan.execute(new ReadOnlyTxnExecutor(kvView)));
   }
 
-  /** The error that tells a client why a revision cannot be read. */
+  /** Maps an unreadable revision to etcd's compacted or future revision error. */
   public static EtcdError toEtcdError(RevisionException exception) {
     return RangeEvaluator.toEtcdError(exception);
   }

@@ -19,31 +19,30 @@ import java.util.Iterator;
 import java.util.NoSuchElementException;
 
 /**
- * A range in chunks, all read from one pinned view at one revision.
+ * Reads a range in chunks for RangeStream, all from one pinned view at one revision.
  *
- * <p>Each element is a serialized RangeResponse. All but the last hold only pairs; the last one
- * alone holds header, {@code more} and {@code count}. Merged in order they equal the answer in one
- * piece. The first chunk has at most 10 pairs; the next ones grow while chunks are small and shrink
- * when they are large, measured against {@code --max-request-bytes}. A range that is sorted by
- * anything but the key is sent as one chunk, under the size limit of a unary Range.
+ * <p>Each element is a serialized {@code RangeResponse}. Only the last one has the header, {@code
+ * more} and {@code count}; merged in order, the chunks equal the unary response. The first chunk
+ * has at most 10 key-value pairs, and the limit then doubles or halves to keep chunks near {@code
+ * --max-request-bytes}. A range that is not sorted by key is returned as a single chunk, under the
+ * size limit of a unary Range.
  *
- * <p>The request must be one that can be streamed ({@code
- * AdmissionValidator.unsupportedStreamReason}). The view stays the caller's: it must be open until
- * the last element, and be closed by the caller. Thread: the one that holds the view; each element
- * blocks on disk.
+ * <p>The request must be streamable (see {@code AdmissionValidator.unsupportedStreamReason}). The
+ * caller owns the view and must keep it open until the last element. Confined to the thread that
+ * owns the view; each element blocks on disk I/O.
  */
 public final class RangeChunkIterator implements Iterator<ByteString> {
   private static final long INITIAL_CHUNK_LIMIT = 10;
 
   /**
-   * A chunk that gets larger than that many times the size aimed at, or megabytes if that is more,
-   * is given up and read again with fewer pairs.
+   * A chunk that exceeds this multiple of the target size (or of 1 MiB, if that is larger) is
+   * discarded and read again with a lower limit.
    */
   private static final long MAX_CHUNK_SIZE_FACTOR = 16;
 
   private static final long MIB = 1 << 20;
 
-  /** An end of one zero byte and a key followed by one: "from here on" and "right after". */
+  /** A single zero byte. Appending it to a key gives the key's immediate successor. */
   private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
 
   private final ReadView view;
@@ -57,9 +56,10 @@ public final class RangeChunkIterator implements Iterator<ByteString> {
   private boolean finished;
 
   /**
-   * A stream over a view.
+   * Creates an iterator.
    *
-   * @param chunkBytes the size that chunks aim at, in bytes: half of it and twice it are the bounds
+   * @param chunkBytes the target chunk size; the limit is adjusted when a chunk is under half or
+   *     over twice this size
    */
   public RangeChunkIterator(ReadView view, RangeRequest request, int chunkBytes) {
     this.view = view;
@@ -75,39 +75,42 @@ public final class RangeChunkIterator implements Iterator<ByteString> {
   }
 
   /**
-   * The next chunk.
+   * Reads the next chunk.
    *
-   * @throws io.tidemark.mvcc.model.RevisionException if the revision asked for cannot be read; then
-   *     the first call throws it
+   * @throws io.tidemark.mvcc.model.RevisionException on the first call, if the revision is
+   *     compacted or in the future
    */
   @Override
   public ByteString next() {
     if (finished) {
-      throw new NoSuchElementException("the last chunk is out");
+      throw new NoSuchElementException("no more chunks");
     }
     if (query.target() != SortTarget.KEY) {
       finished = true;
       return ResponseEncoder.range(view.revision(), view.range(query));
     }
-    RangeResult page = readChunk();
+    RangeResult chunk = readChunk();
     if (count < 0) {
-      count = page.count(); // the first chunk's range is the whole one
+      count = chunk.count(); // only the first query covers the whole range
     }
-    remaining -= page.size();
-    finished = query.countOnly() || !page.more() || remaining == 0;
+    remaining -= chunk.size();
+    finished = query.countOnly() || !chunk.more() || remaining == 0;
     if (finished) {
       return ResponseEncoder.range(
-          view.revision(), new RangeResult(page.kvs(), page.size(), count, page.more()));
+          view.revision(), new RangeResult(chunk.kvs(), chunk.size(), count, chunk.more()));
     }
-    nextKey = lastKey(page.kvs()).concat(ZERO);
-    adjustChunkLimit(page.kvs().size());
-    return page.kvs();
+    nextKey = lastKey(chunk.kvs()).concat(ZERO);
+    adjustChunkLimit(chunk.kvs().size());
+    return chunk.kvs();
   }
 
-  /** Values may be much larger than those before, by which the number of rows was chosen. */
+  /**
+   * Reads one chunk, retrying with a lower limit if it is too large. The limit is based on earlier
+   * chunks, whose values may have been much smaller.
+   */
   private RangeResult readChunk() {
     while (true) {
-      // One pair has to fit, whatever it takes.
+      // A single key-value pair is always returned, regardless of its size.
       view.limitResponseBytes(
           chunkLimit == 1 ? Long.MAX_VALUE : MAX_CHUNK_SIZE_FACTOR * Math.max(MIB, chunkBytes));
       try {
@@ -138,7 +141,7 @@ public final class RangeChunkIterator implements Iterator<ByteString> {
     }
   }
 
-  /** The key of the last pair of a page that has one. */
+  /** Returns the key of the last key-value pair in a non-empty chunk. */
   private static ByteString lastKey(ByteString kvs) {
     try {
       CodedInputStream in = kvs.newCodedInput();
@@ -147,13 +150,13 @@ public final class RangeChunkIterator implements Iterator<ByteString> {
       while (!in.isAtEnd()) {
         int tag = in.readTag();
         if (WireFormat.getTagFieldNumber(tag) != RangeResponse.KVS_FIELD_NUMBER) {
-          throw new IllegalStateException("a page holds more than pairs");
+          throw new IllegalStateException("range chunk contains a field other than kvs");
         }
         last = in.readBytes();
       }
-      return KeyValue.parseFrom(last).getKey(); // a copy: it does not keep the page alive
+      return KeyValue.parseFrom(last).getKey(); // a copy, which does not retain the chunk
     } catch (IOException e) {
-      throw new IllegalStateException("a page is unreadable", e);
+      throw new IllegalStateException("failed to parse a range chunk", e);
     }
   }
 }

@@ -5,13 +5,16 @@ import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
 
 /**
- * Numbers of the page format. All are little-endian, as on the machines that such files come from.
+ * Constants and accessors for bbolt's page format. All integers are little-endian, like the
+ * machines that write such files. Field sizes below are in bytes.
  *
- * <p>Page: id 8, flags 2, count 2, overflow 4 (further pages of the same run), then elements, then
- * what they point to; positions count from the element's own start. Leaf element: flags 4, position
- * 4, key size 4, value size 4. Branch element: position 4, key size 4, page 8. A bucket is a leaf
- * element with flag 1 whose value is root page 8, sequence 8, and for root page 0 the bucket's only
- * page.
+ * <p>A page starts with id (8), flags (2), count (2) and overflow (4, the number of additional
+ * contiguous pages), followed by the elements and then their keys and values. A leaf element is
+ * flags (4), position (4), key size (4) and value size (4). A branch element is position (4), key
+ * size (4) and child page (8). Positions are relative to the element's start.
+ *
+ * <p>A bucket is a leaf element with flag 1. Its value is the root page (8) and sequence (8),
+ * followed by the bucket's inline page if the root page is 0.
  */
 final class BboltFormat {
   static final int PAGE_BYTES = 4096;
@@ -30,7 +33,8 @@ final class BboltFormat {
   static final int VERSION = 2;
 
   /**
-   * Magic 4, version 4, page size 4, flags 4, root bucket 16, free list 8, end 8, transaction 8.
+   * Size of the meta fields: magic (4), version (4), page size (4), flags (4), root bucket (16),
+   * freelist page (8), page count (8) and transaction ID (8).
    */
   static final int META_BYTES = 56;
 
@@ -70,7 +74,7 @@ final class BboltFormat {
     putInt(page, 12, overflow);
   }
 
-  /** FNV-1a, 64 bits. */
+  /** Computes the 64-bit FNV-1a hash that bbolt uses as the meta checksum. */
   static long checksum(byte[] bytes, int offset, int length) {
     long hash = 0xcbf29ce484222325L;
     for (int i = offset; i < offset + length; i++) {

@@ -10,11 +10,10 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a bbolt file. One thread; blocks on the disk. Memory: a page of each level of a tree.
+ * Reads a bbolt file. Not thread-safe; blocks on disk I/O. Holds one page per tree level in memory.
  *
- * <p>Nothing in the file is believed: every offset, size, page number and order of keys is checked
- * while it is read, and what doesn't fit is a {@link CorruptFileException}. The list of free pages
- * isn't looked at.
+ * <p>The file is untrusted: every offset, size and page ID, and the key order, is validated as it
+ * is read, and a violation throws {@link CorruptFileException}. The freelist is ignored.
  */
 public final class BboltReader implements AutoCloseable {
   private static final int MAX_DEPTH = 64;
@@ -25,10 +24,10 @@ public final class BboltReader implements AutoCloseable {
   private final long bytes;
   private final Meta meta;
 
-  /** What of a meta page matters. */
+  /** The fields of a meta page that the reader uses. */
   private record Meta(int pageBytes, long rootPageId, long pages, long txid) {}
 
-  /** Sees entries in ascending order of keys. */
+  /** Receives entries in ascending key order. */
   @FunctionalInterface
   public interface Visitor {
     void entry(ByteString key, ByteString value) throws IOException;
@@ -44,9 +43,9 @@ public final class BboltReader implements AutoCloseable {
     this.meta = newestMeta();
     if (meta.pages() > bytes / meta.pageBytes()) {
       throw new CorruptFileException(
-          "the file is cut short: it says that it has "
+          "the file is truncated: expected "
               + meta.pages()
-              + " pages, and holds "
+              + " pages, found "
               + bytes / meta.pageBytes());
     }
   }
@@ -54,7 +53,8 @@ public final class BboltReader implements AutoCloseable {
   /**
    * Opens a file for reading.
    *
-   * @param bytes how much of the file belongs to the format, from its begin on
+   * @param bytes the length of the bbolt data at the start of the file, excluding any trailing
+   *     checksum
    */
   public static BboltReader open(Path file, long bytes) throws IOException {
     FileChannel channel = FileChannel.open(file, StandardOpenOption.READ);
@@ -66,24 +66,27 @@ public final class BboltReader implements AutoCloseable {
     }
   }
 
-  /** Size of all pages in use, free ones included. */
+  /** Returns the size of all allocated pages, including free pages. */
   public long contentBytes() {
     return meta.pages() * meta.pageBytes();
   }
 
-  /** Visits the names of the buckets. */
+  /**
+   * Visits each top-level bucket with its name and a value that can be passed to {@link
+   * #forEachEntryOf}.
+   */
   public void forEachBucket(Visitor visitor) throws IOException {
     ElementVisitor names =
         (key, value, bucket) -> {
           if (!bucket) {
-            throw new CorruptFileException("an entry outside of all buckets");
+            throw new CorruptFileException("found an entry outside any bucket");
           }
           visitor.entry(key, value);
         };
     new TreeWalker(names).visit(readPage(meta.rootPageId()), 0);
   }
 
-  /** Visits a bucket's entries; none if there is no such bucket. */
+  /** Visits the entries of the named bucket. Does nothing if the bucket does not exist. */
   public void forEachEntry(String name, Visitor visitor) throws IOException {
     ByteString bucketName = ByteString.copyFromUtf8(name);
     forEachBucket(
@@ -94,19 +97,23 @@ public final class BboltReader implements AutoCloseable {
         });
   }
 
-  /** Visits the entries of the bucket that {@link #forEachBucket} showed with this value. */
+  /**
+   * Visits the entries of a bucket.
+   *
+   * @param bucket the value that {@link #forEachBucket} passed to its visitor
+   */
   public void forEachEntryOf(ByteString bucket, Visitor visitor) throws IOException {
     ElementVisitor plain =
         (key, value, nested) -> {
           if (nested) {
-            throw new CorruptFileException("a bucket inside a bucket, which etcd never makes");
+            throw new CorruptFileException("found a nested bucket, which etcd never creates");
           }
           visitor.entry(key, value);
         };
     new TreeWalker(plain).visit(readRoot(bucket), 0);
   }
 
-  /** The greatest key of a bucket; null if it is empty or isn't there. */
+  /** Returns the greatest key of a bucket, or null if the bucket is empty or does not exist. */
   public @Nullable ByteString lastKey(String name) throws IOException {
     ByteString bucketName = ByteString.copyFromUtf8(name);
     @Nullable ByteString[] found = new @Nullable ByteString[1];
@@ -123,7 +130,7 @@ public final class BboltReader implements AutoCloseable {
     TreePage treePage = readRoot(bucket);
     for (int depth = 0; !treePage.isLeaf() && treePage.count() > 0; depth++) {
       if (depth > MAX_DEPTH) {
-        throw new CorruptFileException("a tree is deeper than any real one");
+        throw new CorruptFileException("B+tree exceeds the maximum depth");
       }
       treePage = readPage(treePage.child(treePage.count() - 1));
     }
@@ -132,18 +139,17 @@ public final class BboltReader implements AutoCloseable {
 
   private TreePage readRoot(ByteString bucket) throws IOException {
     if (bucket.size() < BboltFormat.BUCKET_HEADER_BYTES) {
-      throw new CorruptFileException("a bucket's header is cut short");
+      throw new CorruptFileException("bucket header is truncated");
     }
     long page =
         BboltFormat.getLong(bucket.substring(0, BboltFormat.BUCKET_HEADER_BYTES).toByteArray(), 0);
     return page == 0
         ? TreePage.of(
-            bucket.substring(BboltFormat.BUCKET_HEADER_BYTES).toByteArray(),
-            "a bucket's inline page")
+            bucket.substring(BboltFormat.BUCKET_HEADER_BYTES).toByteArray(), "inline bucket page")
         : readPage(page);
   }
 
-  /** One way through a tree. */
+  /** A single in-order traversal of a B+tree. */
   private final class TreeWalker {
     private final ElementVisitor visitor;
     private @Nullable ByteString last;
@@ -154,7 +160,7 @@ public final class BboltReader implements AutoCloseable {
 
     void visit(TreePage treePage, int depth) throws IOException {
       if (depth > MAX_DEPTH) {
-        throw new CorruptFileException("a tree is deeper than any real one");
+        throw new CorruptFileException("B+tree exceeds the maximum depth");
       }
       for (int i = 0; i < treePage.count(); i++) {
         ByteString key = treePage.key(i);
@@ -167,7 +173,7 @@ public final class BboltReader implements AutoCloseable {
       }
     }
 
-    /** Also ends a walk in circles. */
+    /** Checks the key order, which also detects cycles in the page graph. */
     private void checkAscending(ByteString key) throws CorruptFileException {
       ByteString before = last;
       if (before != null
@@ -186,16 +192,21 @@ public final class BboltReader implements AutoCloseable {
     byte[] header = read(id * meta.pageBytes(), BboltFormat.PAGE_HEADER_BYTES);
     if (BboltFormat.getLong(header, 0) != id) {
       throw new CorruptFileException(
-          name + " says that it is page " + Long.toUnsignedString(BboltFormat.getLong(header, 0)));
+          name
+              + " has a header with page ID "
+              + Long.toUnsignedString(BboltFormat.getLong(header, 0)));
     }
     long count = 1 + Integer.toUnsignedLong(BboltFormat.getInt(header, 12));
     if (count > meta.pages() - id || count * meta.pageBytes() > Integer.MAX_VALUE) {
-      throw new CorruptFileException(name + " runs over the file's end");
+      throw new CorruptFileException(name + " extends past the end of the file");
     }
     return TreePage.of(read(id * meta.pageBytes(), (int) count * meta.pageBytes()), name);
   }
 
-  /** Of two metas one may be half written; the other one counts then. */
+  /**
+   * Returns the valid meta page with the highest transaction ID. One of the two may be torn by a
+   * partial write.
+   */
   private Meta newestMeta() throws IOException {
     Meta first = readMeta(0);
     Meta second = null;
@@ -207,7 +218,7 @@ public final class BboltReader implements AutoCloseable {
       }
     }
     if (first == null && second == null) {
-      throw new CorruptFileException("no bbolt file: neither meta page is good");
+      throw new CorruptFileException("not a bbolt file: both meta pages are invalid");
     }
     if (first == null || second == null) {
       return second == null ? Objects.requireNonNull(first) : second;
@@ -245,7 +256,7 @@ public final class BboltReader implements AutoCloseable {
     ByteBuffer buffer = ByteBuffer.wrap(out);
     while (buffer.hasRemaining()) {
       if (channel.read(buffer, offset + buffer.position()) < 0) {
-        throw new CorruptFileException("the file is cut short");
+        throw new CorruptFileException("the file is truncated");
       }
     }
     return out;

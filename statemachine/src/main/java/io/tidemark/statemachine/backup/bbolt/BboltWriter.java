@@ -5,11 +5,12 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes a bbolt file in one go, front to back.
+ * Writes a bbolt file sequentially, without seeking.
  *
- * <p>The first pages name the last ones, so the content is gone through twice: {@link #measure}
- * finds the layout, {@link #write} writes. Both times the source must give the same. Memory: one
- * page of each level, and the largest element. One thread.
+ * <p>The meta pages at the start refer to the last pages, so the content is generated twice: {@link
+ * #measure} computes the layout and {@link #write} writes the file. The source must produce the
+ * same content both times. Holds one page per tree level and the largest element in memory. Not
+ * thread-safe.
  */
 public final class BboltWriter {
   private static final int META_PAGES = 2;
@@ -24,30 +25,30 @@ public final class BboltWriter {
     this.root = new TreeWriter(pages);
   }
 
-  /** A file's content: buckets in ascending order of their names. */
+  /** Produces the content of a file, with buckets in ascending name order. */
   @FunctionalInterface
   public interface Source {
-    /** Writes all of it, the same each time. */
+    /** Writes all buckets. Must produce the same content on every call. */
     void writeTo(BboltWriter out) throws IOException;
   }
 
   /**
-   * Where everything goes.
+   * The layout of a file.
    *
-   * @param root page of the tree of buckets
-   * @param pages of the whole file
+   * @param root the page ID of the root bucket
+   * @param pages the total number of pages
    */
   public record Layout(long root, long pages) {
-    /** Size of the file. */
     public long sizeBytes() {
       return pages * BboltFormat.PAGE_BYTES;
     }
   }
 
   /**
-   * Goes through the content without keeping it.
+   * Computes the layout with a dry run.
    *
-   * @param sink sees pages of the right sizes; throws to give up
+   * @param sink receives the dry run's pages, in which the meta pages are not valid yet; may throw
+   *     to abort
    */
   public static Layout measure(Source source, PageSink sink) throws IOException {
     return run(source, new Layout(0, 0), sink);
@@ -56,7 +57,7 @@ public final class BboltWriter {
   /**
    * Writes the file.
    *
-   * @throws IllegalStateException if the content isn't what was measured
+   * @throws IllegalStateException if the content does not match the measured layout
    */
   public static void write(Source source, Layout layout, PageSink sink) throws IOException {
     Layout written = run(source, layout, sink);
@@ -80,7 +81,6 @@ public final class BboltWriter {
     return new Layout(root, pages.nextPageId());
   }
 
-  /** Begins the next bucket. */
   public void beginBucket() {
     if (bucket != null) {
       throw new IllegalStateException("a bucket is still open");
@@ -88,12 +88,12 @@ public final class BboltWriter {
     bucket = new TreeWriter(pages);
   }
 
-  /** Adds an entry to the bucket that was begun; keys ascend. */
+  /** Adds an entry to the current bucket. Keys must be added in ascending order. */
   public void put(ByteString key, ByteString value) throws IOException {
     currentBucket().add(0, key, value);
   }
 
-  /** Ends the bucket. */
+  /** Finishes the current bucket and adds it to the root bucket under {@code name}. */
   public void endBucket(String name) throws IOException {
     ByteString element = currentBucket().finish();
     bucket = null;
@@ -108,7 +108,10 @@ public final class BboltWriter {
     return current;
   }
 
-  /** Both metas are good; the one with the higher transaction counts. */
+  /**
+   * Writes one of the two meta pages. Both are valid; readers use the one with the higher
+   * transaction ID.
+   */
   private void writeMeta(int number, Layout layout) throws IOException {
     byte[] page = pages.zeroedBuffer(BboltFormat.PAGE_BYTES);
     int at = BboltFormat.PAGE_HEADER_BYTES;

@@ -6,9 +6,9 @@ import java.io.IOException;
 @FunctionalInterface
 public interface PageSink {
   /**
-   * Takes the next bytes, a whole number of pages.
+   * Receives the next bytes, always a whole number of pages.
    *
-   * @param bytes used again by the caller afterwards
+   * @param bytes a buffer that the caller reuses after this method returns
    */
   void accept(byte[] bytes, int length) throws IOException;
 }

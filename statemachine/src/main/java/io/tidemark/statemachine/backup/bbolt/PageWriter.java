@@ -3,7 +3,7 @@ package io.tidemark.statemachine.backup.bbolt;
 import java.io.IOException;
 import java.util.Arrays;
 
-/** Numbers the pages of a file and hands them on in order. One thread. */
+/** Assigns page IDs and passes the pages to a {@link PageSink} in order. Not thread-safe. */
 final class PageWriter {
   private static final int MAX_RETAINED_BUFFER_BYTES = 64 * 1024;
 
@@ -15,12 +15,15 @@ final class PageWriter {
     this.sink = sink;
   }
 
-  /** The page that is written next; the number of pages so far. */
+  /** Returns the ID of the next page, which equals the number of pages written so far. */
   long nextPageId() {
     return nextPageId;
   }
 
-  /** A zeroed buffer of whole pages for {@code bytes}; valid until the next one. */
+  /**
+   * Returns a zeroed buffer of at least {@code bytes}, rounded up to whole pages. The next call
+   * reuses the buffer.
+   */
   byte[] zeroedBuffer(int bytes) {
     int length = pageCount(bytes) * BboltFormat.PAGE_BYTES;
     boolean tooLarge =
@@ -33,7 +36,10 @@ final class PageWriter {
     return buffer;
   }
 
-  /** Writes what {@link #zeroedBuffer} gave for so many bytes; returns its first page. */
+  /**
+   * Writes a buffer obtained from {@link #zeroedBuffer} with the same size, and returns the ID of
+   * its first page.
+   */
   long write(byte[] page, int bytes) throws IOException {
     long id = nextPageId;
     int count = pageCount(bytes);

@@ -3,7 +3,9 @@ package io.tidemark.statemachine.backup.bbolt;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 
-/** A page of a tree, with every number in it checked before it is used. Immutable. */
+/**
+ * A leaf or branch page of a B+tree. Offsets and sizes are bounds-checked before use. Immutable.
+ */
 final class TreePage {
   private final byte[] bytes;
   private final String name;
@@ -18,22 +20,22 @@ final class TreePage {
   }
 
   /**
-   * Looks at a page.
+   * Parses and validates a page header.
    *
-   * @param bytes the page with the pages it runs over to
-   * @param name of the page, for messages
+   * @param bytes the page, including its overflow pages
+   * @param name identifies the page in error messages
    */
   static TreePage of(byte[] bytes, String name) throws CorruptFileException {
     if (bytes.length < BboltFormat.PAGE_HEADER_BYTES) {
-      throw new CorruptFileException(name + " is cut short");
+      throw new CorruptFileException(name + " is truncated");
     }
     int flags = BboltFormat.getShort(bytes, 8);
     if (flags != BboltFormat.LEAF_PAGE && flags != BboltFormat.BRANCH_PAGE) {
-      throw new CorruptFileException(name + " is no page of a tree: flags " + flags);
+      throw new CorruptFileException(name + " is not a leaf or branch page: flags " + flags);
     }
     int count = BboltFormat.getShort(bytes, 10);
     if (BboltFormat.PAGE_HEADER_BYTES + (long) count * BboltFormat.ELEMENT_BYTES > bytes.length) {
-      throw new CorruptFileException(name + " holds fewer elements than it says");
+      throw new CorruptFileException(name + " is too small for its element count");
     }
     return new TreePage(bytes, name, flags == BboltFormat.LEAF_PAGE, count);
   }
@@ -53,7 +55,7 @@ final class TreePage {
         : slice(at, BboltFormat.getInt(bytes, at), 0, BboltFormat.getInt(bytes, at + 4));
   }
 
-  /** For a leaf. */
+  /** Returns an element's value. Only valid for leaf pages. */
   ByteString value(int index) throws CorruptFileException {
     int at = elementOffset(index);
     return slice(
@@ -63,12 +65,12 @@ final class TreePage {
         BboltFormat.getInt(bytes, at + 12));
   }
 
-  /** For a leaf. */
+  /** Returns whether an element is a bucket. Only valid for leaf pages. */
   boolean isBucket(int index) {
     return (BboltFormat.getInt(bytes, elementOffset(index)) & BboltFormat.BUCKET_ELEMENT) != 0;
   }
 
-  /** For a branch. */
+  /** Returns the page ID of a child. Only valid for branch pages. */
   long child(int index) {
     return BboltFormat.getLong(bytes, elementOffset(index) + 8);
   }
@@ -77,13 +79,16 @@ final class TreePage {
     return BboltFormat.PAGE_HEADER_BYTES + index * BboltFormat.ELEMENT_BYTES;
   }
 
-  /** All four are unsigned in the file. */
+  /**
+   * Returns a bounds-checked slice of the page, treating the values read from the file as unsigned.
+   */
   private ByteString slice(int element, int position, int skip, int length)
       throws CorruptFileException {
     long from = element + Integer.toUnsignedLong(position) + Integer.toUnsignedLong(skip);
     long size = Integer.toUnsignedLong(length);
     if (from + size > bytes.length) {
-      throw new CorruptFileException(name + " points behind its own end");
+      throw new CorruptFileException(
+          name + " has an element that extends past the end of the page");
     }
     return UnsafeByteOperations.unsafeWrap(bytes, (int) from, (int) size);
   }

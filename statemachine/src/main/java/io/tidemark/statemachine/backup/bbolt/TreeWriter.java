@@ -6,12 +6,12 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Builds one bucket's tree from ascending keys. A page is written as soon as the next element
- * doesn't fit, children before their parent, so that one page of each level is in memory. One
- * thread.
+ * Bulk-loads one bucket's B+tree from keys in ascending order. A page is written as soon as the
+ * next element does not fit, children before their parent, so only one page per level is in memory.
+ * Not thread-safe.
  */
 final class TreeWriter {
-  /** Buckets up to this size lie inside their parent's element. */
+  /** Buckets up to this size are stored inline in their parent's element. */
   private static final int MAX_INLINE_BYTES = BboltFormat.PAGE_BYTES / 4;
 
   private record Leaf(int flags, ByteString key, ByteString value) {}
@@ -36,7 +36,7 @@ final class TreeWriter {
 
   void add(int flags, ByteString key, ByteString value) throws IOException {
     if (ByteString.unsignedLexicographicalComparator().compare(lastKey, key) >= 0) {
-      throw new IllegalArgumentException("keys don't ascend");
+      throw new IllegalArgumentException("keys must be added in ascending order");
     }
     lastKey = key;
     int bytes = Math.addExact(BboltFormat.ELEMENT_BYTES + key.size(), value.size());
@@ -47,7 +47,7 @@ final class TreeWriter {
     leafBytes = Math.addExact(leafBytes, bytes);
   }
 
-  /** Ends the tree and returns the value of the bucket's element in its parent. */
+  /** Finishes the tree and returns the value of the bucket's element in its parent. */
   ByteString finish() throws IOException {
     if (branches.isEmpty() && leafBytes <= MAX_INLINE_BYTES) {
       byte[] element = new byte[BboltFormat.BUCKET_HEADER_BYTES + leafBytes];
@@ -61,7 +61,7 @@ final class TreeWriter {
     return ByteString.copyFrom(element);
   }
 
-  /** Ends the tree and returns its root page, also of a small tree. */
+  /** Finishes the tree without inlining it and returns its root page ID. */
   long finishPages() throws IOException {
     flushLeaf();
     for (int level = 0; ; level++) {
@@ -106,7 +106,8 @@ final class TreeWriter {
     }
     Branch branch = branches.get(level);
     int bytes = BboltFormat.ELEMENT_BYTES + child.firstKey().size();
-    // Two at least: a parent of one child would make a chain without end of long keys.
+    // Keep at least two children per branch. Otherwise long keys would create an endless chain of
+    // single-child parents.
     if (branch.children.size() > 1 && branch.bytes + bytes > BboltFormat.PAGE_BYTES) {
       flushBranch(level);
     }

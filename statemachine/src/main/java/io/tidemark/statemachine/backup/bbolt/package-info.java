@@ -1,9 +1,8 @@
 /**
- * The file format of bbolt: pages of a B+tree, written once in order, and read with every number
- * checked.
+ * A sequential writer and a validating reader for bbolt's B+tree file format.
  *
- * <p>Knows buckets, keys and values as bytes; must not know what they mean, the store or the
- * cluster. {@code backup} is the only user. Nothing here has a thread of its own.
+ * <p>Buckets, keys and values are opaque bytes here; this package must not depend on their meaning,
+ * the store or the cluster. Used only by {@code backup}. It starts no threads.
  */
 @NullMarked
 package io.tidemark.statemachine.backup.bbolt;
