@@ -185,7 +185,8 @@ class LessorTest {
   }
 
   /**
-   * Guards against a known etcd bug: lease revocations from a stalled former leader were accepted.
+   * Guards against a known bug of similar servers: lease revocations from a stalled former leader
+   * were accepted.
    */
   @Test
   void expiryFromStalledLeaderDoesNotRevokeRenewedLease() {
@@ -210,7 +211,8 @@ class LessorTest {
   }
 
   /**
-   * Guards against a known etcd bug: a keep-alive racing with the revocation of an expired lease.
+   * Guards against a known bug of similar servers: a keep-alive racing with the revocation of an
+   * expired lease.
    */
   @Test
   void renewalCommittedBeforeExpiryWins() throws Exception {
