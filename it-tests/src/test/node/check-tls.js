@@ -1,17 +1,18 @@
 'use strict';
-// Usage: node check-tls.js HOST:PORT CA CERTIFICATE KEY. Prints a line per check; the first failure ends it.
+// Connects with the npm client etcd3 over TLS: node check-tls.js HOST:PORT CA CERTIFICATE KEY
+// Prints one line for each finished step; exits with 1 at the first failure.
 const fs = require('fs');
 const { Etcd3 } = require('etcd3');
 
 const [endpoint, ca, certificate, key] = process.argv.slice(2);
-const authority = fs.readFileSync(ca);
+const caCertificate = fs.readFileSync(ca);
 
-async function known() {
+async function withCertificate() {
   const client = new Etcd3({
     hosts: `https://${endpoint}`,
     auth: { username: 'alice', password: 'alice' },
     credentials: {
-      rootCertificate: authority,
+      rootCertificate: caCertificate,
       privateKey: fs.readFileSync(key),
       certChain: fs.readFileSync(certificate),
     },
@@ -21,14 +22,14 @@ async function known() {
   client.close();
 }
 
-async function stranger() {
+async function withoutCertificate() {
   const client = new Etcd3({
     hosts: `https://${endpoint}`,
-    credentials: { rootCertificate: authority },
+    credentials: { rootCertificate: caCertificate },
   });
   try {
     await client.get('a-node').string();
-  } catch (refused) {
+  } catch (expected) {
     return;
   } finally {
     client.close();
@@ -37,10 +38,10 @@ async function stranger() {
 }
 
 (async () => {
-  await known();
-  console.log('known ok');
-  await stranger();
-  console.log('stranger ok');
+  await withCertificate();
+  console.log('withCertificate ok');
+  await withoutCertificate();
+  console.log('withoutCertificate ok');
 })().catch((error) => {
   console.error(error);
   process.exit(1);

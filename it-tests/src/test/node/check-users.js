@@ -1,6 +1,6 @@
 // Runs the npm client etcd3 with users and passwords against one member:
 // node check-users.js HOST:PORT
-// Authentication is on; root's password is "root", and "node" may read and write keys from n to o.
+// Authentication is enabled; root's password is "root", and "node" may read and write keys from n to o.
 'use strict';
 const assert = require('node:assert');
 const { Etcd3 } = require('etcd3');

@@ -75,10 +75,10 @@ async function lease() {
   const { kvs } = await client.get(key).exec();
   assert.strictEqual(kvs[0].lease, id);
   await lease.keepaliveOnce();
-  const left = await client.leaseClient.leaseTimeToLive({ ID: id, keys: true });
-  assert.strictEqual(left.grantedTTL, '30');
+  const timeToLive = await client.leaseClient.leaseTimeToLive({ ID: id, keys: true });
+  assert.strictEqual(timeToLive.grantedTTL, '30');
   assert.deepStrictEqual(
-    left.keys.map((attached) => attached.toString()),
+    timeToLive.keys.map((attached) => attached.toString()),
     [key]
   );
   await lease.revoke();
@@ -91,9 +91,9 @@ async function lease() {
 
 async function lock() {
   const name = `${prefix}lock`;
-  const mine = await client.lock(name).ttl(30).acquire();
+  const held = await client.lock(name).ttl(30).acquire();
   await assert.rejects(client.lock(name).ttl(30).acquire());
-  await mine.release();
+  await held.release();
   await client.lock(name).ttl(30).do(async () => {});
 }
 

@@ -26,7 +26,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Backups go over to a real etcd and come from one, with all that a client can see. */
+/**
+ * Checks that snapshots, data directory imports and {@code make-mirror} carry the client-visible
+ * state between Tidemark and a real etcd.
+ */
 @Tag("kv")
 class BackupIT {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
@@ -36,7 +39,7 @@ class BackupIT {
 
   @BeforeEach
   void assumeTidemark() {
-    assumeTrue(Product.underTest() == Product.TIDEMARK, "compares ours with etcd's");
+    assumeTrue(Product.underTest() == Product.TIDEMARK, "compares Tidemark with etcd");
   }
 
   @Test
@@ -44,7 +47,7 @@ class BackupIT {
   void etcdRestoresTidemarkSnapshot() throws IOException {
     ProcessCluster tidemark = clustersExtension.start(ClusterSpec.of(1));
     VisibleContents visibleContents = VisibleContents.populate(tidemark.client(0), 150, 1);
-    Path file = directory.resolve("ours");
+    Path file = directory.resolve("tidemark.db");
     assertExitCode(0, etcdctl(tidemark, "snapshot", "save", file.toString()));
 
     String status =
@@ -52,7 +55,8 @@ class BackupIT {
     assertEquals(status, assertExitCode(0, ctl("snapshot", "status", file.toString())).out());
     assertTrue(status.contains(", " + visibleContents.revision() + ", "), status);
 
-    // Our own command saves the same; only the position in the log may have moved on.
+    // tidemarkctl saves an equivalent snapshot; only the applied index, and so the hash, may
+    // differ.
     Path again = directory.resolve("again");
     Result saved =
         assertExitCode(
@@ -86,14 +90,14 @@ class BackupIT {
     Files.write(bad, Arrays.copyOf(good, good.length - 32));
     assertTrue(
         restoreExpectingFailure(bad).contains("snapshot missing hash but --skip-hash-check=false"));
-    assertTrue(Files.notExists(directory.resolve("refused")));
+    assertTrue(Files.notExists(directory.resolve("rejected")));
   }
 
   private String restoreExpectingFailure(Path file) {
     return assertExitCode(
             1,
             ctl("snapshot", "restore", file.toString())
-                .withArgs("--data-dir=" + directory.resolve("refused")))
+                .withArgs("--data-dir=" + directory.resolve("rejected")))
         .err();
   }
 
@@ -101,7 +105,7 @@ class BackupIT {
   void tidemarkRestoresEtcdSnapshot() {
     ProcessCluster etcd = clustersExtension.start(ClusterSpec.of(1, Product.ETCD));
     VisibleContents visibleContents = VisibleContents.populate(etcd.client(0), 150, 2);
-    Path file = directory.resolve("etcds");
+    Path file = directory.resolve("etcd.db");
     assertExitCode(0, etcdctl(etcd, "snapshot", "save", file.toString()));
 
     ProcessCluster tidemark = clustersExtension.start(ClusterSpec.of(3).restoredFrom(file));
@@ -112,7 +116,7 @@ class BackupIT {
         visibleContents.revision() + 1,
         tidemark.client(1).put("after", "restoring").orThrow().getHeader().getRevision());
 
-    // The data directory of a member that has been stopped does as well.
+    // The data directory of a stopped etcd member can be imported too.
     etcd.member(0).terminate();
     etcd.member(0).awaitExit(TIMEOUT);
     Result imported =

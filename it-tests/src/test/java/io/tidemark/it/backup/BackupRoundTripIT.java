@@ -20,7 +20,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A store with history goes over to a real etcd, and from there back again, by the two tools. */
+/**
+ * Restores a Tidemark snapshot in a real etcd, restores that etcd's snapshot in Tidemark, and
+ * checks that keys, history and leases survive both steps.
+ */
 @RequiresEtcd37
 class BackupRoundTripIT {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
@@ -30,7 +33,7 @@ class BackupRoundTripIT {
 
   @BeforeEach
   void assumeTidemark() {
-    assumeTrue(Product.underTest() == Product.TIDEMARK, "compares ours with etcd's");
+    assumeTrue(Product.underTest() == Product.TIDEMARK, "compares Tidemark with etcd");
   }
 
   @Test
@@ -51,18 +54,18 @@ class BackupRoundTripIT {
     long compactRevision = LargeStoreLoader.fill(tidemark.client(0), keys, 14);
     timer.finishStep("fill");
     VisibleContentsHash contents = VisibleContentsHash.read(tidemark.client(0), compactRevision);
-    timer.finishStep("digest of ours");
+    timer.finishStep("hash Tidemark");
 
     Path tidemarkSnapshot = directory.resolve("there");
     save(tidemark, tidemarkSnapshot);
-    timer.finishStep("save from ours");
+    timer.finishStep("save from Tidemark");
     assertSameStatus(tidemarkSnapshot);
     timer.finishStep("status");
     ProcessCluster etcd =
         clustersExtension.start(ClusterSpec.of(1, Product.ETCD).restoredFrom(tidemarkSnapshot));
     timer.finishStep("restore in etcd");
     assertEquals(contents, VisibleContentsHash.read(etcd.client(0), compactRevision));
-    timer.finishStep("digest of etcd's");
+    timer.finishStep("hash etcd");
 
     Path etcdSnapshot = directory.resolve("back");
     save(etcd, etcdSnapshot);
@@ -70,9 +73,9 @@ class BackupRoundTripIT {
     assertSameStatus(etcdSnapshot);
     timer.finishStep("status");
     ProcessCluster restored = clustersExtension.start(ClusterSpec.of(1).restoredFrom(etcdSnapshot));
-    timer.finishStep("restore in ours");
+    timer.finishStep("restore in Tidemark");
     assertEquals(contents, VisibleContentsHash.read(restored.client(0), compactRevision));
-    timer.finishStep("digest of ours");
+    timer.finishStep("hash Tidemark");
   }
 
   private static void save(ProcessCluster from, Path file) {
@@ -98,13 +101,13 @@ class BackupRoundTripIT {
     return result;
   }
 
-  /** Says how long each step took. */
+  /** Prints the duration of each step. */
   private static final class StepTimer {
     private long startNanos = System.nanoTime();
 
     void finishStep(String step) {
       long now = System.nanoTime();
-      System.out.printf("%-18s %6d ms%n", step, (now - startNanos) / 1_000_000);
+      System.out.printf("%-19s %6d ms%n", step, (now - startNanos) / 1_000_000);
       startNanos = now;
     }
   }

@@ -20,8 +20,8 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Fills a store with many keys, some of them with long histories, of which a part is compacted.
- * Many calls are on their way at once, so only the amount is the same each time, and not the order.
+ * Fills a store with many keys and a partly compacted history. Up to 256 writes are in flight, so
+ * their order varies between runs with the same seed.
  */
 final class LargeStoreLoader {
   private static final int MAX_IN_FLIGHT = 256;
@@ -42,8 +42,8 @@ final class LargeStoreLoader {
   }
 
   /**
-   * Writes {@code keys} keys and changes two of them for each, then compacts most of that and
-   * changes half as many more.
+   * Puts {@code keys} keys, makes {@code 2 * keys} random changes, compacts most of that history,
+   * and then makes {@code keys / 2} more changes.
    *
    * @return the compact revision
    */
@@ -66,7 +66,7 @@ final class LargeStoreLoader {
     return compactRevision;
   }
 
-  /** Half of the changes meet a hundredth of the keys. */
+  /** Makes random changes, half of which go to the hottest 1% of the keys. */
   private void writeRandomChanges(int times) throws InterruptedException {
     for (int i = 0; i < times; i++) {
       int key = random.nextInt(random.nextBoolean() ? keys : Math.max(1, keys / 100));
@@ -126,7 +126,7 @@ final class LargeStoreLoader {
 
   private void acquire(int count) throws InterruptedException {
     if (!permits.tryAcquire(count, MemberClient.DEFAULT_TIMEOUT.toSeconds(), TimeUnit.SECONDS)) {
-      throw new AssertionError("a write got no answer");
+      throw new AssertionError("a write timed out");
     }
     Throwable cause = failure.get();
     if (cause != null) {

@@ -25,11 +25,10 @@ import java.util.Random;
 import java.util.concurrent.TimeUnit;
 
 /**
- * What a client can find out about a store with history: all pairs at some revisions, every event
- * from the compact revision on, and all leases with their keys.
+ * The client-visible state of a store: all key-value pairs at sampled revisions, every event since
+ * the compact revision, and all leases with their attached keys.
  *
- * @param compactRevision its compact revision
- * @param revision its newest revision
+ * @param revision the store's current revision
  */
 record VisibleContents(
     long compactRevision,
@@ -40,7 +39,10 @@ record VisibleContents(
   private static final ByteString ZERO_KEY = ByteString.copyFrom(new byte[] {0});
   private static final int SAMPLED_REVISIONS = 7;
 
-  /** Writes history into a store: overwrites, transactions, deletions, a compaction, more of it. */
+  /**
+   * Writes a history of puts, transactions, deletes and leases with a compaction in the middle, and
+   * returns the resulting state.
+   */
   static VisibleContents populate(MemberClient client, int commands, long seed) {
     Random random = new Random(seed);
     grant(client, 600);
@@ -61,7 +63,7 @@ record VisibleContents(
     return read(client, compactRevision);
   }
 
-  /** What a member shows now. */
+  /** Reads the current state from a member. */
   static VisibleContents read(MemberClient client, long compactRevision) {
     long revision = revision(client);
     List<List<KeyValue>> kvs = new ArrayList<>();
@@ -72,12 +74,12 @@ record VisibleContents(
         compactRevision, revision, kvs, events(client, compactRevision, revision), leases(client));
   }
 
-  /** Compares piece by piece, so that a failure says where. */
+  /** Asserts equality component by component, so that a failure names the part that differs. */
   void assertSameAs(VisibleContents other) {
     assertEquals(compactRevision, other.compactRevision);
     assertEquals(revision, other.revision);
     for (int i = 0; i < kvs.size(); i++) {
-      assertEquals(kvs.get(i), other.kvs.get(i), "pairs of read " + i);
+      assertEquals(kvs.get(i), other.kvs.get(i), "key-value pairs at sampled revision #" + i);
     }
     assertEquals(events, other.events);
     assertEquals(leases, other.leases);

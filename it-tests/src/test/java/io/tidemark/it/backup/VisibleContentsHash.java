@@ -23,8 +23,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * As {@link VisibleContents}, for stores that are too large to hold: digests of all pairs at some
- * revisions and of every event from the compact revision on; the leases with their keys.
+ * A variant of {@link VisibleContents} for stores that are too large to hold in memory. Keeps
+ * SHA-256 hashes in place of the key-value pairs and events.
  */
 record VisibleContentsHash(
     long compactRevision,
@@ -37,7 +37,7 @@ record VisibleContentsHash(
   private static final int PAGE_SIZE = 5_000;
   private static final long WATCH_TIMEOUT_SECONDS = 120;
 
-  /** What a member shows now. */
+  /** Reads and hashes the current state of a member. */
   static VisibleContentsHash read(MemberClient client, long compactRevision) throws Exception {
     long revision = VisibleContents.revision(client);
     List<String> kvHashes = new ArrayList<>();
@@ -95,7 +95,7 @@ record VisibleContentsHash(
     }
   }
 
-  /** One watch from the oldest to the newest revision. */
+  /** Hashes the events of one watch until it reaches the target revision. */
   private static final class EventHasher
       implements ClientResponseObserver<WatchRequest, WatchResponse> {
     final CompletableFuture<String> result = new CompletableFuture<>();
@@ -136,12 +136,12 @@ record VisibleContentsHash(
     void cancel() {
       ClientCallStreamObserver<WatchRequest> stream = call;
       if (stream != null) {
-        stream.cancel("seen enough", null);
+        stream.cancel("target revision reached", null);
       }
     }
   }
 
-  /** Number and digest of messages in order. */
+  /** Counts and hashes a sequence of messages. */
   private static final class MessageHasher {
     private final MessageDigest digest = sha256();
     private long count;

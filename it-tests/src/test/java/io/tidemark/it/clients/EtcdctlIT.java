@@ -22,7 +22,9 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Unmodified etcdctl against each member: what it prints is what etcd's is. */
+/**
+ * Runs an unmodified etcdctl against each member and expects the output that it prints for etcd.
+ */
 @Tag("clients")
 class EtcdctlIT {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
@@ -100,8 +102,10 @@ class EtcdctlIT {
             .start(cluster.directory().resolve("watch" + member + ".log"))) {
       assertPrints("OK\n", etcdctl((member + 1) % 3).withArgs("put", key, "live"));
       assertPrints("1\n", etcdctl((member + 2) % 3).withArgs("del", key));
-      watch.output().awaitLine("the delete", "DELETE"::equals, TIMEOUT);
-      watch.output().awaitLine("its last line", fifthOccurrenceOf(key), TIMEOUT);
+      watch.output().awaitLine("the DELETE event", "DELETE"::equals, TIMEOUT);
+      watch
+          .output()
+          .awaitLine("the last line of the DELETE event", fifthOccurrenceOf(key), TIMEOUT);
       assertEquals(
           List.of("PUT", key, "old", "PUT", key, "old", key, "live", "DELETE", key, "live", key),
           watch.output().lines().stream().filter(line -> !line.isEmpty()).limit(12).toList());
@@ -138,17 +142,17 @@ class EtcdctlIT {
                 .start(cluster.directory().resolve("typed" + member + ".log"));
         PrintStream stdin = new PrintStream(watch.process().getOutputStream(), true, UTF_8)) {
       stdin.println("watch --rev=" + revision(member) + " " + key);
-      watch.output().awaitLine("the past", "old"::equals, TIMEOUT);
+      watch.output().awaitLine("the historical event", "old"::equals, TIMEOUT);
       assertPrints("OK\n", etcdctl((member + 1) % 3).withArgs("put", key, "new"));
-      watch.output().awaitLine("the present", "new"::equals, TIMEOUT);
+      watch.output().awaitLine("the live event", "new"::equals, TIMEOUT);
       stdin.println("progress");
       String progress = "progress notify: " + revision(member);
-      watch.output().awaitLine("the answer", progress::equals, TIMEOUT);
+      watch.output().awaitLine("the progress notification", progress::equals, TIMEOUT);
       assertEquals(List.of("PUT", key, "old", "PUT", key, "new", progress), watch.output().lines());
     }
   }
 
-  /** The key closes the delete's record; by then it has been printed five times. */
+  /** Matches the last line of the DELETE event, which is the fifth line that equals the key. */
   private static Predicate<String> fifthOccurrenceOf(String key) {
     int[] seen = {0};
     return line -> line.equals(key) && ++seen[0] == 5;

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Leases, locks and elections with unmodified etcdctl, against each member. */
+/** Tests leases, locks and elections with an unmodified etcdctl against each member. */
 @Tag("clients")
 class EtcdctlLeaseIT {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
@@ -98,7 +98,10 @@ class EtcdctlLeaseIT {
         etcdctl(member)
             .withArgs("lock", "--ttl=60", name)
             .start(cluster.directory().resolve("holder" + member + ".log"))) {
-      holder.output().awaitLine("the lock", line -> line.startsWith(name + "/"), TIMEOUT);
+      holder
+          .output()
+          .awaitLine(
+              "the holder to acquire the lock", line -> line.startsWith(name + "/"), TIMEOUT);
       try (Running waiter =
           etcdctl((member + 1) % 3)
               .withArgs("lock", name, "echo", "mine")
@@ -106,8 +109,9 @@ class EtcdctlLeaseIT {
         awaitKeys(member, name + "/", 2);
         assertEquals(List.of(), waiter.output().lines());
         holder.process().destroy();
-        waiter.output().awaitLine("its turn", "mine"::equals, TIMEOUT);
-        // Killed before it unlocks, it would leave its key until the lease expires.
+        waiter.output().awaitLine("the waiter to acquire the lock", "mine"::equals, TIMEOUT);
+        // If the waiter were killed before it unlocks, its key would remain until the lease
+        // expires.
         Await.until("the waiter's exit", TIMEOUT, () -> !waiter.process().isAlive());
       }
     }
@@ -126,7 +130,7 @@ class EtcdctlLeaseIT {
             etcdctl((member + 1) % 3)
                 .withArgs("elect", "-l", name)
                 .start(cluster.directory().resolve("observer" + member + ".log"))) {
-      leader.output().awaitLine("its election", "first"::equals, TIMEOUT);
+      leader.output().awaitLine("the first candidate to be elected", "first"::equals, TIMEOUT);
       observer.output().awaitLine("the leader", "first"::equals, TIMEOUT);
       try (Running next =
           etcdctl((member + 2) % 3)
@@ -134,7 +138,7 @@ class EtcdctlLeaseIT {
               .start(cluster.directory().resolve("next" + member + ".log"))) {
         awaitKeys(member, name + "/", 2);
         leader.process().destroy();
-        next.output().awaitLine("its election", "second"::equals, TIMEOUT);
+        next.output().awaitLine("the second candidate to be elected", "second"::equals, TIMEOUT);
         observer.output().awaitLine("the next leader", "second"::equals, TIMEOUT);
       }
     }

@@ -22,7 +22,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** What an operator does by hand: a full store brought back, leadership moved, hashes compared. */
+/**
+ * Tests maintenance commands: recovery from a NOSPACE alarm, leadership transfer, KV hashes and
+ * downgrade validation.
+ */
 @Tag("clients")
 class EtcdctlMaintenanceIT {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
@@ -67,7 +70,10 @@ class EtcdctlMaintenanceIT {
     return status.out().split(", ", -1)[1];
   }
 
-  /** Fill, alarm, compact, defragment, disarm, put: the drill of etcd's documentation. */
+  /**
+   * Follows the "Space quota" procedure of etcd's maintenance guide: exhaust the quota, compact,
+   * defragment, disarm the alarm and write again.
+   */
   @Test
   @RequiresEtcd37
   void recoversFromNoSpaceAlarm() {
@@ -76,7 +82,8 @@ class EtcdctlMaintenanceIT {
     int written = 0;
     while (etcdctl(1).withArgs("put", "full", value).run(TIMEOUT).exitCode() == 0) {
       written++;
-      assertTrue(written <= QUOTA_BYTES / VALUE_BYTES, "the quota holds after " + written);
+      assertTrue(
+          written <= QUOTA_BYTES / VALUE_BYTES, "quota not enforced; successful puts: " + written);
     }
     long member = Long.parseUnsignedLong(memberId(1), 16);
     String alarm = "memberID:" + Long.toUnsignedString(member) + " alarm:NOSPACE";
@@ -100,14 +107,14 @@ class EtcdctlMaintenanceIT {
     assertEquals(
         1,
         etcdctl(0).withArgs("put", "k", "v").run(TIMEOUT).exitCode(),
-        "the alarm stands until disarmed");
+        "writes must fail until the alarm is disarmed");
     assertEquals(
         alarm,
         etcdctl(0).withArgs("alarm", "disarm").run(TIMEOUT).out().strip().replace("  ", " "));
     assertPrints("", etcdctl(2).withArgs("alarm", "list"));
     assertPrints("OK\n", etcdctl(1).withArgs("put", "k", "v"));
     for (int i = 0; i < 3; i++) {
-      cluster.client(i).get("k").orThrow(); // a hash is of what the member has applied
+      cluster.client(i).get("k").orThrow(); // makes the member catch up before it is hashed
     }
     List<String> hashes =
         Stream.of(0, 1, 2)

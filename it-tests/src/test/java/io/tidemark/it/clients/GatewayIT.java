@@ -31,9 +31,9 @@ import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * The same JSON requests, in the same order, to a real etcd and to us. Ids, terms, addresses and
- * tokens are blanked out; everything else, revisions among it, has to be equal, but for what {@code
- * docs/compatibility.md} lists.
+ * Differential test of the JSON gateway: sends the same requests in the same order to a real etcd
+ * and to Tidemark. IDs, terms, addresses and tokens are masked. Everything else, including
+ * revisions, must be equal, except for the differences in {@code docs/compatibility.md}.
  */
 @Tag("clients")
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
@@ -44,12 +44,12 @@ class GatewayIT {
   private static ProcessCluster etcd;
   private static ProcessCluster tidemark;
 
-  /** Sent with every request once logged in. */
+  /** The auth token of each cluster, sent with every request after {@link #login}. */
   private static Map<ProcessCluster, String> tokens = Map.of();
 
   private record JsonResponse(int status, JsonElement body) {}
 
-  /** Every path of etcd 3.7. */
+  /** All gateway paths of etcd 3.7. */
   private static final Set<String> PATHS =
       Set.of(
           """
@@ -71,7 +71,7 @@ class GatewayIT {
           """
               .split("\\s+"));
 
-  /** Asked of both so far, without the version in front. */
+  /** The paths requested so far, without the {@code /v3/} prefix. */
   private static final Set<String> REQUESTED_PATHS = new TreeSet<>();
 
   @BeforeAll
@@ -108,7 +108,8 @@ class GatewayIT {
     JsonResponse expected = fetchJson(etcd, path, body);
     JsonResponse actual = fetchJson(tidemark, path, body);
     if (actual.status() != 200) {
-      // For clients of etcd 3.5 and older, an error also has its message under "error".
+      // Tidemark repeats the message in an "error" field, which clients of etcd 3.5 and older
+      // expect.
       JsonObject error = actual.body().getAsJsonObject();
       assertEquals(error.get("message"), error.remove("error"), path + " " + body);
     }
@@ -313,7 +314,10 @@ class GatewayIT {
         400, "etcdserver: mvcc: required revision is a future revision", path, "{'revision':1000}");
   }
 
-  /** The hash differs from etcd's by design; it must be the one that gRPC clients get. */
+  /**
+   * Compares HashKV responses. Tidemark's hash differs from etcd's by design, so it is compared
+   * with the hash that Tidemark returns over gRPC.
+   */
   private static void assertSameExceptHash(String body) throws Exception {
     JsonObject expected = fetchJson(etcd, "/v3/maintenance/hashkv", body).body().getAsJsonObject();
     JsonObject actual =
@@ -329,7 +333,10 @@ class GatewayIT {
     assertEquals(expected, actual, body);
   }
 
-  /** Runs last, since etcd starts to change its storage version. */
+  /**
+   * Runs after all other requests, because enabling a downgrade makes etcd change its storage
+   * version.
+   */
   @Test
   @Order(8)
   void downgrade() throws Exception {
@@ -350,7 +357,8 @@ class GatewayIT {
     assertSameError(500, "etcdserver: unknown method", path, "{'action':7,'version':'3.6'}");
     assertSameResponse(200, path, "{'action':'CANCEL'}");
     assertSameResponse(200, path, "{'action':'ENABLE','version':'3.6'}");
-    // From here on etcd's responses depend on how far its downgrade has come.
+    // From here on, etcd's responses depend on the progress of its downgrade, so only Tidemark is
+    // checked.
     JsonResponse again = fetchJson(tidemark, path, "{'action':'ENABLE','version':'3.6'}");
     assertEquals(400, again.status());
     assertEquals(
@@ -360,7 +368,7 @@ class GatewayIT {
     assertEquals(200, fetchJson(tidemark, path, "{'action':'VALIDATE','version':'3.6'}").status());
   }
 
-  /** Files differ; the lines that carry them don't. */
+  /** Checks only the framing of the snapshot stream, because the two files differ. */
   @Test
   @Order(6)
   void snapshot() throws Exception {
@@ -387,7 +395,7 @@ class GatewayIT {
         remaining = remainingBytes;
       }
       assertEquals(0, remaining);
-      // The digest at the end comes on top of whole pages.
+      // A snapshot is a whole number of 4 KiB pages followed by a SHA-256 checksum.
       assertEquals(32, bytes % 4096);
     }
   }

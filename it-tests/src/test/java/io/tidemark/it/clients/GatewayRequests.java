@@ -10,14 +10,17 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Base64;
 
-/** Requests to the JSON gateway, written briefly, and their answers. */
+/** Builds JSON gateway requests from compact templates and normalizes the responses. */
 final class GatewayRequests {
   static final HttpClient HTTP =
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
 
   private GatewayRequests() {}
 
-  /** Single quotes stand for double ones; a text in angle brackets for itself in base64. */
+  /**
+   * Expands a template: single quotes become double quotes, and text in angle brackets is
+   * base64-encoded.
+   */
   static String json(String template) {
     StringBuilder out = new StringBuilder();
     for (String part : template.replace('\'', '"').split("(?=<)|(?<=>)")) {
@@ -30,14 +33,17 @@ final class GatewayRequests {
     return Base64.getEncoder().encodeToString(text.getBytes(StandardCharsets.UTF_8));
   }
 
-  /** A request to the first member. */
+  /** Builds a POST request to the first member. */
   static HttpRequest.Builder post(ProcessCluster cluster, String path, String body) {
     return HttpRequest.newBuilder(URI.create("http://" + cluster.endpoint(0) + path))
         .timeout(Duration.ofSeconds(20))
         .POST(HttpRequest.BodyPublishers.ofString(json(body)));
   }
 
-  /** Without ids, terms, addresses and tokens, which differ from cluster to cluster. */
+  /**
+   * Parses a response and masks the values that differ between clusters: IDs, terms, addresses,
+   * tokens and remaining TTLs.
+   */
   static JsonElement parseNormalized(String body) {
     return JsonParser.parseString(
         body.replaceAll("\"(cluster_id|member_id|raft_term|token)\":\"[^\"]*\"", "\"$1\":\"?\"")

@@ -31,7 +31,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** The cluster client of jetcd: a member's whole life under writes, and what is refused. */
+/**
+ * Tests jetcd's cluster client: adds, promotes, updates and removes a member under write load, and
+ * checks that invalid changes are rejected.
+ */
 @Tag("clients")
 class JetcdClusterIT {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
@@ -64,7 +67,8 @@ class JetcdClusterIT {
 
   @Test
   void memberLifecycle() throws Exception {
-    // Otherwise the new voter cannot be removed during its health interval.
+    // The strict check would reject the removal until the new voter has been connected for the
+    // health interval.
     ProcessCluster cluster =
         clustersExtension.start(ClusterSpec.of(1).flags("--strict-reconfig-check=false"));
     Client client =
@@ -107,7 +111,7 @@ class JetcdClusterIT {
         "etcdserver: can only promote a learner member which is in sync with leader",
         members.promoteMember(id));
     cluster.join(newMember, "m0=" + initialMemberUrl + ",m1=" + url);
-    Await.until("the learner in sync", TIMEOUT, () -> tryPromote(members, id));
+    Await.until("the learner to catch up", TIMEOUT, () -> tryPromote(members, id));
     cluster.awaitServing(newMember);
     Member voter =
         listMembers(members).stream().filter(m -> m.getId() == id).findFirst().orElseThrow();

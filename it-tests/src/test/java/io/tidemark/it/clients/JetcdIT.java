@@ -41,7 +41,9 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The Java client jetcd against each member. */
+/**
+ * Tests the KV, watch, cluster and maintenance APIs of the Java client jetcd against each member.
+ */
 @Tag("clients")
 class JetcdIT {
   private static final long TIMEOUT_SECONDS = 30;

@@ -39,7 +39,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The lease, lock and election APIs of the Java client jetcd, against each member. */
+/** Tests the lease, lock and election APIs of the Java client jetcd against each member. */
 @Tag("clients")
 class JetcdLeaseIT {
   private static final long TIMEOUT_SECONDS = 30;

@@ -16,7 +16,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** etcdctl 3.4 as an old client: it uses every service once, with its old gRPC library. */
+/**
+ * Checks compatibility with old clients and gRPC libraries by calling every service with etcdctl
+ * 3.4.
+ */
 @Tag("clients")
 class LegacyEtcdctlIT {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);

@@ -13,7 +13,9 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The Node client etcd3 against each member; the steps are in {@code src/test/node/check.js}. */
+/**
+ * Runs {@code src/test/node/check.js}, which uses the Node.js client etcd3, against each member.
+ */
 @Tag("clients")
 class NodeClientIT {
   @RegisterExtension static final ClustersExtension CLUSTERS = ClustersExtension.perClass();

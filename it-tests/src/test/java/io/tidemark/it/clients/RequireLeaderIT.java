@@ -27,7 +27,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Calls with {@code hasleader} metadata fail when the leader is lost, not when it is replaced. */
+/**
+ * Checks that calls with {@code hasleader} metadata (etcd's {@code WithRequireLeader}) fail when
+ * the member loses its leader, but survive a leadership transfer.
+ */
 @Tag("clients")
 class RequireLeaderIT {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
@@ -41,7 +44,7 @@ class RequireLeaderIT {
 
   @Test
   void leadershipTransferEndsNoStreamAndRejectsNoCall() throws Exception {
-    // A transfer that outlasts the election timeout is a failure, so leave time for a slow machine.
+    // A transfer fails if it takes longer than the election timeout, so allow for a slow machine.
     try (TidemarkCluster cluster =
         TidemarkCluster.builder()
             .withNodes(3)
@@ -58,7 +61,7 @@ class RequireLeaderIT {
   @Tag("long")
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void lossOfQuorumRejectsCallsAtOnceAndThenEndsStreams(boolean onLeader) throws Exception {
+  void lossOfQuorumRejectsNewCallsImmediatelyAndThenEndsStreams(boolean onLeader) throws Exception {
     try (TidemarkCluster cluster = TidemarkCluster.builder().withNodes(3).start()) {
       TidemarkMember member =
           cluster.member((cluster.awaitLeader().index() + (onLeader ? 0 : 1)) % 3);
@@ -67,7 +70,7 @@ class RequireLeaderIT {
       cluster.isolate(member);
       Await.until("the loss of the leader", TIMEOUT, () -> !member.server().raft().hasLeader());
       assertNoLeader(client.watch().awaitEnd(TIMEOUT));
-      assertFalse(watch.hasEnded(), "open streams get three election timeouts");
+      assertFalse(watch.hasEnded(), "open streams must survive for three election timeouts");
       assertNoLeader(watch.awaitEnd(TIMEOUT));
     }
   }

@@ -34,7 +34,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Our own command line against each member: etcdctl's spelling, output and exit codes. */
+/** Tests tidemarkctl against each member. Its syntax, output and exit codes follow etcdctl's. */
 @Tag("clients")
 class TidemarkctlIT {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
@@ -45,7 +45,7 @@ class TidemarkctlIT {
 
   @BeforeAll
   static void start() {
-    assumeTrue(Product.underTest() == Product.TIDEMARK, "ours only");
+    assumeTrue(Product.underTest() == Product.TIDEMARK, "Tidemark only");
     // Otherwise member add is rejected during the health interval after a start.
     cluster = CLUSTERS.start(ClusterSpec.of(3).flags("--strict-reconfig-check=false"));
   }
@@ -86,12 +86,15 @@ class TidemarkctlIT {
       String line = lines.get(i);
       assertTrue(line.startsWith(cluster.endpoint(i) + ", "), line);
       assertTrue(line.contains(i == leader ? "true, false" : "false, false"), line);
-      // Its last two fields: entries behind the leader's commit, and how old that news is.
+      // The last two fields are the member's lag in entries and the age of that measurement.
       assertTrue(line.matches(".*, \\d+, [0-9.]+(ms|s|µs)"), line);
     }
   }
 
-  /** One member asked for the whole list; a watcher, so that there is something to count. */
+  /**
+   * With {@code --cluster}, one endpoint is enough to discover all members. The test opens a watch
+   * so that the watcher count is not zero.
+   */
   @Test
   void topShowsEveryMember() {
     int leader = cluster.awaitLeader();
@@ -185,42 +188,51 @@ class TidemarkctlIT {
             ctl((member + 1) % 3, "elect", "-l", election)
                 .asProcess()
                 .start(cluster.directory().resolve("ctl-observer" + member + ".log"))) {
-      leader.output().awaitLine("its election", "me"::equals, TIMEOUT);
+      leader.output().awaitLine("the candidate to be elected", "me"::equals, TIMEOUT);
       observer.output().awaitLine("the leader", "me"::equals, TIMEOUT);
     }
   }
 
   @Test
   void lockIsHeldUntilCommandExitsDespiteSigterm() throws Exception {
-    Path releaseFile = cluster.directory().resolve("ctl-gate");
+    Path releaseFile = cluster.directory().resolve("ctl-release-file");
     String holdScript = "echo held; until [ -e " + releaseFile + " ]; do sleep 0.1; done";
     try (Running first =
-        ctl(0, "lock", "ctl-told", "sh", "-c", holdScript)
+        ctl(0, "lock", "ctl-sigterm", "sh", "-c", holdScript)
             .asProcess()
-            .start(cluster.directory().resolve("ctl-told-first.log"))) {
-      first.output().awaitLine("the lock", "held"::equals, TIMEOUT);
+            .start(cluster.directory().resolve("ctl-sigterm-first.log"))) {
+      first.output().awaitLine("the first command to acquire the lock", "held"::equals, TIMEOUT);
       try (Running second =
-          ctl(1, "lock", "ctl-told", "sh", "-c", "test -e " + releaseFile + " && echo in turn")
+          ctl(1, "lock", "ctl-sigterm", "sh", "-c", "test -e " + releaseFile + " && echo acquired")
               .asProcess()
-              .start(cluster.directory().resolve("ctl-told-second.log"))) {
-        awaitKeys("ctl-told/", 2);
+              .start(cluster.directory().resolve("ctl-sigterm-second.log"))) {
+        awaitKeys("ctl-sigterm/", 2);
         first.process().destroy();
         assertFalse(first.process().waitFor(1, TimeUnit.SECONDS));
         Files.createFile(releaseFile);
-        second.output().awaitLine("its turn", "in turn"::equals, TIMEOUT);
+        second
+            .output()
+            .awaitLine("the second command to acquire the lock", "acquired"::equals, TIMEOUT);
       }
     }
   }
 
-  /** The lease alone would keep them for a minute. */
+  /**
+   * SIGTERM must release the key explicitly; otherwise it would remain for the 60 s TTL of the
+   * lease.
+   */
   @ParameterizedTest
-  @ValueSource(strings = {"lock --ttl=60 ctl-left", "elect ctl-left me"})
+  @ValueSource(strings = {"lock --ttl=60 ctl-released", "elect ctl-released me"})
   void sigtermReleasesLockOrLeadership(String command) {
     try (Running holder =
-        ctl(0, command.split(" ")).asProcess().start(cluster.directory().resolve("ctl-left.log"))) {
-      holder.output().awaitLine("its key", line -> line.startsWith("ctl-left/"), TIMEOUT);
+        ctl(0, command.split(" "))
+            .asProcess()
+            .start(cluster.directory().resolve("ctl-released.log"))) {
+      holder
+          .output()
+          .awaitLine("the holder's key", line -> line.startsWith("ctl-released/"), TIMEOUT);
       holder.process().destroy();
-      awaitKeys("ctl-left/", 0);
+      awaitKeys("ctl-released/", 0);
     }
   }
 
@@ -230,15 +242,17 @@ class TidemarkctlIT {
     String renewed = "etcd_debugging_lease_renewed_total";
     long before = cluster.metrics(leader).get(renewed);
     try (Running holder =
-        ctl(leader, "lock", "--ttl=0", "ctl-least")
+        ctl(leader, "lock", "--ttl=0", "ctl-min-ttl")
             .asProcess()
-            .start(cluster.directory().resolve("ctl-least.log"))) {
-      holder.output().awaitLine("its key", line -> line.startsWith("ctl-least/"), TIMEOUT);
+            .start(cluster.directory().resolve("ctl-min-ttl.log"))) {
+      holder.output().awaitLine("the lock key", line -> line.startsWith("ctl-min-ttl/"), TIMEOUT);
       Await.until("a renewal", TIMEOUT, () -> cluster.metrics(leader).get(renewed) > before);
     }
   }
 
-  /** The command's time-out alone would have it wait for an hour. */
+  /**
+   * The holder must detect the expiry from the lease TTL, not from the command timeout of one hour.
+   */
   @Test
   void lockHolderReportsSessionExpiryWhenMemberHangs() {
     int follower = cluster.otherThan(cluster.awaitLeader());
@@ -246,10 +260,12 @@ class TidemarkctlIT {
         ctl(follower, "--command-timeout=1h", "lock", "--ttl=4", "ctl-hangs")
             .asProcess()
             .start(cluster.directory().resolve("ctl-hangs.log"))) {
-      holder.output().awaitLine("its key", line -> line.startsWith("ctl-hangs/"), TIMEOUT);
+      holder.output().awaitLine("the lock key", line -> line.startsWith("ctl-hangs/"), TIMEOUT);
       cluster.member(follower).pause();
       try {
-        holder.output().awaitLine("its loss", "Error: session expired"::equals, TIMEOUT);
+        holder
+            .output()
+            .awaitLine("the session to expire", "Error: session expired"::equals, TIMEOUT);
       } finally {
         cluster.member(follower).resume();
       }
@@ -270,14 +286,19 @@ class TidemarkctlIT {
                 == count);
   }
 
-  /** One of them follows the queue itself, the other one has the member follow it. */
+  /**
+   * The two are compatible although etcdctl implements the lock in the client and tidemarkctl calls
+   * the Lock service.
+   */
   @Test
   void contendsWithEtcdctlForOneLock() {
     ExternalCommand etcdctlLock =
         EtcdBinaries.etcdctl("--endpoints=" + cluster.endpoint(0))
             .withArgs("lock", "both", "--ttl=60");
     try (Running etcdctl = etcdctlLock.start(cluster.directory().resolve("both-etcdctl.log"))) {
-      etcdctl.output().awaitLine("the lock", line -> line.startsWith("both/"), TIMEOUT);
+      etcdctl
+          .output()
+          .awaitLine("etcdctl to acquire the lock", line -> line.startsWith("both/"), TIMEOUT);
       try (Running tidemarkctl =
           ctl(1, "lock", "both", "echo", "mine")
               .asProcess()
@@ -285,7 +306,7 @@ class TidemarkctlIT {
         awaitKeys("both/", 2);
         assertEquals(List.of(), tidemarkctl.output().lines());
         etcdctl.process().destroy();
-        tidemarkctl.output().awaitLine("its turn", "mine"::equals, TIMEOUT);
+        tidemarkctl.output().awaitLine("tidemarkctl to acquire the lock", "mine"::equals, TIMEOUT);
       }
     }
   }
@@ -297,12 +318,12 @@ class TidemarkctlIT {
     assertEquals(0, added.exitCode(), added::describe);
     Matcher id = Pattern.compile("Member +([0-9a-f]+) added to cluster.*").matcher(added.out());
     assertTrue(id.find(), added::describe);
-    String rest = added.out().substring(id.end());
+    String envOutput = added.out().substring(id.end());
     assertTrue(
-        rest.startsWith("\n\nETCD_NAME=\"fresh\"\nETCD_INITIAL_CLUSTER=\""), added::describe);
-    assertTrue(rest.contains("fresh=http://127.0.0.1:1"), added::describe);
+        envOutput.startsWith("\n\nETCD_NAME=\"fresh\"\nETCD_INITIAL_CLUSTER=\""), added::describe);
+    assertTrue(envOutput.contains("fresh=http://127.0.0.1:1"), added::describe);
     assertTrue(
-        rest.endsWith(
+        envOutput.endsWith(
             "\"\nETCD_INITIAL_ADVERTISE_PEER_URLS=\"http://127.0.0.1:1\"\n"
                 + "ETCD_INITIAL_CLUSTER_STATE=\"existing\"\n"),
         added::describe);

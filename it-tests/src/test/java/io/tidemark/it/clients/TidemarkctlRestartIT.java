@@ -24,7 +24,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Long-lived commands survive restarts of their member, each of which invalidates their tokens. */
+/**
+ * Checks that long-running tidemarkctl commands survive member restarts, each of which invalidates
+ * their auth tokens.
+ */
 @Tag("clients")
 class TidemarkctlRestartIT {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
@@ -122,7 +125,7 @@ class TidemarkctlRestartIT {
     return started;
   }
 
-  /** A command on a thread of this JVM. Its output includes its errors. */
+  /** Runs a command on a thread of this JVM and captures stdout and stderr together. */
   private static final class BackgroundCommand {
     final ByteArrayOutputStream output = new ByteArrayOutputStream();
     final Thread thread;
@@ -142,7 +145,7 @@ class TidemarkctlRestartIT {
               command);
     }
 
-    /** The complete lines so far. */
+    /** Returns the complete lines printed so far. */
     List<String> lines() {
       String text = output.toString(UTF_8);
       return text.substring(0, text.lastIndexOf('\n') + 1).lines().toList();

@@ -1,4 +1,7 @@
-/** Unmodified clients of the original product, and our own command line. */
+/**
+ * Compatibility tests with unmodified etcd clients (etcdctl, jetcd, the Node.js client and the JSON
+ * gateway), and tests of tidemarkctl.
+ */
 @NullMarked
 package io.tidemark.it.clients;
 

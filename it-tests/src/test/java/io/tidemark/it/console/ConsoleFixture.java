@@ -10,7 +10,10 @@ import io.tidemark.it.client.MemberClient;
 import java.util.List;
 import java.util.Locale;
 
-/** Keys such as a small company might have: settings with a past, services on leases, many pods. */
+/**
+ * Writes realistic sample data for the console tests: configuration keys with history, service
+ * registrations with leases, and many pods.
+ */
 final class ConsoleFixture {
   static final String FLAGS_KEY = "/config/billing/flags.json";
 
@@ -63,7 +66,7 @@ final class ConsoleFixture {
     }
   }
 
-  /** Many keys below a prefix, spread over ten folders; some at once in one revision. */
+  /** Writes keys under a prefix, spread over one folder per app, in transactions of 100 keys. */
   void putMany(String prefix, int keys) {
     for (int first = 0; first < keys; first += KEYS_PER_TXN) {
       TxnRequest.Builder txn = TxnRequest.newBuilder();

@@ -29,11 +29,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Every view of the console, on a live cluster that changes its leader in the middle. */
+/** Tests every view of the console in a browser, against a cluster whose leader fails midway. */
 @Tag("console")
 class ConsoleIT {
   /**
-   * Screenshots are taken only on request: {@code -Dconsole.images=docs/images} renews the docs'.
+   * Where to save screenshots, or null for none. {@code -Dconsole.images=docs/images} regenerates
+   * those in the documentation.
    */
   private static final @Nullable String SCREENSHOT_DIR = System.getProperty("console.images");
 
@@ -51,15 +52,15 @@ class ConsoleIT {
 
   @BeforeAll
   static void start() {
-    assumeTrue(Product.underTest() == Product.TIDEMARK, "ours only");
-    assumeTrue(Browser.isInstalled(), "no Chromium on this machine");
+    assumeTrue(Product.underTest() == Product.TIDEMARK, "Tidemark only");
+    assumeTrue(Browser.isInstalled(), "Chromium is not installed");
     cluster = CLUSTERS.start(ClusterSpec.of(3));
     browser = CLUSTERS.register(Browser.start(directory));
     fixture = new ConsoleFixture(cluster.client(0));
     fixture.populate();
   }
 
-  /** A page of a member that doesn't lead. */
+  /** Opens the console on a follower. */
   @BeforeEach
   void open() {
     servingMember = cluster.otherThan(cluster.awaitLeader());
@@ -162,7 +163,10 @@ class ConsoleIT {
     checkKeyHistory();
   }
 
-  /** Two versions back; a folder that came later isn't there any more. */
+  /**
+   * Steps back two versions of the key. Folders that were created after that revision must
+   * disappear.
+   */
   private void checkKeyHistory() {
     browserPage.press(",");
     browserPage.awaitText(".says", "The keys as of revision");
@@ -194,11 +198,11 @@ class ConsoleIT {
   private void watchPrefix(String prefix) {
     browserPage.press("/");
     browserPage.type(prefix);
-    browserPage.press("Enter"); // stops what it watches
+    browserPage.press("Enter"); // stops the current watch
     browserPage.awaitText(".says", "Stopped.");
     browserPage.press("Enter");
     browserPage.awaitText(".says", "Watching: 0 changes.");
-    browserPage.press("Escape"); // leaves the field
+    browserPage.press("Escape"); // removes the focus from the input
   }
 
   private void checkWatchFeedResumes(int viaMember) {
@@ -208,13 +212,13 @@ class ConsoleIT {
     assertTrue(
         browserPage.texts(".feed td.number").get(0).replace(",", "").equals("" + revision),
         () -> "newest first: " + browserPage.texts(".feed td.number"));
-    assertEquals(4, browserPage.texts(".feed td.key").size(), "nothing twice, nothing lost");
+    assertEquals(4, browserPage.texts(".feed td.key").size(), "no event may be duplicated or lost");
   }
 
   private void checkLeasesView() {
     browserPage.press("6");
     browserPage.awaitText("main .under", "9 in all.");
-    browserPage.await("time to live", "document.querySelectorAll('.leases .gauge').length === 9");
+    browserPage.await("the TTL gauges", "document.querySelectorAll('.leases .gauge').length === 9");
     browserPage.awaitText(".leases td", "/services/cart/nrt");
     screenshot("leases");
   }
@@ -238,7 +242,7 @@ class ConsoleIT {
     browserPage.awaitText("main .empty", "No alarms");
   }
 
-  /** A client that doesn't read is named, with what it watches. */
+  /** Checks that a client that stops reading is listed with its address and watched range. */
   private void checkWatchersView() {
     browserPage.press("5");
     browserPage.awaitText("main .empty", "Nobody is behind");
@@ -276,10 +280,13 @@ class ConsoleIT {
     browserPage.awaitText("dialog h2", "Keyboard");
     screenshot("keyboard");
     browserPage.press("Escape");
-    browserPage.await("the list is closed", "!document.querySelector('dialog').open");
+    browserPage.await("the help dialog to close", "!document.querySelector('dialog').open");
   }
 
-  /** Keys and values that would like to be something else than text. */
+  /**
+   * Checks that markup, bidirectional overrides and invalid UTF-8 in keys and values are rendered
+   * as inert text.
+   */
   @Test
   void hostileKeysAndValuesAreEscaped() {
     String script = "<script>window.pwned = 1</script>";
@@ -319,7 +326,7 @@ class ConsoleIT {
             .getAsInt());
   }
 
-  /** The page has a shape on a telephone, and follows what the system says about colours. */
+  /** Checks that the page fits a phone screen and follows {@code prefers-color-scheme}. */
   @Test
   void supportsNarrowScreenAndDarkTheme() {
     browserPage.setColorScheme("dark");
@@ -332,7 +339,7 @@ class ConsoleIT {
       browserPage.awaitText("main h1", view.substring(0, 1).toUpperCase(Locale.ROOT));
       assertTrue(
           browserPage.evaluate("document.documentElement.scrollWidth").getAsInt() <= 400,
-          view + " is wide");
+          view + " overflows horizontally");
     }
   }
 }

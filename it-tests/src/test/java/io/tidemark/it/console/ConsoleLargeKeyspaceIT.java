@@ -22,12 +22,12 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The tree of keys answers at once, however many there are. */
+/** Checks that the console's key tree stays responsive with a large keyspace. */
 class ConsoleLargeKeyspaceIT {
-  /** From a click to what it leads to, in milliseconds. */
+  /** The longest allowed time from a click until its result is rendered. */
   private static final double MAX_RESPONSE_MILLIS = 1_500;
 
-  /** The longest stretch in which the page can't react to anything, in milliseconds. */
+  /** The longest allowed task on the browser's main thread (Long Tasks API). */
   private static final double MAX_LONG_TASK_MILLIS = 400;
 
   @RegisterExtension final ClustersExtension clustersExtension = ClustersExtension.perTest();
@@ -35,11 +35,11 @@ class ConsoleLargeKeyspaceIT {
 
   @BeforeEach
   void assumeTidemarkAndBrowser() {
-    assumeTrue(Product.underTest() == Product.TIDEMARK, "ours only");
-    assumeTrue(Browser.isInstalled(), "no Chromium on this machine");
+    assumeTrue(Product.underTest() == Product.TIDEMARK, "Tidemark only");
+    assumeTrue(Browser.isInstalled(), "Chromium is not installed");
   }
 
-  /** Runs beside other tests, so only the results are checked here, not the response times. */
+  /** Checks only the results, not the response times, because other tests run concurrently. */
   @Test
   @Tag("console")
   void browsesTwentyThousandKeys() {
@@ -57,7 +57,7 @@ class ConsoleLargeKeyspaceIT {
     assertTrue(timings.longestTask() <= MAX_LONG_TASK_MILLIS, timings::toString);
   }
 
-  /** In milliseconds. */
+  /** The duration of each step and of the longest main-thread task, in milliseconds. */
   private record Timings(Map<String, Double> steps, double longestTask) {}
 
   private Timings browse(int keys) {
@@ -70,8 +70,8 @@ class ConsoleLargeKeyspaceIT {
     browserPage.awaitText("#pulse", "3 of 3 answer");
     var unused =
         browserPage.evaluate(
-            "window.stuck = 0; new PerformanceObserver(list => list.getEntries().forEach("
-                + "e => { window.stuck = Math.max(window.stuck, e.duration); }))"
+            "window.longestTask = 0; new PerformanceObserver(list => list.getEntries().forEach("
+                + "e => { window.longestTask = Math.max(window.longestTask, e.duration); }))"
                 + ".observe({ entryTypes: ['longtask'] })");
     Map<String, Double> stepMillis = new TreeMap<>();
     stepMillis.put(
@@ -81,17 +81,17 @@ class ConsoleLargeKeyspaceIT {
         "2 open the first folder",
         browserPage.measureMillis(clickScript(1, 0), rowCountScript(2) + " >= 1"));
     stepMillis.put(
-        "3 nine folders below",
+        "3 list nine subfolders",
         browserPage.measureMillis(clickScript(2, 0), rowCountScript(3) + " === 9"));
     stepMillis.put(
-        "4 a page of keys",
+        "4 load a page of keys",
         browserPage.measureMillis(clickScript(3, 0), rowCountScript(4) + " === 201"));
     stepMillis.put(
-        "5 another page",
+        "5 load the next page",
         browserPage.measureMillis(
             "document.querySelector('.tree .grows').click()", rowCountScript(4) + " === 401"));
     stepMillis.put(
-        "6 back to half of the revisions",
+        "6 go back to the middle revision",
         browserPage.measureMillis(
             "const s = document.querySelector('.groove input'); s.value = '"
                 + half
@@ -101,22 +101,22 @@ class ConsoleLargeKeyspaceIT {
                 + " div')"));
     browserPage.awaitText(".timeline .says", "The keys as of revision");
     stepMillis.put(
-        "7 a key with its history",
+        "7 open a key with its history",
         browserPage.measureMillis(
             "document.querySelector('.tree [aria-level=\"4\"]').click()",
             "document.querySelector('.headline h2') && document.querySelector('.versions"
                 + " button')"));
     stepMillis.put(
-        "8 far away by its prefix",
+        "8 jump to a prefix",
         browserPage.measureMillis(
             "const f = document.querySelector('.prefix'); f.value = '/many/search/search-0'; "
                 + "f.form.requestSubmit()",
             rowCountScript(1)
                 + " > 9 && document.querySelector('.tree [aria-level=\"1\"] .bytes').textContent"
                 + ".length === 5"));
-    double longestTaskMillis = browserPage.evaluate("window.stuck").getAsDouble();
+    double longestTaskMillis = browserPage.evaluate("window.longestTask").getAsDouble();
     System.out.println(
-        keys + " keys: " + stepMillis + ", stuck for " + longestTaskMillis + " ms at most");
+        keys + " keys: " + stepMillis + ", longest task " + longestTaskMillis + " ms");
     assertEquals(List.of(), browserPage.consoleErrors());
     browserPage.close();
     return new Timings(stepMillis, longestTaskMillis);

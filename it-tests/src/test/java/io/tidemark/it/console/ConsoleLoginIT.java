@@ -28,7 +28,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The console of a cluster with users, over TLS, shows what the user's roles allow. */
+/**
+ * Checks that, with authentication and TLS enabled, the console shows only what the user's roles
+ * permit.
+ */
 @Tag("console")
 class ConsoleLoginIT {
   @RegisterExtension final ClustersExtension clustersExtension = ClustersExtension.perTest();
@@ -36,8 +39,8 @@ class ConsoleLoginIT {
 
   @Test
   void usersSeeOnlyWhatTheirRolesAllow() {
-    assumeTrue(Product.underTest() == Product.TIDEMARK, "ours only");
-    assumeTrue(Browser.isInstalled(), "no Chromium on this machine");
+    assumeTrue(Product.underTest() == Product.TIDEMARK, "Tidemark only");
+    assumeTrue(Browser.isInstalled(), "Chromium is not installed");
     ProcessCluster cluster = clustersExtension.start(ClusterSpec.of(1));
     String httpsUrl = listenOverTls(cluster);
     MemberClient client = cluster.client(0);
@@ -69,17 +72,17 @@ class ConsoleLoginIT {
     browserPage.press("7");
     browserPage.awaitText("main .empty", "No alarms");
 
-    browserPage.click("#tools button"); // the first one logs out
+    browserPage.click("#tools button"); // the first button is "Log out"
     browserPage.awaitText("h1", "Who is there?");
     login(browserPage, "root", "root");
-    browserPage.awaitText("main .empty", "No alarms"); // where the other one was
+    browserPage.awaitText("main .empty", "No alarms"); // the view survives the logout
     browserPage.press("3");
     browserPage.awaitTexts(".tree .folder .bytes", "/");
     assertEquals(List.of(), browserPage.consoleErrors());
     browserPage.close();
   }
 
-  /** The only member listens over TLS too, with a certificate that it makes itself. */
+  /** Restarts the member with an additional {@code --auto-tls} listener and returns its URL. */
   private static String listenOverTls(ProcessCluster cluster) {
     String httpsUrl = "https://127.0.0.1:" + PortAllocator.allocate();
     MemberSpec spec = cluster.member(0).spec();
@@ -118,7 +121,7 @@ class ConsoleLoginIT {
   }
 
   private static void login(BrowserPage browserPage, String user, String password) {
-    browserPage.await("the form", "document.querySelector('.login')");
+    browserPage.await("the login form", "document.querySelector('.login')");
     var filled =
         browserPage.evaluate(
             "(() => { const f = document.querySelector('.login'); f.user.value = '"

@@ -7,7 +7,7 @@ import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 
-/** A client that watches a prefix and never reads. */
+/** A slow watcher: opens a prefix watch through the JSON gateway and never reads the response. */
 final class StalledWatchClient implements AutoCloseable {
   private final Socket socket;
 
@@ -15,7 +15,12 @@ final class StalledWatchClient implements AutoCloseable {
     this.socket = socket;
   }
 
-  /** Opens a watch of a prefix that ends in a slash, from the member at an address. */
+  /**
+   * Opens the watch.
+   *
+   * @param member the member's client URL
+   * @param prefix must end in a slash
+   */
   static StalledWatchClient open(URI member, String prefix) {
     String end = prefix.substring(0, prefix.length() - 1) + "0";
     String body =
@@ -35,7 +40,7 @@ final class StalledWatchClient implements AutoCloseable {
     }
   }
 
-  /** Its address as the member sees it. */
+  /** Returns this client's address as the member reports it. */
   String address() {
     return "127.0.0.1:" + socket.getLocalPort();
   }

@@ -1,4 +1,4 @@
-/** The console in a real browser against real members. */
+/** End-to-end tests of the web console, with Chromium against member processes. */
 @NullMarked
 package io.tidemark.it.console;
 

@@ -11,7 +11,7 @@ import io.tidemark.api.etcdserverpb.AuthUserAddRequest;
 import io.tidemark.api.etcdserverpb.AuthUserGrantRoleRequest;
 import io.tidemark.it.client.MemberClient;
 
-/** Users and roles in few words. The password of each user is his name. */
+/** Helpers that set up users and roles. Each user's password equals the user name. */
 final class AuthFixtures {
   private AuthFixtures() {}
 
@@ -26,7 +26,7 @@ final class AuthFixtures {
     }
   }
 
-  /** A role that reads and writes {@code [key, end)}. */
+  /** Adds a role with read and write permission on {@code [key, end)}. */
   static void addRole(MemberClient client, String name, String key, String end) {
     AuthGrpc.AuthBlockingStub auth = client.auth();
     var added = auth.roleAdd(AuthRoleAddRequest.newBuilder().setName(name).build());

@@ -32,7 +32,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Users and roles are the same everywhere and for good, whatever happens to members. */
+/**
+ * Checks that users, roles and tokens are replicated to all members, and that users and roles
+ * survive crashes.
+ */
 @Tag("security")
 class AuthReplicationIT {
   private static final Duration TIMEOUT = TimeoutScale.scale(Duration.ofSeconds(60));
@@ -47,7 +50,10 @@ class AuthReplicationIT {
     AuthFixtures.enableAuth(client);
   }
 
-  /** All of it as one member tells it, from its own copy behind a barrier. */
+  /**
+   * Returns a member's auth status, users and roles as text, using linearizable reads of its local
+   * state.
+   */
   private static String dumpAuthState(MemberClient client) {
     AuthStatusResponse status = client.auth().authStatus(AuthStatusRequest.getDefaultInstance());
     StringBuilder dump =
@@ -92,7 +98,7 @@ class AuthReplicationIT {
     }
   }
 
-  /** Waits for a leader, and for authentication to be on. */
+  /** Logs in, retrying until there is a leader and authentication is enabled. */
   private static MemberClient login(MemberClient client, String user) {
     return Await.value("a login of " + user, TIMEOUT, () -> loginOrNull(client, user));
   }
@@ -112,7 +118,7 @@ class AuthReplicationIT {
   @Test
   void usersAndTokensAreValidOnAllMembersAndUsersSurviveRestarts() {
     ProcessCluster cluster = clustersExtension.start(ClusterSpec.of(3).flags("--bcrypt-cost=4"));
-    // While anybody may ask.
+    // Find the leader first, because the Status RPC needs a token once authentication is enabled.
     int leader = cluster.awaitLeader();
     setUp(cluster.client(0));
     String expected = dumpAuthState(cluster.client(0).login("root", "root"));
@@ -148,7 +154,8 @@ class AuthReplicationIT {
                     AuthenticateRequest.newBuilder().setName("alice").setPassword("alice").build())
                 .getToken();
         for (MemberClient client : cluster.clients()) {
-          // Also where the login may not have been applied yet.
+          // The token must be valid even on a member that has not yet applied the Authenticate
+          // entry.
           assertTrue(client.withToken(token).getSerializable("k").isSuccess());
           assertTrue(client.withToken(token).put("k", "v").isSuccess());
         }
@@ -156,7 +163,10 @@ class AuthReplicationIT {
     }
   }
 
-  /** After etcd's issue 14571: whoever sees the switch must see it at the same entry. */
+  /**
+   * Checks that all members enable and disable authentication at the same log index. Motivated by
+   * etcd issue 14571.
+   */
   @Test
   void togglingAuthUnderWritesKeepsMembersConsistent() throws Exception {
     ProcessCluster cluster = clustersExtension.start(ClusterSpec.of(3).flags("--bcrypt-cost=4"));
@@ -201,7 +211,7 @@ class AuthReplicationIT {
       Await.until("writes", TIMEOUT, () -> acknowledged.get() > before + 20);
       int rejectedBefore = rejected.get();
       AuthFixtures.enableAuth(cluster.client((round + 1) % 3));
-      Await.until("refusals", TIMEOUT, () -> rejected.get() > rejectedBefore + 20);
+      Await.until("rejected writes", TIMEOUT, () -> rejected.get() > rejectedBefore + 20);
     }
     stopped.set(true);
     for (CompletableFuture<Void> writer : writers) {
@@ -217,6 +227,10 @@ class AuthReplicationIT {
     long minRevision = 1 + acknowledged.get();
     assertTrue(
         state.revision() >= minRevision && state.revision() <= minRevision + unknown.get(),
-        () -> "acknowledged writes and no others: " + minRevision + " of " + state.revision());
+        () ->
+            "exactly the acknowledged writes must be applied: expected revision "
+                + minRevision
+                + ", got "
+                + state.revision());
   }
 }

@@ -17,17 +17,17 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * etcdctl says the same of etcd and of a cluster of ours, whose members take turns: exit codes,
- * output and errors of everything it does with users, roles and passwords.
+ * Differential test of etcdctl's user, role and auth commands. Exit codes, output and errors must
+ * be the same for etcd and for Tidemark, whose members are used round-robin.
  */
 @Tag("security")
 class EtcdctlAuthIT {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
-  /** Words of one command each; before the bar who does it. */
+  /** The commands, in the form {@code [user:password]|arguments[<stdin]}. */
   private static final List<String> SCRIPT =
       List.of(
-          "|auth enable", // refused, and etcdctl then makes root's role of its own accord
+          "|auth enable", // fails, but etcdctl creates the root role as a side effect
           "|user add root:r",
           "|user add root:x",
           "|user add --new-user-password=x ",
@@ -63,7 +63,7 @@ class EtcdctlAuthIT {
           "|role list",
           "|role delete ghost",
           "|user delete ghost",
-          "alice:a|get a", // users don't matter yet
+          "alice:a|get a", // credentials are ignored while auth is disabled
           "|auth enable",
           "|auth enable",
           "|get a",
@@ -129,8 +129,8 @@ class EtcdctlAuthIT {
 
   @Test
   void authCommandsMatchEtcd() {
-    ProcessCluster tidemark = clustersExtension.start(plan(3, Product.TIDEMARK));
-    ProcessCluster etcd = clustersExtension.start(plan(1, Product.ETCD));
+    ProcessCluster tidemark = clustersExtension.start(clusterSpec(3, Product.TIDEMARK));
+    ProcessCluster etcd = clustersExtension.start(clusterSpec(1, Product.ETCD));
     for (int i = 0; i < SCRIPT.size(); i++) {
       String line = SCRIPT.get(i);
       String expected = normalizedOutput(run(etcd.endpoint(0), line));
@@ -139,7 +139,7 @@ class EtcdctlAuthIT {
     }
   }
 
-  private static ClusterSpec plan(int members, Product product) {
+  private static ClusterSpec clusterSpec(int members, Product product) {
     return ClusterSpec.of(members, product).flags("--bcrypt-cost=4");
   }
 
@@ -156,7 +156,10 @@ class EtcdctlAuthIT {
     return externalCommand.withArgs(args.split(" ", -1)).run(TIMEOUT);
   }
 
-  /** Without the client's own log lines, which name times and addresses. */
+  /**
+   * Returns the exit code and output without etcdctl's JSON log lines, which contain timestamps and
+   * addresses.
+   */
   private static String normalizedOutput(Result result) {
     String errors =
         result

@@ -25,7 +25,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** jetcd with a user and a password: it manages users, is refused, and logs in again. */
+/**
+ * Tests jetcd with password authentication: user management, permission errors and
+ * re-authentication.
+ */
 @Tag("security")
 class JetcdAuthIT {
   private static final long TIMEOUT_SECONDS = 30;
@@ -76,8 +79,8 @@ class JetcdAuthIT {
       Client alice = client(cluster, member, "alice");
       KV kv = alice.getKVClient();
       BlockingQueue<WatchEvent> events = new ArrayBlockingQueue<>(16);
-      // jetcd opens it in the background: only what comes behind the start revision is sure to be
-      // seen.
+      // jetcd creates the watch asynchronously, so an explicit start revision is needed not to miss
+      // the put.
       long next = await(kv.get(bytes("k" + member))).getHeader().getRevision() + 1;
       try (Watch.Watcher watcher =
           alice
@@ -95,7 +98,7 @@ class JetcdAuthIT {
       assertDenied(kv.get(bytes("x")));
       assertDenied(alice.getAuthClient().userList());
 
-      // All tokens end; the client finds out and logs in again.
+      // Disabling authentication invalidates all tokens, so jetcd has to authenticate again.
       AuthFixtures.disableAuth(raw.login("root", "root"));
       AuthFixtures.enableAuth(raw);
       await(kv.put(bytes("k"), bytes("2")));

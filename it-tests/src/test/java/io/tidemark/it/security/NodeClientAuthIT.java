@@ -14,7 +14,9 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The Node client etcd3 with users and passwords; the steps are in {@code check-users.js}. */
+/**
+ * Runs {@code check-users.js}, which tests password authentication with the Node.js client etcd3.
+ */
 @Tag("security")
 class NodeClientAuthIT {
   @RegisterExtension static final ClustersExtension CLUSTERS = ClustersExtension.perClass();

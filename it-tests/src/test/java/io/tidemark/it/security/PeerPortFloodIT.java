@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Connections of other clients to the peer ports do not prevent an election. */
+/** Checks that a flood of idle connections to the peer ports does not prevent a leader election. */
 @Tag("security")
 class PeerPortFloodIT {
   /** The peer port's quota is 96 connections with 1024 file descriptors. */
@@ -71,7 +71,7 @@ class PeerPortFloodIT {
 
     flood(cluster, leader, connector);
     cluster.kill(leader);
-    flood(cluster, leader, connector); // takes the place of the leader's connections
+    flood(cluster, leader, connector); // takes the slots that the leader's connections freed
 
     int next = cluster.awaitLeader(cluster.allBut(leader));
     assertEquals(

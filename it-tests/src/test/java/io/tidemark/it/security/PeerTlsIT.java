@@ -39,12 +39,15 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Members that show each other certificates: nobody else gets a word in. */
+/**
+ * Checks that mutual TLS between members works, and that it keeps out peers without a valid
+ * certificate.
+ */
 @Tag("security")
 class PeerTlsIT {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
-  /** What a client of HTTP/2 begins with. */
+  /** The HTTP/2 client connection preface. */
   private static final byte[] HTTP2_PREFACE =
       "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
 
@@ -59,8 +62,8 @@ class PeerTlsIT {
   /** Each rejected certificate in the tests fails exactly one check: CA, common name or CRL. */
   @BeforeAll
   static void start() {
-    assumeTrue(Product.underTest() == Product.TIDEMARK, "reads messages of ours");
-    ca = new TestCertificateAuthority(directory.resolve("ours"), "ours");
+    assumeTrue(Product.underTest() == Product.TIDEMARK, "matches Tidemark's log messages");
+    ca = new TestCertificateAuthority(directory.resolve("trusted"), "test-ca");
     TestCertificateAuthority.Identity member = ca.issue("member");
     revoked = ca.issue("member");
     cluster =
@@ -86,7 +89,7 @@ class PeerTlsIT {
     assertTrue(rejectsPlaintext(peerPort));
 
     TestCertificateAuthority untrustedCa =
-        new TestCertificateAuthority(directory.resolve("foreign"), "ours");
+        new TestCertificateAuthority(directory.resolve("foreign"), "test-ca");
     MemberSpec originalSpec = cluster.member(victim).spec();
     assertCannotJoin(cluster, victim, flags(untrustedCa, untrustedCa.issue("member")));
     assertEquals(revision + 1, ReplicaStates.localRevision(other));
@@ -136,8 +139,8 @@ class PeerTlsIT {
   }
 
   /**
-   * Restarts a member on its own data with other certificates. It never hears from the leader, so
-   * it serves its metrics and no client requests.
+   * Restarts a member on its own data with other TLS flags, and asserts that it never receives a
+   * message from the leader.
    */
   private static void assertCannotJoin(ProcessCluster cluster, int victim, List<String> flags) {
     MemberSpec spec = cluster.member(victim).spec();
@@ -168,19 +171,22 @@ class PeerTlsIT {
     return revision;
   }
 
-  /** Whether a peer port hangs up on HTTP/2 without TLS. */
+  /** Returns whether the peer port rejects plaintext HTTP/2. */
   private static boolean rejectsPlaintext(int port) throws IOException {
     try (Socket socket = new Socket("127.0.0.1", port)) {
       socket.setSoTimeout((int) TIMEOUT.toMillis());
       socket.getOutputStream().write(HTTP2_PREFACE);
       InputStream in = socket.getInputStream();
       int first = in.read();
-      // An alert of TLS, or nothing at all; never a frame of HTTP/2, which begins with a length.
+      // Expect EOF or a TLS alert record (0x15). An HTTP/2 frame would start with its length.
       return first == -1 || first == 0x15;
     }
   }
 
-  /** Shows nothing and believes anything; the certificate that the port shows. */
+  /**
+   * Connects without a client certificate, trusting any server, and returns the server's
+   * certificate.
+   */
   private static X509Certificate handshake(int port) throws Exception {
     SSLContext context = SSLContext.getInstance("TLS");
     context.init(null, new TrustManager[] {new TrustAllManager()}, new SecureRandom());
@@ -191,7 +197,7 @@ class PeerTlsIT {
       parameters.setApplicationProtocols(new String[] {"h2"});
       socket.setSSLParameters(parameters);
       socket.startHandshake();
-      // In TLS 1.3 a refusal comes after the handshake, with the first byte.
+      // In TLS 1.3 the client sees a rejection only on its first read after the handshake.
       socket.getOutputStream().write(HTTP2_PREFACE);
       if (socket.getInputStream().read() < 0) {
         throw new IOException("closed");

@@ -29,8 +29,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * After SIGKILL the store is older than what the member has served: here it lacks a value and the
- * fact that authentication is enabled. None of that may be served while no leader is reachable.
+ * Checks that a restarted member serves no client request until it has caught up with a leader.
+ * After SIGKILL its store can be older than the state that it has already served: here the store
+ * lacks a write and the enabling of authentication.
  */
 @Tag("security")
 class StartWithoutLeaderIT {

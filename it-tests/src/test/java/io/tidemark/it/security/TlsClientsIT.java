@@ -32,8 +32,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Unmodified clients over TLS, with certificates, users and signed tokens: served when all fits,
- * else refused.
+ * Tests unmodified clients over mutual TLS with passwords and JWT tokens, with both valid and
+ * invalid credentials.
  */
 @Tag("security")
 class TlsClientsIT {
@@ -48,16 +48,19 @@ class TlsClientsIT {
   private static TestCertificateAuthority.Identity untrustedIdentity;
   private static String endpoint;
 
-  /** One member; besides the rig's own plain port it listens on one that demands certificates. */
+  /**
+   * Starts one member with two listeners: plaintext for the test harness, and TLS with required
+   * client certificates.
+   */
   @BeforeAll
   static void start() throws IOException {
-    ca = new TestCertificateAuthority(directory.resolve("ours"), "ours");
+    ca = new TestCertificateAuthority(directory.resolve("trusted"), "test-ca");
     TestCertificateAuthority.Identity server = ca.issue("server");
     trustedIdentity = ca.issue("alice");
     untrustedIdentity =
-        new TestCertificateAuthority(directory.resolve("theirs"), "ours").issue("alice");
+        new TestCertificateAuthority(directory.resolve("untrusted"), "test-ca").issue("alice");
     endpoint = "127.0.0.1:" + PortAllocator.allocate();
-    ClusterSpec plan =
+    ClusterSpec clusterSpec =
         ClusterSpec.of(1)
             .flags(
                 "--bcrypt-cost=4",
@@ -69,7 +72,7 @@ class TlsClientsIT {
                     .formatted(server.key(), server.certificate()));
     ProcessCluster cluster =
         CLUSTERS.register(
-            plan.start(
+            clusterSpec.start(
                 spec ->
                     spec.withFlags(
                         "--listen-client-urls=" + spec.clientUrl() + ",https://" + endpoint)));
@@ -106,7 +109,7 @@ class TlsClientsIT {
         wrong::describe);
   }
 
-  /** The common name is a user's name, when no other user is named. */
+  /** Without {@code --user}, the common name of the client certificate is the user name. */
   @Test
   void commonNameIdentifiesUser() {
     Result named = etcdctl(trustedIdentity, "", "put", "a-named", "1");
@@ -149,7 +152,7 @@ class TlsClientsIT {
             trustedIdentity.certificate().toString(),
             trustedIdentity.key().toString());
     assertEquals(0, result.exitCode(), result::describe);
-    assertEquals("known ok\nstranger ok\n", result.out(), result::describe);
+    assertEquals("withCertificate ok\nwithoutCertificate ok\n", result.out(), result::describe);
   }
 
   private static Client jetcd(TestCertificateAuthority.Identity identity, String user)

@@ -33,7 +33,10 @@ import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** {@code tidemarkctl top} of three members that demand certificates and users. */
+/**
+ * Tests {@code tidemarkctl top} against three members that require client certificates and
+ * authentication.
+ */
 @Tag("security")
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class TopOverTlsIT {
@@ -48,17 +51,19 @@ class TopOverTlsIT {
   private static ProcessCluster cluster;
   private static List<String> endpoints;
 
-  /** Besides the rig's own plain ports they listen on those that are told to others. */
+  /**
+   * Starts members that listen on a plaintext port for the test harness and advertise a TLS port.
+   */
   @BeforeAll
   static void start() {
-    assumeTrue(Product.underTest() == Product.TIDEMARK, "ours only");
-    ca = new TestCertificateAuthority(directory.resolve("ours"), "ours");
+    assumeTrue(Product.underTest() == Product.TIDEMARK, "Tidemark only");
+    ca = new TestCertificateAuthority(directory.resolve("ca"), "test-ca");
     operator = ca.issue("operator");
     TestCertificateAuthority.Identity server = ca.issue("server");
     endpoints =
         PortAllocator.allocate(3).stream().map(port -> "https://127.0.0.1:" + port).toList();
     Iterator<String> urls = endpoints.iterator();
-    ClusterSpec plan =
+    ClusterSpec clusterSpec =
         ClusterSpec.of(3)
             .flags(
                 "--bcrypt-cost=4",
@@ -66,7 +71,7 @@ class TopOverTlsIT {
                 "--key-file=" + server.key(),
                 "--trusted-ca-file=" + ca.certificate(),
                 "--client-cert-auth");
-    cluster = CLUSTERS.register(plan.start(spec -> withClientUrl(spec, urls.next())));
+    cluster = CLUSTERS.register(clusterSpec.start(spec -> withClientUrl(spec, urls.next())));
     MemberClient client = cluster.client(0);
     AuthFixtures.addUser(client, "root", "root");
     AuthFixtures.addUser(client, "viewer");
@@ -109,7 +114,10 @@ class TopOverTlsIT {
     return members.stream().map(member -> member.get(name).getAsString()).toList();
   }
 
-  /** What only the page of a member tells is there, so it was read. */
+  /**
+   * Asserts that the row has the fields that {@code top} can only get from the member's HTTP
+   * endpoint.
+   */
   private static void assertHasMetrics(JsonObject member) {
     for (String name : List.of("lag_entries", "writes_per_second", "reads_per_second")) {
       assertTrue(member.get(name).getAsDouble() >= 0, member::toString);
@@ -132,7 +140,10 @@ class TopOverTlsIT {
     rows.forEach(TopOverTlsIT::assertHasMetrics);
   }
 
-  /** The certificate's name is the user; the servers' certificates are taken as they are. */
+  /**
+   * The client certificate's common name identifies the user. Without {@code --cacert}, the
+   * connection succeeds only if server verification is skipped.
+   */
   @Test
   @Order(1)
   void untrustedServerNeedsSkipVerify() {
@@ -171,7 +182,10 @@ class TopOverTlsIT {
     }
   }
 
-  /** Nobody can log in there; the others are shown as before. */
+  /**
+   * A failure to authenticate with the stopped member must not affect the rows of the other
+   * members.
+   */
   @Test
   @Order(2)
   void showsStoppedMemberAsDown() {

@@ -31,7 +31,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** An open watch ends when its user loses read permission, and only then. etcd keeps it open. */
+/**
+ * Checks that an open watch is canceled if and only if its user loses read permission. etcd keeps
+ * such a watch open.
+ */
 @Tag("security")
 class WatchPermissionLossIT {
   private static final String DENIED =
@@ -50,7 +53,10 @@ class WatchPermissionLossIT {
     root = anonymous.login("root", "root");
   }
 
-  /** Creates a user and a role of this name, which may read the keys below {@code name/}. */
+  /**
+   * Creates a user and a role with this name and permission on the prefix {@code name/}, and
+   * watches that prefix as the user.
+   */
   private static WatchProbe watchAs(String name) {
     AuthFixtures.addRole(root, name, name + "/", name + "0");
     AuthFixtures.addUser(root, name, name);
@@ -69,13 +75,17 @@ class WatchPermissionLossIT {
     return watch.events(id).stream().map(event -> event.getKv().getKey().toStringUtf8()).toList();
   }
 
-  /** The cancellation needs no event to trigger it, and no event follows it. */
+  /**
+   * Asserts that the watch is canceled without a triggering event, and that it receives no event
+   * afterwards.
+   */
   private static void assertCanceled(WatchProbe watch, String name) {
     WatchResponse canceled = watch.await("the cancellation", WatchResponse::getCanceled);
     assertEquals(0, canceled.getWatchId());
     assertEquals(DENIED, canceled.getCancelReason());
     root.put(name + "/after", "v").orThrow();
-    watch.create(name + "/", name + "0", 0).awaitCreated(1); // a round trip behind the put
+    // a round trip on the stream, to flush any event
+    watch.create(name + "/", name + "0", 0).awaitCreated(1);
     assertEquals(List.of(name + "/before"), keys(watch, 0));
   }
 

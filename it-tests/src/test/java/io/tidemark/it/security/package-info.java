@@ -1,4 +1,4 @@
-/** Who may do what: users, roles and tokens on real clusters, compared with etcd. */
+/** Integration tests of authentication, authorization and TLS, some of them compared with etcd. */
 @NullMarked
 package io.tidemark.it.security;
 

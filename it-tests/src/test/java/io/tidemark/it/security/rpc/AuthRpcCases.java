@@ -23,7 +23,10 @@ import io.tidemark.it.security.rpc.RpcCases.RequiredAccess;
 import io.tidemark.it.security.rpc.RpcCases.RpcCase;
 import java.util.List;
 
-/** Calls about users and roles, but for those that turn authentication on and off. */
+/**
+ * The test cases for the Auth service, except AuthEnable, AuthDisable and Authenticate, which are
+ * in {@link PermissionMatrix}.
+ */
 final class AuthRpcCases {
   private AuthRpcCases() {}
 
@@ -40,13 +43,13 @@ final class AuthRpcCases {
         new RpcCase(
             "UserAdd",
             AuthGrpc.getUserAddMethod(),
-            AuthUserAddRequest.newBuilder().setName("enough").setPassword("x").build(),
+            AuthUserAddRequest.newBuilder().setName("permitted").setPassword("x").build(),
             RequiredAccess.ROOT,
             statusText(EtcdError.USER_ALREADY_EXIST)),
         new RpcCase(
             "UserGet",
             AuthGrpc.getUserGetMethod(),
-            AuthUserGetRequest.newBuilder().setName("enough").build(),
+            AuthUserGetRequest.newBuilder().setName("permitted").build(),
             RequiredAccess.SELF,
             OK),
         new RpcCase(
@@ -76,13 +79,13 @@ final class AuthRpcCases {
         new RpcCase(
             "UserGrantRole",
             AuthGrpc.getUserGrantRoleMethod(),
-            AuthUserGrantRoleRequest.newBuilder().setUser("enough").setRole("ghost").build(),
+            AuthUserGrantRoleRequest.newBuilder().setUser("permitted").setRole("ghost").build(),
             RequiredAccess.ROOT,
             noRole),
         new RpcCase(
             "UserRevokeRole",
             AuthGrpc.getUserRevokeRoleMethod(),
-            AuthUserRevokeRoleRequest.newBuilder().setName("enough").setRole("ghost").build(),
+            AuthUserRevokeRoleRequest.newBuilder().setName("permitted").setRole("ghost").build(),
             RequiredAccess.ROOT,
             statusText(EtcdError.ROLE_NOT_GRANTED)),
         new RpcCase(
@@ -94,7 +97,7 @@ final class AuthRpcCases {
         new RpcCase(
             "RoleGet",
             AuthGrpc.getRoleGetMethod(),
-            AuthRoleGetRequest.newBuilder().setRole("just").build(),
+            AuthRoleGetRequest.newBuilder().setRole("required-keys").build(),
             RequiredAccess.SELF,
             OK),
         new RpcCase(
@@ -112,7 +115,7 @@ final class AuthRpcCases {
         new RpcCase(
             "RoleGrantPermission",
             AuthGrpc.getRoleGrantPermissionMethod(),
-            AuthRoleGrantPermissionRequest.newBuilder().setName("just").build(),
+            AuthRoleGrantPermissionRequest.newBuilder().setName("required-keys").build(),
             RequiredAccess.ROOT,
             statusText(EtcdError.PERMISSION_NOT_GIVEN)),
         new RpcCase(

@@ -31,7 +31,7 @@ import io.tidemark.it.security.rpc.RpcCases.RequiredAccess;
 import io.tidemark.it.security.rpc.RpcCases.RpcCase;
 import java.util.List;
 
-/** Calls about members and what they keep, and the console's. */
+/** The test cases for the Cluster, Maintenance, Health and Console services. */
 final class ClusterRpcCases {
   private ClusterRpcCases() {}
 
@@ -91,7 +91,7 @@ final class ClusterRpcCases {
             RequiredAccess.NOTHING,
             OK),
         new RpcCase(
-            "Watch of health",
+            "Health Watch",
             HealthGrpc.getWatchMethod(),
             HealthCheckRequest.getDefaultInstance(),
             RequiredAccess.NOTHING,
@@ -163,7 +163,7 @@ final class ClusterRpcCases {
             RequiredAccess.KEYS,
             OK),
         new RpcCase(
-            "Children of all",
+            "Children of the whole keyspace",
             ConsoleGrpc.getChildrenMethod(),
             ChildrenRequest.newBuilder().setSeparator(bytes("/")).build(),
             RequiredAccess.ROOT,

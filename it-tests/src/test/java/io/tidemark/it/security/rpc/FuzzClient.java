@@ -25,13 +25,14 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends requests without waiting for their answers, so many at a time. Each ends: an answer that
- * doesn't come within a minute is one, too. Answers are told on threads of the clients.
+ * Sends fuzzed requests asynchronously over gRPC or HTTP, with at most 128 in flight; the send
+ * methods block at that limit. Every request yields a {@link FuzzResult}, even if it times out
+ * after 60 s. The listener runs on gRPC and HTTP client threads.
  */
 final class FuzzClient implements AutoCloseable {
   private static final int MAX_IN_FLIGHT = 128;
 
-  /** How long calls are listened to that wouldn't end by themselves. */
+  /** The deadline for calls that may block indefinitely, such as Watch and Lock. */
   private static final int BLOCKING_CALL_DEADLINE_MILLIS = 50;
 
   private final Semaphore permits = new Semaphore(MAX_IN_FLIGHT);
@@ -55,11 +56,11 @@ final class FuzzClient implements AutoCloseable {
     return channel;
   }
 
-  /** Waits until all answers are there. */
+  /** Blocks until all requests in flight have completed. */
   void awaitAll() throws InterruptedException {
     if (!permits.tryAcquire(MAX_IN_FLIGHT, 120, TimeUnit.SECONDS)) {
       throw new AssertionError(
-          "calls without an answer: " + (MAX_IN_FLIGHT - permits.availablePermits()));
+          "calls still in flight: " + (MAX_IN_FLIGHT - permits.availablePermits()));
     }
     permits.release(MAX_IN_FLIGHT);
   }
@@ -104,7 +105,7 @@ final class FuzzClient implements AutoCloseable {
     public void onMessage(byte[] message) {
       if (seed.mayBlock() && firstResponseStatus == null) {
         firstResponseStatus = isWatchRejection(message) ? Status.PERMISSION_DENIED : Status.OK;
-        call.cancel("heard", null);
+        call.cancel("first response received", null);
       }
     }
 
@@ -144,13 +145,16 @@ final class FuzzClient implements AutoCloseable {
                 });
   }
 
-  /** The status behind an HTTP answer; of a stream that behind its first line. */
+  /**
+   * Converts an HTTP response to a gRPC status. For a streaming response, only the first line is
+   * used.
+   */
   private static Status status(HttpResponse<String> response) {
     String body = response.body();
     int end = body.indexOf('\n');
     String first = end < 0 ? body : body.substring(0, end);
     if (first.isEmpty() && response.statusCode() == 200) {
-      // A stream that held no request, and so no reply.
+      // A stream that contained no request has no response.
       return Status.CANCELLED;
     }
     JsonObject json = parseObject(first);
@@ -182,7 +186,7 @@ final class FuzzClient implements AutoCloseable {
     boolean isServerError = response.statusCode() >= 500;
     boolean isAcceptable =
         switch (status.getCode()) {
-          case UNKNOWN, DEADLINE_EXCEEDED -> true; // the judge looks at the text
+          case UNKNOWN, DEADLINE_EXCEEDED -> true; // FuzzResult.isAcceptable decides on these
           default -> !isServerError;
         };
     return isAcceptable

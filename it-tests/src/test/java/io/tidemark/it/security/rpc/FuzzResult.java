@@ -4,9 +4,10 @@ import io.grpc.Status;
 import java.util.Set;
 
 /**
- * How a spoilt call ended.
+ * The result of one fuzzed call.
  *
- * @param status of the call; of a watch that was refused inside its stream, that refusal
+ * @param status the call's status, or PERMISSION_DENIED for a watch that was canceled within its
+ *     stream
  */
 record FuzzResult(FuzzSeed seed, Status status) {
   private static final Set<String> EXPECTED_UNKNOWN_ERRORS =
@@ -20,7 +21,7 @@ record FuzzResult(FuzzSeed seed, Status status) {
     return String.valueOf(status.getDescription());
   }
 
-  /** Whether the contract lets a sound server answer so, whatever the request was. */
+  /** Returns whether a correct server may return this status for an arbitrary request. */
   boolean isAcceptable() {
     return switch (status.getCode()) {
       case OK,
@@ -37,13 +38,16 @@ record FuzzResult(FuzzSeed seed, Status status) {
       case UNKNOWN ->
           EXPECTED_UNKNOWN_ERRORS.contains(description())
               || (isLockOrElection() && !isInternalError());
-      // As etcd's: what this method doesn't take.
+      // Like etcd, RangeStream rejects the options that it does not support with this code.
       case UNIMPLEMENTED -> description().startsWith("RangeStream does not support ");
       case ABORTED, DATA_LOSS, RESOURCE_EXHAUSTED, UNAVAILABLE -> false;
     };
   }
 
-  /** Locks and elections answer every refusal with this code. */
+  /**
+   * Returns whether the call went to the Lock or Election service, which report every error as
+   * UNKNOWN.
+   */
   private boolean isLockOrElection() {
     return seed.name().startsWith("v3");
   }

@@ -34,9 +34,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A sound call, ready to be spoilt.
+ * A valid request that the fuzzer mutates.
  *
- * @param path where the JSON gateway takes it; null where it doesn't
+ * @param path the JSON gateway path, or null if the method has none
  */
 record FuzzSeed(
     MethodDescriptor<?, ?> method,
@@ -44,7 +44,7 @@ record FuzzSeed(
     ByteString message,
     ByteString json,
     @Nullable String path) {
-  /** Calls that may go on until somebody ends them. */
+  /** The methods that may block until the client cancels them. */
   private static final Set<String> BLOCKING_METHODS =
       Set.of(
           "etcdserverpb.Watch/Watch",
@@ -117,7 +117,9 @@ record FuzzSeed(
     return BLOCKING_METHODS.contains(name());
   }
 
-  /** Those of the table of rights, and some with more in them. */
+  /**
+   * Returns a seed for each case of the permission matrix, and some requests with more fields set.
+   */
   static List<FuzzSeed> all() {
     Map<String, String> paths = new HashMap<>();
     GATEWAY_PATHS
@@ -211,7 +213,7 @@ record FuzzSeed(
         new SeedRequest(
             AuthGrpc.getRoleGrantPermissionMethod(),
             AuthRoleGrantPermissionRequest.newBuilder()
-                .setName("just")
+                .setName("required-keys")
                 .setPerm(permission)
                 .build()),
         new SeedRequest(

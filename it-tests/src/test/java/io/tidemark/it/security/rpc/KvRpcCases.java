@@ -31,11 +31,14 @@ import io.tidemark.it.security.rpc.RpcCases.RequiredAccess;
 import io.tidemark.it.security.rpc.RpcCases.RpcCase;
 import java.util.List;
 
-/** Calls about keys, leases, locks and elections. */
+/** The test cases for the KV, Lease, Lock and Election services. */
 final class KvRpcCases {
   private KvRpcCases() {}
 
-  /** The user with just enough may read and write [k, m) and read all from y on. */
+  /**
+   * Returns the cases. The user {@code permitted} may read and write {@code [k, m)}, and read all
+   * keys from {@code y} on.
+   */
   static List<RpcCase> all() {
     PutRequest put = PutRequest.newBuilder().setKey(bytes("k")).setPrevKv(true).build();
     RangeRequest get = RangeRequest.newBuilder().setKey(bytes("k")).build();
@@ -65,20 +68,20 @@ final class KvRpcCases {
             get.toBuilder().setSerializable(true).build(),
             RequiredAccess.KEYS,
             OK),
-        new RpcCase("Range open", KVGrpc.getRangeMethod(), open, RequiredAccess.KEYS, OK),
+        new RpcCase("Range open-ended", KVGrpc.getRangeMethod(), open, RequiredAccess.KEYS, OK),
         new RpcCase("RangeStream", KVGrpc.getRangeStreamMethod(), get, RequiredAccess.KEYS, OK),
         new RpcCase("DeleteRange", KVGrpc.getDeleteRangeMethod(), delete, RequiredAccess.KEYS, OK),
         new RpcCase("Txn", KVGrpc.getTxnMethod(), write, RequiredAccess.KEYS, OK),
         new RpcCase("Txn nested", KVGrpc.getTxnMethod(), nested, RequiredAccess.KEYS, OK),
-        new RpcCase("Txn reading", KVGrpc.getTxnMethod(), read, RequiredAccess.KEYS, OK),
+        new RpcCase("Txn read-only", KVGrpc.getTxnMethod(), read, RequiredAccess.KEYS, OK),
         new RpcCase(
-            "Txn of nothing",
+            "Txn empty",
             KVGrpc.getTxnMethod(),
             TxnRequest.getDefaultInstance(),
             RequiredAccess.ANY_USER,
             OK),
         new RpcCase(
-            "Txn of nothing, through the log",
+            "Txn empty, through the Raft log",
             KVGrpc.getTxnMethod(),
             TxnRequest.newBuilder()
                 .addFailure(RequestOp.newBuilder().setRequestTxn(TxnRequest.getDefaultInstance()))
@@ -92,7 +95,7 @@ final class KvRpcCases {
             RequiredAccess.ANY_USER,
             OK),
         new RpcCase(
-            "LeaseRevoke of nothing",
+            "LeaseRevoke of an unknown lease",
             LeaseGrpc.getLeaseRevokeMethod(),
             LeaseRevokeRequest.newBuilder().setID(99).build(),
             RequiredAccess.ANY_USER,
@@ -116,7 +119,7 @@ final class KvRpcCases {
             RequiredAccess.KEYS,
             OK),
         new RpcCase(
-            "Put on a lease",
+            "Put with a lease",
             KVGrpc.getPutMethod(),
             put.toBuilder().setKey(bytes("kleased")).setLease(LEASE_ID).build(),
             RequiredAccess.KEYS,

@@ -5,7 +5,10 @@ import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.Random;
 
-/** Spoils messages. What comes out depends on the random numbers and the message alone. */
+/**
+ * Mutates serialized messages for fuzzing. The output is deterministic for a given random seed and
+ * input.
+ */
 final class MessageMutator {
   private static final int MAX_DEPTH_BITS = 13;
   private static final byte[] SYNTAX_BYTES =
@@ -18,7 +21,7 @@ final class MessageMutator {
     this.random = random;
   }
 
-  /** The message with up to four flaws; at times with none. */
+  /** Returns the message with zero to four random mutations. */
   byte[] mutate(byte[] message) {
     byte[] mutated = message;
     for (int mutations = random.nextInt(5); mutations > 0; mutations--) {
@@ -55,7 +58,10 @@ final class MessageMutator {
     return flipped;
   }
 
-  /** A few bytes, half of them of those that mean something to a parser. */
+  /**
+   * Returns one to six random bytes, about half of which are significant in protobuf or JSON
+   * syntax.
+   */
   private byte[] randomFragment() {
     byte[] fragment = new byte[1 + random.nextInt(6)];
     random.nextBytes(fragment);
@@ -83,7 +89,7 @@ final class MessageMutator {
     return random.nextInt(1 << random.nextInt(MAX_DEPTH_BITS + 1)) + 1;
   }
 
-  /** A transaction in a transaction, and so on, to any depth. */
+  /** Returns a serialized transaction that is nested to a random depth of at most 400. */
   byte[] nestedTxn() {
     ByteString txn = ByteString.EMPTY;
     for (int depth = Math.min(randomDepth(), 400); depth > 0; depth--) {
@@ -95,16 +101,19 @@ final class MessageMutator {
   private static ByteString field(int tag, ByteString content) {
     ByteString.Output out = ByteString.newOutput();
     out.write(tag);
-    int rest = content.size();
-    while (rest >= 0x80) {
-      out.write(rest | 0x80);
-      rest >>>= 7;
+    int length = content.size();
+    while (length >= 0x80) {
+      out.write(length | 0x80);
+      length >>>= 7;
     }
-    out.write(rest);
+    out.write(length);
     return out.toByteString().concat(content);
   }
 
-  /** JSON inside JSON, known or not, closed or not. */
+  /**
+   * Returns deeply nested JSON with known or unknown field names. One result in four is left
+   * unterminated.
+   */
   byte[] nestedJson() {
     int depth = randomDepth();
     String[] delimiters =

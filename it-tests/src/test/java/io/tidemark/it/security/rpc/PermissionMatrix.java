@@ -36,7 +36,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Every call to one member, by everybody. Tables of several members may be gone through at once.
+ * Calls every RPC on one member with every kind of credential, and checks the outcomes. The
+ * matrices of different members may run concurrently.
  */
 final class PermissionMatrix {
   private static final String EMPTY_USER = statusText(EtcdError.USER_EMPTY);
@@ -46,7 +47,7 @@ final class PermissionMatrix {
   private static final Set<RequiredAccess> GRANTED_TO_PERMITTED_USER =
       Set.of(RequiredAccess.KEYS, RequiredAccess.LOCK_OR_ELECTION_KEYS, RequiredAccess.SELF);
 
-  /** Calls that go on for ever; their first reply is the outcome. */
+  /** Streams that never complete; the first response determines the outcome. */
   private static final Set<MethodDescriptor<?, ?>> ENDLESS_STREAMS =
       Set.of(ElectionGrpc.getObserveMethod(), HealthGrpc.getWatchMethod());
 
@@ -54,7 +55,7 @@ final class PermissionMatrix {
       new RpcCase(
           "Authenticate",
           AuthGrpc.getAuthenticateMethod(),
-          AuthenticateRequest.newBuilder().setName("enough").setPassword("enough-pw").build(),
+          AuthenticateRequest.newBuilder().setName("permitted").setPassword("permitted-pw").build(),
           RequiredAccess.NOTHING,
           OK);
 
@@ -79,9 +80,9 @@ final class PermissionMatrix {
   private final List<RpcCase> cases;
 
   /**
-   * Who calls, by his token.
+   * The auth tokens to call with.
    *
-   * @param invalid tokens of nobody: made up, or ended
+   * @param invalid tokens that are forged, expired or invalidated
    */
   record Tokens(String root, String permitted, String unpermitted, List<String> invalid) {}
 
@@ -96,8 +97,9 @@ final class PermissionMatrix {
   }
 
   /**
-   * How the call ends. One call depends on who leads, which may change on a busy machine: of a
-   * member that followed all the while, its refusal is the expected answer.
+   * Makes the call and returns its outcome. MoveLeader depends on the member's role, so it is
+   * retried if the role changes during the call, and a follower's "not leader" error counts as the
+   * authorized outcome.
    */
   String outcome(RpcCase rpcCase, String token) {
     if (!rpcCase.method().equals(MaintenanceGrpc.getMoveLeaderMethod())) {
@@ -116,7 +118,7 @@ final class PermissionMatrix {
     if (outcome.equals(statusText(EtcdError.NOT_LEADER))) {
       return authorizedOutcome;
     }
-    return outcome.equals(authorizedOutcome) ? "taken by a follower" : outcome;
+    return outcome.equals(authorizedOutcome) ? "wrongly handled by a follower" : outcome;
   }
 
   @SuppressWarnings("unchecked")
@@ -144,13 +146,11 @@ final class PermissionMatrix {
   void verifyWithAuthDisabled() {
     for (RpcCase rpcCase : cases) {
       assertEquals(
-          rpcCase.authorizedOutcome(),
-          outcome(rpcCase, ""),
-          describe(rpcCase, "authentication off"));
+          rpcCase.authorizedOutcome(), outcome(rpcCase, ""), describe(rpcCase, "auth disabled"));
       assertEquals(
           rpcCase.authorizedOutcome(),
           outcome(rpcCase, "x.1"),
-          describe(rpcCase, "off, with a token"));
+          describe(rpcCase, "auth disabled, with a token"));
     }
     assertEquals(statusText(EtcdError.AUTH_NOT_ENABLED), outcome(LOGIN, ""), member.toString());
   }
@@ -190,19 +190,19 @@ final class PermissionMatrix {
     assertEquals(
         allowsAnyUser ? rpcCase.authorizedOutcome() : denied,
         outcome(rpcCase, tokens.unpermitted()),
-        describe(rpcCase, "other role"));
+        describe(rpcCase, "unpermitted user"));
     assertEquals(
         allowsAnyUser || GRANTED_TO_PERMITTED_USER.contains(requiredAccess)
             ? rpcCase.authorizedOutcome()
             : denied,
         outcome(rpcCase, tokens.permitted()),
-        describe(rpcCase, "just enough"));
+        describe(rpcCase, "permitted user"));
     assertEquals(
         rpcCase.authorizedOutcome(), outcome(rpcCase, tokens.root()), describe(rpcCase, "root"));
     assertEquals(
         rpcCase.authorizedOutcome(),
         outcome(rpcCase, "Bearer " + tokens.root()),
-        describe(rpcCase, "root as bearer"));
+        describe(rpcCase, "root with a Bearer token"));
   }
 
   private static String expectedError(RequiredAccess requiredAccess, String text) {
@@ -244,7 +244,7 @@ final class PermissionMatrix {
     assertEquals(OK, watch(tokens.root(), "", "\0"));
   }
 
-  /** Renewing and ending a lease of this table: questions of the keys on it. */
+  /** Checks that renewing or revoking a lease requires permission on its attached keys. */
   private void verifyLeases(Tokens tokens) {
     long id = 100 + member.index();
     var lease =
@@ -272,7 +272,8 @@ final class PermissionMatrix {
       for (String token : tokens.invalid()) {
         assertEquals(BAD_TOKEN, outcome(rpcCase, token), describe(rpcCase, "token " + token));
       }
-      assertEquals(DENIED, outcome(rpcCase, tokens.unpermitted()), describe(rpcCase, "other role"));
+      assertEquals(
+          DENIED, outcome(rpcCase, tokens.unpermitted()), describe(rpcCase, "unpermitted user"));
     }
     assertEquals(OK, outcome(keepAlive, tokens.root()));
     assertEquals(OK, outcome(keepAlive, tokens.permitted()));

@@ -31,12 +31,14 @@ import org.junit.jupiter.api.Timeout;
 import org.slf4j.LoggerFactory;
 
 /**
- * Spoilt requests to a member, as protobuf and as JSON: by nobody, who may change nothing; by a
- * user, who may change his keys and nothing else; by root, who gets deepest. Every one is answered
- * properly, none leaves anything in memory, and the member serves on.
+ * Fuzzes a member with malformed protobuf and JSON requests in three phases: unauthenticated, which
+ * must change nothing; as a user, who may change only permitted keys; and as root, which reaches
+ * the most code. Every request must get a valid response, no memory may leak, and the member must
+ * keep serving.
  *
- * <p>{@code -Dmutated.requests=5000000 -Djunit.jupiter.execution.timeout.mode=disabled} for a long
- * run, {@code -Dmutated.seed=N} for the same requests again.
+ * <p>For a long run, use {@code -Dmutated.requests=5000000
+ * -Djunit.jupiter.execution.timeout.mode=disabled}. To reproduce a run, use {@code
+ * -Dmutated.seed=N}.
  */
 @Timeout(600)
 @ResourceIntensive
@@ -44,7 +46,10 @@ final class RequestFuzzingIT {
   private static final int MAX_REPORTED_FAILURES = 20;
   private static final long MIB = 1 << 20;
 
-  /** What of root's would end the test, or take longer than everything else. */
+  /**
+   * The methods that are not fuzzed as root, because they would break the test or dominate its run
+   * time.
+   */
   private static final Set<String> EXCLUDED_FOR_ROOT =
       Set.of(
           "etcdserverpb.Auth/AuthDisable",
@@ -55,10 +60,13 @@ final class RequestFuzzingIT {
           "etcdserverpb.Maintenance/HashKV",
           "etcdserverpb.Maintenance/Snapshot");
 
-  /** Each, answered well, is one revision. */
+  /** Each successful call of these methods creates exactly one revision. */
   private static final Set<String> PUT_METHODS = Set.of("etcdserverpb.KV/Put");
 
-  /** Each, however it ends, is two revisions at most: a key that comes and goes with a lease. */
+  /**
+   * Each call of these methods, successful or not, creates at most two revisions: one that writes a
+   * key, and one that deletes it with its lease.
+   */
   private static final Set<String> WRITE_METHODS =
       Set.of(
           "etcdserverpb.KV/Put",
@@ -190,7 +198,7 @@ final class RequestFuzzingIT {
     StoreStateReader stateReader = StoreStateReader.setUp(client.channel());
     List<String> invalidTokens = List.of("", "nonsense", "x.1", "Bearer ", "a.b.c");
 
-    // Classes, buffers and caches first.
+    // Warm up classes, buffer pools and caches before measuring the memory baseline.
     send(requests / 10, invalidTokens, Set.of());
     long heap = heapMib();
     long direct = directMib();
@@ -202,7 +210,7 @@ final class RequestFuzzingIT {
 
     resultCounts.clear();
     long revision = before.revision();
-    send(requests / 10 * 3, List.of(stateReader.login("enough")), Set.of());
+    send(requests / 10 * 3, List.of(stateReader.login("permitted")), Set.of());
     StoreStateReader.StoreState after = stateReader.read();
     assertEquals(before.protectedState(), after.protectedState());
     long written = after.revision() - revision;
@@ -215,11 +223,11 @@ final class RequestFuzzingIT {
     send(requests / 10, List.of(stateReader.login("root")), EXCLUDED_FOR_ROOT);
     assertFalse(cluster.member(0).server().terminated().isDone());
     stateReader.assertServes();
-    // What was written is kept for watchers.
+    // The revision ring retains recent events for watchers, so allow for its size.
     assertMemory(heap + WatchLimits.defaults().maxRingBytes() / MIB, direct);
   }
 
-  /** What anybody may call, and nothing else. */
+  /** Asserts that only RPCs that need no authentication have succeeded. */
   private void assertOnlyPublicRpcsSucceeded() {
     Set<String> publicRpcs =
         Set.of(
@@ -237,10 +245,10 @@ final class RequestFuzzingIT {
   private static void assertMemory(long heap, long direct) {
     long heapNow = heapMib();
     long directNow = directMib();
-    System.out.printf(
-        "heap %d then %d MiB, direct %d then %d MiB%n", heap, heapNow, direct, directNow);
-    assertTrue(heapNow <= heap + 48, "heap " + heap + " then " + heapNow);
-    assertTrue(directNow <= direct + 48, "direct " + direct + " then " + directNow);
+    System.out.printf("heap %d -> %d MiB, direct %d -> %d MiB%n", heap, heapNow, direct, directNow);
+    assertTrue(heapNow <= heap + 48, "heap MiB grew from " + heap + " to " + heapNow);
+    assertTrue(
+        directNow <= direct + 48, "direct memory MiB grew from " + direct + " to " + directNow);
   }
 
   private static long heapMib() {
@@ -252,7 +260,7 @@ final class RequestFuzzingIT {
     return PlatformDependent.usedDirectMemory() / MIB;
   }
 
-  /** What is logged as an error, leaks of buffers among it. */
+  /** Collects log messages at level ERROR, which include Netty's buffer leak reports. */
   private static final class ErrorLogAppender extends AppenderBase<ILoggingEvent> {
     final Queue<String> messages = new ConcurrentLinkedQueue<>();
 
@@ -266,7 +274,10 @@ final class RequestFuzzingIT {
       }
     }
 
-    /** Of a buffer that another test left behind in this JVM: its uses weren't recorded. */
+    /**
+     * Returns whether this reports a buffer that an earlier test in this JVM leaked. Such a report
+     * has no access records.
+     */
     private static boolean isOlderLeak(String text) {
       return text.startsWith("LEAK: ") && !text.contains("#1:");
     }

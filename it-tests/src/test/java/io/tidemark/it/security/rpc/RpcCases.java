@@ -8,22 +8,28 @@ import io.tidemark.api.errors.EtcdError;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Every call that there is, who may make it, and how it ends for whoever may. */
+/**
+ * Lists a request for each RPC, the access that it requires, and its outcome for an authorized
+ * user.
+ */
 final class RpcCases {
   static final String OK = "OK";
 
-  /** A lease whose key is k, which the user with just enough may read and write. */
+  /**
+   * A lease attached to the key {@code kleased}, which the user {@code permitted} may read and
+   * write.
+   */
   static final long LEASE_ID = 7;
 
   private RpcCases() {}
 
-  /** Who needs what, and how the call ends for whoever may make it. */
+  /** The access that an RPC requires when authentication is enabled. */
   enum RequiredAccess {
     NOTHING,
     VALID_TOKEN,
     ANY_USER,
     KEYS,
-    /** As keys, but these services answer every refusal with the code UNKNOWN. */
+    /** Like {@link #KEYS}, but the Lock and Election services report every error as UNKNOWN. */
     LOCK_OR_ELECTION_KEYS,
     SELF,
     ROOT
@@ -45,9 +51,9 @@ final class RpcCases {
   }
 
   /**
-   * All of them, as the leader answers.
+   * Returns all cases, with the outcomes that are expected on the leader.
    *
-   * @param peerUrl one that is taken
+   * @param peerUrl a peer URL that is already in use, so that MemberAdd fails
    */
   static List<RpcCase> all(String peerUrl) {
     List<RpcCase> cases = new ArrayList<>();

@@ -49,9 +49,9 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Every call to every member, by everybody: with authentication off, and then without a token, with
- * a wrong one, with one that has ended, by a user whose role says something else, by one whose role
- * says just enough, and by root. Whoever logged in did so at some member; his token holds on all.
+ * Checks the authorization of every RPC on every member: with authentication disabled, and then
+ * with no token, a forged token, an invalidated token, a user without permission, a user with the
+ * minimum permission, and root. A token issued by one member must be valid on all members.
  */
 @Tag("security")
 @Timeout(300)
@@ -92,7 +92,7 @@ final class RpcPermissionsIT {
         .forEach(missing::remove);
     assertEquals(
         Set.of(
-            // Each of them has a place of its own in the test.
+            // PermissionMatrix tests these RPCs separately.
             "etcdserverpb.Auth/AuthDisable",
             "etcdserverpb.Auth/AuthEnable",
             "etcdserverpb.Auth/Authenticate",
@@ -107,21 +107,21 @@ final class RpcPermissionsIT {
       List<PermissionMatrix> matrices = matrices(cluster);
       runConcurrently(matrices, PermissionMatrix::verifyWithAuthDisabled);
       enableAuth(matrices);
-      String invalidatedToken = login(0, "ended");
+      String invalidatedToken = login(0, "invalidated");
       String root = login(0, "root");
       var changed =
           AuthGrpc.newBlockingStub(TestUsers.withToken(channels.get(1), root))
               .userChangePassword(
                   AuthUserChangePasswordRequest.newBuilder()
-                      .setName("ended")
+                      .setName("invalidated")
                       .setPassword("n")
                       .build());
       verifyWithAuthEnabled(
           matrices,
           new Tokens(
               root,
-              login(1, "enough"),
-              login(2, "other"),
+              login(1, "permitted"),
+              login(2, "unpermitted"),
               List.of("nonsense", "x.1", "x.999999999", invalidatedToken)));
     }
   }
@@ -140,8 +140,8 @@ final class RpcPermissionsIT {
           matrices,
           new Tokens(
               login(0, "root"),
-              login(1, "enough"),
-              login(2, "other"),
+              login(1, "permitted"),
+              login(2, "unpermitted"),
               List.of(
                   "nonsense",
                   signJwt(validClaims + ",\"exp\":1700000000}", secret),
@@ -153,7 +153,7 @@ final class RpcPermissionsIT {
     TidemarkCluster cluster =
         TidemarkCluster.builder()
             .withNodes(MEMBERS)
-            .withPrefix("rights")
+            .withPrefix("permissions")
             // Otherwise MemberAdd is rejected during the health interval after the start.
             .withAdditionalArgs("--bcrypt-cost=4", "--strict-reconfig-check=false", authTokenFlag)
             .start();
@@ -183,7 +183,8 @@ final class RpcPermissionsIT {
 
   private void verifyWithAuthEnabled(List<PermissionMatrix> matrices, Tokens tokens) {
     for (int i = 0; i < MEMBERS; i++) {
-      // Told behind a barrier, so that the member knows afterwards, local reads included.
+      // AuthStatus is linearizable, so afterwards the member enforces authentication for
+      // serializable reads too.
       assertTrue(authStatus(i).getEnabled());
     }
     runConcurrently(matrices, matrix -> matrix.verifyWithAuthEnabled(tokens));

@@ -12,41 +12,46 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/** One request and its replies. Unlike a blocking stub's, none is left behind in the client. */
-final class SingleRequestCall<R> extends ClientCall.Listener<R> {
-  private final ClientCall<?, R> call;
+/**
+ * Sends one request and collects its responses. Unlike a blocking stub, it leaves no unread
+ * response buffered in the client.
+ */
+final class SingleRequestCall<RespT> extends ClientCall.Listener<RespT> {
+  private final ClientCall<?, RespT> call;
   private final boolean firstOnly;
-  private final List<R> responses = new ArrayList<>();
+  private final List<RespT> responses = new ArrayList<>();
   private final CompletableFuture<Status> closed = new CompletableFuture<>();
 
-  private SingleRequestCall(ClientCall<?, R> call, boolean firstOnly) {
+  private SingleRequestCall(ClientCall<?, RespT> call, boolean firstOnly) {
     this.call = call;
     this.firstOnly = firstOnly;
   }
 
   /**
-   * All replies, once the call has ended.
+   * Blocks until the call completes and returns all responses.
    *
-   * @throws io.grpc.StatusRuntimeException if it didn't end well
+   * @throws io.grpc.StatusRuntimeException if the call fails
    */
-  static <Q, R> List<R> allResponses(Channel channel, MethodDescriptor<Q, R> method, Q request) {
+  static <ReqT, RespT> List<RespT> allResponses(
+      Channel channel, MethodDescriptor<ReqT, RespT> method, ReqT request) {
     return execute(channel, method, request, false);
   }
 
-  /** The first reply of a call that would go on; it is cancelled then. */
-  static <Q, R> R firstResponse(Channel channel, MethodDescriptor<Q, R> method, Q request) {
+  /** Returns the first response of a streaming call and cancels the call. */
+  static <ReqT, RespT> RespT firstResponse(
+      Channel channel, MethodDescriptor<ReqT, RespT> method, ReqT request) {
     return execute(channel, method, request, true).get(0);
   }
 
-  private static <Q, R> List<R> execute(
-      Channel channel, MethodDescriptor<Q, R> method, Q request, boolean firstOnly) {
-    ClientCall<Q, R> call =
+  private static <ReqT, RespT> List<RespT> execute(
+      Channel channel, MethodDescriptor<ReqT, RespT> method, ReqT request, boolean firstOnly) {
+    ClientCall<ReqT, RespT> call =
         channel.newCall(
             method,
             CallOptions.DEFAULT
                 .withExecutor(MoreExecutors.directExecutor())
                 .withDeadlineAfter(60, TimeUnit.SECONDS));
-    SingleRequestCall<R> listener = new SingleRequestCall<>(call, firstOnly);
+    SingleRequestCall<RespT> listener = new SingleRequestCall<>(call, firstOnly);
     call.start(listener, new Metadata());
     call.request(firstOnly ? 1 : Integer.MAX_VALUE);
     call.sendMessage(request);
@@ -59,11 +64,11 @@ final class SingleRequestCall<R> extends ClientCall.Listener<R> {
   }
 
   @Override
-  public void onMessage(R response) {
+  public void onMessage(RespT response) {
     responses.add(response);
     if (firstOnly) {
       closed.complete(Status.OK);
-      call.cancel("heard", null);
+      call.cancel("first response received", null);
     }
   }
 

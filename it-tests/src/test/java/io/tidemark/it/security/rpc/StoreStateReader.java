@@ -25,7 +25,7 @@ import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.etcdserverpb.RangeRequest;
 import java.util.List;
 
-/** What a member holds, as root is told. */
+/** Reads a member's state as root, so that a test can detect unauthorized changes. */
 final class StoreStateReader {
   private static final ByteString OPEN_END = bytes("\0");
 
@@ -36,21 +36,23 @@ final class StoreStateReader {
   }
 
   /**
-   * All that can be told at one moment.
+   * The state of a member at one point in time.
    *
-   * @param hash of all keys with their history
-   * @param protectedState what the user {@code enough} may not change
+   * @param hash the hash of all keys and their history
    */
   record StoreState(long revision, int hash, List<Long> leases, ProtectedState protectedState) {}
 
   /**
-   * What the user {@code enough} may not change.
+   * The state that the user {@code permitted} must not be able to change.
    *
-   * @param keys outside of his, with their revisions
+   * @param keys the key-value pairs outside that user's writable range, with their revisions
    */
   record ProtectedState(String keys, String auth, String members, String alarms) {}
 
-  /** Puts keys around those of the user and turns authentication on. */
+  /**
+   * Writes keys on both sides of the range that the user {@code permitted} may write, and enables
+   * authentication.
+   */
   static StoreStateReader setUp(Channel channel) {
     var lease =
         LeaseGrpc.newBlockingStub(channel)
@@ -124,7 +126,7 @@ final class StoreStateReader {
         .toString();
   }
 
-  /** Writes and reads. */
+  /** Asserts that the member still serves a write and a read. */
   void assertServes() {
     Channel root = channelAs("root");
     put(root, "served", 0);

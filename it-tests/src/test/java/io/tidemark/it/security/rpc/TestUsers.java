@@ -22,8 +22,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Who calls: root; {@code enough}, who may read and write {@code [k, m)} and read all from {@code
- * y} on; {@code other}, who may read and write {@code [a, k)}; {@code ended}, who may nothing.
+ * Creates and authenticates the test users. Besides root, {@code permitted} may read and write
+ * {@code [k, m)} and read all keys from {@code y} on, {@code unpermitted} may read and write only
+ * {@code [a, k)}, and {@code invalidated} has no role.
  */
 final class TestUsers {
   static final Metadata.Key<String> TOKEN =
@@ -31,7 +32,7 @@ final class TestUsers {
 
   private TestUsers() {}
 
-  /** Users and roles, and a lease with a key, of a member without authentication. */
+  /** Creates the users, their roles and a lease with one key. Authentication must be disabled. */
   static void setUp(Channel channel) {
     var lease =
         LeaseGrpc.newBlockingStub(channel)
@@ -40,19 +41,20 @@ final class TestUsers {
         KVGrpc.newBlockingStub(channel)
             .put(PutRequest.newBuilder().setKey(bytes("kleased")).setLease(LEASE_ID).build());
     AuthGrpc.AuthBlockingStub auth = AuthGrpc.newBlockingStub(channel);
-    for (String user : List.of("root", "enough", "other", "ended")) {
+    for (String user : List.of("root", "permitted", "unpermitted", "invalidated")) {
       var unused =
           auth.userAdd(
               AuthUserAddRequest.newBuilder().setName(user).setPassword(user + "-pw").build());
     }
-    for (String role : List.of("just", "elsewhere")) {
+    for (String role : List.of("required-keys", "other-keys")) {
       var unused = auth.roleAdd(AuthRoleAddRequest.newBuilder().setName(role).build());
     }
-    grant(auth, "just", Permission.Type.READWRITE, "k", "m");
-    grant(auth, "just", Permission.Type.READ, "y", "\0");
-    grant(auth, "elsewhere", Permission.Type.READWRITE, "a", "k");
+    grant(auth, "required-keys", Permission.Type.READWRITE, "k", "m");
+    grant(auth, "required-keys", Permission.Type.READ, "y", "\0");
+    grant(auth, "other-keys", Permission.Type.READWRITE, "a", "k");
     for (Map.Entry<String, String> userRole :
-        Map.of("root", "root", "enough", "just", "other", "elsewhere").entrySet()) {
+        Map.of("root", "root", "permitted", "required-keys", "unpermitted", "other-keys")
+            .entrySet()) {
       var unused =
           auth.userGrantRole(
               AuthUserGrantRoleRequest.newBuilder()
@@ -76,7 +78,7 @@ final class TestUsers {
                 .build());
   }
 
-  /** A channel whose calls carry a token. */
+  /** Returns a channel that attaches the token to every call. */
   static Channel withToken(Channel channel, String token) {
     Metadata headers = new Metadata();
     headers.put(TOKEN, token);

@@ -325,7 +325,10 @@ final class CertificateTable {
     row("intermediate " + property, expected, leaf.issuedBy(intermediate), intermediate);
   }
 
-  /** Rows reuse builders; a name of its own keeps a CA out of the paths of other rows. */
+  /**
+   * Gives the CA a unique subject. Rows share builders, so the CA could otherwise appear in another
+   * row's certification path.
+   */
   private Builder distinct(Builder ca) {
     return ca.subject("CN=CA of row " + clients.size());
   }

@@ -2,7 +2,10 @@ package io.tidemark.it.security.tls;
 
 import io.tidemark.it.process.Product;
 
-/** The expected result of a row. The last two are listed in {@code docs/compatibility.md}. */
+/**
+ * The expected result of a test case. The last two values are known differences from etcd, which
+ * {@code docs/compatibility.md} lists.
+ */
 enum Expected {
   ACCEPTED,
   REJECTED,

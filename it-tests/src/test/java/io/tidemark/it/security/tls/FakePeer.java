@@ -17,7 +17,10 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.IntFunction;
 import javax.net.ssl.SSLSocket;
 
-/** A TLS server on a loopback port that records whether a member that dials it trusts it. */
+/**
+ * A TLS server on a loopback port that poses as a peer and records whether the dialing member
+ * accepts its certificate.
+ */
 final class FakePeer implements AutoCloseable {
   private final Listener listener;
   private final TlsEndpoint endpoint;
@@ -43,8 +46,9 @@ final class FakePeer implements AutoCloseable {
   }
 
   /**
-   * An HTTP proxy that hands each tunnel to the peer with the requested port. Go has no way to
-   * replace the hosts file, but it leaves names to the proxy in {@code HTTPS_PROXY}.
+   * Starts an HTTP CONNECT proxy that routes each tunnel to the fake peer with the requested port.
+   * Go cannot be given another hosts file, but it leaves name resolution to the proxy in {@code
+   * HTTPS_PROXY}.
    */
   static Listener proxy(IntFunction<FakePeer> peerByPort) throws IOException {
     return new Listener(
@@ -81,7 +85,8 @@ final class FakePeer implements AutoCloseable {
         socket.setSoTimeout(1); // Closing would wait for the member's close_notify.
       }
     } catch (IOException e) {
-      // Anything but an alert, such as a dial timeout, decides nothing: the member dials again.
+      // Only a TLS alert means rejection. After any other failure, such as a dial timeout, the
+      // member dials again.
       if (String.valueOf(e.getMessage()).contains("Received fatal alert")) {
         trusted.complete(false);
       }
@@ -89,8 +94,9 @@ final class FakePeer implements AutoCloseable {
   }
 
   /**
-   * Holds output back until the next read. Go rejects a certificate and closes the connection while
-   * the JDK still writes its flight record by record, and the failed write would hide the alert.
+   * Buffers output until the next read, so that a handshake flight is sent in one write. Otherwise
+   * Go may reject the certificate and close the connection while the JDK is still writing records,
+   * and the failed write would hide the alert.
    */
   private static final class FlightBufferingSocket extends Socket {
     private final ByteArrayOutputStream flight = new ByteArrayOutputStream();
@@ -118,7 +124,7 @@ final class FakePeer implements AutoCloseable {
     void serve(Socket socket) throws IOException, GeneralSecurityException;
   }
 
-  /** Serves one connection after the other on a thread of its own, until it is closed. */
+  /** Accepts and serves connections sequentially on a dedicated thread until it is closed. */
   static final class Listener implements AutoCloseable {
     private final ServerSocket server =
         new ServerSocket(0, 1024, InetAddress.getLoopbackAddress()) {

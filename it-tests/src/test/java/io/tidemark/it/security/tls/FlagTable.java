@@ -25,9 +25,15 @@ import java.util.Map;
 import org.bouncycastle.asn1.pkcs.PrivateKeyInfo;
 import org.bouncycastle.asn1.sec.SECObjectIdentifiers;
 
-/** TLS flags, variables and file layouts; each configuration needs a member of its own. */
+/**
+ * Test cases for TLS flags, environment variables and PEM file layouts. Each configuration needs a
+ * separate member.
+ */
 final class FlagTable {
-  /** How a member is started, and its clients; without clients, the start must fail. */
+  /**
+   * A member configuration and the clients to try against it. If there are no clients, the member
+   * must fail to start.
+   */
   record Configuration(
       String name, List<String> flags, Map<String, String> environment, List<ClientRow> clients) {
     Configuration flags(String... added) {
@@ -82,7 +88,7 @@ final class FlagTable {
             withCertificate("SSL_CERT_DIR")
                 .variable("SSL_CERT_DIR", Path.of("/absent:" + certs))
                 .flags(onBothPorts("client-cert-auth")),
-            withCertificate("CA file instead of the system's")
+            withCertificate("CA file overrides the system trust store")
                 .variable("SSL_CERT_FILE", write(otherRoot.pem()))
                 .flags(caFlags))) {
       each.client("trusted", ACCEPTED, trusted)
@@ -153,7 +159,7 @@ final class FlagTable {
         .client("listed", ACCEPTED, anonymous.overTls12(GCM_128))
         .client("not listed", REJECTED, anonymous.overTls12(GCM_256))
         .client("TLS 1.3", ACCEPTED, anonymous);
-    withCertificate("suite that only the JDK knows")
+    withCertificate("suite that only the JDK supports")
         .flags("--cipher-suites=" + DHE + "," + GCM_128);
     withCertificate("TLS 1.3 only")
         .flags("--tls-min-version=TLS1.3")

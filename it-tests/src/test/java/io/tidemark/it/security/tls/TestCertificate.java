@@ -42,16 +42,21 @@ import org.bouncycastle.operator.OperatorCreationException;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 import org.jspecify.annotations.Nullable;
 
-/** A certificate with its key pair; {@link Builder} makes invalid ones as readily as valid ones. */
+/**
+ * An X.509 certificate with its key pair. {@link Builder} can also create deliberately invalid
+ * certificates.
+ */
 record TestCertificate(X509Certificate certificate, KeyPair keys) {
   private static final AtomicLong SERIALS = new AtomicLong();
 
-  /** A CA with a unique name and a P-256 key. */
+  /** Returns a builder for a CA certificate with a unique subject and a P-256 key. */
   static Builder ca() {
     return new Builder().critical(Extension.basicConstraints, new BasicConstraints(true));
   }
 
-  /** A leaf for 127.0.0.1, with a unique name and a P-256 key. */
+  /**
+   * Returns a builder for a leaf certificate for 127.0.0.1 with a unique subject and a P-256 key.
+   */
   static Builder leaf() {
     return new Builder().names(ip("127.0.0.1"));
   }
@@ -88,7 +93,7 @@ record TestCertificate(X509Certificate certificate, KeyPair keys) {
     }
   }
 
-  /** The private key in PKCS#8. */
+  /** Returns the private key as PKCS#8 PEM. */
   String keyPem() {
     return pem("PRIVATE KEY", keys.getPrivate().getEncoded());
   }
@@ -97,7 +102,7 @@ record TestCertificate(X509Certificate certificate, KeyPair keys) {
     return X500Name.getInstance(certificate.getSubjectX500Principal().getEncoded());
   }
 
-  /** A CRL of this CA, in DER: etcd reads no other format. */
+  /** Returns a CRL signed by this CA, in DER, the only format that etcd reads. */
   byte[] crl(List<TestCertificate> revoked) throws IOException, OperatorCreationException {
     X509v2CRLBuilder crl = new X509v2CRLBuilder(subject(), daysFromNow(-1));
     for (TestCertificate each : revoked) {

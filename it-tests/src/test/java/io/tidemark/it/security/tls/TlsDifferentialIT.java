@@ -136,7 +136,7 @@ class TlsDifferentialIT {
       MemberSpec spec =
           spec()
               .withFlags(configuration.flags().toArray(String[]::new))
-              // A cluster of one elects itself sooner.
+              // Short timeouts speed up the single member's election.
               .withFlags("--heartbeat-interval=20", "--election-timeout=200")
               .withEnvironment(configuration.environment());
       try (MemberProcess member = newMember(target, spec)) {
@@ -156,7 +156,8 @@ class TlsDifferentialIT {
   }
 
   /**
-   * Members and command-line client, with names that {@link java.net.URI} and the JDK's TLS reject.
+   * Checks that members and tidemarkctl support host names with underscores, which {@link
+   * java.net.URI} and the JDK's TLS reject.
    */
   @Test
   @Tag("long")
@@ -240,7 +241,10 @@ class TlsDifferentialIT {
     }
   }
 
-  /** A member with the table's bundle and CRL, and with its key and certificate in one file. */
+  /**
+   * Returns a member spec with the table's CA bundle and CRL, and with its key and certificate in
+   * one file.
+   */
   private MemberSpec specWithBundle() throws Exception {
     TestCertificate own = TestCertificate.leaf().issuedBy(TABLE.root);
     Path combined = write("combined.pem", own.keyPem() + own.pem());
@@ -255,7 +259,9 @@ class TlsDifferentialIT {
         .withFlags("--client-crl-file=" + crl, "--peer-crl-file=" + crl);
   }
 
-  /** A cluster of one with https on both ports, and no certificates yet. */
+  /**
+   * Returns the spec of a single-member cluster with HTTPS on both ports and no certificate flags.
+   */
   private MemberSpec spec() throws IOException {
     int clientPort = PortAllocator.allocate();
     int peerPort = PortAllocator.allocate();

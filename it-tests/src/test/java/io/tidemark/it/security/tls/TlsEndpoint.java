@@ -23,13 +23,13 @@ import javax.net.ssl.X509ExtendedKeyManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The test's side of a TLS connection. It presents its chain as it is, whatever is wrong with it,
- * and trusts every certificate, so that only the member decides.
+ * The test's side of a TLS connection. It presents its chain without validating it and trusts every
+ * certificate, so that only the member can reject the handshake.
  *
- * @param chain the leaf first; empty for no certificate
- * @param protocol the only TLS version that it offers
- * @param cipherSuites the suites that it offers; empty for the JDK's defaults
- * @param sni the server name that it sends as a client; empty for none
+ * @param chain the certificate chain, leaf first; empty for no certificate
+ * @param protocol the only TLS version to offer
+ * @param cipherSuites the suites to offer; empty for the JDK's defaults
+ * @param sni the server name to send as a client; empty for none
  */
 record TlsEndpoint(
     List<TestCertificate> chain, String protocol, List<String> cipherSuites, String sni) {
@@ -45,7 +45,7 @@ record TlsEndpoint(
     return new TlsEndpoint(List.of(chain), TLS_1_3, List.of(), "");
   }
 
-  /** The same endpoint limited to TLS 1.2, and to these suites if there are any. */
+  /** Returns a copy that is limited to TLS 1.2 and, if any are given, to these cipher suites. */
   TlsEndpoint overTls12(String... suites) {
     return new TlsEndpoint(chain, TLS_1_2, List.of(suites), sni);
   }
@@ -55,8 +55,8 @@ record TlsEndpoint(
   }
 
   /**
-   * Whether the server on a loopback port sends application data. The handshake alone does not
-   * tell: TLS 1.3 and etcd's own checks reject a client after it.
+   * Returns whether the server on a loopback port sends application data. A completed handshake is
+   * not enough, because TLS 1.3 and etcd's own checks reject a client only afterwards.
    */
   boolean isAcceptedBy(int port) throws IOException, GeneralSecurityException {
     try (Socket tcp = new Socket("127.0.0.1", port)) {
@@ -74,7 +74,7 @@ record TlsEndpoint(
     }
   }
 
-  /** Puts TLS on a connection, with a new context so that no session is resumed. */
+  /** Layers TLS over a connection, with a new context so that no session is resumed. */
   SSLSocket layer(Socket tcp, boolean client) throws IOException, GeneralSecurityException {
     SSLContext context = SSLContext.getInstance("TLS");
     context.init(
