@@ -39,8 +39,8 @@ import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * Entries of 64 commands, from their bytes to their outcomes in a real store; figures for one
- * command. Each entry has the same keys, so no read reaches the engine.
+ * Measures decoding and applying entries of 64 commands on a real store. Scores are per command.
+ * Every entry uses the same keys, so no read reaches RocksDB.
  */
 @State(Scope.Benchmark)
 @BenchmarkMode(Mode.AverageTime)
@@ -87,7 +87,7 @@ public class ApplyBench {
     apply(txns);
   }
 
-  /** Granted, given a key, renewed, and over. */
+  /** Grants each lease, attaches a key, renews the lease and expires it. */
   @Benchmark
   public void lifeOfALease() {
     leaseEntries.forEach(this::apply);
@@ -99,7 +99,7 @@ public class ApplyBench {
         Objects.requireNonNull(stateMachine).apply(TERM, index, entry).results();
     if (results.size() != commands.size()
         || !results.stream().allMatch(CommandResult.Success.class::isInstance)) {
-      throw new IllegalStateException("not carried out: " + results);
+      throw new IllegalStateException("apply failed: " + results);
     }
   }
 
@@ -127,7 +127,7 @@ public class ApplyBench {
         .setValue(VALUE);
   }
 
-  /** By a comparison that always holds. */
+  /** Wraps a put in a transaction whose compare always succeeds. */
   private static TxnRequest guardedPut(PutRequest.Builder put) {
     return TxnRequest.newBuilder()
         .addCompare(

@@ -21,7 +21,7 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Which alarms stand, who hears of them, and what they forbid. */
+/** Tests activating, listing and deactivating alarms, and the commands that each alarm rejects. */
 class AlarmApplyTest {
   private final StateMachineFixture fixture = new StateMachineFixture();
 
@@ -76,7 +76,7 @@ class AlarmApplyTest {
     assertEquals(
         EtcdError.NO_SPACE,
         fixture.applyExpectingError(txn(false, putOp())),
-        "the other branch too");
+        "a put in the failure branch is rejected too");
     assertEquals(EtcdError.NO_SPACE, fixture.applyExpectingError(txn(true, nested(putOp()))));
     fixture.txn(txnRequest(true, nested(deleteOp("absent"))));
     assertEquals(1, fixture.txn(txnRequest(true, deleteOp("kept"))).getResponsesCount());

@@ -27,11 +27,12 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /**
- * The cost of a request must not depend on the keys, ids or names that the client chose. Cost is
- * the CPU time of the applying thread, so other load on the machine does not count.
+ * Checks that the cost of a request does not depend on the keys, IDs or names that the client
+ * chooses. Cost is measured as the CPU time of the applying thread, so other load on the machine
+ * has no effect.
  */
 final class AlgorithmicComplexityTest {
-  /** The goal is 2; the rest is margin for the JIT compiler. Quadratic work exceeds 10. */
+  /** The target ratio is 2, with a margin for JIT compilation. Quadratic work exceeds 10. */
   private static final int MAX_RATIO = 4;
 
   private static final int ATTEMPTS = 3;
@@ -153,7 +154,7 @@ final class AlgorithmicComplexityTest {
             .toList());
   }
 
-  /** Three levels, so that the default limit of 128 operations allows it. */
+  /** Nests the operations three levels deep, to stay within the default limit of 128 operations. */
   private static TxnRequest nested(int count, IntFunction<RequestOp> operation) {
     List<RequestOp> level = IntStream.range(0, count).mapToObj(operation).toList();
     while (level.size() > 33) {
@@ -183,7 +184,10 @@ final class AlgorithmicComplexityTest {
     return text.toString();
   }
 
-  /** The first attempt may include class loading and interpretation, so it is repeated. */
+  /**
+   * Compares CPU times, with retries because the first attempt may include class loading and
+   * interpreted code.
+   */
   private static void assertSimilarCost(
       Consumer<StateMachineFixture> ordinary, Consumer<StateMachineFixture> hostile) {
     double ratio = Double.MAX_VALUE;

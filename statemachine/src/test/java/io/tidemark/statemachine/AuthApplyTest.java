@@ -39,7 +39,7 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Users and roles: every refusal of the contract, and what each change leaves behind. */
+/** Tests applying auth commands: each error, and the state after each change. */
 final class AuthApplyTest {
   private final StateMachineFixture fixture = new StateMachineFixture();
   private final List<String> tokens = new ArrayList<>();
@@ -102,22 +102,22 @@ final class AuthApplyTest {
     applyOk(roleAdd("r"), userAdd("u", "h"), grantRole("u", "r"));
     assertEquals(4, state().revision());
     applyOk(grantRole("u", "r"));
-    assertEquals(4, state().revision(), "a role that is held already");
+    assertEquals(4, state().revision(), "granting a role again does not change the auth revision");
     applyOk(grant("r", Permission.Type.READ, "k", ""), grant("r", Permission.Type.READ, "k", ""));
-    assertEquals(6, state().revision(), "a permission counts even if it is there already");
+    assertEquals(6, state().revision(), "granting a permission again increments the auth revision");
     applyOk(changePassword("u", "g"), revoke("r", "k", ""), revokeRole("u", "r"), roleDelete("r"));
     applyOk(userDelete("u"));
     assertEquals(11, state().revision());
     applyOk(userAdd("root", "h"), grantRole("root", "root"));
     applyOk(enable());
-    assertEquals(13, state().revision(), "enabling doesn't count");
+    assertEquals(13, state().revision(), "enabling auth does not change the auth revision");
     applyOk(asRoot(enable()), issueToken("root", "x", 13));
     assertEquals(13, state().revision());
     applyOk(asRoot(disable()));
-    assertEquals(14, state().revision(), "disabling counts");
+    assertEquals(14, state().revision(), "disabling auth increments the auth revision");
     applyOk(disable());
-    assertEquals(14, state().revision(), "when there is something to disable");
-    assertEquals(1, fixture.store().revision(), "no revision of keys is used up");
+    assertEquals(14, state().revision(), "disabling auth again does not change the auth revision");
+    assertEquals(1, fixture.store().revision(), "auth commands do not change the store revision");
   }
 
   @Test
@@ -223,7 +223,7 @@ final class AuthApplyTest {
 
   @Test
   void namesSortByTheirBytes() {
-    // In UTF-16 the last two stand the other way round.
+    // In UTF-16 order, the first two of these names would sort the other way around.
     applyOk(
         userAdd("\uD83D\uDE00", "h"), userAdd("\uFF01", "h"), userAdd("b", "h"), userAdd("B", "h"));
     assertEquals(List.of("B", "b", "\uFF01", "\uD83D\uDE00"), state().userNames());
@@ -258,7 +258,7 @@ final class AuthApplyTest {
     applyOk(asRoot(changePassword("u", "g")), asRoot(userDelete("u")), asRoot(disable()));
     assertEquals(List.of("-u", "-u", "-*"), tokens);
     fixture.reopen();
-    assertEquals("-*", tokens.get(3), "a store that may be another one");
+    assertEquals("-*", tokens.get(3), "loading a store invalidates all tokens");
   }
 
   @Test

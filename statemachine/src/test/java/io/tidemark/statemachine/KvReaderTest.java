@@ -32,7 +32,7 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Ranges, streamed ranges and read-only transactions on a view of a real store. */
+/** Tests ranges, streamed ranges and read-only transactions on a view of a real store. */
 final class KvReaderTest {
   private final StateMachineFixture fixture = new StateMachineFixture();
 
@@ -69,7 +69,10 @@ final class KvReaderTest {
     RangeResponse missing = read(range("x"));
     assertEquals(3, missing.getHeader().getRevision());
     assertEquals(0, missing.getCount());
-    assertEquals(bytes("2"), read(rangeAt("k", -7)).getKvs(0).getValue(), "negative is newest");
+    assertEquals(
+        bytes("2"),
+        read(rangeAt("k", -7)).getKvs(0).getValue(),
+        "a negative revision reads the latest version");
   }
 
   @Test
@@ -87,9 +90,11 @@ final class KvReaderTest {
     for (int i = 0; i < 5; i++) {
       fixture.put("k" + i, "v");
     }
-    RangeResponse page = read(range("k", "l").toBuilder().setLimit(2).build());
+    RangeResponse limitedResponse = read(range("k", "l").toBuilder().setLimit(2).build());
     assertEquals(
-        List.of(2, 5L, true), List.of(page.getKvsCount(), page.getCount(), page.getMore()));
+        List.of(2, 5L, true),
+        List.of(
+            limitedResponse.getKvsCount(), limitedResponse.getCount(), limitedResponse.getMore()));
     RangeResponse count = read(range("k", "l").toBuilder().setCountOnly(true).setLimit(2).build());
     assertEquals(
         List.of(0, 5L, false), List.of(count.getKvsCount(), count.getCount(), count.getMore()));
@@ -165,7 +170,9 @@ final class KvReaderTest {
     }
     for (RangeResponse chunk : chunks.subList(0, chunks.size() - 1)) {
       assertEquals(
-          RangeResponse.newBuilder().addAllKvs(chunk.getKvsList()).build(), chunk, "only pairs");
+          RangeResponse.newBuilder().addAllKvs(chunk.getKvsList()).build(),
+          chunk,
+          "chunks before the last contain only kvs");
     }
     assertTrue(chunks.get(chunks.size() - 1).hasHeader());
     return chunks;
@@ -202,10 +209,11 @@ final class KvReaderTest {
   @Test
   void largeChunksShrink() {
     fill(30, 1000);
-    // ten pairs are some 10 kB: above 2 x 1,000 they halve until they are not
+    // Ten key-value pairs are about 10 kB. The limit halves while chunks exceed twice the target
+    // size.
     assertEquals(List.of(10, 5, 2), sizes(stream(range("k", OPEN_END), 1000)).subList(0, 3));
     assertEquals(List.of(10, 5, 2, 1, 1), sizes(stream(range("k", OPEN_END), 100)).subList(0, 5));
-    // between a half and twice the aim they keep their size
+    // The limit is unchanged while chunks are between half and twice the target size.
     assertEquals(List.of(10, 10, 10), sizes(stream(range("k", OPEN_END), 10_000)));
   }
 

@@ -30,8 +30,8 @@ import net.jqwik.api.Provide;
 import net.jqwik.api.ShrinkingMode;
 
 /**
- * The machine against the plain model: equal outcomes, events and reads for random commands,
- * however they are spread over entries.
+ * Compares the state machine with the reference model. Random commands must produce the same
+ * results, events and reads, regardless of how they are batched into entries.
  */
 final class KvStateMachineProperties {
   private static final int REOPEN_AFTER_ENTRY = 5;
@@ -66,7 +66,7 @@ final class KvStateMachineProperties {
             expected,
             commands.stream().map(command -> unbatched.apply(command).results().get(0)).toList());
         if (entry == REOPEN_AFTER_ENTRY) {
-          unbatched.reopen(); // what it held in memory beside the store must make no difference
+          unbatched.reopen(); // losing the in-memory state must not change any result
         }
         entry++;
       }
@@ -114,7 +114,7 @@ final class KvStateMachineProperties {
     return rows;
   }
 
-  /** The random ranges, and everything at every readable revision. */
+  /** Compares the random ranges, and a full scan at every revision. */
   private static void assertReadsMatch(
       ReferenceStateMachine model, StateMachineFixture fixture, List<RangeRequest> ranges) {
     try (ReadView view = fixture.store().view()) {
@@ -148,8 +148,8 @@ final class KvStateMachineProperties {
 
   private static KvHash kvHash(StateMachineFixture fixture) {
     try (ReadView view = fixture.store().view()) {
-      KvHash digest = view.hash(view.revision());
-      return new KvHash(digest.revision(), digest.compactRevision(), 0, digest.hash());
+      KvHash kvHash = view.hash(view.revision());
+      return new KvHash(kvHash.revision(), kvHash.compactRevision(), 0, kvHash.hash());
     }
   }
 }

@@ -30,7 +30,7 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Puts, deletes, compactions, and what an entry is. */
+/** Tests puts, deletes, compactions and the handling of log entries. */
 final class KvStateMachineTest {
   private final StateMachineFixture fixture = new StateMachineFixture();
 
@@ -168,7 +168,7 @@ final class KvStateMachineTest {
     assertEquals(EtcdError.COMPACTED, compactionError(0));
     assertEquals(header(3), fixture.compact(3).getHeader());
     assertEquals(EtcdError.COMPACTED, compactionError(3));
-    assertEquals(2, fixture.published().size(), "compaction makes no revision");
+    assertEquals(2, fixture.published().size(), "compaction does not create a revision");
   }
 
   @Test

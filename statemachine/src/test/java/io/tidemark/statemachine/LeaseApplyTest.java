@@ -93,7 +93,7 @@ final class LeaseApplyTest {
     assertEquals(EtcdError.LEASE_NOT_FOUND, fixture.applyExpectingError(grant(0, 60)));
   }
 
-  /** Else members would differ that were started again meanwhile. */
+  /** Otherwise a member that restarted after the grant would diverge from one that did not. */
   @Test
   void grantAdoptsRestoredKeysWithSameLeaseId() {
     fixture.writeDirectly(
@@ -231,7 +231,7 @@ final class LeaseApplyTest {
     assertEquals(
         EtcdError.LEASE_NOT_FOUND,
         fixture.applyExpectingError(expire(10_999, 1, 9000)),
-        "too early");
+        "the lease has not expired yet");
     fixture.apply(renew(10_500, new Renewal(1, 10_400)));
     assertEquals(
         EtcdError.LEASE_NOT_FOUND, fixture.applyExpectingError(expire(11_000, 1, 9000)), "renewed");
@@ -265,7 +265,7 @@ final class LeaseApplyTest {
     assertEquals(List.of(bytes("k")), keys(1));
   }
 
-  /** The rows of docs/format.md. If this fails, the store's format must change. */
+  /** Pins the row format in docs/format.md. A failure means that the store format has changed. */
   @Test
   void writesTheDocumentedRows() {
     fixture.apply(grant(-2, 60));
@@ -292,7 +292,7 @@ final class LeaseApplyTest {
     return rows;
   }
 
-  /** More keys than an entry deletes by itself, so that most deletions are deferred. */
+  /** Uses more keys than an entry deletes inline, so that most deletions are deferred. */
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void largeLeaseEndsInOneRevision(boolean byExpiry) {

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Changes of the members: what they do, and each refusal in etcd's order. */
+/** Tests applying membership changes: their effects, and each error in etcd's order. */
 final class MemberChangeApplyTest {
   private static final long A = 5;
   private static final long B = -5;
@@ -32,7 +32,7 @@ final class MemberChangeApplyTest {
 
   private final StateMachineFixture fixture = new StateMachineFixture();
 
-  /** Two voters: {@code a} has started, {@code b} hasn't. */
+  /** Bootstraps two voters: {@code a} has started and {@code b} has not. */
   @BeforeEach
   void bootstrap() {
     fixture.advance();
@@ -192,13 +192,13 @@ final class MemberChangeApplyTest {
 
   @Test
   void unstartedVoterBlocksAddingAnotherVoter() {
-    // Three voters need two; only a has started.
+    // Three voters need a quorum of two, but only member a has started.
     assertEquals(
         EtcdError.MEMBER_NOT_ENOUGH_STARTED,
         fixture.applyExpectingError(voter(A, "http://a:2380")));
     applyOk(learner(C, "http://c:2380"));
     assertEquals(EtcdError.MEMBER_NOT_ENOUGH_STARTED, fixture.applyExpectingError(remove(A)));
-    // The learner counts as started: two of three.
+    // The promoted learner is treated as started, which makes two of three.
     applyOk(promote(C));
     assertEquals(
         EtcdError.MEMBER_NOT_ENOUGH_STARTED,

@@ -18,7 +18,7 @@ import java.util.OptionalLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** The founders of a cluster, and what members publish about themselves. */
+/** Tests the initial members and the attributes that members publish. */
 final class MemberTableTest {
   private static final Member A = StateMachineFixture.INITIAL_CLUSTER.initialMembers().get(1);
   private static final Member B = StateMachineFixture.INITIAL_CLUSTER.initialMembers().get(0);
@@ -106,7 +106,10 @@ final class MemberTableTest {
     assertEquals(2, fixture.store().revision());
   }
 
-  /** Each start publishes. That changes the members for nobody, unless flags have changed. */
+  /**
+   * A member publishes at every start. That is not a membership change unless its flags have
+   * changed.
+   */
   @Test
   void publishingTheSameAgainChangesNothing() {
     fixture.advance();
@@ -124,7 +127,7 @@ final class MemberTableTest {
     fixture.put("k", "1");
     Member self = Member.newBuilder().setID(5).addPeerURLs("http://other:1").build();
     fixture.stateMachine().forceNewCluster(1, 7, self);
-    assertEquals(List.of(A), members(), "the row that was there");
+    assertEquals(List.of(A), members(), "the existing member row is kept");
     assertEquals(7, fixture.store().applied().index());
     assertEquals(2, fixture.store().revision());
     try (ReadView view = fixture.store().view()) {

@@ -41,8 +41,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Who may do what. User u reads [a, c), writes [b, d) and reads everything from x on; lease 1 has
- * keys b and c, lease 2 has key a and lease 3 has key z.
+ * Tests permission checks. User u can read [a, c), write [b, d) and read all keys from x onwards.
+ * Lease 1 has keys b and c, lease 2 has key a, and lease 3 has key z.
  */
 final class PermissionCheckerTest {
   private static final LeaseKeyLookup LEASES =
@@ -102,7 +102,7 @@ final class PermissionCheckerTest {
     PermissionChecker user = checkerFor("u");
     assertNull(user.checkRange(range("a")));
     assertNull(user.checkRange(range("b\0z")));
-    assertNull(user.checkRange(range("a", "c")), "two permissions that touch");
+    assertNull(user.checkRange(range("a", "c")), "adjacent permissions are merged");
     assertDenied(user.checkRange(range("a", "c\0")));
     assertDenied(user.checkRange(range("c")));
     assertDenied(user.checkRange(range("A", "b")));
@@ -114,8 +114,10 @@ final class PermissionCheckerTest {
     assertNull(checkerFor("u").checkRange(range("a")));
     applyOk(asUser("root", revoke("r", "a", "b")));
     assertDenied(checkerFor("u").checkRange(range("a")));
-    assertNull(checkerFor("u").checkRange(range("b")), "of another role, on the range beside it");
-    assertNull(checkerFor("u").checkRange(range("x", OPEN_END)), "another one of that role");
+    assertNull(
+        checkerFor("u").checkRange(range("b")), "another role's adjacent permission remains");
+    assertNull(
+        checkerFor("u").checkRange(range("x", OPEN_END)), "the role's other permission remains");
     fixture.reopen();
     assertDenied(checkerFor("u").checkRange(range("a")));
     assertNull(checkerFor("u").checkRange(range("x", OPEN_END)));
@@ -198,7 +200,7 @@ final class PermissionCheckerTest {
     }
   }
 
-  /** It might be large, and goes through the log when it isn't a read. */
+  /** An empty transaction can still be large, and is written to the log unless it is read-only. */
   @Test
   void emptyTxnNeedsAuthenticatedUser() {
     for (TxnRequest emptyTxn :
@@ -220,10 +222,10 @@ final class PermissionCheckerTest {
         new PermissionChecker(
             fixture.authStore().state(), new AuthInfo("root", revision() - 1), LeaseKeyLookup.NONE);
     assertEquals(EtcdError.AUTH_OLD_REVISION, oldRoot.checkRange(range("a")));
-    assertNull(oldRoot.checkAdmin(), "the role counts, not the revision");
+    assertNull(oldRoot.checkAdmin(), "admin checks use the role and ignore the auth revision");
   }
 
-  /** A JWT outlives a restored backup that took the auth revision back. */
+  /** A JWT can outlive a restore from backup, which rolls the auth revision back. */
   @Test
   void futureAuthRevisionCannotRead() {
     for (String user : List.of("u", "root")) {

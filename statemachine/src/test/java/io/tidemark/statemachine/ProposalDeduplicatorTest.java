@@ -15,7 +15,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** A second copy of a batch changes nothing and answers what the first one answered. */
+/** Checks that a duplicate batch changes nothing and returns the original results. */
 class ProposalDeduplicatorTest {
   private final StateMachineFixture fixture = new StateMachineFixture();
 
@@ -70,7 +70,10 @@ class ProposalDeduplicatorTest {
     int size = ProposalDeduplicator.WINDOW_SIZE;
     assertEquals(2, revisionAfter(new BatchId(9, 5, 70)));
     assertEquals(3, revisionAfter(new BatchId(9, 5, 70 - size + 1)));
-    assertEquals(3, revisionAfter(new BatchId(9, 5, 70 - size)), "too far behind");
+    assertEquals(
+        3,
+        revisionAfter(new BatchId(9, 5, 70 - size)),
+        "a sequence older than the window is skipped");
     assertEquals(4, revisionAfter(new BatchId(9, 5, 50)));
     fixture.reopen();
     assertEquals(4, revisionAfter(new BatchId(9, 5, 50)));
@@ -84,8 +87,11 @@ class ProposalDeduplicatorTest {
   void newIncarnationFencesOnlyItsOwnMember() {
     assertEquals(2, revisionAfter(new BatchId(9, 5, 1)));
     assertEquals(3, revisionAfter(new BatchId(8, 5, 1)));
-    assertEquals(4, revisionAfter(new BatchId(9, 6, 1)), "a restart is no duplicate");
-    assertEquals(4, revisionAfter(new BatchId(9, 5, 2)), "a late batch of the finished run");
+    assertEquals(4, revisionAfter(new BatchId(9, 6, 1)), "a new incarnation is not a duplicate");
+    assertEquals(
+        4,
+        revisionAfter(new BatchId(9, 5, 2)),
+        "a late batch from the previous incarnation is skipped");
     fixture.reopen();
     assertEquals(4, revisionAfter(new BatchId(9, 5, 3)));
     assertEquals(5, revisionAfter(new BatchId(8, 5, 2)));

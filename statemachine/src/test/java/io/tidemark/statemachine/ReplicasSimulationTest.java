@@ -12,11 +12,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Three replicas apply one log of everything that there is to apply: keys, transactions, leases,
- * compactions, members, users, alarms. Each goes at its own pace, crashes between any two writes,
- * restarts, is handed entries that it has, and gets another one's snapshot. Every entry does the
- * same wherever and however often it is applied. No threads: the seed decides on each step. {@code
- * -Dreplicas.seed=n} runs one seed, {@code -Dreplicas.seeds=n} that many.
+ * A deterministic simulation in which three replicas apply one log with every kind of command: KV,
+ * transaction, lease, compaction, membership, auth and alarm. Replicas progress independently,
+ * crash between writes, restart, receive entries that they have already applied, and install each
+ * other's snapshots. Every entry must have the same effect on every replica and on every replay.
+ *
+ * <p>The simulation is single-threaded and the seed determines each step. {@code -Dreplicas.seed=n}
+ * runs one seed; {@code -Dreplicas.seeds=n} runs n seeds.
  */
 final class ReplicasSimulationTest {
   private static final int REPLICAS = 3;
@@ -47,7 +49,7 @@ final class ReplicasSimulationTest {
     }
     assertTrue(
         fixedSeed != null || (coverage[0] > 0 && coverage[1] > 0 && coverage[2] > 0),
-        "a simulation without replayed entries, installs or batches that come again");
+        "the simulation must cover replayed entries, snapshot installs and duplicate batches");
   }
 
   private void simulate(long seed, long[] coverage) {

@@ -19,17 +19,21 @@ import java.util.Random;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The log that all simulated replicas apply, and what each entry has to do: what the plain model
- * says, and what it did on the replica that was first. One thread.
+ * The log shared by all simulated replicas, with the expected effect of each entry: the reference
+ * model's prediction, and the result on the first replica that applied it. Not thread-safe.
  */
 final class SimulatedLog {
-  /** A batch in doubt comes again soon, or never. */
+  /**
+   * How many entries back a duplicate may refer, since a proposer retries a batch soon or never.
+   */
   private static final int DUPLICATE_WINDOW = 30;
 
   /**
-   * @param bytes null for an entry of the log's own
-   * @param results as the model has them; null for a command that it doesn't know
-   * @param changes of each revision that the entry makes; null without a model
+   * An entry and its expected effect.
+   *
+   * @param bytes null for a Raft-internal entry without commands
+   * @param results the model's results; null for commands that it does not support
+   * @param changes the changes of each revision that the entry creates; null without a model
    */
   private record ExpectedEntry(
       @Nullable ByteString bytes,
@@ -45,8 +49,10 @@ final class SimulatedLog {
   private long duplicates;
 
   /**
-   * @param withAuthAndAlarms whether there are alarms and users that forbid what others ask for;
-   *     the model knows of neither
+   * Creates an empty log.
+   *
+   * @param withAuthAndAlarms whether to generate alarms and enable auth, which reject other
+   *     commands; the model supports neither and is then not used
    */
   SimulatedLog(Random random, boolean withAuthAndAlarms) {
     this.random = random;
@@ -58,12 +64,12 @@ final class SimulatedLog {
     return entries.size();
   }
 
-  /** Entries that came a second time. */
+  /** Returns the number of duplicate entries. */
   long duplicates() {
     return duplicates;
   }
 
-  /** The bytes of an entry; null for one without commands. */
+  /** Returns the bytes of an entry, or null if it has no commands. */
   @Nullable ByteString bytes(long index) {
     return entries.get((int) index).bytes();
   }
@@ -112,7 +118,7 @@ final class SimulatedLog {
             model == null ? null : List.copyOf(model.eventsAfter(before).values())));
   }
 
-  /** Compares what an entry did with what it has to do, and did elsewhere. */
+  /** Compares an entry's result with the model's prediction and with the first replica's result. */
   void check(long index, AppliedEntry actual) {
     ExpectedEntry expectedEntry = entries.get((int) index);
     if (expectedEntry.changes() != null) {
@@ -127,15 +133,15 @@ final class SimulatedLog {
     }
     AppliedEntry first = applied.putIfAbsent(index, actual);
     if (first != null) {
-      assertEquals(first, actual, "not as on the replica that was first");
+      assertEquals(first, actual, "result differs from the first replica's");
     }
   }
 
-  /** Compares the whole state after an entry with that of whoever was looked at there before. */
+  /** Compares the full state after an entry with the first state recorded at that index. */
   void checkState(long index, List<Object> state) {
     List<Object> first = states.putIfAbsent(index, state);
     if (first != null) {
-      assertEquals(first, state, "not the state that another replica had");
+      assertEquals(first, state, "state differs from another replica's");
     }
   }
 }

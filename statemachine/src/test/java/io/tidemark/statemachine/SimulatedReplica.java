@@ -17,8 +17,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * A member's data as the log treats it: a real store that applies the common log at its own pace,
- * loses what it hadn't flushed when it crashes, and may be replaced by a copy of another one's.
+ * A replica with a real store that applies the shared log. It loses unflushed writes when it
+ * crashes and can install another replica's snapshot.
  */
 final class SimulatedReplica implements AutoCloseable {
   private final Path directory;
@@ -48,7 +48,7 @@ final class SimulatedReplica implements AutoCloseable {
     return store.applied().index() + 1;
   }
 
-  /** Applies so many entries, or what there is. */
+  /** Applies up to {@code entries} entries. */
   void apply(int entries) {
     for (long index = nextIndex(); index < log.size() && entries > 0; index++, entries--) {
       ByteString bytes = log.bytes(index);
@@ -65,7 +65,7 @@ final class SimulatedReplica implements AutoCloseable {
     apply(Integer.MAX_VALUE);
   }
 
-  /** An entry that is in the store already leaves no trace, however old it is. */
+  /** Applies an already applied entry again and checks that nothing changes. */
   void reapply(long index) {
     ByteString bytes = index < nextIndex() ? log.bytes(index) : null;
     if (bytes != null) {
@@ -79,7 +79,7 @@ final class SimulatedReplica implements AutoCloseable {
     store.flush();
   }
 
-  /** As SIGKILL leaves it; the log has the rest. */
+  /** Simulates SIGKILL and reopens the store. Unflushed entries must be replayed from the log. */
   void crash() {
     long before = nextIndex();
     store.closeWithoutFlush();
@@ -91,7 +91,7 @@ final class SimulatedReplica implements AutoCloseable {
     long before = nextIndex();
     store.close();
     open();
-    assertEquals(before, nextIndex(), "lost by a clean stop");
+    assertEquals(before, nextIndex(), "a clean shutdown lost applied entries");
   }
 
   private void open() {
@@ -100,7 +100,7 @@ final class SimulatedReplica implements AutoCloseable {
     stateMachine = new KvStateMachine(store, StateMachineFixture.INITIAL_CLUSTER, authStore);
   }
 
-  /** Goes on with a copy of another one's data, if that one is ahead. */
+  /** Replaces the store with a checkpoint of {@code other}, if that replica is ahead. */
   void installSnapshotFrom(SimulatedReplica other) {
     if (other.nextIndex() <= nextIndex()) {
       return;
@@ -118,12 +118,12 @@ final class SimulatedReplica implements AutoCloseable {
     return snapshotInstalls;
   }
 
-  /** Entries that crashes had applied again. */
+  /** Returns the number of entries that had to be replayed after crashes. */
   long replayed() {
     return replayed;
   }
 
-  /** Compares all that this replica holds with what others held at the same place. */
+  /** Compares this replica's full state with the other replicas' state at the same index. */
   void verifyState() {
     if (nextIndex() > 0) {
       log.checkState(nextIndex() - 1, state());
@@ -133,8 +133,8 @@ final class SimulatedReplica implements AutoCloseable {
   private List<Object> state() {
     List<Object> state = new ArrayList<>();
     try (ReadView view = store.view()) {
-      KvHash digest = view.hash(view.revision());
-      state.addAll(List.of(digest.revision(), digest.compactRevision(), digest.hash()));
+      KvHash kvHash = view.hash(view.revision());
+      state.addAll(List.of(kvHash.revision(), kvHash.compactRevision(), kvHash.hash()));
       for (SystemTable systemTable : SystemTable.values()) {
         view.tableScan(systemTable, (key, row) -> state.add(key.concat(row)));
       }
@@ -142,7 +142,7 @@ final class SimulatedReplica implements AutoCloseable {
     state.add(stateMachine.alarms().all());
     state.add(stateMachine.downgradeInfo());
     state.add(stateMachine.leases().clock());
-    Map<Long, Lease> leases = new TreeMap<>(); // in memory they are in no order
+    Map<Long, Lease> leases = new TreeMap<>(); // sorted, because the lease table is unordered
     stateMachine.leases().forEach(leases::put);
     state.add(leases);
     return state;

@@ -34,7 +34,10 @@ import java.util.List;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
-/** A machine over a real store in a directory of its own, fed one entry after the other. */
+/**
+ * A state machine on a real store in a temporary directory, with helpers that apply one entry at a
+ * time.
+ */
 final class StateMachineFixture implements AutoCloseable {
   static final InitialCluster INITIAL_CLUSTER =
       new InitialCluster(
@@ -76,7 +79,7 @@ final class StateMachineFixture implements AutoCloseable {
     return index;
   }
 
-  /** Every revision batch so far, in the order of publication. */
+  /** Returns all revision batches published so far, in order. */
   List<RevisionBatch> published() {
     return published;
   }
@@ -112,7 +115,7 @@ final class StateMachineFixture implements AutoCloseable {
     stateMachine.advance(1, index);
   }
 
-  /** Writes an entry past the commands, as restoring a backup may leave it. */
+  /** Writes an entry directly to the store, bypassing commands, to simulate a restored backup. */
   void writeDirectly(Consumer<WriteTxn> rows) {
     index++;
     try (WriteTxn batch = store.begin(1, index)) {
@@ -148,7 +151,10 @@ final class StateMachineFixture implements AutoCloseable {
         CompactionResponse::parseFrom);
   }
 
-  /** The error of a command that must be refused without a trace. */
+  /**
+   * Applies a command, asserts that it is rejected without creating a revision, and returns the
+   * error.
+   */
   EtcdError applyExpectingError(Command command) {
     long before = store.revision();
     AppliedEntry applied = apply(command);
@@ -162,7 +168,7 @@ final class StateMachineFixture implements AutoCloseable {
         new CommandResult.Visitor<>() {
           @Override
           public EtcdError success(CommandResult.Success success) {
-            throw new AssertionError("not refused: " + success);
+            throw new AssertionError("expected a rejection: " + success);
           }
 
           @Override
@@ -186,7 +192,7 @@ final class StateMachineFixture implements AutoCloseable {
 
           @Override
           public T rejected(CommandResult.Rejected rejected) {
-            throw new AssertionError("refused: " + rejected.error());
+            throw new AssertionError("rejected: " + rejected.error());
           }
         });
   }
@@ -203,7 +209,7 @@ final class StateMachineFixture implements AutoCloseable {
     }
   }
 
-  /** Reads one kind of response. */
+  /** Parses one response type. */
   interface Parser<T> {
     T parse(ByteString bytes) throws InvalidProtocolBufferException;
   }

@@ -70,7 +70,10 @@ final class TxnApplyTest {
     return fixture.applyExpectingError(new Command.Txn(request));
   }
 
-  /** Every member would have them all in memory, and the log repeats what fails. */
+  /**
+   * Every member would hold the whole response in memory, and would replay the entry after
+   * crashing.
+   */
   @Test
   void rejectsOversizedResponseBeforeWriting() {
     fixture.put("large", "v".repeat(1 << 20));
@@ -83,7 +86,7 @@ final class TxnApplyTest {
     assertEquals(2, fixture.store().revision());
   }
 
-  /** Sorting by value holds all values, also those that aren't shown. */
+  /** Sorting by value buffers all values, even those that are not returned. */
   @Test
   void rejectsOversizedSortBeforeWriting() {
     for (int key = 0; key < 50; key++) {
@@ -98,7 +101,7 @@ final class TxnApplyTest {
     assertEquals(51, fixture.store().revision());
   }
 
-  /** All answers of an entry are kept until it is committed. */
+  /** All responses of an entry stay in memory until its transaction commits. */
   @Test
   void commandsOfOneEntryShareResponseBudget() {
     String large = "v".repeat(1 << 20);
@@ -125,7 +128,7 @@ final class TxnApplyTest {
     assertEquals(17, fixture.txn(request.removeSuccess(0).build()).getResponsesCount());
   }
 
-  /** Replaced values are written to the history by the same batch. */
+  /** Overwritten values are moved to the history in the same write batch. */
   @Test
   void entryEndsAfterReplacing16MiB() {
     String large = "v".repeat(1 << 20);
@@ -163,8 +166,8 @@ final class TxnApplyTest {
     assertEquals(List.of(again), response.getResponses(2).getResponseRange().getKvsList());
     assertEquals(0, response.getResponses(3).getResponseDeleteRange().getDeleted());
     assertEquals(EtcdError.TOO_MANY_REQUESTS, StateMachineFixture.error(results.get(1)));
-    DeleteRangeRequest rest = delete("k", OPEN_END).toBuilder().setPrevKv(true).build();
-    assertEquals(List.of(again), fixture.delete(rest).getPrevKvsList());
+    DeleteRangeRequest deleteRemaining = delete("k", OPEN_END).toBuilder().setPrevKv(true).build();
+    assertEquals(List.of(again), fixture.delete(deleteRemaining).getPrevKvsList());
   }
 
   @Test
@@ -271,7 +274,10 @@ final class TxnApplyTest {
     assertEquals(EtcdError.FUTURE_REV, txnError(txn(op(put("w", "")), op(rangeAt("k", 4)))));
     assertEquals(
         EtcdError.COMPACTED, txnError(txn(op(put("w", "")), op(txn(op(rangeAt("k", 2)))))));
-    assertEquals(EtcdError.COMPACTED, txnError(txn(op(rangeAt("k", 2)))), "also if it only reads");
+    assertEquals(
+        EtcdError.COMPACTED,
+        txnError(txn(op(rangeAt("k", 2)))),
+        "a read-only transaction is rejected too");
     TxnResponse other =
         fixture.txn(txn(List.of(exists("k")), List.of(op(put("w", ""))), List.of(op(leased))));
     assertEquals(header(4), other.getHeader());
@@ -291,7 +297,7 @@ final class TxnApplyTest {
     assertEquals(
         header(2),
         fixture.txn(txn(List.of(), many, List.of())).getHeader(),
-        "the limit is the edge's, and may differ between members");
+        "only the API layer enforces the operation limit, which may differ between members");
   }
 
   @Test
@@ -350,7 +356,8 @@ final class TxnApplyTest {
   @Test
   void appliesTxnNestedDeeperThanGrpcParserAllows() {
     TxnRequest deepest = txn(op(put("k", "1")));
-    for (int level = 0; level < 60; level++) { // two messages each; edges stop at 100
+    // two messages per level; the API layer's limit is 100
+    for (int level = 0; level < 60; level++) {
       deepest = txn(op(deepest));
     }
     AppliedEntry applied = fixture.apply(new Command.Txn(deepest));
@@ -396,7 +403,8 @@ final class TxnApplyTest {
         }
         each.compact(4);
       }
-      fixture.store().physicalCompaction(4).join(); // one has removed the history, one perhaps not
+      // only this replica has certainly removed the history
+      fixture.store().physicalCompaction(4).join();
       fixture.reopen();
       for (TxnRequest request :
           List.of(

@@ -10,7 +10,7 @@ import io.tidemark.statemachine.kv.KvView;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** The keys of a pinned view. Owned by the thread that holds the view. */
+/** A {@link KvView} of a pinned read view. Confined to the thread that owns the view. */
 final class ReadOnlyKvView implements KvView {
   private final ReadView view;
 

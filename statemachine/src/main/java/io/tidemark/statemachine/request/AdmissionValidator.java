@@ -13,11 +13,12 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The edge's checks of a request, before it reads or proposes anything.
+ * Validates requests in the API layer before they are executed or proposed, like the {@code
+ * check*Request} functions in etcd's {@code v3rpc} package.
  *
- * <p>Each method gives the error to answer with, or null if the request may go on. The first fault
- * in etcd's order wins: what is wrong with the request itself, and then its size, which only a
- * request that goes to the log has. Immutable; any thread; never blocks.
+ * <p>Each {@code validate} method returns the first error in etcd's order, or null if the request
+ * is valid. The size limit is checked last, and only for requests that are written to the Raft log.
+ * Immutable and thread-safe; never blocks.
  */
 public final class AdmissionValidator {
   private final RequestLimits limits;
@@ -26,19 +27,20 @@ public final class AdmissionValidator {
     this.limits = limits;
   }
 
-  /** The error of a put, or null. */
   public @Nullable EtcdError validatePut(PutRequest request) {
     EtcdError error = RequestValidator.validatePut(request);
     return error != null ? error : validateSize(request);
   }
 
-  /** The error of a delete, or null. */
   public @Nullable EtcdError validateDeleteRange(DeleteRangeRequest request) {
     EtcdError error = RequestValidator.validateDeleteRange(request);
     return error != null ? error : validateSize(request);
   }
 
-  /** The error of a transaction, or null. A read-only one has no size limit: no log sees it. */
+  /**
+   * Validates a transaction. Read-only transactions have no size limit because they are not written
+   * to the log.
+   */
   public @Nullable EtcdError validateTxn(TxnRequest request) {
     EtcdError error = RequestValidator.validateTxn(request, limits.maxTxnOps());
     if (error != null) {
@@ -47,21 +49,21 @@ public final class AdmissionValidator {
     return isReadOnly(request) ? null : validateSize(request);
   }
 
-  /** The error of a range, or null. */
   public @Nullable EtcdError validateRange(RangeRequest request) {
     return RequestValidator.validateRange(request);
   }
 
-  /** The error of a compaction, or null. Its revision is judged when it is applied. */
+  /** Validates only the request's size. The revision is checked at apply time. */
   public @Nullable EtcdError validateCompact(CompactionRequest request) {
     return validateSize(request);
   }
 
   /**
-   * Why a range cannot be streamed, as the text of an Unimplemented status, or null if it can.
+   * Returns the message for an Unimplemented status if the range cannot be streamed, or null if it
+   * can.
    *
-   * <p>The rule is etcd's: no revision filters, and no sort order except ascending by key. A sort
-   * target without a sort order is allowed.
+   * <p>As in etcd, revision filters and any sort order other than ascending by key are unsupported.
+   * A sort target without a sort order is allowed.
    */
   public @Nullable String unsupportedStreamReason(RangeRequest request) {
     boolean byKey = request.getSortTarget() == RangeRequest.SortTarget.KEY;
@@ -77,14 +79,17 @@ public final class AdmissionValidator {
     return filtered ? "RangeStream does not support revision filters" : null;
   }
 
-  /** Whether both branches hold nothing but ranges, so that the log need not see it. */
+  /**
+   * Returns whether both branches contain only ranges, so that the transaction can bypass the Raft
+   * log.
+   */
   public boolean isReadOnly(TxnRequest request) {
     return allOperationsMatch(request, RequestOp::hasRequestRange);
   }
 
   /**
-   * Whether both branches hold nothing but serializable ranges, so that no quorum need be asked. A
-   * transaction without operations counts, whatever it compares, as in etcd.
+   * Returns whether both branches contain only serializable ranges, so that no ReadIndex is needed.
+   * As in etcd, this includes a transaction with compares but no operations.
    */
   public boolean isSerializableRead(TxnRequest request) {
     return allOperationsMatch(

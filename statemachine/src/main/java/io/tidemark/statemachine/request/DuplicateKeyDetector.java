@@ -9,13 +9,13 @@ import java.util.List;
 import java.util.TreeSet;
 
 /**
- * Finds keys that one branch of a transaction would write twice: put twice, or put and deleted.
+ * Detects keys that one branch of a transaction would put twice, or both put and delete. The
+ * counterpart of etcd's {@code checkIntervals}.
  *
- * <p>The order of the steps below decides what is found, and is etcd's: the deletes of a level
- * first, then its nested transactions one after the other, then the puts of the level. So a nested
- * put clashes with deletes of its own level and of nested transactions before it, but not with
- * those of nested transactions after it. The two branches of one nested transaction exclude each
- * other and may put the same key.
+ * <p>The result depends on the processing order, which is etcd's: first the deletes of a level,
+ * then its nested transactions in order, then its puts. A nested put therefore conflicts with
+ * deletes of the enclosing level and of earlier nested transactions, but not of later ones. The two
+ * branches of a nested transaction are mutually exclusive and may put the same key.
  */
 final class DuplicateKeyDetector {
 
@@ -26,12 +26,12 @@ final class DuplicateKeyDetector {
         || new Branch().addAndCheckConflict(request.getFailureList());
   }
 
-  /** What the operations of one branch write, nested ones included. */
+  /** The keys that one branch puts and deletes, including its nested transactions. */
   private static final class Branch {
     private final TreeSet<ByteString> puts = new TreeSet<>(KeyComparator::compare);
     private final IntervalSet deletes = new IntervalSet();
 
-    /** Reads a list of operations into this branch; true if a key is written twice. */
+    /** Adds the operations to this branch and returns true if a key is written twice. */
     boolean addAndCheckConflict(List<RequestOp> operations) {
       for (RequestOp operation : operations) {
         if (operation.hasRequestDeleteRange()) {
@@ -55,8 +55,8 @@ final class DuplicateKeyDetector {
     }
 
     /**
-     * An open end (one zero byte) is taken for the key that it looks like, and then the interval is
-     * empty: etcd does not see such deletes here, and lets them meet a put.
+     * Adds a delete. As in etcd, an open end (a single zero byte) is treated as a literal key,
+     * which makes the interval empty, so an open-ended delete may overlap a put.
      */
     private void addDelete(DeleteRangeRequest request) {
       ByteString key = request.getKey();

@@ -6,20 +6,23 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * A set of keys made of half-open intervals, kept disjoint, so that a lookup costs the logarithm of
- * their number even for a hostile request.
+ * A set of keys stored as disjoint half-open intervals, so that a lookup is O(log n) even for a
+ * malicious request.
  */
 final class IntervalSet {
   private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
 
-  /** Begin to end, both by unsigned order; intervals neither overlap nor touch. */
+  /**
+   * Maps each interval's start to its end, in unsigned order. No two intervals overlap or are
+   * adjacent.
+   */
   private final TreeMap<ByteString, ByteString> ends = new TreeMap<>(KeyComparator::compare);
 
   void addSingle(ByteString key) {
-    add(key, key.concat(ZERO)); // nothing sorts between a key and itself with a zero appended
+    add(key, key.concat(ZERO)); // the key's immediate successor
   }
 
-  /** Adds [begin, end); nothing if that is empty. */
+  /** Adds [begin, end). Does nothing if the interval is empty. */
   void add(ByteString begin, ByteString end) {
     if (KeyComparator.compare(begin, end) >= 0) {
       return;

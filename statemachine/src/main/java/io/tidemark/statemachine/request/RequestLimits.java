@@ -1,10 +1,12 @@
 package io.tidemark.statemachine.request;
 
 /**
- * The limits of this member's edge. They may differ between members, so applying never asks them.
+ * The request limits that this member's API layer enforces. They may differ between members, so the
+ * apply path must never use them.
  *
- * @param maxTxnOps the longest list of a transaction; a nested one has what its parents leave
- * @param maxRequestBytes the largest serialized request that is proposed
+ * @param maxTxnOps the maximum length of each list in a transaction; a nested transaction gets what
+ *     remains after subtracting the longest list of each enclosing one
+ * @param maxRequestBytes the maximum serialized size of a proposed request
  */
 public record RequestLimits(int maxTxnOps, int maxRequestBytes) {
   public RequestLimits {

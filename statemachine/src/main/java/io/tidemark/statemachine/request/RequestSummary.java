@@ -15,20 +15,21 @@ import io.tidemark.api.etcdserverpb.TxnRequest;
 import java.util.List;
 
 /**
- * A request as the log may show it: keys cut short, sizes in place of values, and of requests that
- * may hold a secret nothing at all. A few hundred characters at most, near to etcd's spelling.
+ * Summarizes a request for log messages, in a format close to etcd's. Long keys and lists are
+ * truncated, so the length is bounded. Values are replaced by their sizes, and requests that may
+ * contain secrets are omitted entirely.
  */
 public final class RequestSummary {
   private static final int MAX_KEY_BYTES = 64;
 
-  /** Of one list. */
+  /** The maximum number of items shown for each list of a transaction. */
   private static final int MAX_LIST_ITEMS = 3;
 
   private final StringBuilder text = new StringBuilder();
 
   private RequestSummary() {}
 
-  /** The summary of a request; empty for one of which nothing is to be shown. */
+  /** Returns the summary of a request, or an empty string for request types that are not logged. */
   public static String of(MessageLite request) {
     RequestSummary summary = new RequestSummary();
     summary.appendRequest(request);
@@ -94,7 +95,7 @@ public final class RequestSummary {
       case REQUEST_RANGE -> "range " + of(operation.getRequestRange());
       case REQUEST_PUT -> "put " + of(operation.getRequestPut());
       case REQUEST_DELETE_RANGE -> "delete " + of(operation.getRequestDeleteRange());
-      // Not what is inside: transactions nest, and one line has an end.
+      // Omit the contents of nested transactions to keep the summary bounded.
       case REQUEST_TXN -> "txn";
       case REQUEST_NOT_SET -> "nothing";
     };

@@ -12,17 +12,18 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The checks that depend on the request alone, so that every member decides them alike.
+ * Performs the checks that depend only on the request, so they have the same result on every
+ * member.
  *
- * <p>Each method gives the first thing that is wrong, in etcd's order, or null. Applying an entry
- * asks them again, so that a command that has come past the edge does no harm.
+ * <p>Each method returns the first error in etcd's order, or null if the request is valid. The
+ * checks are repeated at apply time, so that an invalid command that bypassed the API layer does no
+ * harm.
  */
 public final class RequestValidator {
   private static final long MAX_LEASE_TTL_SECONDS = 9_000_000_000L;
 
   private RequestValidator() {}
 
-  /** What is wrong with a range, or null. */
   public static @Nullable EtcdError validateRange(RangeRequest request) {
     if (request.getKey().isEmpty()) {
       return EtcdError.EMPTY_KEY;
@@ -33,7 +34,6 @@ public final class RequestValidator {
     return known ? null : EtcdError.INVALID_SORT_OPTION;
   }
 
-  /** What is wrong with a put, or null. */
   public static @Nullable EtcdError validatePut(PutRequest request) {
     if (request.getKey().isEmpty()) {
       return EtcdError.EMPTY_KEY;
@@ -47,17 +47,15 @@ public final class RequestValidator {
     return null;
   }
 
-  /** What is wrong with a delete, or null. */
   public static @Nullable EtcdError validateDeleteRange(DeleteRangeRequest request) {
     return request.getKey().isEmpty() ? EtcdError.EMPTY_KEY : null;
   }
 
-  /** What is wrong with the grant of a lease, or null. */
   public static @Nullable EtcdError validateLeaseGrant(LeaseGrantRequest request) {
     return request.getTTL() > MAX_LEASE_TTL_SECONDS ? EtcdError.LEASE_TTL_TOO_LARGE : null;
   }
 
-  /** What is wrong with a transaction of any size, or null. */
+  /** Validates a transaction without limiting its number of operations. */
   public static @Nullable EtcdError validateTxn(TxnRequest request) {
     return validateTxn(request, Integer.MAX_VALUE);
   }
@@ -67,7 +65,7 @@ public final class RequestValidator {
     if (error != null) {
       return error;
     }
-    // Only now, when the lists are known to be short.
+    // Check for duplicates last, once the lists are known to be within the limit.
     return DuplicateKeyDetector.hasDuplicates(request) ? EtcdError.DUPLICATE_KEY : null;
   }
 

@@ -1,9 +1,9 @@
 /**
- * What can be told wrong about a request without looking at any key: asked at the edge before a
- * request is proposed, and again when its entry is applied.
+ * Request validation that does not read the store. It runs in the API layer before a request is
+ * proposed, and again when its entry is applied.
  *
- * <p>Knows no store and must stay free of state, so any thread may use it. The edge, {@code
- * raft-core} and {@code io.tidemark.statemachine} depend on it.
+ * <p>This package must remain stateless, so any thread may use it. Used by the API layer, {@code
+ * raft-core} and {@code io.tidemark.statemachine}.
  */
 @NullMarked
 package io.tidemark.statemachine.request;

@@ -13,7 +13,10 @@ import net.jqwik.api.constraints.Size;
 final class PermissionRangesProperties {
   private static final ByteString OPEN = bytes(0);
 
-  /** Of each byte around 127 the key itself and two keys behind it, and one key behind them all. */
+  /**
+   * For each byte value around 127, the one-byte key and two keys that extend it; plus one key
+   * greater than all others.
+   */
   private static final List<ByteString> UNIVERSE = universe();
 
   private static ByteString bytes(int... values) {
@@ -35,7 +38,7 @@ final class PermissionRangesProperties {
     return keys;
   }
 
-  /** A length of 0 is a single key, one above 8 has no end. */
+  /** Returns a range end. Length 0 selects a single key, and a length above 8 is open-ended. */
   private static ByteString end(int begin, int length) {
     if (length == 0) {
       return ByteString.EMPTY;
@@ -76,7 +79,7 @@ final class PermissionRangesProperties {
   }
 
   @Property(tries = 200, seed = "1")
-  void aRangeWithoutKeysCountsAsItsFirstKey(
+  void emptyRangeIsCheckedAsItsStartKey(
       @ForAll @IntRange(min = 118, max = 136) int begin,
       @ForAll @IntRange(min = -8, max = 0) int length) {
     PermissionRanges permissionRanges =

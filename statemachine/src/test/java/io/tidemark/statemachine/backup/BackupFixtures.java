@@ -17,7 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** Stores for tests, and what is done with them. */
+/** Helpers to create, back up and restore stores in tests. */
 final class BackupFixtures {
   static final InitialCluster INITIAL_CLUSTER =
       new InitialCluster(
@@ -32,7 +32,7 @@ final class BackupFixtures {
     return MvccStore.open(directory, MvccLimits.defaults());
   }
 
-  /** Does one command in an entry of its own. */
+  /** Applies one command in its own entry. */
   static void applyCommand(MvccStore store, Consumer<WriteTxn> command) {
     try (WriteTxn batch = store.begin(3, store.applied().index() + 1)) {
       command.accept(batch);
@@ -49,13 +49,13 @@ final class BackupFixtures {
     return ByteString.copyFromUtf8(text);
   }
 
-  /** Writes a backup with hardly any memory for sorting. */
+  /** Writes a snapshot file of the store, including its checksum. */
   static SnapshotFileWriter backup(MvccStore store, Path file) throws IOException {
     try (ReadView view = store.view();
         OutputStream out = Files.newOutputStream(file)) {
       SnapshotFileWriter backup = SnapshotFileWriter.measure(view, () -> {});
-      byte[] digest = backup.writeTo((bytes, length) -> out.write(bytes, 0, length));
-      out.write(digest);
+      byte[] checksum = backup.writeTo((bytes, length) -> out.write(bytes, 0, length));
+      out.write(checksum);
       return backup;
     }
   }
@@ -69,7 +69,7 @@ final class BackupFixtures {
     }
   }
 
-  /** All that happened from a revision on. */
+  /** Returns the history from the given revision onwards. */
   static List<RevisionBatch> history(MvccStore store, long from) {
     List<RevisionBatch> found = new ArrayList<>();
     try (ReadView view = store.view();

@@ -42,7 +42,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A store comes back from its backup as it was. */
+/** Checks that restoring a backup reproduces the store. */
 class BackupRestoreTest {
   @TempDir Path directory;
 
@@ -227,7 +227,7 @@ class BackupRestoreTest {
       }
       put(bumped, "b", "2");
       assertEquals(1_006, bumped.revision());
-      // A backup of that holds the revision although nothing happened at it.
+      // A backup of the restored store continues from the bumped revision.
       backup(bumped, directory.resolve("g"));
       assertEquals(1_006, status("g").revision());
     }
@@ -259,7 +259,7 @@ class BackupRestoreTest {
     }
   }
 
-  /** Puts, deletions, transactions and now and then a compaction. */
+  /** Writes random puts, deletes and transactions, with occasional compactions. */
   private static void writeRandomHistory(MvccStore store, Random random, int commands, int keys) {
     for (int i = 0; i < commands; i++) {
       applyCommand(

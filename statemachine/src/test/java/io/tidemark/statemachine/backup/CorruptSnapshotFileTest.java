@@ -16,7 +16,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A file that is cut short or altered is refused, with words and not with a crash. */
+/** Checks that a truncated or corrupt file is rejected with an error message instead of a crash. */
 class CorruptSnapshotFileTest {
   @TempDir Path directory;
   private byte[] validFile = {};
@@ -71,7 +71,10 @@ class CorruptSnapshotFileTest {
     }
   }
 
-  /** Without the digest not every change can be seen, but none may do more than be refused. */
+  /**
+   * Without the checksum, some corruption is undetectable, but the reader must never fail with any
+   * other exception.
+   */
   @Test
   void alteredPagesNeverCrashTheReader() throws IOException {
     Random random = new Random(5);
@@ -113,7 +116,7 @@ class CorruptSnapshotFileTest {
 
   private void assertRejected(byte[] content, SnapshotFileReader.HashCheck hashCheck)
       throws IOException {
-    Path file = Files.write(directory.resolve("refused"), content);
+    Path file = Files.write(directory.resolve("rejected"), content);
     assertThrows(
         CorruptFileException.class,
         () -> {

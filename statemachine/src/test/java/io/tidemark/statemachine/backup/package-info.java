@@ -1,4 +1,4 @@
-/** Backups written, read, restored and damaged on purpose. */
+/** Tests for writing, reading and restoring backups, including deliberately corrupted ones. */
 @NullMarked
 package io.tidemark.statemachine.backup;
 

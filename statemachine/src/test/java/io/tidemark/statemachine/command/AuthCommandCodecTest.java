@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** The bytes of docs/format.md for commands of users and roles. */
+/** Checks the encoding of auth commands against docs/format.md. */
 final class AuthCommandCodecTest {
   private static final BatchId ID = new BatchId(1, 2, 3);
 
@@ -64,13 +64,15 @@ final class AuthCommandCodecTest {
   void rejectsMalformedCommands() {
     for (String bytes :
         List.of(
-            "20" + "00000004" + "00000000", // no revision
-            "20" + "0000000c" + "0000000000000007" + "00000009", // a name longer than the command
+            "20" + "00000004" + "00000000", // truncated auth revision
+            // user name longer than the command
+            "20" + "0000000c" + "0000000000000007" + "00000009",
             "20" + "0000000c" + "0000000000000007" + "ffffffff",
-            "20" + "0000000d" + "0000000000000007" + "00000001" + "75", // no command
-            "20" + "0000000d" + "0000000000000007" + "00000000" + "20", // on behalf of two
-            "20" + "0000000d" + "0000000000000007" + "00000000" + "ff", // no such kind
-            "21" + "00000001" + "ff", // no message
+            "20" + "0000000d" + "0000000000000007" + "00000001" + "75", // no inner command
+            // nested authenticated command
+            "20" + "0000000d" + "0000000000000007" + "00000000" + "20",
+            "20" + "0000000d" + "0000000000000007" + "00000000" + "ff", // unknown kind
+            "21" + "00000001" + "ff", // malformed message
             "2c" + "00000009" + "0000000000000009" + "00",
             "2c" + "00000011" + "0000000000000009" + "00000000" + "00000000" + "00",
             "2d" + "00000000")) {

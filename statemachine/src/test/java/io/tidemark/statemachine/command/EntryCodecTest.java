@@ -40,7 +40,7 @@ final class EntryCodecTest {
               new LeaseRenewals(3, 0x102, List.of(new LeaseRenewals.Renewal(9, 0x101)))),
           new Command.ExpireLease(new LeaseExpiry(3, 0x102, -2, 0x101)));
 
-  /** The bytes of docs/format.md. If this fails, the version must change. */
+  /** The encoding specified in docs/format.md. Changing it requires a new format version. */
   private static final String GOLDEN =
       "01" // version
           + "0102030405060708" // member id
@@ -64,7 +64,7 @@ final class EntryCodecTest {
           + "08ffffffffffffffffff0112016d220a687474703a2f2f683a31"
           + "09" // member add
           + "0000000c"
-          + "01000000010805" // strict, most learners, id
+          + "01000000010805" // strict flag, learner limit, ID
           + "1a01702801"
           + "0a" // member remove
           + "00000009"
@@ -126,7 +126,7 @@ final class EntryCodecTest {
     for (int size = 0; size < golden().size(); size++) {
       ByteString truncated = golden().substring(0, size);
       assertThrows(
-          EntryFormatException.class, () -> EntryCodec.decode(truncated), "cut at " + size);
+          EntryFormatException.class, () -> EntryCodec.decode(truncated), "truncated at " + size);
     }
   }
 
@@ -134,7 +134,7 @@ final class EntryCodecTest {
   void rejectsTrailingBytes() {
     ByteString longer = golden().concat(hex("00"));
     assertEquals(
-        "1 bytes after the last command",
+        "1 trailing bytes after the last command",
         assertThrows(EntryFormatException.class, () -> EntryCodec.decode(longer)).getMessage());
   }
 

@@ -9,7 +9,10 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** A few pairs in a map, at revision 9, compacted at 4. Queries find nothing. */
+/**
+ * A map-backed view at revision 9 with compact revision 4. Range queries always return an empty
+ * result.
+ */
 final class InMemoryKvView implements KvView {
   private final TreeMap<ByteString, KeyValue> kvs =
       new TreeMap<>(ByteString.unsignedLexicographicalComparator());

@@ -16,7 +16,10 @@ import io.tidemark.mvcc.model.RangeResult;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Every response is what the generated class would have written, byte for byte. */
+/**
+ * Checks that every response is byte-for-byte identical to the output of the generated protobuf
+ * class.
+ */
 final class ResponseEncoderTest {
   private static final List<Long> REVISIONS = List.of(1L, 127L, 128L, 1L << 40, Long.MAX_VALUE);
   private static final KeyValue KV =

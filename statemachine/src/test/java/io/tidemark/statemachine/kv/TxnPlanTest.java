@@ -90,7 +90,8 @@ final class TxnPlanTest {
     assertRelation(CompareResult.EQUAL, compare("b", CompareTarget.LEASE, CompareResult.EQUAL));
     assertRelation(
         CompareResult.GREATER,
-        compare("a", CompareTarget.MOD, CompareResult.EQUAL).setVersion(5)); // not its operand
+        // operand of a different target
+        compare("a", CompareTarget.MOD, CompareResult.EQUAL).setVersion(5));
   }
 
   @Test
@@ -138,7 +139,7 @@ final class TxnPlanTest {
     assertTrue(evaluate(exists("x").toBuilder().setResultValue(77).build()));
     assertTrue(
         evaluate(absent("a").toBuilder().setTargetValue(77).build()),
-        "nothing to compare is equal");
+        "an unknown target compares as equal");
     assertFalse(evaluate(exists("a").toBuilder().setTargetValue(77).build()));
   }
 
@@ -194,13 +195,13 @@ final class TxnPlanTest {
     assertEquals(
         EtcdError.LEASE_NOT_FOUND,
         validate(op(ignoreValuePut.toBuilder().setLease(8).build())),
-        "the lease comes first");
+        "the lease is checked before the key");
     PutRequest present = ignoreValuePut.toBuilder().setKey(bytes("a")).build();
     assertNull(validate(op(present)));
     assertEquals(
         EtcdError.KEY_NOT_FOUND,
         validate(op(delete("a", "\0")), op(present)),
-        "an open-ended delete has taken it by then");
+        "an earlier open-ended delete has removed the key");
   }
 
   @Test

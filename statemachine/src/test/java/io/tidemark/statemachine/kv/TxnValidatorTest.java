@@ -19,9 +19,11 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** How much one transaction may do. The rest is in {@code TxnApplyTest}. */
+/**
+ * Tests the resource limits of a transaction. Other validation is covered by {@code TxnApplyTest}.
+ */
 final class TxnValidatorTest {
-  /** Tells how many keys there are, and shows none. */
+  /** A view that reports a key count but returns no keys. */
   private record FakeKvView(long keys) implements KvView {
     @Override
     public long revision() {
@@ -46,7 +48,7 @@ final class TxnValidatorTest {
     @Override
     public void forEach(KeyRange range, Predicate<KeyValue> visitor) {}
 
-    /** As if each value had a thousand. */
+    /** Reports 1 MB for a single key, and 1,000 bytes per key for a range. */
     @Override
     public long valueBytes(KeyRange range, long max) {
       return range.isSingle() ? 1_000_000 : keys * 1000;
@@ -61,7 +63,7 @@ final class TxnValidatorTest {
     assertNull(validate(new FakeKvView(Integer.MAX_VALUE), Collections.nCopies(128, DELETE_ALL)));
   }
 
-  /** Each range may have to be counted in as many parts as there were deletions before it. */
+  /** Each preceding delete can split a range into one more part that must be counted. */
   @Test
   void limitsRangesAfterDeletions() {
     List<TxnPlan.Step> steps = new ArrayList<>(Collections.nCopies(500, DELETE_ALL));
@@ -72,11 +74,11 @@ final class TxnValidatorTest {
     assertEquals(EtcdError.REQUEST_TOO_LARGE, validate(new FakeKvView(0), steps));
   }
 
-  /** What is replaced becomes history in the same write. */
+  /** Overwritten values are moved to the history in the same write. */
   @Test
   void limitsReplacedBytesPerTxn() {
     List<TxnPlan.Step> puts = new ArrayList<>();
-    for (int key = 0; key < 836; key++) { // the first 300 are few
+    for (int key = 0; key < 836; key++) { // the first 300 puts are not checked
       puts.add(new TxnPlan.Step.Put(TestRequests.put("" + key, "")));
     }
     assertNull(validate(new FakeKvView(1), puts));
@@ -84,7 +86,7 @@ final class TxnValidatorTest {
     assertEquals(EtcdError.REQUEST_TOO_LARGE, validate(new FakeKvView(1), puts));
   }
 
-  /** An answer may be empty, and still keep all others waiting. */
+  /** A scan can block all other writes even if its response is empty. */
   @Test
   void limitsScannedKeysPerTxn() {
     RangeRequest all = TestRequests.range("a", TestRequests.OPEN_END);
@@ -105,7 +107,7 @@ final class TxnValidatorTest {
         new TxnPlan(true, steps), before, lease -> true, new ApplyBudget());
   }
 
-  /** Each new pair may be in each answer, with its revisions and tags. */
+  /** Each new key may appear in every range response, with its revisions and protobuf tags. */
   @Test
   void countsNewKeysInEveryRangeResponse() {
     List<TxnPlan.Step> steps = new ArrayList<>();

@@ -17,7 +17,7 @@ final class SingleKeyLeaseCacheTest {
   void missesForPreexistingLease() {
     assertNull(cache.get(1));
     cache.onAttach(1, A);
-    assertNull(cache.get(1), "there may be others");
+    assertNull(cache.get(1), "the lease may have other keys");
     cache.onDetach(1, A);
     assertNull(cache.get(1));
   }

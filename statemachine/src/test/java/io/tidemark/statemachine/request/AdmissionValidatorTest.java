@@ -60,7 +60,7 @@ final class AdmissionValidatorTest {
     assertEquals(
         EtcdError.EMPTY_KEY,
         validator.validatePut(value.toBuilder().clearKey().build()),
-        "key comes first");
+        "the key is checked first");
     assertNull(
         validator.validatePut(put("k", "").toBuilder().setIgnoreValue(true).setLease(9).build()));
     assertNull(validator.validatePut(put("k", "v").toBuilder().setIgnoreLease(true).build()));
@@ -77,7 +77,7 @@ final class AdmissionValidatorTest {
     assertEquals(
         EtcdError.EMPTY_KEY,
         validator.validateRange(order.toBuilder().clearKey().build()),
-        "key first");
+        "the key is checked first");
   }
 
   @Test
@@ -95,7 +95,7 @@ final class AdmissionValidatorTest {
         EtcdError.TOO_MANY_OPS,
         validator.validateTxn(
             txn(Collections.nCopies(MAX_OPS + 1, absent("")), List.of(), List.of())),
-        "before the keys are looked at");
+        "the operation count is checked before the keys");
   }
 
   @Test
@@ -111,7 +111,7 @@ final class AdmissionValidatorTest {
         EtcdError.TOO_MANY_OPS,
         validator.validateTxn(
             txn(Collections.nCopies(3, absent("k")), List.of(op(gets(2))), List.of())),
-        "compares take from the budget too");
+        "compares use the budget too");
     assertNull(validator.validateTxn(txn(op(txn(op(txn(op(txn()))))))));
     assertEquals(
         EtcdError.TOO_MANY_OPS,
@@ -124,9 +124,13 @@ final class AdmissionValidatorTest {
     assertEquals(EtcdError.KEY_NOT_FOUND, validator.validateTxn(txn(unset)));
     assertEquals(EtcdError.KEY_NOT_FOUND, validator.validateTxn(txn(op(txn(unset)))));
     assertEquals(
-        EtcdError.KEY_NOT_FOUND, validator.validateTxn(txn(unset, op(range("")))), "order of ops");
+        EtcdError.KEY_NOT_FOUND,
+        validator.validateTxn(txn(unset, op(range("")))),
+        "operations are checked in order");
     assertEquals(
-        EtcdError.EMPTY_KEY, validator.validateTxn(txn(op(range("")), unset)), "order of ops");
+        EtcdError.EMPTY_KEY,
+        validator.validateTxn(txn(op(range("")), unset)),
+        "operations are checked in order");
   }
 
   @Test
@@ -169,7 +173,9 @@ final class AdmissionValidatorTest {
     assertTrue(validator.isReadOnly(txn(List.of(absent("k")), List.of(), List.of(op(range("k"))))));
     assertFalse(validator.isReadOnly(txn(op(range("k")), op(put("k", "v")))));
     assertFalse(validator.isReadOnly(txn(List.of(), List.of(), List.of(op(delete("k"))))));
-    assertFalse(validator.isReadOnly(txn(op(txn(op(range("k")))))), "nested, though it only reads");
+    assertFalse(
+        validator.isReadOnly(txn(op(txn(op(range("k")))))),
+        "a nested transaction is never read-only");
   }
 
   @Test

@@ -14,7 +14,7 @@ final class IntervalSetProperties {
     return ByteString.copyFrom(new byte[] {(byte) value});
   }
 
-  /** Keys around 127, where signed and unsigned order part. */
+  /** Uses keys around 127, where signed and unsigned byte order differ. */
   @Property(tries = 500, seed = "1")
   void holdsExactlyWhatWasAdded(
       @ForAll @Size(max = 12) List<@IntRange(min = 118, max = 138) Integer> begins,

@@ -74,7 +74,7 @@ class RequestSummaryTest {
         RequestSummary.of(txn.build()));
   }
 
-  /** Nothing that anybody sends makes a long line. */
+  /** No request may produce an unbounded log line. */
   @Test
   void summaryOfLargestTxnIsBounded() {
     TxnRequest.Builder txn = TxnRequest.newBuilder();

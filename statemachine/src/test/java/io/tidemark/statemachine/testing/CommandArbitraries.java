@@ -21,11 +21,11 @@ import net.jqwik.api.Arbitrary;
 import net.jqwik.api.Combinators;
 import net.jqwik.api.Tuple;
 
-/** Random commands over few keys and low revisions, so that they meet often. */
+/** Generates random commands over a few keys and low revisions, so that they often conflict. */
 public final class CommandArbitraries {
   private CommandArbitraries() {}
 
-  /** A command of any kind that clients send. */
+  /** Generates KV, compaction and lease commands. */
   public static Arbitrary<Command> commands() {
     return Arbitraries.frequencyOf(
         tuple(5, puts().map(Command.Put::new)),
@@ -42,7 +42,7 @@ public final class CommandArbitraries {
         tuple(2, expiries()));
   }
 
-  /** Few ids, so that commands meet; negative ones are as good as others. */
+  /** Generates lease IDs from a small set, so that commands conflict. Negative IDs are valid. */
   static Arbitrary<Long> leases() {
     return Arbitraries.of(7L, 8L, -9L);
   }
@@ -61,7 +61,7 @@ public final class CommandArbitraries {
         .map(id -> new Command.LeaseRevoke(LeaseRevokeRequest.newBuilder().setID(id).build()));
   }
 
-  /** A clock that may be older than one before, as that of an old leader is. */
+  /** Generates lease clock values that may go backwards, like those of a deposed leader. */
   private static Arbitrary<Long> clocks() {
     return Arbitraries.longs().between(0, 9).map(half -> half * 500);
   }
@@ -139,7 +139,7 @@ public final class CommandArbitraries {
                     .build());
   }
 
-  /** A range with any option. */
+  /** Generates ranges with all options. */
   public static Arbitrary<RangeRequest> ranges() {
     Arbitrary<RangeRequest> plain =
         Combinators.combine(keys(), ends(), revisions(), Arbitraries.longs().between(-1, 4))
@@ -219,7 +219,7 @@ public final class CommandArbitraries {
     };
   }
 
-  /** A transaction that nests at most {@code depth} levels deep. */
+  /** Generates transactions nested at most {@code depth} levels deep. */
   public static Arbitrary<TxnRequest> txns(int depth) {
     return Combinators.combine(
             compares().list().ofMaxSize(2),

@@ -15,8 +15,8 @@ import java.util.Random;
 import net.jqwik.api.RandomGenerator;
 
 /**
- * Random commands of every kind, over so few names that they meet often. They follow from the
- * random numbers alone. Runs inside a jqwik session; one thread.
+ * Generates random commands of every kind over a few names, so that they often conflict. The output
+ * depends only on the given {@link Random}. Must run inside a jqwik session. Not thread-safe.
  */
 public final class RandomCommands {
   private static final List<Long> MEMBERS = List.of(5L, -5L, 9L, 10L, 11L);
@@ -33,12 +33,15 @@ public final class RandomCommands {
     this.random = random;
   }
 
-  /** A command on keys and leases, which {@link ReferenceStateMachine} knows. */
+  /** Returns a KV or lease command, which {@link ReferenceStateMachine} supports. */
   public Command nextKvOrLeaseCommand() {
     return clientCommands.next(random).value();
   }
 
-  /** A command on members, users or roles that changes nothing for plain ones. */
+  /**
+   * Returns a membership, downgrade, user or role command that does not affect KV and lease
+   * commands.
+   */
   public Command nextMetadataCommand() {
     return switch (random.nextInt(4)) {
       case 0 -> nextMemberChange();
@@ -48,7 +51,10 @@ public final class RandomCommands {
     };
   }
 
-  /** A command that others are refused for, or that is refused itself. */
+  /**
+   * Returns an auth or alarm command that may cause other commands to be rejected, or be rejected
+   * itself.
+   */
   public Command nextAuthOrAlarmCommand() {
     return switch (random.nextInt(8)) {
       case 0 -> TestAuthCommands.enable();

@@ -6,7 +6,10 @@ import io.tidemark.api.etcdserverpb.RequestOp;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The duplicate-key rule, every pair of writes looked at. */
+/**
+ * A brute-force reference implementation of the duplicate key check, which compares every pair of
+ * writes.
+ */
 final class ReferenceDuplicateKeyDetector {
   private final List<ByteString> puts = new ArrayList<>();
   private final List<DeleteRangeRequest> deletes = new ArrayList<>();
@@ -51,7 +54,7 @@ final class ReferenceDuplicateKeyDetector {
     return puts.contains(key) || deletes.stream().anyMatch(delete -> covers(delete, key));
   }
 
-  /** An end of one zero byte is taken literally here. */
+  /** Treats an open end (a single zero byte) as a literal key, as etcd's check does. */
   private static boolean covers(DeleteRangeRequest delete, ByteString key) {
     if (delete.getRangeEnd().isEmpty()) {
       return delete.getKey().equals(key);

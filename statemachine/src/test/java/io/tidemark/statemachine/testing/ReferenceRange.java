@@ -11,7 +11,10 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.NavigableMap;
 
-/** Ranges over a sorted map. Ties of a sort keep the order of the keys. */
+/**
+ * A reference implementation of Range over a sorted map. Sorting is stable, so ties stay in key
+ * order.
+ */
 final class ReferenceRange {
   private static final Comparator<ByteString> UNSIGNED =
       ByteString.unsignedLexicographicalComparator();
@@ -52,7 +55,7 @@ final class ReferenceRange {
     boolean plain = request.getSortOrder() == SortOrder.NONE && !hasFilters(request);
     List<KeyValue> kept = new ArrayList<>(all);
     if (plain && limit > 0 && kept.size() > limit + 1) {
-      kept = new ArrayList<>(kept.subList(0, (int) limit + 1)); // cut first, sort afterwards
+      kept = new ArrayList<>(kept.subList(0, (int) limit + 1)); // truncate before sorting
     }
     kept.removeIf(kv -> !matchesFilters(request, kv));
     sort(request, kept);

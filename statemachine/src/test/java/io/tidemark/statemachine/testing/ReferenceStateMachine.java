@@ -29,14 +29,14 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the store and the machine together must do, in the plainest way: a whole sorted map for each
- * revision.
+ * A simple reference model of the state machine and the store, which keeps a full sorted map for
+ * each revision.
  */
 public final class ReferenceStateMachine implements Command.Visitor<CommandResult> {
-  /** The term that every entry has. */
+  /** The term of every entry. */
   public static final long TERM = 1;
 
-  /** All pairs after each revision; revision 1 is the empty store. */
+  /** The key-value pairs at each revision. Revision 1 is the empty store. */
   final TreeMap<Long, NavigableMap<ByteString, KeyValue>> states = new TreeMap<>();
 
   private final TreeMap<Long, List<Change>> events = new TreeMap<>();
@@ -60,12 +60,11 @@ public final class ReferenceStateMachine implements Command.Visitor<CommandResul
     return compactRevision;
   }
 
-  /** The changes of each revision after {@code revision}. */
+  /** Returns the changes of each revision after {@code revision}. */
   public SortedMap<Long, List<Change>> eventsAfter(long revision) {
     return new TreeMap<>(events.tailMap(revision, false));
   }
 
-  /** Applies one command. */
   public CommandResult apply(Command command) {
     return command.accept(this);
   }
@@ -136,13 +135,13 @@ public final class ReferenceStateMachine implements Command.Visitor<CommandResul
     return new CommandResult.Rejected(EtcdError.MEMBER_NOT_FOUND);
   }
 
-  /** Members are no part of this model: see MemberChangeApplyTest. */
+  /** Membership is not modeled; see MemberChangeApplyTest. */
   @Override
   public CommandResult changeMembers(Command.ChangeMembers change) {
     throw new UnsupportedOperationException();
   }
 
-  /** Alarms are no part of this model: see AlarmApplyTest. */
+  /** Alarms are not modeled; see AlarmApplyTest. */
   @Override
   public CommandResult alarm(Command.Alarm alarm) {
     throw new UnsupportedOperationException();
@@ -158,7 +157,7 @@ public final class ReferenceStateMachine implements Command.Visitor<CommandResul
     throw new UnsupportedOperationException();
   }
 
-  /** Users and roles are no part of this model: see AuthApplyTest. */
+  /** Auth is not modeled; see AuthApplyTest. */
   @Override
   public CommandResult auth(Command.Auth auth) {
     throw new UnsupportedOperationException();
@@ -256,12 +255,12 @@ public final class ReferenceStateMachine implements Command.Visitor<CommandResul
     return lease == 0 || leases.containsKey(lease);
   }
 
-  /** Every lease by id. */
+  /** Returns all leases by ID. */
   public Map<Long, Lease> leases() {
     return leases;
   }
 
-  /** The keys that a lease holds, ascending. */
+  /** Returns the keys attached to a lease, in ascending order. */
   public List<ByteString> leaseKeys(long lease) {
     return state(revision()).values().stream()
         .filter(kv -> kv.getLease() == lease)
@@ -269,15 +268,14 @@ public final class ReferenceStateMachine implements Command.Visitor<CommandResul
         .toList();
   }
 
-  /** The newest lease clock. */
   public long leaseClock() {
     return leaseClock;
   }
 
-  /** TTL in seconds and the last logged renewal, -1 for none. */
+  /** A lease's TTL in seconds and its last logged renewal time, or -1 if there is none. */
   public record Lease(long ttl, long renewedAt) {}
 
-  /** A range on its own, outside any transaction: an error or a response. */
+  /** Executes a range outside a transaction. */
   public CommandResult range(RangeRequest request) {
     long revision = request.getRevision() <= 0 ? revision() : request.getRevision();
     if (revision > revision()) {
@@ -290,7 +288,7 @@ public final class ReferenceStateMachine implements Command.Visitor<CommandResul
     return new CommandResult.Success(response.toByteString(), revision());
   }
 
-  /** The pairs at a revision; revision 0 is as empty as revision 1. */
+  /** Returns the key-value pairs at a revision. Revision 0 is empty, like revision 1. */
   NavigableMap<ByteString, KeyValue> state(long revision) {
     @Nullable NavigableMap<ByteString, KeyValue> state = states.get(Math.max(1, revision));
     if (state == null) {

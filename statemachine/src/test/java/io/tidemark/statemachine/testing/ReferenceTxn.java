@@ -22,7 +22,10 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** One command of the reference: works on a copy of the newest map, which is kept or dropped. */
+/**
+ * Executes one command of the reference model on a copy of the latest state, which is then
+ * committed or discarded.
+ */
 final class ReferenceTxn {
   private final ReferenceStateMachine store;
   private final NavigableMap<ByteString, KeyValue> before;
@@ -132,7 +135,7 @@ final class ReferenceTxn {
     return evaluate(request) ? request.getSuccessList() : request.getFailureList();
   }
 
-  /** Always against the state before the whole transaction. */
+  /** Evaluates the compares against the state before the outermost transaction. */
   private boolean evaluate(TxnRequest request) {
     for (Compare compare : request.getCompareList()) {
       List<KeyValue> found = ReferenceRange.select(before, compare.getKey(), compare.getRangeEnd());
@@ -213,7 +216,10 @@ final class ReferenceTxn {
     return null;
   }
 
-  /** The keys left of the state before, minus those that the path has deleted so far. */
+  /**
+   * Validates the selected branch. {@code remaining} holds the keys from before the transaction
+   * that earlier steps have not deleted.
+   */
   private @Nullable EtcdError validateChosenBranch(
       TxnRequest request, NavigableMap<ByteString, KeyValue> remaining) {
     for (RequestOp op : branch(request)) {

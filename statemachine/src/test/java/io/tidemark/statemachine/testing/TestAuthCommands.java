@@ -17,7 +17,7 @@ import io.tidemark.statemachine.command.Command;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 
-/** Changes of users and roles in few words. */
+/** Factory methods for auth commands in tests. */
 public final class TestAuthCommands {
   private TestAuthCommands() {}
 
@@ -29,9 +29,7 @@ public final class TestAuthCommands {
     return new Command.Auth(new AuthChange.Disable());
   }
 
-  /**
-   * @param hash what stands for the password's hash
-   */
+  /** Returns a command that adds a user, with {@code hash} as a fake password hash. */
   public static Command userAdd(String name, String hash) {
     return new Command.Auth(
         new AuthChange.UserAdd(

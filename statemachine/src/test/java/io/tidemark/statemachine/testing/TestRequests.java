@@ -10,9 +10,9 @@ import io.tidemark.api.etcdserverpb.RequestOp;
 import io.tidemark.api.etcdserverpb.TxnRequest;
 import java.util.List;
 
-/** Requests in few words. */
+/** Factory methods for KV requests in tests. */
 public final class TestRequests {
-  /** A range end that means "no end". */
+  /** The range end of an open-ended range. */
   public static final String OPEN_END = "\0";
 
   private TestRequests() {}
@@ -65,7 +65,7 @@ public final class TestRequests {
     return RequestOp.newBuilder().setRequestTxn(request).build();
   }
 
-  /** An unconditional transaction. */
+  /** Returns a transaction without compares. */
   public static TxnRequest txn(RequestOp... operations) {
     return TxnRequest.newBuilder().addAllSuccess(List.of(operations)).build();
   }
@@ -96,12 +96,12 @@ public final class TestRequests {
         .build();
   }
 
-  /** Holds only if the key exists. */
+  /** Returns a compare that succeeds only if the key exists. */
   public static Compare exists(String key) {
     return version(key, Compare.CompareResult.GREATER, 0);
   }
 
-  /** Holds only if the key does not exist. */
+  /** Returns a compare that succeeds only if the key does not exist. */
   public static Compare absent(String key) {
     return version(key, Compare.CompareResult.EQUAL, 0);
   }

@@ -1,7 +1,4 @@
-/**
- * Short spellings of requests, a plain model of the store and generators of commands, for the tests
- * of this module only.
- */
+/** Request factories, a reference model and command generators for this module's tests. */
 @NullMarked
 package io.tidemark.statemachine.testing;
 

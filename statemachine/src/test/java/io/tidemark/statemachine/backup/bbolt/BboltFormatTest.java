@@ -30,7 +30,7 @@ class BboltFormatTest {
   void goldenBytesOfAnInlineBucket() throws IOException {
     byte[] file = write(Map.of("b", Map.of("k", "v")));
     assertEquals(4 * 4096, file.length);
-    String metaAfterTheNumber =
+    String metaAfterPageId =
         "0400"
             + "0000"
             + "00000000" // flags, count, overflow
@@ -40,23 +40,23 @@ class BboltFormatTest {
             + "00000000" // magic, version, page size, flags
             + "0300000000000000"
             + "0000000000000000" // root bucket
-            + "0200000000000000" // free list
-            + "0400000000000000"; // pages
-    assertEquals("0000000000000000" + metaAfterTheNumber + "0000000000000000", hex(file, 0, 72));
-    assertEquals("0100000000000000" + metaAfterTheNumber + "0100000000000000", hex(file, 4096, 72));
+            + "0200000000000000" // freelist page
+            + "0400000000000000"; // page count
+    assertEquals("0000000000000000" + metaAfterPageId + "0000000000000000", hex(file, 0, 72));
+    assertEquals("0100000000000000" + metaAfterPageId + "0100000000000000", hex(file, 4096, 72));
     assertEquals("0200000000000000" + "1000" + "0000" + "00000000", hex(file, 2 * 4096, 16));
     assertEquals(
         "0300000000000000"
             + "0200"
             + "0100"
-            + "00000000" // the only page of the root
+            + "00000000" // header of the root bucket's only page
             + "01000000"
             + "10000000"
             + "01000000"
-            + "32000000" // a bucket
-            + "62" // its name
+            + "32000000" // bucket element
+            + "62" // bucket name
             + "0000000000000000"
-            + "0000000000000000" // no page of its own
+            + "0000000000000000" // root page 0: the bucket is inline
             + "0000000000000000"
             + "0200"
             + "0100"
@@ -78,7 +78,8 @@ class BboltFormatTest {
     entries.put("b", "y".repeat(9_000));
     entries.put("c", "z");
     byte[] file = write(Map.of("n", entries));
-    // Page 3 holds a, 4 to 6 hold b, 7 holds c, 8 is their parent, 9 the root.
+    // Page 3 holds a, pages 4 to 6 hold b, page 7 holds c, page 8 is their branch and page 9 is the
+    // root bucket.
     assertEquals(10 * 4096, file.length);
     assertEquals("0300000000000000" + "0200" + "0100" + "00000000", hex(file, 3 * 4096, 16));
     assertEquals("0400000000000000" + "0200" + "0100" + "02000000", hex(file, 4 * 4096, 16));

@@ -1,4 +1,4 @@
-/** The page format, byte by byte. */
+/** Byte-level tests of the bbolt page format. */
 @NullMarked
 package io.tidemark.statemachine.backup.bbolt;
 
