@@ -9,13 +9,13 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A real etcd and a cluster of ours, asked the same at the same time.
+ * Sends each request to a real etcd and to a Tidemark cluster concurrently.
  *
- * <p>Of ours any member is asked; a question that it answers from what it has goes to the one that
- * is known to have everything.
+ * <p>Any Tidemark member may receive a request, except that requests served from local state go to
+ * a member that is known to have applied all earlier writes.
  */
 final class ClusterPair {
-  /** Seconds that one cluster may be slower than the other, and one for rounding. */
+  /** Allows for one cluster being slower than the other, plus one second for rounding. */
   private static final long TTL_TOLERANCE_SECONDS = 3;
 
   private final RawGrpcClient etcd;
@@ -27,9 +27,12 @@ final class ClusterPair {
     this.tidemark = List.copyOf(tidemark);
   }
 
-  /** Both answers. */
+  /** The responses of both clusters to one request. */
   record ResponsePair(RawResponse etcd, RawResponse tidemark) {
-    /** Whether they are the same as far as two clusters' answers can be. */
+    /**
+     * Returns whether the responses are equal, apart from cluster-specific IDs, the term, the order
+     * of a lease's keys and a small difference in the remaining TTL.
+     */
     boolean isEquivalent(DifferentialRequest request) {
       DifferentialRpc rpc = request.rpc();
       boolean serverAssignedId =
@@ -78,7 +81,7 @@ final class ClusterPair {
     RawResponse revoked =
         member.send(new DifferentialRequest(DifferentialRpc.LEASE_REVOKE, request)).join();
     if (!revoked.isOk()) {
-      throw new AssertionError("a fresh lease cannot be revoked: " + revoked);
+      throw new AssertionError("failed to revoke a newly granted lease: " + revoked);
     }
   }
 
@@ -90,7 +93,12 @@ final class ClusterPair {
     }
   }
 
-  /** Asks both; of ours the given member, unless another one has to answer. */
+  /**
+   * Sends the request to both clusters and waits for their responses.
+   *
+   * @param member the index of the target Tidemark member; ignored if the request {@linkplain
+   *     DifferentialRequest#isLocal is local}
+   */
   ResponsePair send(DifferentialRequest request, int member) {
     int target = request.isLocal() ? upToDateMember : member;
     CompletableFuture<RawResponse> etcdResponse = etcd.send(request);

@@ -29,8 +29,9 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * Random requests to a real etcd and to a cluster of ours: each pair of answers is equal byte by
- * byte, or its difference is an {@link KnownDifference}. {@code -Dit.seed=N} runs a seed again.
+ * Sends the same random requests to a real etcd and to a Tidemark cluster. Each pair of responses
+ * must be byte-identical after normalization, or match a {@link KnownDifference}. Use {@code
+ * -Dit.seed=N} to reproduce a run.
  */
 @RequiresEtcd37
 class DifferentialIT {
@@ -115,7 +116,8 @@ class DifferentialIT {
 
   private WatchProbe watch(MemberClient client) {
     WatchProbe probe = clustersExtension.register(client.watch());
-    // A future start revision: etcd's watcher is synced at once, so no compaction can cancel it.
+    // With a future start revision, etcd's watcher is synced from the start, so no compaction can
+    // cancel it.
     probe.create(
         WatchCreateRequest.newBuilder()
             .setKey(GeneratorState.OPEN_END)
@@ -127,7 +129,8 @@ class DifferentialIT {
   }
 
   /**
-   * Every member delivered etcd's events, in etcd's order. Reports the first revision that differs.
+   * Asserts that every member delivered the same events as etcd, in the same order. A failure
+   * reports the first revision that differs.
    */
   private static void assertSameEvents(List<WatchProbe> watches, long until, long seed) {
     watches.forEach(watch -> watch.awaitRevision(0, until));

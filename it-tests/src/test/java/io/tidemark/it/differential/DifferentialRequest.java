@@ -7,9 +7,11 @@ import io.tidemark.api.etcdserverpb.RequestOp;
 import io.tidemark.api.etcdserverpb.TxnRequest;
 import java.util.stream.Stream;
 
-/** One request. */
+/** A request message and the RPC to send it with. */
 record DifferentialRequest(DifferentialRpc rpc, Message message) {
-  /** Whether the member that is asked answers from what it has, without asking the others. */
+  /**
+   * Returns whether the receiving member serves this request from local state, without consensus.
+   */
   boolean isLocal() {
     return switch (rpc) {
       case RANGE -> ((RangeRequest) message).getSerializable();
@@ -26,7 +28,10 @@ record DifferentialRequest(DifferentialRpc rpc, Message message) {
     };
   }
 
-  /** The operations of both branches, if it is a transaction; nested ones stay nested. */
+  /**
+   * Returns the top-level operations of both branches of a transaction, or an empty stream for any
+   * other request.
+   */
   Stream<RequestOp> operations() {
     return message instanceof TxnRequest txn
         ? Stream.concat(txn.getSuccessList().stream(), txn.getFailureList().stream())

@@ -16,7 +16,7 @@ import io.tidemark.api.etcdserverpb.RangeResponse;
 import io.tidemark.api.etcdserverpb.TxnResponse;
 import io.tidemark.it.support.ByteArrayMarshaller;
 
-/** The calls that are compared. */
+/** The RPCs that the differential test covers. */
 enum DifferentialRpc {
   RANGE(KVGrpc.getRangeMethod(), RangeResponse.getDefaultInstance()),
   PUT(KVGrpc.getPutMethod(), PutResponse.getDefaultInstance()),
@@ -39,12 +39,12 @@ enum DifferentialRpc {
     this.responsePrototype = responsePrototype;
   }
 
-  /** The method with bytes for messages. */
+  /** Returns a descriptor of this method that sends and receives serialized messages. */
   MethodDescriptor<byte[], byte[]> rawMethod() {
     return method.toBuilder(ByteArrayMarshaller.MARSHALLER, ByteArrayMarshaller.MARSHALLER).build();
   }
 
-  /** An empty message of the type that answers it. */
+  /** Returns the default instance of the response type. */
   MessageLite responsePrototype() {
     return responsePrototype;
   }

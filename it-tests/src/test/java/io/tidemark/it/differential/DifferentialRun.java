@@ -22,14 +22,19 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/** One seeded run, and what it found. */
+/**
+ * Generates requests from a seed, sends them to both clusters, and records differences and
+ * coverage.
+ */
 final class DifferentialRun {
-  /** Flags of both clusters: small limits, so that random requests meet them. */
+  /** The limits of both clusters are small, so that random requests sometimes exceed them. */
   static final int MAX_TXN_OPS = 8;
 
   static final int MAX_REQUEST_BYTES = 16 * 1024;
 
-  /** Later differences mostly follow from earlier ones. */
+  /**
+   * The run stops at this many differences, because later ones are usually caused by earlier ones.
+   */
   private static final int MAX_REPORTED_DIFFERENCES = 10;
 
   private static final int REQUESTS_BETWEEN_ALARMS = 1000;
@@ -60,7 +65,7 @@ final class DifferentialRun {
   private final List<String> differences = new ArrayList<>();
   private int requestCount;
 
-  /** Raises and takes back an alarm in both clusters. */
+  /** Activates or deactivates an alarm in both clusters. */
   interface AlarmSetter {
     void set(AlarmAction action, AlarmType type);
   }
@@ -74,7 +79,7 @@ final class DifferentialRun {
     this.leases = new RandomLeaseRequests(state);
   }
 
-  /** Asks so much; stops early after some differences. */
+  /** Sends the given number of random requests, or stops early once too many responses differ. */
   void sendRequests(int requests) {
     for (int i = 1; i <= requests && differences.size() < MAX_REPORTED_DIFFERENCES; i++) {
       if (i % REQUESTS_BETWEEN_ALARMS == 0) {
@@ -97,8 +102,8 @@ final class DifferentialRun {
   }
 
   /**
-   * Leases that end by themselves, or whose id the cluster chooses, are gone before the next
-   * request.
+   * Grants a lease with a short TTL, and sometimes with a server-assigned ID. The lease is revoked
+   * before the next request, because its expiry or its ID would make the clusters diverge.
    */
   private void grantAndRevokeShortLease() {
     boolean serverAssignsId = state.chancePercent(50);
@@ -114,7 +119,10 @@ final class DifferentialRun {
     }
   }
 
-  /** Reads the whole key space at every revision that can be read, at most so many. */
+  /**
+   * Compares the whole key space at each uncompacted revision, going back at most {@code revisions}
+   * from the current one.
+   */
   void compareAllRevisions(int revisions) {
     long newest = state.currentRevision();
     long oldest = Math.max(Math.max(1, state.compactRevision()), newest - revisions);
@@ -174,7 +182,7 @@ final class DifferentialRun {
       knownDifferenceCounts.merge(knownDifference.get(), 1, Integer::sum);
     } else {
       differences.add(
-          "request %d, revision %d, compacted %d: %s%n  etcd %s%n  ours %s"
+          "request %d, revision %d, compacted %d: %s%n  etcd     %s%n  tidemark %s"
               .formatted(
                   requestCount,
                   state.currentRevision(),
@@ -186,22 +194,22 @@ final class DifferentialRun {
     return responses;
   }
 
-  /** The newest revision of both. */
+  /** Returns the current revision of both clusters. */
   long revision() {
     return state.currentRevision();
   }
 
-  /** What differs without an allowance. */
+  /** Returns the differences that match no {@link KnownDifference}. */
   List<String> differences() {
     return List.copyOf(differences);
   }
 
-  /** Fields that requests used less often than this. */
+  /** Returns the request fields that were set fewer than {@code min} times. */
   List<String> rareFields(int min) {
     return fieldCoverage.rarerThan(min);
   }
 
-  /** Of these errors, those seen less often than this. */
+  /** Returns the expected errors that Tidemark returned fewer than {@code min} times. */
   List<String> rareErrors(List<EtcdError> expected, int min) {
     return expected.stream()
         .filter(error -> errorCounts.getOrDefault(statusText(error), 0) < min)
@@ -213,7 +221,7 @@ final class DifferentialRun {
     return Status.fromCodeValue(error.code()).getCode() + " " + error.message();
   }
 
-  /** Everything counted, for the log. */
+  /** Returns a printable report of field coverage, errors and differences. */
   String report() {
     StringBuilder report = new StringBuilder();
     report

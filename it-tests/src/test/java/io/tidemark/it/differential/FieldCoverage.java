@@ -11,8 +11,9 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * How often requests used each field, at any depth, by the descriptors: a field that no request
- * ever set is counted as well, with 0. Each value of an enumeration counts on its own.
+ * Counts how often requests set each protobuf field, at any depth. Fields are enumerated from the
+ * descriptors, so a field that is never set has a count of 0. Each non-default enum value is
+ * counted separately.
  */
 final class FieldCoverage {
   private final Map<String, Integer> counts = new TreeMap<>();
@@ -43,7 +44,7 @@ final class FieldCoverage {
     }
   }
 
-  /** Counts what a request sets. */
+  /** Counts the fields that are set in the request. */
   void add(Message request) {
     request.getAllFields().forEach(this::add);
   }
@@ -65,7 +66,7 @@ final class FieldCoverage {
     }
   }
 
-  /** Fields and values of the descriptors that were used less often than this. */
+  /** Returns the declared fields and enum values that were used fewer than {@code min} times. */
   List<String> rarerThan(int min) {
     return declared.stream()
         .filter(field -> counts.getOrDefault(field, 0) < min)
@@ -73,7 +74,7 @@ final class FieldCoverage {
         .toList();
   }
 
-  /** Everything that was used, values that no descriptor knows included, and what wasn't. */
+  /** Returns all counts, including those of unused fields and of undeclared enum values. */
   Map<String, Integer> byField() {
     return Map.copyOf(counts);
   }

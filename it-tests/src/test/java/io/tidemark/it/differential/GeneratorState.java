@@ -10,7 +10,10 @@ import java.util.List;
 import java.util.Random;
 import java.util.Set;
 
-/** What requests are made of, chosen near the edges of what the clusters hold now. */
+/**
+ * Supplies random keys, values, leases and revisions to the request generators. Tracks the current
+ * and the compact revision in order to favor boundary values.
+ */
 final class GeneratorState {
   static final ByteString OPEN_END = ByteString.copyFrom(new byte[1]);
 
@@ -27,7 +30,7 @@ final class GeneratorState {
   private static final List<ByteString> VALUES =
       List.of(ByteString.EMPTY, bytes("0"), bytes("1"), bytes("long ".repeat(60)), bytes("\0"));
 
-  /** Leases that are granted and revoked; nobody grants the last. */
+  /** The IDs of the leases that a run grants and revokes. */
   private static final long[] LEASES = {7, -8, Long.MAX_VALUE};
 
   private static final long UNKNOWN_LEASE = 99;
@@ -41,7 +44,7 @@ final class GeneratorState {
     this.random = new Random(seed);
   }
 
-  /** Takes note of what both clusters answered. */
+  /** Updates the current and the compact revision from a request and etcd's response to it. */
   void update(DifferentialRequest request, RawResponse response) {
     if (!response.isOk() || response.messages().isEmpty()) {
       return;
@@ -67,7 +70,7 @@ final class GeneratorState {
       }
       return 0;
     } catch (InvalidProtocolBufferException e) {
-      throw new AssertionError("no header", e);
+      throw new AssertionError("failed to parse the response header", e);
     }
   }
 
@@ -96,12 +99,12 @@ final class GeneratorState {
     return random.nextInt(bound);
   }
 
-  /** True so many times in a hundred. */
+  /** Returns true with the given probability. */
   boolean chancePercent(int percent) {
     return random.nextInt(100) < percent;
   }
 
-  /** A key; once in a while none. */
+  /** Returns a random key, which is empty (and so invalid) in 1% of calls. */
   ByteString key() {
     return chancePercent(1) ? ByteString.EMPTY : KEYS.get(random.nextInt(KEYS.size()));
   }
@@ -110,7 +113,7 @@ final class GeneratorState {
     return VALUES.get(random.nextInt(VALUES.size()));
   }
 
-  /** The end of a range that is not one key: open, a key, right behind one. */
+  /** Returns a non-empty range end: the open end, a key, or the immediate successor of a key. */
   ByteString rangeEnd() {
     ByteString key = KEYS.get(random.nextInt(KEYS.size()));
     return switch (random.nextInt(4)) {
@@ -124,12 +127,15 @@ final class GeneratorState {
     return LEASES[random.nextInt(LEASES.length)];
   }
 
-  /** A lease, mostly one that may exist. */
+  /** Returns a lease ID, occasionally one that is never granted. */
   long anyLease() {
     return chancePercent(8) ? UNKNOWN_LEASE : lease();
   }
 
-  /** Within three of the current or of the compact revision, or between, or absurd. */
+  /**
+   * Returns a revision that is within 3 of the current or the compact revision, between the two, or
+   * far out of range.
+   */
   long revision() {
     return switch (random.nextInt(10)) {
       case 0, 1 -> compactRevision + smallOffset();
@@ -139,7 +145,7 @@ final class GeneratorState {
     };
   }
 
-  /** A revision that can be read. */
+  /** Returns a revision that is neither compacted nor in the future. */
   long readableRevision() {
     long oldest = Math.max(compactRevision, 1);
     return oldest + random.nextInt((int) Math.min(currentRevision - oldest, 1 << 20) + 1);

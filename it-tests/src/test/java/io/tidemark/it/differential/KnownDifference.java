@@ -14,9 +14,12 @@ import io.tidemark.api.mvccpb.KeyValue;
 import java.util.List;
 import java.util.Optional;
 
-/** The differences that are meant, each a row of docs/compatibility.md. */
+/** The intentional differences from etcd's responses. Each is listed in docs/compatibility.md. */
 enum KnownDifference {
-  /** "Lease of a key in a keys_only response": etcd 3.7 leaves it out, all earlier ones set it. */
+  /**
+   * In a {@code keys_only} response, etcd 3.7 omits the lease of each key. Tidemark includes it, as
+   * earlier etcd versions do.
+   */
   LEASE_IN_KEYS_ONLY {
     @Override
     boolean matches(DifferentialRequest request, RawResponse etcd, RawResponse tidemark) {
@@ -30,7 +33,8 @@ enum KnownDifference {
             request.message() instanceof TxnRequest txn
                 ? withoutLeases(txn, TxnResponse.parseFrom(raw))
                 : withoutLeases((RangeRequest) request.message(), RangeResponse.parseFrom(raw));
-        // Equal lengths mean that nothing was stripped, and the difference is another one.
+        // If the sizes are equal, no lease was stripped and the responses differ for another
+        // reason.
         return stripped.getSerializedSize() < raw.size()
             && new ClusterPair.ResponsePair(
                     etcd, tidemark.withMessages(List.of(stripped.toByteString())))
@@ -64,8 +68,11 @@ enum KnownDifference {
       return stripped.build();
     }
   },
-  /** "Header of a keep-alive": the answering member's own revision, which may be behind. */
-  HEADER_OF_A_KEEP_ALIVE {
+  /**
+   * The header of a keep-alive response carries the local revision of the serving member, which may
+   * lag behind the leader's.
+   */
+  STALE_KEEP_ALIVE_HEADER {
     @Override
     boolean matches(DifferentialRequest request, RawResponse etcd, RawResponse tidemark) {
       return request.rpc() == DifferentialRpc.LEASE_KEEP_ALIVE
@@ -90,7 +97,7 @@ enum KnownDifference {
 
   abstract boolean matches(DifferentialRequest request, RawResponse etcd, RawResponse tidemark);
 
-  /** The allowance that a difference falls under. */
+  /** Returns the known difference that explains why the two responses differ, if any. */
   static Optional<KnownDifference> find(
       DifferentialRequest request, RawResponse etcd, RawResponse tidemark) {
     for (KnownDifference knownDifference : values()) {

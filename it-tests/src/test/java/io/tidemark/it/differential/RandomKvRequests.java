@@ -8,9 +8,9 @@ import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.api.etcdserverpb.RangeRequest.SortOrder;
 import io.tidemark.api.etcdserverpb.RangeRequest.SortTarget;
 
-/** Random ranges, puts, deletes and compactions. */
+/** Generates random Range, Put, DeleteRange and Compact requests. */
 final class RandomKvRequests {
-  /** More than one request may have; see {@link DifferentialRun}. */
+  /** A value that exceeds the request size limit. */
   private static final ByteString OVERSIZED_VALUE =
       ByteString.copyFrom(new byte[DifferentialRun.MAX_REQUEST_BYTES + 1]);
 
@@ -60,7 +60,7 @@ final class RandomKvRequests {
     }
   }
 
-  /** A range with an unknown sort order or sort target. */
+  /** Returns a Range request with an unknown sort order or sort target. */
   RangeRequest rangeWithInvalidSort() {
     RangeRequest.Builder range = range().toBuilder();
     return (state.chancePercent(50) ? range.setSortOrderValue(7) : range.setSortTargetValue(7))

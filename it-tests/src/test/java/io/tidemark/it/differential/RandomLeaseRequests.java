@@ -7,8 +7,8 @@ import io.tidemark.api.etcdserverpb.LeaseRevokeRequest;
 import io.tidemark.api.etcdserverpb.LeaseTimeToLiveRequest;
 
 /**
- * Random requests about leases. They live longer than a run, and no two about as long, so that
- * their order by what is left of them doesn't depend on the speed of a cluster.
+ * Generates random lease requests. The leases outlive the run, and their TTLs are far apart, so
+ * that their order by remaining TTL does not depend on the speed of a cluster.
  */
 final class RandomLeaseRequests {
   private static final long MAX_TTL_SECONDS = 9_000_000_000L;

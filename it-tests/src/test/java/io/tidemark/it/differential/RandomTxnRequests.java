@@ -9,7 +9,7 @@ import io.tidemark.api.etcdserverpb.RequestOp;
 import io.tidemark.api.etcdserverpb.TxnRequest;
 import java.util.stream.Stream;
 
-/** Random transactions, up to three inside each other. */
+/** Generates random transactions, nested up to three levels deep. */
 final class RandomTxnRequests {
   private static final int MAX_DEPTH = 3;
   private static final int UNKNOWN_ENUM_VALUE = 9;
@@ -65,7 +65,10 @@ final class RandomTxnRequests {
         : operation.setRequestDeleteRange(kv.deleteRange()).build();
   }
 
-  /** Most reads are of a revision that can be read, or transactions would hardly ever pass. */
+  /**
+   * Returns a Range request that usually has a readable revision; otherwise few transactions would
+   * succeed.
+   */
   private RangeRequest range() {
     RangeRequest range = kv.range();
     return state.chancePercent(80) && range.getRevision() != 0
@@ -73,7 +76,10 @@ final class RandomTxnRequests {
         : range;
   }
 
-  /** The operand belongs to the target or is absent: another one stops a real etcd. */
+  /**
+   * Returns a comparison whose operand is absent or matches its target. A mismatched operand
+   * crashes etcd.
+   */
   private Compare compare() {
     CompareTarget target = CompareTarget.forNumber(state.nextInt(CompareTarget.LEASE_VALUE + 1));
     CompareResult result =
@@ -106,7 +112,7 @@ final class RandomTxnRequests {
     return state.chancePercent(25) ? 0 : state.revision();
   }
 
-  /** Whether any branch, at any depth, deletes all keys from some key onward. */
+  /** Returns whether any branch, at any depth, deletes all keys from some key onward. */
   static boolean hasOpenEndedDelete(TxnRequest txn) {
     return Stream.concat(txn.getSuccessList().stream(), txn.getFailureList().stream())
         .anyMatch(

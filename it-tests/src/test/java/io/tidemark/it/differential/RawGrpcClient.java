@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/** Asks one member: bytes out, bytes in, one attempt each. */
+/** A gRPC client for one member that returns responses as serialized bytes and never retries. */
 final class RawGrpcClient implements AutoCloseable {
   private static final long TIMEOUT_SECONDS = 30;
 
@@ -23,13 +23,16 @@ final class RawGrpcClient implements AutoCloseable {
     this.channel = channel;
   }
 
-  /** A connection to {@code host:port}, made when first used. */
+  /** Creates a client that connects to {@code host:port} on first use. */
   static RawGrpcClient connect(String endpoint) {
     return new RawGrpcClient(
         NettyChannelBuilder.forTarget(endpoint).usePlaintext().disableRetry().build());
   }
 
-  /** Sends one request, and nothing after it on a stream; completes when the call has ended. */
+  /**
+   * Sends one request and half-closes the call. The future completes normally when the call ends,
+   * whatever its status.
+   */
   CompletableFuture<RawResponse> send(DifferentialRequest request) {
     ClientCall<byte[], byte[]> call =
         channel.newCall(

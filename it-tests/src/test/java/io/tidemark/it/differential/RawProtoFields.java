@@ -8,13 +8,13 @@ import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The fields of a serialized message, one level deep, as they lie. */
+/** The top-level fields of a serialized protobuf message, in wire order. */
 record RawProtoFields(List<Field> fields) {
   /**
-   * One field.
+   * A serialized field.
    *
-   * @param raw tag and content
-   * @param content content alone, without the length of a message
+   * @param raw the complete encoding, including the tag
+   * @param content the payload, without the tag or a length prefix
    */
   record Field(int number, ByteString raw, ByteString content) {}
 
@@ -46,7 +46,7 @@ record RawProtoFields(List<Field> fields) {
       }
       return new RawProtoFields(fields);
     } catch (IOException e) {
-      throw new UncheckedIOException("not a message", e);
+      throw new UncheckedIOException("malformed protobuf message", e);
     }
   }
 }

@@ -9,11 +9,10 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * How a call ended: with OK and messages, or with another status and what came before it.
+ * The final status of a call, and the messages received before it.
  *
- * @param code the status
- * @param description its description; empty if there is none
- * @param messages the raw answers
+ * @param description the status description; empty if there is none
+ * @param messages the serialized response messages
  */
 record RawResponse(Status.Code code, String description, List<ByteString> messages) {
   RawResponse {
@@ -33,7 +32,7 @@ record RawResponse(Status.Code code, String description, List<ByteString> messag
     return new RawResponse(code, description, newMessages);
   }
 
-  /** For people: parsed where possible. */
+  /** Returns a human-readable form, with the messages parsed where possible. */
   String format(DifferentialRpc rpc) {
     String formatted =
         messages.stream().map(raw -> formatMessage(rpc, raw)).collect(Collectors.joining());

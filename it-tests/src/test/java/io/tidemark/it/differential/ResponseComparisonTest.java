@@ -26,7 +26,9 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** The comparison sees each difference that counts, and none that can't. */
+/**
+ * Tests that the response comparison detects real differences and ignores cluster-specific values.
+ */
 class ResponseComparisonTest {
   private static final DifferentialRequest RANGE =
       new DifferentialRequest(DifferentialRpc.RANGE, RangeRequest.getDefaultInstance());
@@ -164,7 +166,9 @@ class ResponseComparisonTest {
         Optional.empty(), KnownDifference.find(keysOnly, etcd, error(EtcdError.COMPACTED)));
   }
 
-  /** A follower may be behind; what it says of the lease has to be right, and it is never ahead. */
+  /**
+   * A follower's header revision may lag but never be ahead, and the lease fields must still match.
+   */
   @Test
   void keepAliveHeaderMayLag() {
     DifferentialRequest request =
@@ -172,7 +176,7 @@ class ResponseComparisonTest {
             DifferentialRpc.LEASE_KEEP_ALIVE, LeaseKeepAliveRequest.getDefaultInstance());
     RawResponse etcd = keepAliveResponse(7, 60);
     assertEquals(
-        Optional.of(KnownDifference.HEADER_OF_A_KEEP_ALIVE),
+        Optional.of(KnownDifference.STALE_KEEP_ALIVE_HEADER),
         KnownDifference.find(request, etcd, keepAliveResponse(6, 60)));
     assertEquals(Optional.empty(), KnownDifference.find(request, etcd, keepAliveResponse(8, 60)));
     assertEquals(Optional.empty(), KnownDifference.find(request, etcd, keepAliveResponse(6, 0)));
@@ -192,7 +196,7 @@ class ResponseComparisonTest {
   @Test
   void fieldsAreCountedAtAnyDepth() {
     FieldCoverage coverage = new FieldCoverage(List.of(TxnRequest.getDescriptor()));
-    assertEquals(0, coverage.byField().get("PutRequest.lease"), "known before it is used");
+    assertEquals(0, coverage.byField().get("PutRequest.lease"), "an unused field has a count of 0");
     TxnRequest.Builder outer = TxnRequest.newBuilder();
     outer
         .addSuccessBuilder()

@@ -12,9 +12,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Takes out of an answer what two clusters cannot agree on: who they are and which term it is; how
- * many seconds of a lease are left, to one; and the order of a lease's keys, which etcd leaves
- * open. All other bytes stay as they came.
+ * Removes the parts of a response that legitimately differ between clusters: the cluster ID, the
+ * member ID, the Raft term and a lease's remaining TTL (which {@link ClusterPair} compares with a
+ * tolerance). Also sorts a lease's keys, whose order etcd does not specify. All other bytes are
+ * preserved.
  */
 final class ResponseNormalizer {
   private static final int LENGTH_DELIMITED = 2;
@@ -45,7 +46,7 @@ final class ResponseNormalizer {
     return ByteString.copyFrom(parts);
   }
 
-  /** A header field again, with everything but what names the cluster, the member and the term. */
+  /** Re-encodes the header field without the cluster ID, the member ID and the Raft term. */
   private static ByteString withoutIds(ByteString header) {
     List<ByteString> kept = new ArrayList<>();
     for (RawProtoFields.Field field : RawProtoFields.of(header).fields()) {
@@ -57,12 +58,12 @@ final class ResponseNormalizer {
         kept.add(field.raw());
       }
     }
-    ByteString rest = ByteString.copyFrom(kept);
+    ByteString remaining = ByteString.copyFrom(kept);
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     try {
       CodedOutputStream out = CodedOutputStream.newInstance(bytes);
       out.writeTag(HEADER, LENGTH_DELIMITED);
-      out.writeBytesNoTag(rest);
+      out.writeBytesNoTag(remaining);
       out.flush();
     } catch (IOException e) {
       throw new UncheckedIOException(e);

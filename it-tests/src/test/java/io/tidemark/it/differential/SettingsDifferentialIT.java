@@ -51,14 +51,19 @@ final class SettingsDifferentialIT {
   private static final Duration START_TIMEOUT = Duration.ofSeconds(30);
   private static final List<Integer> PORTS = List.of(2379, 2380, 2381, 2382);
 
-  /** Gives rows with TLS a health endpoint without it. */
+  /** Gives rows that enable TLS a plaintext health endpoint. */
   private static final Map<String, String> METRICS_URL =
       Map.of("listen-metrics-urls", "http://127.0.0.1:2381");
 
-  /** Settings that concern the process: its working directory, its logging and its heap. */
+  /**
+   * Matches settings that need a separate process, because they depend on its working directory,
+   * logging or heap.
+   */
   private static final Pattern NEEDS_PROCESS = Pattern.compile("--(log-|\\w+-dir|max-request)");
 
-  /** Many rows only spell the same configuration differently. */
+  /**
+   * Configurations that have already started. Many rows are different spellings of the same one.
+   */
   private static final Set<String> startedConfigs = new HashSet<>();
 
   private static Map<String, String> placeholders = Map.of();
@@ -90,7 +95,7 @@ final class SettingsDifferentialIT {
     Map<String, String> defaults = new HashMap<>(METRICS_URL);
     if (!row.settings().contains("heartbeat-interval")
         && !row.settings().contains("election-timeout")) {
-      // A lone etcd waits for an election timeout.
+      // A single-member etcd waits for an election timeout at startup, so shorten it.
       defaults.putAll(Map.of("heartbeat-interval", "2", "election-timeout", "10"));
     }
     assertProcessStarts(

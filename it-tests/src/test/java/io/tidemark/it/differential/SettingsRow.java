@@ -22,7 +22,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Assumptions;
 
-/** A row of {@code settings.txt}, which describes the columns. Immutable. */
+/** A row of {@code settings.txt}; that file documents the columns. Immutable. */
 record SettingsRow(String section, Outcome outcome, String expected, String settings) {
   private static final Pattern ALTERNATIVES = Pattern.compile("<([^<>]*)>");
   private static final Pattern VARIABLE = Pattern.compile("(\\w+)=(.*)");
@@ -99,7 +99,10 @@ record SettingsRow(String section, Outcome outcome, String expected, String sett
     return placeholders;
   }
 
-  /** Replaces the keys of {@code placeholders}; aborts the test if the host's address is needed. */
+  /**
+   * Substitutes the placeholders. Skips the test if the row needs {@code $HOST} and the host's
+   * address is unknown.
+   */
   SettingsRow replace(Map<String, String> placeholders) {
     Assumptions.assumeTrue(
         placeholders.containsKey("$HOST") || !(expected + settings).contains("$HOST"),
@@ -118,9 +121,9 @@ record SettingsRow(String section, Outcome outcome, String expected, String sett
   }
 
   /**
-   * Builds the command line, and writes the configuration file if the row is one.
+   * Builds the command line, and writes the configuration file for a YAML row.
    *
-   * @param directory the value of {@code $DIR}; it also gets the data directory
+   * @param directory the value of {@code $DIR}, and the parent of the data directory
    * @param defaults flag names and values to add unless the row mentions the flag
    */
   Invocation invocation(Path directory, Map<String, String> defaults) throws IOException {
@@ -141,13 +144,13 @@ record SettingsRow(String section, Outcome outcome, String expected, String sett
     Map<String, String> env = new HashMap<>();
     added.forEach((flag, value) -> args.add("--" + flag + "=" + value));
     boolean inEnvironment = true;
-    for (String word : text.split("\\s+", -1)) {
-      Matcher variable = VARIABLE.matcher(word);
+    for (String token : text.split("\\s+", -1)) {
+      Matcher variable = VARIABLE.matcher(token);
       inEnvironment &= variable.matches();
       if (inEnvironment) {
         env.put(variable.group(1), variable.group(2));
-      } else if (!word.isEmpty()) {
-        args.add(word);
+      } else if (!token.isEmpty()) {
+        args.add(token);
       }
     }
     return new Invocation(args, env);

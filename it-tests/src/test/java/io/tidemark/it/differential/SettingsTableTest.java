@@ -56,7 +56,7 @@ final class SettingsTableTest {
     if (row.outcome().tidemarkStarts()) {
       actual = assertInstanceOf(ConfigResult.Valid.class, result, result::toString).toString();
     } else if (result instanceof ConfigResult.Valid) {
-      // Only a start rejects these, and it may bind its ports first.
+      // These settings are rejected only at startup, possibly after the member has bound its ports.
       ConfigResult onFreePorts =
           row.replace(withFreePorts()).invocation(directory, ANY_PORTS).readConfig();
       MemberConfig config = assertInstanceOf(ConfigResult.Valid.class, onFreePorts).config();
@@ -69,7 +69,7 @@ final class SettingsTableTest {
 
   static Stream<SettingsRow> startedRows() throws IOException {
     return SettingsRow.readAll().stream()
-        .filter(row -> row.section().equals("started in the gate"));
+        .filter(row -> row.section().equals("started in the regular test suite"));
   }
 
   @ParameterizedTest(name = "{0}")

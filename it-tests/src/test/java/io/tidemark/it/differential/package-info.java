@@ -1,8 +1,9 @@
 /**
- * The same random requests to a cluster of ours and to a real etcd, answers compared byte by byte.
+ * Differential tests, which give Tidemark and a real etcd the same requests or settings and compare
+ * the results.
  *
- * <p>Lives here: what is asked, how answers are made comparable, and the list of differences that
- * are allowed, each with its place in docs/compatibility.md. One test thread owns everything.
+ * <p>The package contains the request generators, the response normalization, and the known
+ * differences that docs/compatibility.md lists. Its classes are confined to the test thread.
  */
 @NullMarked
 package io.tidemark.it.differential;

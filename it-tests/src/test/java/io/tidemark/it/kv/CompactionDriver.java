@@ -9,9 +9,11 @@ import io.tidemark.it.harness.ReplicaStates;
 import java.util.List;
 
 /**
- * Compacts at every tick to the revision that was current at the one before, but never beyond what
- * a witness, a watch from the first revision on, has seen: its events stay the whole history. The
- * ticking thread owns it; any thread may ask how far it came.
+ * Compacts on each tick to the revision that was current at the previous tick. Never compacts
+ * beyond the last event that {@code historyWatch} has received, so that this watch records the
+ * complete history.
+ *
+ * <p>Only one thread may call {@link #tick}; the getters are thread-safe.
  */
 final class CompactionDriver {
   private final MemberClient member;
@@ -38,12 +40,12 @@ final class CompactionDriver {
     nextTarget = ReplicaStates.localRevision(member);
   }
 
-  /** The newest revision that was compacted. */
+  /** Returns the revision of the last successful compaction. */
   long compactRevision() {
     return compactRevision;
   }
 
-  /** Why the last refused compaction was; empty when none was. */
+  /** Returns the error of the last failed compaction, or an empty string if none has failed. */
   String lastError() {
     return lastError;
   }

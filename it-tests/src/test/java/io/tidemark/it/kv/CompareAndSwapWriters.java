@@ -21,11 +21,15 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Clients that create, update and delete objects only as they last saw them: each change compares
- * the mod revision and reads the object when it isn't the expected one. A thread per client.
+ * Clients that create, update and delete objects with optimistic concurrency control. Each
+ * transaction compares the mod revision, and reads the object on a mismatch. Each client has its
+ * own thread.
  */
 final class CompareAndSwapWriters implements AutoCloseable {
-  /** One acknowledged change that was made at a revision, of an object last changed at another. */
+  /**
+   * An acknowledged change: the revision that it created, and the mod revision that it compared
+   * against.
+   */
   record Change(long revision, ByteString key, long expectedModRevision) {}
 
   private static final Duration STOP_TIMEOUT = Duration.ofSeconds(30);
@@ -60,13 +64,13 @@ final class CompareAndSwapWriters implements AutoCloseable {
     return writers;
   }
 
-  /** The key of one object. */
   static ByteString key(String prefix, int object) {
     return ByteString.copyFromUtf8("%s%05d".formatted(prefix, object));
   }
 
   /**
-   * Changes an object last changed at {@code expectedModRevision} (0: there is none), or reads it.
+   * Returns a transaction that applies {@code change} if the key's mod revision is {@code
+   * expectedModRevision} (0 if the key must not exist), and otherwise reads the key.
    */
   static TxnRequest compareAndSwap(ByteString key, long expectedModRevision, RequestOp change) {
     return TxnRequest.newBuilder()
@@ -107,7 +111,10 @@ final class CompareAndSwapWriters implements AutoCloseable {
     return changes;
   }
 
-  /** Whether the object was as it was known; if not, its state is known now. */
+  /**
+   * Attempts one compare-and-swap and returns whether it succeeded. Updates {@code
+   * knownModRevisions} in either case.
+   */
   private static boolean tryChange(
       MemberClient member,
       ByteString key,
@@ -129,7 +136,7 @@ final class CompareAndSwapWriters implements AutoCloseable {
     return true;
   }
 
-  /** Stops the clients; all their acknowledged changes. Fails when one of them was refused. */
+  /** Stops the clients and returns all acknowledged changes. Throws if any request failed. */
   List<Change> stop() {
     stopped = true;
     List<Change> all = new ArrayList<>();

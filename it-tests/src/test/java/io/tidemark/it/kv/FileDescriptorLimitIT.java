@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Idle connections cannot take the file descriptors that storage needs. */
+/** Tests that idle connections cannot exhaust the file descriptors that storage needs. */
 @Tag("kv")
 class FileDescriptorLimitIT {
   private static final int CONNECTIONS = 1100;
@@ -67,7 +67,7 @@ class FileDescriptorLimitIT {
         clustersExtension.register(new Socket(InetAddress.getLoopbackAddress(), port));
       }
     }
-    // Enough to roll a log segment and to flush a memtable.
+    // Write enough to roll a log segment and to flush a memtable, both of which open new files.
     ByteString value = ByteString.copyFrom(new byte[1_000_000]);
     for (int i = 0; i < 40; i++) {
       ByteString key = ByteString.copyFromUtf8("k" + i);
@@ -80,7 +80,8 @@ class FileDescriptorLimitIT {
         assertEquals("HTTP/1.1 200 OK", response.lines().findFirst().orElseThrow());
       }
     }
-    // Silent connections have just taken all overflow slots; the first attempt has to succeed.
+    // Even when idle connections have just taken all overflow slots, a probe must succeed on its
+    // first attempt.
     for (int i = 0; i < 50; i++) {
       clustersExtension.register(new Socket(InetAddress.getLoopbackAddress(), clientPort));
     }
@@ -95,7 +96,7 @@ class FileDescriptorLimitIT {
     member.output().awaitLine("a rejection", l -> l.contains("rejected connection"), TIMEOUT);
   }
 
-  /** The response, or null if the connection was closed without one. */
+  /** Returns the HTTP response, or null if the connection was closed without one. */
   private static @Nullable String get(int port, String path) {
     try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
       socket.setSoTimeout((int) TIMEOUT.toMillis());

@@ -41,7 +41,10 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** A member with the smallest supported heap deletes any number of keys in one revision. */
+/**
+ * Tests that a member with the smallest supported heap can delete any number of keys in one
+ * revision.
+ */
 class LargeDeletionIT {
   private static final Duration TIMEOUT = Duration.ofMinutes(3);
   private static final long LEASE = 7;
@@ -57,7 +60,10 @@ class LargeDeletionIT {
 
   @RegisterExtension final ClustersExtension clusters = ClustersExtension.perTest();
 
-  /** 60 MB of values, which with their copies are more than a watch may load at once. */
+  /**
+   * Deletes 60 MB of values. With their copies, they exceed what a watch may load into memory at
+   * one time.
+   */
   @Tag("kv")
   @Test
   void defersDeletionAndStreamsItsEvents() throws Exception {

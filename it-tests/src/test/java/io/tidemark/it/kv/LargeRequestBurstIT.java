@@ -25,20 +25,23 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Many requests of the largest size at once depose no leader and leave nothing blocked. */
+/**
+ * Tests that a burst of maximum-size requests causes no leader change and leaves the cluster
+ * responsive.
+ */
 @ResourceIntensive
 class LargeRequestBurstIT {
   /**
-   * What callers send at once, whatever the size of a request. 64 requests of 8 MiB are too much
-   * for three members on two slow cores: a follower hears nothing for seconds and stands for
-   * election. etcd keeps its leader under them, so that is a gap of ours, not a bound to be proud
-   * of.
+   * The total size of the burst, independent of the request size.
+   *
+   * <p>Known limitation: on two slow cores, a burst of 64 requests of 8 MiB delays heartbeats for
+   * so long that a follower starts an election. etcd keeps its leader under that load.
    */
   private static final int BURST_BYTES = 96 << 20;
 
   private static final int DEFAULT_LIMIT_BYTES = 1_572_864;
 
-  /** Room for the request's other fields below the limit. */
+  /** Reserved for the request's other fields, so that the request stays below the limit. */
   private static final int OVERHEAD_BYTES = 1024;
 
   private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(60);
@@ -48,7 +51,9 @@ class LargeRequestBurstIT {
 
   @RegisterExtension final ClustersExtension clustersExtension = ClustersExtension.perTest();
 
-  /** Other tests share the cores, so the election timeout is stretched like other timeouts. */
+  /**
+   * Other tests share the CPU cores, so the election timeout is scaled like the test's timeouts.
+   */
   @Tag("kv")
   @Test
   void burstOfLargestPutsKeepsLeader() {
@@ -63,9 +68,9 @@ class LargeRequestBurstIT {
     check(ClusterSpec.of(3), maxRequestBytes);
   }
 
-  private void check(ClusterSpec plan, int maxRequestBytes) {
+  private void check(ClusterSpec spec, int maxRequestBytes) {
     ProcessCluster cluster =
-        clustersExtension.start(plan.flags("--max-request-bytes=" + maxRequestBytes));
+        clustersExtension.start(spec.flags("--max-request-bytes=" + maxRequestBytes));
     cluster.awaitLeader();
     List<Long> terms = terms(cluster);
     for (String outcome : putConcurrently(cluster, maxRequestBytes - OVERHEAD_BYTES)) {

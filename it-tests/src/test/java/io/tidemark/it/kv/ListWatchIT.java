@@ -33,8 +33,9 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * Kubernetes' pattern on every member: list in pages, watch from there with previous pairs, guarded
- * changes, bookmarks on request, compaction, and a new list for whoever was away too long.
+ * Runs the Kubernetes list-watch pattern against every member: paginated lists, watches with {@code
+ * prev_kv}, compare-and-swap writes, progress requests, compaction, and a relist when a watch's
+ * revision has been compacted.
  */
 class ListWatchIT {
   private static final String PREFIX = "/registry/pods/";
@@ -56,7 +57,10 @@ class ListWatchIT {
     listWatch(Duration.ofSeconds(1));
   }
 
-  /** At Kubernetes' own pace: up to eight compactions have to be waited for. */
+  /**
+   * Uses a longer compaction interval, closer to that of Kubernetes. Waits for up to eight
+   * compactions.
+   */
   @Tag("long")
   @Timeout(value = 10, unit = TimeUnit.MINUTES)
   @Test
@@ -120,7 +124,8 @@ class ListWatchIT {
         create.mergeFrom(
             CompareAndSwapWriters.compareAndSwap(key, 0, CompareAndSwapWriters.put(key, (byte) 0)));
       }
-      assertTrue(member.txn(create.build()).orThrow().getSucceeded(), "created once");
+      assertTrue(
+          member.txn(create.build()).orThrow().getSucceeded(), "the objects must not exist yet");
     }
   }
 
@@ -129,11 +134,15 @@ class ListWatchIT {
     cache.watch();
   }
 
-  /** Live watches don't mind compaction; one that lags behind it has to list again. */
+  /**
+   * Waits for progress notifications and for a compaction past the listed revision. Compaction does
+   * not affect a synced watch; a lagging watch is cancelled, and its cache relists.
+   */
   private void awaitProgressAndCompaction(
       ListWatchReflector cache, CompactionDriver compactionDriver) {
     Await.until(
-        PROGRESS_NOTIFICATIONS + " bookmarks, and a compaction beyond the list",
+        PROGRESS_NOTIFICATIONS
+            + " progress notifications and a compaction past the listed revision",
         timeout,
         () -> {
           listAgainIfCanceled(cache);
@@ -153,18 +162,21 @@ class ListWatchIT {
     return responses.stream().filter(response -> response.getWatchId() == -1).count();
   }
 
-  /** Comes back after a compaction of what it has not seen, and is told. */
+  /**
+   * Resumes the watch after its start revision has been compacted, and asserts that it is
+   * cancelled.
+   */
   private void resumeAfterCompaction(
       ListWatchReflector cache, MemberClient member, CompactionDriver compactionDriver) {
     long needed = cache.revision() + 1;
     Await.until(
-        "a compaction of what the cache has not seen",
+        "compaction of the cache's next revision",
         timeout,
         () ->
             compactionDriver.compactRevision() > needed
                 && !ReplicaStates.isReadableLocally(member, needed));
     cache.watch();
-    Await.until("a cancel", timeout, cache::isCanceled);
+    Await.until("the watch to be cancelled", timeout, cache::isCanceled);
     WatchResponse cancel =
         cache.responses().stream().filter(WatchResponse::getCanceled).findFirst().orElseThrow();
     assertTrue(cancel.getCompactRevision() > needed, cancel::toString);
@@ -173,7 +185,7 @@ class ListWatchIT {
     assertEquals(needed - 1, cache.revision());
   }
 
-  /** The last change that caches wait for. */
+  /** Writes a final key, waits until every cache has seen it, and returns its revision. */
   private long writeLastKeyAndDrain(MemberClient member) {
     long end = member.put(PREFIX + "last", "").orThrow().getHeader().getRevision();
     for (ListWatchReflector cache : caches) {
@@ -197,7 +209,10 @@ class ListWatchIT {
         .orElse(0);
   }
 
-  /** Every acknowledged change is the event at its revision, of the object it was guarded by. */
+  /**
+   * Asserts that each acknowledged change is the only event at its revision, and that its key had
+   * the expected mod revision just before.
+   */
   private static void assertComparisonsHeld(
       EventLog log, List<CompareAndSwapWriters.Change> changes) {
     assertTrue(changes.size() > 100, () -> "only " + changes.size() + " changes");
@@ -214,7 +229,7 @@ class ListWatchIT {
 
   private static void assertMatchesLog(ListWatchReflector cache, EventLog log, long end) {
     assertEquals(List.of(), cache.violations());
-    assertTrue(cache.listings().size() > ROUNDS, "a list for each time it was away");
+    assertTrue(cache.listings().size() > ROUNDS, "the cache must relist after each disconnect");
     for (ListWatchReflector.Listing listing : cache.listings()) {
       assertEquals(stateAt(log, listing.revision()), listing.objects());
     }

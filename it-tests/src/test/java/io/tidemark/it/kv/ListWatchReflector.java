@@ -19,18 +19,20 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cache of all objects below a prefix, kept as Kubernetes does: a list in pages, all at the
- * revision of the first, then a watch from the revision after it; when that is compacted, again.
- * The test's thread owns it; progress may be requested by any thread.
+ * A cache of all objects under a prefix, modeled on the Kubernetes reflector. It lists the objects
+ * page by page at a single revision, and then watches from the next revision. The test relists if
+ * the watch is cancelled by a compaction.
+ *
+ * <p>Confined to the test thread, except that any thread may call {@link #requestProgress}.
  */
 final class ListWatchReflector implements AutoCloseable {
   private static final int PAGE_SIZE = 500;
   private static final Duration STREAM_END_TIMEOUT = Duration.ofSeconds(30);
 
-  /** A complete list. */
+  /** The result of a complete paginated list. */
   record Listing(long revision, Map<ByteString, KeyValue> objects) {}
 
-  /** A watch that is over, and everything that came on its stream. */
+  /** A finished watch, and all responses received on its stream. */
   record CompletedWatch(WatchCreateRequest request, List<WatchResponse> responses) {}
 
   private final MemberClient member;
@@ -48,7 +50,10 @@ final class ListWatchReflector implements AutoCloseable {
     this.prefix = prefix;
   }
 
-  /** Replaces the cache by what the store holds now; starts over when that is compacted. */
+  /**
+   * Replaces the cache with the store's current contents. Starts over if the list revision is
+   * compacted between pages.
+   */
   void list() {
     boolean listed = false;
     while (!listed) {
@@ -116,7 +121,7 @@ final class ListWatchReflector implements AutoCloseable {
     return prefix.substring(0, last) + (char) (prefix.charAt(last) + 1);
   }
 
-  /** Opens a stream with one watch from the revision after the cache's. */
+  /** Opens a stream with one watch that starts just after the cache's revision. */
   void watch() {
     WatchCreateRequest create =
         WatchProbe.request(prefix, rangeEnd(), revision + 1).setPrevKv(true).build();
@@ -127,7 +132,7 @@ final class ListWatchReflector implements AutoCloseable {
     stream = opened;
   }
 
-  /** Asks the stream how far it is, if there is one. */
+  /** Sends a progress request if a stream is open. */
   synchronized void requestProgress() {
     WatchProbe current = stream;
     if (current != null) {
@@ -135,23 +140,25 @@ final class ListWatchReflector implements AutoCloseable {
     }
   }
 
-  /** What came on the present stream so far. */
+  /** Returns the responses received so far on the current stream. */
   List<WatchResponse> responses() {
     WatchProbe current = stream;
     return current == null ? List.of() : current.responses();
   }
 
-  /** Whether the present watch was told that its revision is compacted. */
+  /**
+   * Returns whether the current watch has been cancelled, as it is when its revision is compacted.
+   */
   boolean isCanceled() {
     return responses().stream().anyMatch(WatchResponse::getCanceled);
   }
 
-  /** Ends the stream, as a broken connection would, and takes in what came on it. */
+  /** Closes the stream to simulate a broken connection, and applies its responses to the cache. */
   void disconnect() {
     WatchProbe current = stream;
     WatchCreateRequest created = request;
     if (current == null || created == null) {
-      throw new IllegalStateException("no stream");
+      throw new IllegalStateException("no watch stream is open");
     }
     synchronized (this) {
       stream = null;
@@ -163,7 +170,10 @@ final class ListWatchReflector implements AutoCloseable {
     watches.add(new CompletedWatch(created, responses));
   }
 
-  /** Without what tells of the whole stream after its only watch was cancelled. */
+  /**
+   * Drops the stream-wide progress notifications that arrived after the stream's only watch was
+   * cancelled.
+   */
   private static List<WatchResponse> withoutProgressAfterCancel(List<WatchResponse> responses) {
     List<WatchResponse> own = new ArrayList<>();
     boolean canceled = false;
@@ -193,7 +203,7 @@ final class ListWatchReflector implements AutoCloseable {
     }
   }
 
-  /** How far the cache is: the list's revision, or that of the newest event taken in. */
+  /** Returns the revision of the last list or of the last applied event, whichever is later. */
   long revision() {
     return revision;
   }
@@ -210,7 +220,10 @@ final class ListWatchReflector implements AutoCloseable {
     return List.copyOf(watches);
   }
 
-  /** Pages and bookmarks that aren't what was promised. */
+  /**
+   * Returns a description of each list page and progress notification that violated the API's
+   * guarantees.
+   */
   List<String> violations() {
     return List.copyOf(violations);
   }

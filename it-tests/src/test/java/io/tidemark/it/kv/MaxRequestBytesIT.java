@@ -14,7 +14,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** {@code --max-request-bytes} limits client requests, not what is replicated or read back. */
+/**
+ * Tests that {@code --max-request-bytes} limits only client requests, not replication or log
+ * replay.
+ */
 @Tag("kv")
 class MaxRequestBytesIT {
   private static final int MAX_FLAG_VALUE = 16 << 20;

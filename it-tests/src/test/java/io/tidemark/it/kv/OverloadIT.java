@@ -43,7 +43,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** One member with default settings queues bursts, and a stalled client starves no other. */
+/**
+ * Tests that a member with default settings queues request bursts, and that a stalled client does
+ * not starve other clients.
+ */
 @Tag("kv")
 class OverloadIT {
   private static final int CONCURRENCY = 64;
@@ -51,7 +54,7 @@ class OverloadIT {
   private static final Map<String, Long> ALL_OK = Map.of("OK", (long) CONCURRENCY);
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
-  /** Enough to wait for one stalled client to be disconnected, but not for many in turn. */
+  /** Long enough for one stalled client to be disconnected, but not for many in sequence. */
   private static final Duration SHORT_TIMEOUT = Duration.ofSeconds(20);
 
   @RegisterExtension static final ClustersExtension CLUSTERS = ClustersExtension.perClass();
@@ -183,7 +186,9 @@ class OverloadIT {
     }
   }
 
-  /** A range whose response is never requested, so that its flow-control window stays closed. */
+  /**
+   * Starts a Range call and never reads its response, so that the flow-control window stays closed.
+   */
   private static void startUnreadRange(
       ManagedChannel channel, String directory, CompletableFuture<Void> headersReceived) {
     var call = channel.newCall(KVGrpc.getRangeMethod(), CallOptions.DEFAULT);
@@ -199,7 +204,7 @@ class OverloadIT {
     call.halfClose();
   }
 
-  /** Runs the requests at the same time and counts their outcomes. */
+  /** Runs the requests concurrently and counts their outcomes. */
   private static Map<String, Long> concurrently(IntFunction<String> request) {
     ExecutorService clients = Executors.newFixedThreadPool(CONCURRENCY);
     try {

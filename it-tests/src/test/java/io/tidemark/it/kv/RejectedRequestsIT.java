@@ -26,7 +26,10 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Requests that break a rule: exact code and text on every member, and nothing is changed. */
+/**
+ * Tests that every member rejects invalid requests with etcd's status code and message, and leaves
+ * the store unchanged.
+ */
 @Tag("kv")
 class RejectedRequestsIT {
   @RegisterExtension static final ClustersExtension CLUSTERS = ClustersExtension.perClass();
@@ -66,7 +69,9 @@ class RejectedRequestsIT {
     assertEquals(before, revision());
     for (MemberClient client : cluster.clients()) {
       Await.until(
-          "no lag", Duration.ofSeconds(10), () -> ReplicaStates.localRevision(client) >= before);
+          "the member to catch up",
+          Duration.ofSeconds(10),
+          () -> ReplicaStates.localRevision(client) >= before);
       assertEquals(before, ReplicaStates.localRevision(client));
     }
   }
@@ -223,7 +228,7 @@ class RejectedRequestsIT {
         "3", cluster.client(member).range(allowed).orThrow().getKvs(0).getValue().toStringUtf8());
   }
 
-  /** etcd 18667: the put before the refused read must not stay, on no member. */
+  /** A put that precedes a rejected read must not take effect on any member (etcd issue 18667). */
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 2})
   void rejectedReadInsideWriteTxn(int member) {

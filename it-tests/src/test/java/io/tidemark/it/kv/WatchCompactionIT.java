@@ -22,7 +22,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Watches that start below, at and above the compact revision, on each member. */
+/** Tests watches that start below, at and above the compact revision, on each member. */
 @Tag("kv")
 class WatchCompactionIT {
   @RegisterExtension static final ClustersExtension CLUSTERS = ClustersExtension.perClass();
@@ -31,7 +31,7 @@ class WatchCompactionIT {
   private static long deleteRevision;
   private static long lastRevision;
 
-  /** The compact revision is that of a delete. */
+  /** Starts a cluster and compacts it at the revision of a delete. */
   @BeforeAll
   static void start() {
     cluster = CLUSTERS.start(ClusterSpec.of(3));
@@ -68,14 +68,16 @@ class WatchCompactionIT {
     }
   }
 
-  /** etcd 18089. */
+  /**
+   * Covers etcd issue 18089, in which compaction dropped the delete event at the compact revision.
+   */
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 2})
   void watchAtCompactRevisionDeliversDelete(int member) {
     assertDeliversDelete(member);
   }
 
-  /** etcd 19179: the same after a restart of the member. */
+  /** Covers etcd issue 19179: the delete event must also be delivered after a member restart. */
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 2})
   void watchAtCompactRevisionDeliversDeleteAfterRestart(int member) {
@@ -95,7 +97,7 @@ class WatchCompactionIT {
     }
   }
 
-  /** etcd 17529: none may turn silent, and none may hear it twice. */
+  /** Covers etcd issue 17529: no compacted watch may stall silently or be cancelled twice. */
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 2})
   void everyCompactedWatchIsCanceledExactlyOnce(int member) {
@@ -105,7 +107,7 @@ class WatchCompactionIT {
         probe.create("a", "", 2);
       }
       probe.awaitState(
-          "a cancel for each",
+          "a cancel response for each watch",
           all -> cancelCount(all) >= watches ? all : null,
           WatchProbe.DEFAULT_TIMEOUT);
       probe.create("b", "", 0);

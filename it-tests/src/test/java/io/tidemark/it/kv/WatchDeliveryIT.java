@@ -24,7 +24,9 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What watches deliver on each member, live and from history; judged against the event log. */
+/**
+ * Tests the delivery of live and historical events on each member, checked against the event log.
+ */
 @Tag("kv")
 class WatchDeliveryIT {
   @RegisterExtension static final ClustersExtension CLUSTERS = ClustersExtension.perClass();
@@ -39,7 +41,7 @@ class WatchDeliveryIT {
     cluster.client(0).put("key0", "before").orThrow();
   }
 
-  /** Watches of every shape on one stream. */
+  /** Returns watch requests that vary in key range, start revision, filters and {@code prev_kv}. */
   private static List<WatchCreateRequest> watchVariants(long pastRevision) {
     return List.of(
         WatchProbe.request("key1", "", 0).setPrevKv(true).build(),
@@ -92,7 +94,10 @@ class WatchDeliveryIT {
     }
   }
 
-  /** The newest revision that a watch has an event of, by the same rules as the judge's. */
+  /**
+   * Returns the revision of the last event that the watch must deliver, or 0 if there is none.
+   * Applies the same rules as the watch checker.
+   */
   private static long lastExpectedRevision(EventLog log, WatchCreateRequest request, long end) {
     boolean deletesOnly = request.getFiltersList().contains(WatchCreateRequest.FilterType.NOPUT);
     boolean putsOnly = request.getFiltersList().contains(WatchCreateRequest.FilterType.NODELETE);
@@ -136,10 +141,13 @@ class WatchDeliveryIT {
     }
   }
 
-  /** Asks, as clients do, again and again until the stream answers for all its watches. */
+  /**
+   * Repeats the progress request, as real clients do, until {@code count} stream-wide progress
+   * notifications have arrived.
+   */
   private static void awaitProgressNotifications(WatchProbe probe, int count) {
     Await.until(
-        count + " bookmarks of the whole stream",
+        count + " stream-wide progress notifications",
         TIMEOUT,
         () -> {
           probe.requestProgress();
@@ -156,7 +164,8 @@ class WatchDeliveryIT {
       probe.create("quiet", "", 0);
       probe.awaitCreated(0);
       awaitProgressNotifications(probe, 1);
-      WatchResponse progressNotify = probe.await("bookmark", r -> r.getWatchId() == -1);
+      WatchResponse progressNotify =
+          probe.await("progress notification", r -> r.getWatchId() == -1);
       assertEquals(newest, progressNotify.getHeader().getRevision());
       assertEquals(0, progressNotify.getEventsCount());
     }
@@ -208,7 +217,8 @@ class WatchDeliveryIT {
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 2})
   void canceledWatchIsSilentAndItsIdIsReusable(int member) {
-    cluster.client(member).get("gone").orThrow(); // it has applied the puts of the case before
+    // A linearizable read ensures that this member has applied the previous test case's puts.
+    cluster.client(member).get("gone").orThrow();
     try (WatchProbe probe = cluster.client(member).watch()) {
       probe.create(WatchProbe.request("gone", "", 0).setWatchId(5).build());
       probe.create(WatchProbe.request("stays", "", 0).setWatchId(6).build());

@@ -1,4 +1,6 @@
-/** Keys, reads, limits and watches of a healthy cluster, over real sockets. */
+/**
+ * Integration tests of the KV and Watch APIs and of resource limits, run against member processes.
+ */
 @NullMarked
 package io.tidemark.it.kv;
 

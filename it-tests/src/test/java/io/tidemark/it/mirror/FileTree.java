@@ -21,9 +21,9 @@ import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipFile;
 
-/** A directory of real files that a test changes. One thread at a time uses it. */
+/** A directory tree on disk that a test modifies. Not thread-safe. */
 final class FileTree {
-  /** Below the largest request. */
+  /** Keeps each file below the request size limit. */
   private static final long MAX_FILE_BYTES = 1 << 20;
 
   private final Path root;
@@ -32,7 +32,7 @@ final class FileTree {
     this.root = root;
   }
 
-  /** Copies the source files of this project; what a build makes of them stays behind. */
+  /** Copies this project's {@code src/main} directories to {@code target}. */
   static FileTree ofProjectSources(Path target) {
     Path project = Product.repositoryRoot();
     FileTree tree = new FileTree(target);
@@ -56,7 +56,10 @@ final class FileTree {
     }
   }
 
-  /** Adds what everybody may read below a directory of this machine; links are not followed. */
+  /**
+   * Adds the world-readable files under {@code source}, skipping symbolic links and files over 1
+   * MiB.
+   */
   void addDirectory(String name, Path source) {
     try {
       Files.walkFileTree(
@@ -89,7 +92,7 @@ final class FileTree {
         && Files.getPosixFilePermissions(file).contains(PosixFilePermission.OTHERS_READ);
   }
 
-  /** Adds the files of an archive whose names begin so. */
+  /** Adds the ZIP entries whose names start with {@code prefix}. */
   void addArchive(String name, Path archive, String prefix) {
     try (ZipFile zip = new ZipFile(archive.toFile())) {
       for (ZipEntry entry : Collections.list(zip.entries())) {
@@ -104,7 +107,7 @@ final class FileTree {
     }
   }
 
-  /** Paths relative to the root, sorted. */
+  /** Returns the sorted file paths, relative to the root. */
   List<String> names() {
     try (Stream<Path> paths = Files.walk(root)) {
       return paths
@@ -117,7 +120,7 @@ final class FileTree {
     }
   }
 
-  /** Content by path relative to the root. */
+  /** Returns the file contents, keyed by path relative to the root. */
   Map<String, ByteString> files() {
     Map<String, ByteString> files = new TreeMap<>();
     try {

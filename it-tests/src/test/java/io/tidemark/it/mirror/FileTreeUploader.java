@@ -20,15 +20,16 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Brings the store from the last state of a tree to the present one through one member, a
- * transaction per file: put, delete, or both for a renamed file. What fails is tried again until it
- * is acknowledged. One thread at a time syncs; any thread may ask what was acknowledged.
+ * Uploads the changes of a file tree through one member, with one transaction per file: a put, a
+ * delete, or both for a rename. Failed transactions are retried until they are acknowledged.
+ *
+ * <p>Only one thread at a time may call {@link #upload}; the getters are thread-safe.
  */
 final class FileTreeUploader {
-  /** Longer than an election takes. */
+  /** Long enough to outlast a leader election. */
   private static final Duration RETRY_TIMEOUT = Duration.ofSeconds(30);
 
-  /** One acknowledged change of one key; no content means that it was deleted. */
+  /** A change of one key. Empty content denotes a deletion. */
   record Change(long revision, String key, Optional<ByteString> content) {}
 
   private final MemberClient member;
@@ -71,12 +72,12 @@ final class FileTreeUploader {
     uploaded = Map.copyOf(files);
   }
 
-  /** Everything acknowledged so far. */
+  /** Returns all changes acknowledged so far. */
   List<Change> acknowledged() {
     return List.copyOf(acknowledged);
   }
 
-  /** Attempts so far, whatever became of them. */
+  /** Returns the number of transactions attempted so far, including failed ones. */
   int attempts() {
     return attempts.get();
   }
@@ -86,8 +87,9 @@ final class FileTreeUploader {
   }
 
   /**
-   * An attempt that failed may have taken effect, and its repetition then deletes nothing: only
-   * what the answer says was done is noted.
+   * Commits the changes in one transaction, with retries. A failed attempt may still have been
+   * applied, in which case the retry deletes nothing, so a deletion is recorded only if the
+   * response reports it.
    */
   private void commit(List<Change> changes) {
     TxnRequest.Builder request = TxnRequest.newBuilder();

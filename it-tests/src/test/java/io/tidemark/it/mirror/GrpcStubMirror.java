@@ -10,8 +10,8 @@ import io.tidemark.api.etcdserverpb.WatchResponse;
 import io.tidemark.it.client.MemberClient;
 
 /**
- * A mirror over a raw stub. When the stream ends, another is opened after the last revision seen,
- * as clients do, and waits for the member to be back.
+ * A mirror that uses the raw gRPC stub. When the stream ends, it waits for the member to be
+ * reachable and resumes after the last revision received, as etcd clients do.
  */
 final class GrpcStubMirror implements WatchMirror {
   private final MemberClient member;
@@ -41,7 +41,7 @@ final class GrpcStubMirror implements WatchMirror {
     return files;
   }
 
-  /** How many streams were opened. */
+  /** Returns the number of streams opened so far. */
   synchronized int streamCount() {
     return streamCount;
   }

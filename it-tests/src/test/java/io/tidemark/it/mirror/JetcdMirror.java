@@ -17,7 +17,7 @@ import io.tidemark.api.mvccpb.KeyValue;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 
-/** A mirror over jetcd's Watch, which is left to resume by itself. */
+/** A mirror that uses jetcd's watch client and relies on its automatic reconnection. */
 final class JetcdMirror implements WatchMirror {
   private final MirroredFiles files;
   private final Client client;
@@ -44,7 +44,10 @@ final class JetcdMirror implements WatchMirror {
                 Watch.listener(this::accept, this::onError, () -> files.addViolation("completed")));
   }
 
-  /** jetcd tells of a broken connection, and goes on by itself. */
+  /**
+   * Records non-retryable errors. jetcd also reports broken connections here, but then resumes the
+   * watch.
+   */
   private void onError(Throwable failure) {
     boolean retryable =
         failure instanceof EtcdException etcdException
@@ -70,7 +73,7 @@ final class JetcdMirror implements WatchMirror {
                     ? Event.EventType.DELETE
                     : Event.EventType.PUT)
             .setKv(toProto(event.getKeyValue()));
-    // jetcd gives an empty pair when there was none before.
+    // jetcd returns an empty key-value pair if there is no previous value.
     if (event.getPrevKV().getModRevision() != 0) {
       builder.setPrevKv(toProto(event.getPrevKV()));
     }

@@ -11,8 +11,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What a client rebuilds from the events of a watch on a prefix, whatever its streams went through.
- * Filled by the client's callbacks; any thread may read or wait.
+ * The files that a client reconstructs from the events of a prefix watch, across reconnections.
+ * Thread-safe.
  */
 final class MirroredFiles {
   private final int prefixBytes;
@@ -30,50 +30,51 @@ final class MirroredFiles {
   private long lastRevision;
 
   /**
-   * Nothing yet.
+   * Creates an empty mirror.
    *
-   * @param prefix of all keys; not part of the names
+   * @param prefix the common prefix of all keys, which is stripped to form the file names
    */
   MirroredFiles(String prefix) {
     this.prefixBytes = ByteString.copyFromUtf8(prefix).size();
   }
 
-  /** Content by name, without the prefix. */
+  /** Returns the file contents, keyed by name. */
   synchronized Map<String, ByteString> files() {
     return Map.copyOf(files);
   }
 
-  /** Every event in the order of its arrival, over all streams. */
+  /** Returns the events of all streams, in arrival order. */
   synchronized List<Event> events() {
     return List.copyOf(events);
   }
 
-  /** What no watch may do. */
+  /** Returns a description of each violation of the watch guarantees. */
   synchronized List<String> violations() {
     return List.copyOf(violations);
   }
 
-  /** The newest revision that an event had. */
+  /** Returns the highest revision received. */
   synchronized long lastRevision() {
     return lastRevision;
   }
 
   void awaitRevision(long revision, Duration timeout) {
-    Await.until("an event at " + revision, timeout, () -> lastRevision() >= revision);
+    Await.until("an event at revision " + revision, timeout, () -> lastRevision() >= revision);
   }
 
   synchronized void addViolation(String description) {
     violations.add(description);
   }
 
-  /** Takes in one response's events. */
+  /** Applies the events of one watch response. */
   synchronized void accept(List<Event> batch) {
     if (batch.isEmpty()) {
       return;
     }
     long first = batch.get(0).getKv().getModRevision();
     if (first <= lastRevision) {
-      violations.add("a list that begins at " + first + " after " + lastRevision);
+      violations.add(
+          "watch response starts at revision " + first + " after revision " + lastRevision);
     }
     batch.forEach(this::apply);
   }
@@ -85,7 +86,7 @@ final class MirroredFiles {
     String name = event.getKv().getKey().substring(prefixBytes).toStringUtf8();
     if (event.getType() == Event.EventType.DELETE) {
       if (files.remove(name) == null) {
-        violations.add("deleted, but never there: " + name);
+        violations.add("delete event for an unknown file: " + name);
       }
     } else {
       files.put(name, event.getKv().getValue());

@@ -34,8 +34,9 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A tree of real files is kept in the store and rebuilt from a watch on every member, while the
- * leader is killed and a member is cut off until it needs a snapshot. Every copy ends up the same.
+ * Uploads a file tree and mirrors it through watches on every member, while the leader is killed
+ * and a follower is partitioned until it needs a snapshot. Every mirror must end up equal to the
+ * tree.
  */
 @ResourceIntensive
 class MirroredTreeIT {
@@ -44,10 +45,13 @@ class MirroredTreeIT {
   private static final int LARGE_FILES = 4;
   private static final int MAX_LARGE_FILE_BYTES = 256 << 10;
 
-  /** Entries between checkpoints. */
+  /** The number of Raft entries between snapshots. */
   private static final int SNAPSHOT_COUNT = 200;
 
-  /** The member that is cut off may have a few entries more than the one asked. */
+  /**
+   * The partitioned member's log may extend a little beyond the index that the writer's member
+   * reports.
+   */
   private static final int MARGIN_ENTRIES = 100;
 
   @RegisterExtension final ClustersExtension clustersExtension = ClustersExtension.perTest();
@@ -63,7 +67,7 @@ class MirroredTreeIT {
     runScenario(FileTree.ofProjectSources(directory));
   }
 
-  /** Adds this machine's settings and the sources of a JDK, where there are some. */
+  /** Adds {@code /etc} and, if available, the JDK's sources to the tree. */
   @Tag("long")
   @Timeout(value = 10, unit = TimeUnit.MINUTES)
   @Test
@@ -79,7 +83,8 @@ class MirroredTreeIT {
   }
 
   private void runScenario(FileTree tree) {
-    assumeTrue(Product.underTest() == Product.TIDEMARK, "etcd has no hook for links");
+    assumeTrue(
+        Product.underTest() == Product.TIDEMARK, "partitioning peers is not supported for etcd");
     for (int i = 0; i < LARGE_FILES; i++) {
       tree.write("large/" + i, randomBytes(MAX_LARGE_FILE_BYTES - i * 1000));
     }
@@ -113,11 +118,15 @@ class MirroredTreeIT {
       MirroredFiles files = watchMirror.files();
       files.awaitRevision(last, CATCH_UP_TIMEOUT);
       assertEquals(List.of(), files.violations());
-      assertTrue(expected.equals(files.events()), "each event, once, in order");
+      assertTrue(
+          expected.equals(files.events()), "each event must be delivered exactly once, in order");
       assertEquals(tree.files(), files.files());
     }
     assertTrue(cluster.metrics(lagging).get("tidemark_snapshot_installs_total") >= 1);
-    assertEquals(2, stubs.get(leader).streamCount(), "resumed once, after the member's death");
+    assertEquals(
+        2,
+        stubs.get(leader).streamCount(),
+        "the watch must resume exactly once, after the member was killed");
     assertEquals(1, stubs.get(writer).streamCount());
   }
 
@@ -129,15 +138,17 @@ class MirroredTreeIT {
     Map<String, ByteString> expected = tree.files();
     int before = uploader.attempts();
     CompletableFuture<Void> upload = inBackground(() -> uploader.upload(expected));
-    Await.until("a sync under way", CATCH_UP_TIMEOUT, () -> uploader.attempts() >= before + 50);
+    Await.until(
+        "the upload to be in progress", CATCH_UP_TIMEOUT, () -> uploader.attempts() >= before + 50);
     cluster.kill(leader);
     upload.join();
     cluster.restart(leader);
   }
 
   /**
-   * Returns who was paused and cut off. What the links hold back is dropped: it could be all that
-   * is missed.
+   * Pauses a follower, then partitions it until it needs a snapshot, and returns its index.
+   * Connections are reset before the partition heals, because the data buffered in the proxies
+   * could otherwise let the follower catch up without a snapshot.
    */
   private int pauseThenIsolateUntilSnapshotIsNeeded(
       ProcessCluster cluster, int writer, FileTree tree, FileTreeUploader uploader) {
@@ -167,7 +178,7 @@ class MirroredTreeIT {
     modifyRandomFiles(tree, 100);
     uploader.upload(tree.files());
     Await.until(
-        "a snapshot taken in by the member that was cut off",
+        "the partitioned member to install a snapshot",
         CATCH_UP_TIMEOUT,
         () -> DataDirInspector.of(cluster, lagging).currentStoreNumber() > store);
     return lagging;
@@ -191,7 +202,7 @@ class MirroredTreeIT {
     randomFileNames(tree, count).forEach(tree::delete);
   }
 
-  /** Distinct names; the large files are left alone, so that the history stays small. */
+  /** Returns distinct random file names. Excludes the large files to keep the history small. */
   private List<String> randomFileNames(FileTree tree, int count) {
     List<String> names = tree.names().stream().filter(name -> !name.startsWith("large/")).toList();
     return random.ints(0, names.size()).distinct().limit(count).mapToObj(names::get).toList();

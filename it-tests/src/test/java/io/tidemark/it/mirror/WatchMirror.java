@@ -1,11 +1,11 @@
 package io.tidemark.it.mirror;
 
-/** Files that a client keeps in step with a watch on one member, from revision 1 on. */
+/** A client that mirrors files by watching one member from revision 1. */
 interface WatchMirror extends AutoCloseable {
   /** Stops watching. */
   @Override
   void close();
 
-  /** What it has so far. */
+  /** Returns the files mirrored so far. */
   MirroredFiles files();
 }

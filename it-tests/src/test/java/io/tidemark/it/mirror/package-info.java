@@ -1,7 +1,4 @@
-/**
- * A test that mirrors a file tree through watches while members fail and install snapshots, and its
- * clients.
- */
+/** Tests that watch clients can mirror a file tree while members fail and install snapshots. */
 @NullMarked
 package io.tidemark.it.mirror;
 

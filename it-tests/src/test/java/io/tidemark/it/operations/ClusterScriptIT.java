@@ -30,17 +30,20 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** {@code scripts/cluster}, as a person uses it. */
+/** Tests {@code scripts/cluster} through its command line. */
 @Tag("operations")
 class ClusterScriptIT {
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
   private static final Duration BUILD_TIMEOUT = Duration.ofMinutes(10);
   private static final int MEMBERS = 3;
 
-  /** Promised from empty data, once built, on two cores. */
+  /** The startup target for a new cluster on two cores, excluding the build. */
   private static final Duration MAX_STARTUP_TIME = Duration.ofSeconds(10);
 
-  /** It must not keep a cluster from starting: only a running one can be given room. */
+  /**
+   * This alarm must not prevent a cluster from starting, because space can be freed only while the
+   * cluster runs.
+   */
   private static final AlarmRequest NO_SPACE =
       AlarmRequest.newBuilder()
           .setAction(AlarmRequest.AlarmAction.ACTIVATE)
@@ -99,7 +102,7 @@ class ClusterScriptIT {
         .formatted(basePort, basePort + 10, basePort + 20);
   }
 
-  /** What each member's line says: its state and whether it is healthy. */
+  /** Returns the index, state and health of each member, as printed by {@code status}. */
   private List<String> states() {
     return runScript("status")
         .out()
@@ -129,10 +132,10 @@ class ClusterScriptIT {
 
     try (MemberClient first = MemberClient.connect(basePort);
         MemberClient second = MemberClient.connect(basePort + 10)) {
-      first.put("drill", "1").orThrow();
+      first.put("key", "1").orThrow();
       killAndRestart(first, second);
       pauseAndResume(first);
-      first.put("drill", "last").orThrow();
+      first.put("key", "last").orThrow();
       first.alarm(NO_SPACE).orThrow();
     }
     downAndUpAgain();
@@ -142,18 +145,18 @@ class ClusterScriptIT {
     assertSucceeds("kill", "1");
     assertEquals(1, runScript("status").exitCode());
     awaitStates("0 running yes", "1 stopped no", "2 running yes");
-    Await.until("writes again", TIMEOUT, () -> first.put("drill", "2").isSuccess());
+    Await.until("writes to succeed again", TIMEOUT, () -> first.put("key", "2").isSuccess());
     assertSucceeds("restart", "1");
     assertEquals(List.of("0 running yes", "1 running yes", "2 running yes"), states());
     second.resetConnectBackoff();
-    Await.until("reads again", TIMEOUT, () -> second.get("drill").isSuccess());
-    assertEquals("2", value(second, "drill"));
+    Await.until("reads to succeed again", TIMEOUT, () -> second.get("key").isSuccess());
+    assertEquals("2", value(second, "key"));
   }
 
   private void pauseAndResume(MemberClient first) {
     assertSucceeds("pause", "2");
     awaitStates("0 running yes", "1 running yes", "2 paused no");
-    Await.until("writes again", TIMEOUT, () -> first.put("drill", "3").isSuccess());
+    Await.until("writes to succeed again", TIMEOUT, () -> first.put("key", "3").isSuccess());
     assertSucceeds("resume", "2");
     awaitStates("0 running yes", "1 running yes", "2 running yes");
   }
@@ -165,7 +168,7 @@ class ClusterScriptIT {
     Result again = runScript("up", "--detach");
     assertEquals(0, again.exitCode(), again::describe);
     try (MemberClient third = MemberClient.connect(basePort + 20)) {
-      assertEquals("last", value(third, "drill"));
+      assertEquals("last", value(third, "key"));
     }
     Result log = runScript("logs", "0");
     assertTrue(log.out().contains("ready to serve client requests"), log::describe);
@@ -179,7 +182,9 @@ class ClusterScriptIT {
     }
   }
 
-  /** Asserted as promised on a quiet machine; the more crowded it is, the longer it may take. */
+  /**
+   * The limit applies as is on an idle machine, and is scaled with the load average on a busy one.
+   */
   @Test
   @Tag("long")
   void newClusterIsReadyWithinTenSeconds() {
@@ -196,7 +201,7 @@ class ClusterScriptIT {
     assertTrue(elapsed.compareTo(limit) <= 0, () -> "ready after " + elapsed);
   }
 
-  /** With the production JVM flags. */
+  /** Measures the startup time with the production JVM flags. */
   private Duration timeStartup() {
     long startNanos = System.nanoTime();
     Result up = script("up", "--detach", "--base-port", "" + basePort).run(TIMEOUT);
@@ -226,9 +231,9 @@ class ClusterScriptIT {
 
   @Test
   void reportsUsageErrors() {
-    Result nothing = runScript("status");
-    assertEquals(1, nothing.exitCode());
-    assertTrue(nothing.err().contains("no cluster in " + data), nothing::describe);
+    Result noCluster = runScript("status");
+    assertEquals(1, noCluster.exitCode());
+    assertTrue(noCluster.err().contains("no cluster in " + data), noCluster::describe);
     Result unknown = runScript("dance");
     assertEquals(1, unknown.exitCode());
     assertTrue(unknown.err().contains("unknown command dance"), unknown::describe);

@@ -37,8 +37,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Two of three members are lost with their disks. What {@code docs/disaster-recovery.md} says to do
- * then is done here.
+ * Tests the procedures of {@code docs/disaster-recovery.md}, such as recovering after two of three
+ * members have lost their disks.
  */
 @Tag("operations")
 class DisasterRecoveryIT {
@@ -48,7 +48,7 @@ class DisasterRecoveryIT {
 
   @Test
   void restoresClusterFromSurvivorsSnapshot() throws IOException {
-    assumeTrue(Product.underTest() == Product.TIDEMARK, "ours only");
+    assumeTrue(Product.underTest() == Product.TIDEMARK, "applies only to Tidemark");
     ProcessCluster cluster = clustersExtension.start(ClusterSpec.of(3));
     for (int i = 0; i < 50; i++) {
       cluster.client(i % 3).put("key" + i % 20, "value" + i).orThrow();
@@ -59,14 +59,14 @@ class DisasterRecoveryIT {
       cluster.kill(lost);
       deleteTree(cluster.member(lost).spec().dataDir());
     }
-    // The survivor can't write, but it can still be saved.
+    // The survivor has no quorum for writes, but can still serve a snapshot.
     Path file = cluster.directory().resolve("survivor.db");
     assertSucceeds(ctl("--endpoints=" + cluster.endpoint(0), "snapshot", "save", file.toString()));
     cluster.kill(0);
     Path kept = cluster.directory().resolve("kept");
     Files.move(cluster.member(0).spec().dataDir(), kept);
 
-    // One founder comes without the file and is sent what the others have.
+    // The third initial member starts without the backup and receives the data from the others.
     cluster.restoreFrom(0, file);
     cluster.restoreFrom(1, file);
     cluster.restartAll(Set.of(0, 1, 2));
@@ -78,7 +78,7 @@ class DisasterRecoveryIT {
     long next = cluster.client(2).put("key0", "again").orThrow().getHeader().getRevision();
     assertEquals(before.revision() + 1, next);
 
-    // And it goes on as any cluster: a member may be lost and come back.
+    // The restored cluster must tolerate the failure and restart of a member, like any other.
     cluster.kill(cluster.awaitLeader());
     Set<Integer> alive = Set.copyOf(runningMembers(cluster));
     cluster.awaitLeader(alive);
@@ -92,10 +92,13 @@ class DisasterRecoveryIT {
     assertEquals(next, ReplicaStates.assertConsistent(cluster).revision());
   }
 
-  /** A restarted survivor serves nothing without a leader, so its directory is read instead. */
+  /**
+   * A restarted survivor serves no requests without a leader, so the snapshot is taken from its
+   * data directory.
+   */
   @Test
   void savesSnapshotFromStoppedMembersDataDir() throws IOException {
-    assumeTrue(Product.underTest() == Product.TIDEMARK, "ours only");
+    assumeTrue(Product.underTest() == Product.TIDEMARK, "applies only to Tidemark");
     ProcessCluster cluster = clustersExtension.start(ClusterSpec.of(1));
     for (int i = 0; i < 50; i++) {
       cluster.client(0).put("key" + i % 20, "value" + i).orThrow();
@@ -112,7 +115,7 @@ class DisasterRecoveryIT {
         save.run(TIMEOUT).err());
     assertEquals(Map.of(), contents(backups));
 
-    cluster.kill(0); // the store was never flushed: all writes are in the log only
+    cluster.kill(0); // The store was never flushed, so all writes exist only in the Raft log.
     Map<Path, ByteString> stopped = contents(data);
     Result saved = save.run(TIMEOUT);
     assertEquals(0, saved.exitCode(), saved::describe);
@@ -136,10 +139,10 @@ class DisasterRecoveryIT {
     return contents;
   }
 
-  /** No store was flushed: what the members know is in their logs. */
+  /** No store is flushed in this test, so recovery must replay the Raft log. */
   @Test
   void survivorRecoversAsSingleMemberCluster() throws IOException {
-    assumeTrue(Product.underTest() == Product.TIDEMARK, "ours only");
+    assumeTrue(Product.underTest() == Product.TIDEMARK, "applies only to Tidemark");
     ProcessCluster cluster = clustersExtension.start(ClusterSpec.of(3));
     for (int i = 0; i < 50; i++) {
       cluster.client(i % 3).put("key" + i % 20, "value" + i).orThrow();
@@ -159,7 +162,7 @@ class DisasterRecoveryIT {
     assertEquals(originalHeader.getClusterId(), recoveredHeader.getClusterId());
     assertEquals(List.of(originalHeader.getMemberId()), memberIds(cluster, 0));
 
-    cluster.member(2).start(); // with the data that it had
+    cluster.member(2).start(); // This member restarts with its old data directory.
     assertEquals(0, cluster.member(2).awaitExit(TimeoutScale.scale(TIMEOUT)), cluster::logs);
     String last = cluster.member(2).recentOutput();
     assertTrue(last.contains("has been permanently removed from the cluster"), last);
@@ -182,7 +185,7 @@ class DisasterRecoveryIT {
     cluster.client(newMember).put("key1", "two").orThrow();
   }
 
-  /** Its log goes to a file, so that is where it tells most. */
+  /** Runs {@code scripts/recover} with logging to a file, and checks the outcome in that log. */
   private static void recover(MemberSpec member) throws IOException {
     Path log = member.home().resolve("recovery.log");
     Result result =
@@ -195,10 +198,10 @@ class DisasterRecoveryIT {
         Files.readString(log).contains("forced a new single-member cluster"), result::describe);
   }
 
-  /** Without its data it would found an empty cluster. */
+  /** Recovering an empty data directory would otherwise bootstrap an empty cluster. */
   @Test
   void recoverRejectsEmptyDataDir(@TempDir Path home) {
-    assumeTrue(Product.underTest() == Product.TIDEMARK, "ours only");
+    assumeTrue(Product.underTest() == Product.TIDEMARK, "applies only to Tidemark");
     int peer = PortAllocator.allocate();
     String initial = "m0=http://127.0.0.1:" + peer;
     MemberSpec member =
@@ -221,7 +224,7 @@ class DisasterRecoveryIT {
 
   @Test
   void restoreBumpsRevisionAndMarksCompacted() {
-    assumeTrue(Product.underTest() == Product.TIDEMARK, "ours only");
+    assumeTrue(Product.underTest() == Product.TIDEMARK, "applies only to Tidemark");
     ProcessCluster lost = clustersExtension.start(ClusterSpec.of(1));
     long revision = lost.client(0).put("key", "value").orThrow().getHeader().getRevision();
     Path file = lost.directory().resolve("backup.db");

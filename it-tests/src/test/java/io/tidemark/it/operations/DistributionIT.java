@@ -20,7 +20,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What {@code scripts/dist} makes, used as by somebody who has nothing else. */
+/**
+ * Tests the archive and the runnable jar that {@code scripts/dist} builds, as an end user runs
+ * them.
+ */
 @Tag("long")
 @Timeout(1800)
 class DistributionIT {
@@ -67,7 +70,10 @@ class DistributionIT {
     assertServes(ExternalCommand.of("java", "-jar", jar));
   }
 
-  /** No directory is both writable and executable, so only unpacked libraries can be loaded. */
+  /**
+   * No directory is both writable and executable, so only the native libraries shipped unpacked in
+   * the archive can be loaded.
+   */
   @Test
   void theArchiveExtractsNoNativeLibrary() throws Exception {
     Path mounts = Files.createTempDirectory(directory, "mounts");
@@ -106,7 +112,8 @@ class DistributionIT {
               .filter(file -> !file.getFileName().toString().startsWith("tidemark-"))
               .toList()) {
         String name = jar.getFileName().toString().replaceFirst("-\\d.*", "");
-        assertTrue(notices.contains(":" + name + ":"), () -> name + " in THIRD-PARTY.txt");
+        assertTrue(
+            notices.contains(":" + name + ":"), () -> name + " is missing from THIRD-PARTY.txt");
       }
     }
   }

@@ -38,10 +38,12 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Runs the {@code sh} blocks of a document as one script, unchanged except that free ports replace
- * those of {@code scripts/cluster}. The lines of a {@code text} block that follows one must be
- * printed in that order; numbers may differ. The gate runs the README and the operations page; the
- * long tier runs every page.
+ * Runs the {@code sh} blocks of a document as one script, with free ports in place of the defaults
+ * of {@code scripts/cluster}. If a {@code text} block follows, the script must print its lines in
+ * order; numbers may differ.
+ *
+ * <p>The regular test suite covers the README and operations.md; the long tests cover every listed
+ * document.
  */
 @Timeout(value = 7, unit = TimeUnit.MINUTES)
 class DocumentedCommandsIT {
@@ -49,7 +51,10 @@ class DocumentedCommandsIT {
   private static final Pattern CODE_BLOCK =
       Pattern.compile("(?ms)^```sh\n(.*?)^```$(?:\n\n^```text\n(.*?)^```$)?");
 
-  /** Ids, numbers with what belongs to them, and who happens to lead, differ from run to run. */
+  /**
+   * IDs, numbers and booleans (such as which member is the leader) vary between runs and are
+   * masked.
+   */
   private static final Pattern ID = Pattern.compile("\\b(?=[a-f]*\\d)[0-9a-f]{12,16}\\b");
 
   private static final Pattern NUMBER = Pattern.compile("\\d[\\d.]*");
@@ -58,7 +63,7 @@ class DocumentedCommandsIT {
 
   private static final String MIGRATION_PAGE = "migrating-from-etcd.md";
 
-  /** The pages in {@code docs}, each with a text that its commands print. */
+  /** Maps each document in {@code docs} to a string that its commands must print. */
   private static final Map<String, String> EXPECTED_OUTPUT =
       Map.ofEntries(
           Map.entry("tour.md", "holding the lock\n"),
@@ -73,7 +78,7 @@ class DocumentedCommandsIT {
 
   @BeforeEach
   void choosePorts() {
-    assumeTrue(Product.underTest() == Product.TIDEMARK, "ours only");
+    assumeTrue(Product.underTest() == Product.TIDEMARK, "applies only to Tidemark");
     basePort = PortAllocator.allocateBlock(50);
   }
 
@@ -161,7 +166,12 @@ class DocumentedCommandsIT {
         found = printed.next().equals(normalize(line));
       }
       assertTrue(
-          found, () -> "not printed, or not in this order: " + line + "\n" + result.describe());
+          found,
+          () ->
+              "line is missing from the output or out of order: "
+                  + line
+                  + "\n"
+                  + result.describe());
     }
   }
 

@@ -25,7 +25,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Data directories that a real etcd and its tools wrote, and restored ones. */
+/**
+ * Tests importing data directories written by etcd or etcdutl, and starting from a restored etcd
+ * snapshot.
+ */
 @Tag("operations")
 class EtcdDataDirImportIT {
   private static final Duration TIMEOUT = Duration.ofSeconds(90);
@@ -63,7 +66,10 @@ class EtcdDataDirImportIT {
     assertServesKey(etcd.home().resolve("m0.tidemark"));
   }
 
-  /** The members of a TLS cluster have https peer URLs, and an import has no certificates. */
+  /**
+   * The import must accept the https peer URLs of a TLS cluster, even though it has no
+   * certificates.
+   */
   @Test
   void aDirectoryRestoredByEtcdutlIsImportedWithHttpsPeerUrls() throws IOException {
     Path data = directory.resolve("by-etcdutl");
@@ -90,7 +96,10 @@ class EtcdDataDirImportIT {
     assertServesKey(data);
   }
 
-  /** Starts a member that must exit and change nothing; returns the command that it printed. */
+  /**
+   * Starts a member on etcd's data, asserts that it exits without modifying anything, and returns
+   * the import command that it printed.
+   */
   private static String startAndExpectImportHint(Path data, String... flags) throws IOException {
     Map<Path, String> before = describeFiles(data);
     Result result =

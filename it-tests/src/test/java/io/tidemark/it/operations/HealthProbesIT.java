@@ -43,8 +43,8 @@ import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * What probes and scrapers see of members in every state: healthy, slow, cut off, without a leader,
- * under an alarm, starting, stopping. The texts are etcd's.
+ * Tests the health endpoints and metrics of members that are healthy, slow, partitioned,
+ * leaderless, under an alarm, starting or stopping. The expected responses are etcd's.
  */
 @Tag("clients")
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
@@ -119,7 +119,9 @@ class HealthProbesIT {
         });
   }
 
-  /** The rows of {@code docs/metrics.md} that say one of these in the column "Here". */
+  /**
+   * Returns the metrics in {@code docs/metrics.md} whose status column has one of the given values.
+   */
   private static Map<String, String> documentedMetrics(Set<String> statuses) throws IOException {
     return Files.readAllLines(Product.repositoryRoot().resolve("docs/metrics.md")).stream()
         .filter(line -> line.startsWith("| `") && !line.contains("*`"))
@@ -142,7 +144,7 @@ class HealthProbesIT {
     return type.equals("counter") ? name.replaceFirst("_total$", "") : name;
   }
 
-  /** Under etcd's names there is what the table says, and nothing else. */
+  /** Asserts that the member's etcd-compatible metrics are exactly the documented ones. */
   private static void assertMetricsMatchDocumentation(
       int member, Set<String> statuses, Set<String> optionalStatuses, String... absent)
       throws IOException {
@@ -197,7 +199,7 @@ class HealthProbesIT {
     return Long.toHexString(cluster.client(member).status().orThrow().getHeader().getMemberId());
   }
 
-  /** A write that a majority takes its time for says so in the log. */
+  /** A write that is delayed by a slow quorum is logged with the commit stage as its longest. */
   @Test
   @Order(2)
   void slowRequestLogNamesSlowestStage() throws Exception {
@@ -205,7 +207,7 @@ class HealthProbesIT {
     List<MemberProcess> followers = cluster.allBut(leader).stream().map(cluster::member).toList();
     MemberClient client = cluster.client(leader);
     for (int n = 0; n < 50; n++) {
-      client.put("warm", "" + n).orThrow(); // a new process is slow at everything
+      client.put("warm", "" + n).orThrow(); // Warm up the JVM, so that no other stage is slow.
     }
     followers.forEach(MemberProcess::pause);
     CompletableFuture<Boolean> put =
@@ -213,7 +215,7 @@ class HealthProbesIT {
     try {
       long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(2 * SLOW_MILLIS);
       Await.until(
-          "a put that waits for long",
+          "the put to be pending beyond the slow request threshold",
           TIMEOUT,
           () ->
               cluster.metrics(leader).get("etcd_server_proposals_pending") == 1
@@ -263,7 +265,7 @@ class HealthProbesIT {
     String sendFailuresMetric =
         "etcd_network_peer_sent_failures_total{To=\"" + memberId(isolated) + "\"}";
     Await.until(
-        "a silent follower is counted",
+        "a send failure to the partitioned follower to be counted",
         TIMEOUT,
         () -> cluster.metrics(leader).get(sendFailuresMetric) > 0);
     assertEquals(HEALTHY, probe(leader, "/health"));
@@ -315,7 +317,10 @@ class HealthProbesIT {
         .orThrow();
   }
 
-  /** The leader is killed: the others have one again; it comes back alone: it waits for them. */
+  /**
+   * After the leader is killed, the other members elect a new one. When the old leader restarts
+   * alone, it is live but not healthy until the others return.
+   */
   @Test
   @Order(5)
   void probesReflectLeaderLossAndStartup() throws Exception {
@@ -340,13 +345,13 @@ class HealthProbesIT {
         "etcd_debugging_mvcc_compact_revision",
         "etcd_debugging_mvcc_current_revision");
     cluster.restartAll(others);
-    // Whoever asked before the others came back has waited for them, or not long enough.
+    // This probe was sent before quorum was restored, so it may have succeeded or timed out.
     assertTrue(Set.of(READY, UNREADY).contains(statusAndBody(ready)));
     awaitHealth(leader, HEALTHY);
     assertEquals(READY, probe(leader, "/readyz?verbose"));
   }
 
-  /** Until a member that was told to stop has gone, it says nothing that isn't so. */
+  /** During a graceful shutdown, every readiness probe gets a 200, a 503 or a closed connection. */
   @Test
   @Order(6)
   void readinessIsAccurateDuringShutdown() throws Exception {
@@ -360,10 +365,10 @@ class HealthProbesIT {
       } catch (ConnectException e) {
         connectionRefused = true;
       } catch (IOException e) {
-        responses.add("cut off");
+        responses.add("connection closed");
       }
     }
-    responses.removeAll(Set.of("200 ok\n", "cut off"));
+    responses.removeAll(Set.of("200 ok\n", "connection closed"));
     assertTrue(responses.stream().allMatch(text -> text.startsWith("503 ")), responses::toString);
     assertEquals(SIGTERM_EXIT_CODE, cluster.member(member).awaitExit(TIMEOUT));
     for (int other : cluster.allBut(member)) {

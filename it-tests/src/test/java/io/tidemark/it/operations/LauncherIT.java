@@ -34,7 +34,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The launcher and {@code java -jar}, as a service manager uses them. */
+/** Tests the launcher script and {@code java -jar}, as a service manager runs them. */
 @Tag("operations")
 class LauncherIT {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
@@ -48,7 +48,10 @@ class LauncherIT {
     return ExternalCommand.of(Product.script("tidemark").toString()).withArgs(flags);
   }
 
-  /** The launcher as it is distributed, without the checkout's choice of JDK. */
+  /**
+   * Returns the launcher as distributed, bypassing the JDK selection of the repository's wrapper
+   * script.
+   */
   private static ExternalCommand installedLauncher() {
     return ExternalCommand.of(Product.installation().resolve("bin/tidemark").toString());
   }
@@ -218,7 +221,7 @@ class LauncherIT {
             .env(Map.of("TIDEMARK_JAVA_HOME", ClusterSpec.newestJdk().toString()));
     assertTrue(usesCache(launcher));
 
-    // The same name, size and time.
+    // Change the content of a jar, but keep its name, size and modification time.
     Path jar =
         list(copy.resolve("lib")).stream()
             .filter(file -> file.getFileName().toString().startsWith("tidemark-server-"))
@@ -236,7 +239,7 @@ class LauncherIT {
     return launcher.env(flags).run(TIMEOUT).out().matches("(?s).*(AOTCache|SharedArchiveFile)=.*");
   }
 
-  /** The values that the JVM settles on. It exits before it runs a member. */
+  /** Returns the JVM's effective flags. The JVM exits without starting a member. */
   private static Map<String, String> jvmFlags(ExternalCommand launcher, String extra) {
     Result result =
         launcher
@@ -266,7 +269,10 @@ class LauncherIT {
     assertFalse(Files.exists(directory.resolve("m")), "data directory");
   }
 
-  /** Libraries catch the error, so without a check the member would run on with parts missing. */
+  /**
+   * Libraries catch {@link OutOfMemoryError}, so without an explicit check the member would keep
+   * running in a broken state.
+   */
   @Test
   void exitsOnOutOfMemoryWithoutJvmFlags() throws Exception {
     int port = PortAllocator.allocate();
@@ -284,7 +290,8 @@ class LauncherIT {
         var unused = KVGrpc.newFutureStub(client.channel()).put(put);
       }
       member.output().awaitLine("cause", line -> line.contains("raise the heap limit"), TIMEOUT);
-      assertTrue(member.process().waitFor(TIMEOUT.toSeconds(), TimeUnit.SECONDS), "ends");
+      assertTrue(
+          member.process().waitFor(TIMEOUT.toSeconds(), TimeUnit.SECONDS), "the member must exit");
       assertEquals(3, member.process().exitValue());
     }
   }
@@ -305,7 +312,7 @@ class LauncherIT {
     }
   }
 
-  /** The file rules: flags and environment beside it are passed over. */
+  /** When a configuration file is given, flags and environment variables are ignored. */
   @Test
   void configFileOverridesFlagsAndEnvironment() throws Exception {
     List<Integer> ports = PortAllocator.allocate(2);
@@ -326,24 +333,25 @@ class LauncherIT {
         """
             .formatted(directory.resolve("data"), client, client, peer, peer, peer));
     try (Running member =
-        tidemark("--config-file=" + file, "--name=passed-over")
+        tidemark("--config-file=" + file, "--name=ignored")
             .env(
                 Map.of(
                     "ETCD_DATA_DIR",
-                    directory.resolve("passed-over").toString(),
+                    directory.resolve("ignored").toString(),
                     "TIDEMARK_JVM_FLAGS",
                     MemberProcess.JVM_FLAGS + " -Djava.io.tmpdir=" + temporary))
             .start(directory.resolve("member.log"))) {
       member.output().awaitLine("ready", line -> line.contains(READY_LOG_LINE), TIMEOUT);
-      assertFalse(Files.exists(directory.resolve("passed-over")));
-      assertEquals(List.of(), list(temporary), "what a killed member would leave behind");
+      assertFalse(Files.exists(directory.resolve("ignored")));
+      assertEquals(List.of(), list(temporary), "a killed member would leak these temporary files");
       member.process().destroy();
-      assertTrue(member.process().waitFor(TIMEOUT.toSeconds(), TimeUnit.SECONDS), "ends");
+      assertTrue(
+          member.process().waitFor(TIMEOUT.toSeconds(), TimeUnit.SECONDS), "the member must exit");
       assertEquals(143, member.process().exitValue());
     }
   }
 
-  /** A cluster of one. */
+  /** Adds the flags for a single-member cluster. */
   private ExternalCommand singleMember(ExternalCommand launcher, int clientPort) {
     String client = "http://127.0.0.1:" + clientPort;
     String peer = "http://127.0.0.1:" + PortAllocator.allocate();
@@ -357,7 +365,10 @@ class LauncherIT {
         "--initial-cluster=m=" + peer);
   }
 
-  /** What a former member wrote is put aside under etcd's name for it; the log goes on. */
+  /**
+   * A full log file from a previous run is renamed as etcd would name it, and logging continues in
+   * a new file.
+   */
   @Test
   void rotatesFullLogFile() throws Exception {
     Path logs = Files.createDirectory(directory.resolve("logs"));
@@ -371,7 +382,9 @@ class LauncherIT {
                 "--log-rotation-config-json={\"maxsize\": 1}")
             .start(directory.resolve("member.log"))) {
       member.output().awaitLine("ready", line -> line.contains(READY_LOG_LINE), TIMEOUT);
-      assertTrue(Files.readString(log).contains(READY_LOG_LINE), "the line stands in the file too");
+      assertTrue(
+          Files.readString(log).contains(READY_LOG_LINE),
+          "the log file must contain the ready line too");
       List<Path> rotated = list(logs).stream().filter(file -> !file.equals(log)).toList();
       assertEquals(1, rotated.size(), rotated::toString);
       String name = rotated.get(0).getFileName().toString();

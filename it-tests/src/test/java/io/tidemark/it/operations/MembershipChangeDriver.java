@@ -37,16 +37,19 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cluster whose members are changed one after the other under writes through all of them, and
- * what it should look like. A member may be killed while a change is asked for; it is started again
- * before the change is settled. One thread.
+ * Applies membership changes one at a time under a write workload, and tracks the expected
+ * membership. A member may be killed while a change is in flight; it is restarted before the change
+ * is retried. Not thread-safe.
  */
 final class MembershipChangeDriver {
   private static final Duration TIMEOUT = Duration.ofSeconds(90);
   private static final int CLIENTS = 4;
   private static final int KEYS = 5;
 
-  /** About 400 changes a second: a lone leader at full rate outruns any newcomer on two cores. */
+  /**
+   * Limits the workload to about 400 writes per second. On two cores, a new member cannot catch up
+   * with a single-member cluster that writes at full speed.
+   */
   private static final Duration THINK_TIME = Duration.ofMillis(10);
 
   private final ProcessCluster cluster;
@@ -66,10 +69,10 @@ final class MembershipChangeDriver {
   }
 
   /**
-   * Somebody to kill while a change is asked for.
+   * A member to kill during a membership change.
    *
-   * @param member who
-   * @param delayNanos how long after the request was sent
+   * @param member the index of the member
+   * @param delayNanos the delay between sending the request and the kill
    */
   record ScheduledKill(int member, long delayNanos) {}
 
@@ -93,7 +96,7 @@ final class MembershipChangeDriver {
     return cluster.awaitLeader(voters);
   }
 
-  /** Adds a member and starts it; gives its number. */
+  /** Adds and starts a member, and returns its index. */
   int add(boolean learner, int viaMember, @Nullable ScheduledKill kill) {
     awaitHealthy();
     int newMember = cluster.allocateMember();
@@ -124,7 +127,10 @@ final class MembershipChangeDriver {
     ids.put(newMember, added.getID());
   }
 
-  /** Another member takes the place of one that died; that one hears of it when it comes back. */
+  /**
+   * Kills a member and replaces it with a new one. Then restarts the old member, which must detect
+   * its removal and exit.
+   */
   void replace(int dead, int viaMember) {
     long id = id(dead);
     cluster.kill(dead);
@@ -170,7 +176,7 @@ final class MembershipChangeDriver {
         });
   }
 
-  /** Removes a member, which says so and ends. */
+  /** Removes a member, and waits for it to log its removal and exit. */
   void remove(int member, int viaMember, @Nullable ScheduledKill kill) {
     awaitHealthy();
     long id = id(member);
@@ -178,7 +184,8 @@ final class MembershipChangeDriver {
     runUnderWrites(
         isLeader ? Kind.REMOVE_LEADER : Kind.REMOVE,
         () -> {
-          voters.remove(member); // who is asked whether it is done must be another one
+          // Drop the member first, so that the completion check queries a different one.
+          voters.remove(member);
           learners.remove(member);
           retryUntilApplied(
               "removal of m" + member,
@@ -192,8 +199,9 @@ final class MembershipChangeDriver {
   }
 
   /**
-   * Waits out the health interval, so that a kill hits a change in progress and not a rejection.
-   * The probe changes nothing: it passes the health check first, and then fails for its peer URL.
+   * Waits until the health interval has passed, so that a kill interrupts a real change rather than
+   * a rejected request. The probe has no effect: once it passes the health check, it is rejected
+   * for its duplicate peer URL.
    */
   private void awaitHealthy() {
     URI usedPeerUrl = URI.create(memberList().get(0).getPeerURLs(0));
@@ -215,7 +223,7 @@ final class MembershipChangeDriver {
         process::recentOutput);
   }
 
-  /** Stops a member, has it moved to another port, and starts it there. */
+  /** Kills a member, updates its peer URL to a new port, and restarts it on that port. */
   void changePeerUrl(int member, int viaMember) {
     long id = id(member);
     URI url = URI.create("http://127.0.0.1:" + PortAllocator.allocate());
@@ -224,7 +232,7 @@ final class MembershipChangeDriver {
         Kind.MOVE,
         () ->
             retryUntilApplied(
-                "move of m" + member,
+                "peer URL update of m" + member,
                 viaMember,
                 null,
                 client -> client.memberUpdate(id, url),
@@ -240,7 +248,7 @@ final class MembershipChangeDriver {
         });
   }
 
-  /** Kills a member and starts it again, under writes. */
+  /** Kills and restarts a member under a write workload. */
   void killAndRestart(int member) {
     try (KvWorkload load = startWorkload()) {
       load.awaitChanges(CLIENTS, TIMEOUT);
@@ -276,7 +284,10 @@ final class MembershipChangeDriver {
         .withThinkTime(THINK_TIME);
   }
 
-  /** Asks until the table shows what is wanted: an answer may be lost, or be a refusal for now. */
+  /**
+   * Retries the call until the member list reflects the change, because a response may be lost or a
+   * rejection may be transient.
+   */
   private void retryUntilApplied(
       String description,
       int viaMember,
@@ -286,7 +297,8 @@ final class MembershipChangeDriver {
     CompletableFuture<CallResult<?>> firstAttempt =
         CompletableFuture.supplyAsync(() -> membershipCall.send(cluster.client(viaMember)));
     if (kill != null) {
-      LockSupport.parkNanos(kill.delayNanos()); // a fault comes when it likes
+      // The delay varies the point at which the kill interrupts the change.
+      LockSupport.parkNanos(kill.delayNanos());
       cluster.kill(kill.member());
     }
     String first = firstAttempt.join().describe();
@@ -294,7 +306,7 @@ final class MembershipChangeDriver {
       cluster.member(kill.member()).start();
     }
     Await.until(
-        description + ", first answered " + first,
+        description + "; the first attempt returned " + first,
         TIMEOUT,
         () ->
             done.getAsBoolean()
@@ -307,10 +319,10 @@ final class MembershipChangeDriver {
     }
   }
 
-  /** A client of a voter that answers now. */
+  /** Returns the client of a voter that is currently responsive. */
   private MemberClient anyClient() {
     return Await.value(
-        "a member that answers",
+        "a responsive member",
         TIMEOUT,
         () -> {
           for (int voter : voters) {
@@ -326,7 +338,7 @@ final class MembershipChangeDriver {
 
   private List<Member> memberList() {
     return Await.value(
-        "the member table",
+        "the member list",
         TIMEOUT,
         () -> {
           CallResult<MemberListResponse> list = anyClient().memberList();
@@ -364,13 +376,16 @@ final class MembershipChangeDriver {
     MemberClient client = cluster.client(member);
     client.resetConnectBackoff();
     Await.until(
-        "a read of learner m" + member, TIMEOUT, () -> client.getSerializable("key0").isSuccess());
+        "a serializable read on learner m" + member,
+        TIMEOUT,
+        () -> client.getSerializable("key0").isSuccess());
   }
 
   /**
-   * What all members hold, which is the same, the member table too; every history fits it.
+   * Asserts that all members have the same data and member list, and that the recorded history
+   * matches the event log. All learners must have been promoted or removed.
    *
-   * @throws AssertionError if not; learners have to be promoted or removed before
+   * @return the state that the members share
    */
   ReplicaStates.State assertConsistent() {
     assertEquals(Set.of(), learners);
@@ -384,7 +399,7 @@ final class MembershipChangeDriver {
     for (int voter : voters) {
       assertEquals(state, ReplicaStates.state(cluster.client(voter), revision), () -> "m" + voter);
       Await.until(
-          "the member table on m" + voter,
+          "the member list on m" + voter,
           TIMEOUT,
           () -> cluster.client(voter).memberList().orThrow().getMembersList().equals(members));
     }

@@ -9,9 +9,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** How long changes of the members took, and what puts took meanwhile. One thread. */
+/**
+ * Records the duration of membership changes, and reports it with the put latency during them. Not
+ * thread-safe.
+ */
 final class MembershipChangeTimings {
-  /** What is measured apart. */
+  /** The kinds of change, which are reported separately. */
   enum Kind {
     ADD_VOTER,
     ADD_LEARNER,
@@ -23,10 +26,10 @@ final class MembershipChangeTimings {
   }
 
   /**
-   * One change. All are this JVM's monotonic clock.
+   * The timestamps of one change, from {@link System#nanoTime}.
    *
-   * @param respondedNanos when the member that was asked had answered
-   * @param doneNanos when the member that was added or moved served, or else as above
+   * @param respondedNanos when the change was known to be applied
+   * @param doneNanos when every added, moved or killed member was serving
    */
   record Change(Kind kind, long startNanos, long respondedNanos, long doneNanos) {}
 
@@ -40,11 +43,20 @@ final class MembershipChangeTimings {
     return changes.size();
   }
 
-  /** A line for each kind, and one for the time in which nothing was changed. */
+  /**
+   * Returns a table with one row per kind of change, and a baseline row for the time between
+   * changes.
+   */
   String formatTable(Collection<KvOperation> history) {
     StringBuilder text = new StringBuilder();
     appendRow(
-        text, "change", "number", "answer p50/max ms", "done p50/max ms", "puts", "put p50/p99 ms");
+        text,
+        "change",
+        "number",
+        "response p50/max ms",
+        "done p50/max ms",
+        "puts",
+        "put p50/p99 ms");
     for (Kind kind : Kind.values()) {
       List<Change> selected = changes.stream().filter(change -> change.kind() == kind).toList();
       if (selected.isEmpty()) {
@@ -81,7 +93,10 @@ final class MembershipChangeTimings {
     return quantile(millis, 0.5) + " / " + quantile(millis, 1);
   }
 
-  /** Sorted times of acknowledged puts that began while one of these ran; of none: in between. */
+  /**
+   * Returns the sorted latencies of the acknowledged puts that started during a selected change, or
+   * between changes if {@code selected} is empty.
+   */
   private List<Long> putMillis(Collection<KvOperation> history, List<Change> selected) {
     return history.stream()
         .filter(o -> o.request() instanceof KvRequest.Put && o.result().success().isPresent())

@@ -45,8 +45,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * Members come and go under writes, by unmodified etcdctl: nothing acknowledged is lost, and at the
- * end the members hold the same.
+ * Tests membership changes made with unmodified etcdctl under a write workload. No acknowledged
+ * write may be lost, and all members must end up with the same data.
  */
 @Tag("clients")
 class MembershipIT {
@@ -55,11 +55,14 @@ class MembershipIT {
 
   @RegisterExtension final ClustersExtension clustersExtension = ClustersExtension.perTest();
 
-  /** Each test starts its own first. */
+  /** Initialized at the start of each test. */
   @SuppressWarnings("NullAway.Init")
   private ProcessCluster cluster;
 
-  /** Retries while a member that started recently is within its health interval. */
+  /**
+   * Runs etcdctl, retrying while the cluster is reported unhealthy because a member has only just
+   * started.
+   */
   private Result etcdctl(int viaMember, String... args) {
     ExternalCommand externalCommand =
         EtcdBinaries.etcdctl("--endpoints=" + cluster.endpoint(viaMember))
@@ -90,7 +93,6 @@ class MembershipIT {
     return Long.toHexString(cluster.client(member).status().orThrow().getHeader().getMemberId());
   }
 
-  /** Adds and starts a member. */
   private int addAndStartMember(int viaMember, String... flags) {
     int newMember = cluster.allocateMember();
     MemberSpec spec = cluster.member(newMember).spec();
@@ -118,7 +120,7 @@ class MembershipIT {
         process::recentOutput);
   }
 
-  /** What these members hold; all the same, the member table too. */
+  /** Asserts that the members have the same data and member list, and returns their state. */
   private ReplicaStates.State assertConsistent(Set<Integer> members) {
     MemberClient first = cluster.client(members.iterator().next());
     long revision = first.get("health").orThrow().getHeader().getRevision();
@@ -129,14 +131,17 @@ class MembershipIT {
       assertEquals(
           state, ReplicaStates.state(cluster.client(member), revision), "member " + member);
       Await.until(
-          "the member table on " + member,
+          "the member list on member " + member,
           TIMEOUT,
           () -> cluster.client(member).memberList().orThrow().getMembersList().equals(memberList));
     }
     return state;
   }
 
-  /** Who joins can't begin with the log: it has to be sent the store. */
+  /**
+   * The Raft log of a restored member lacks the restored data, so a new member must receive a
+   * snapshot.
+   */
   @Test
   void restoredMemberAcceptsNewMembers() {
     ProcessCluster lost = clustersExtension.start(ClusterSpec.of(1));
@@ -203,7 +208,10 @@ class MembershipIT {
     HistoryAssertions.assertHistory(new EventLog(assertConsistent(Set.of(last)).events()), history);
   }
 
-  /** To Prometheus, whose own library reads the page, and to whoever asks whether it votes. */
+  /**
+   * Asserts the learner status in the metrics, as parsed by the Prometheus library, and in {@code
+   * /readyz/non_learner}.
+   */
   private void assertLearnerStatus(int member, int isLearner, String expectedProbeBody)
       throws IOException, InterruptedException {
     Map<String, String> metrics =
@@ -227,7 +235,10 @@ class MembershipIT {
             .body());
   }
 
-  /** Removes the leader through itself, then one of the two others; gives the one that is left. */
+  /**
+   * Removes the leader with a request to the leader itself, then removes another member. Returns
+   * the index of the remaining member.
+   */
   private int shrinkToOneMember(List<KvOperation> history) {
     try (KvWorkload load = KvWorkload.start("shrink", cluster.clients(), 6, 5, 2)) {
       load.awaitChanges(20, TIMEOUT);
@@ -238,7 +249,8 @@ class MembershipIT {
       int remaining = leader == 0 ? 1 : 0;
       int removed = 3 - leader - remaining;
       removeMember(remaining, removed);
-      cluster.kill(removed); // whoever was told may do so
+      // An operator may stop a member as soon as its removal is acknowledged.
+      cluster.kill(removed);
       load.awaitChanges(20, TIMEOUT);
       assertRejected(
           "etcdserver: re-configuration failed due to not enough started members",
@@ -287,7 +299,7 @@ class MembershipIT {
     }
   }
 
-  /** A member whose data is gone may not come back as who it was. */
+  /** Asserts that a member that has lost its data directory cannot rejoin under its old ID. */
   private void assertRejectsRestartWithoutData(int member) throws IOException {
     MemberProcess process = cluster.member(member);
     String id = id(member);

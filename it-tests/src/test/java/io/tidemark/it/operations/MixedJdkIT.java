@@ -22,7 +22,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Members on the oldest and the newest supported JDK in one cluster hold the same. */
+/**
+ * Tests that members on the oldest and the newest supported JDK stay consistent within one cluster.
+ */
 @Tag("operations")
 class MixedJdkIT {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
@@ -39,7 +41,7 @@ class MixedJdkIT {
     System.out.println(
         newer
             ? "members on " + old.get() + " and " + recent
-            : "NO JDK NEWER THAN 17: members were not run on two of them");
+            : "NO JDK NEWER THAN 17: skipping the mixed-JDK test");
     assumeTrue(newer, "no JDK newer than 17 is installed");
     ProcessCluster cluster =
         clustersExtension.start(ClusterSpec.of(3).withJdk(0, old.get()).withJdk(1, recent));

@@ -23,16 +23,17 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A member loads its native libraries whatever the mount options of the temporary directory, and
- * leaves no file for a SIGKILL to strand. The mounts are made in a namespace of the member's own.
+ * Tests that a member loads its native libraries regardless of the temporary directory's mount
+ * options, and keeps no temporary file that a SIGKILL would leak. Each member runs in its own mount
+ * namespace.
  */
 @Tag("operations")
 class NativeLibrariesIT {
   private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
   /**
-   * Makes the installation in $0 read-only, mounts {@code tmp} and {@code data} with the options in
-   * $1 and $2, then runs the rest.
+   * Remounts the installation at $0 read-only, mounts {@code tmp} and {@code data} with the options
+   * in $1 and $2, and then executes the remaining arguments.
    */
   private static final String MOUNT_SCRIPT =
       "mount --bind \"$0\" \"$0\" && mount -o remount,bind,ro \"$0\""
@@ -66,7 +67,10 @@ class NativeLibrariesIT {
     assertFalse(result.describe().contains("corrupt"), result::describe);
   }
 
-  /** Starts a member with the mount options for its temporary directory and its data directory. */
+  /**
+   * Starts a member with the given mount options for its temporary and data directories. Asserts
+   * that it loads all native libraries and leaves no extracted files.
+   */
   static void assertLoadsAllLibraries(Path home, String tmp, String data, List<String> launcher)
       throws IOException {
     try (Running running = member(home, tmp, data, launcher).start(home.resolve("member.log"))) {
@@ -117,7 +121,9 @@ class NativeLibrariesIT {
                 "-Djava.io.tmpdir=" + temporary));
   }
 
-  /** The libraries are only in the jars. */
+  /**
+   * Returns a {@code java -jar} command, which has to extract the native libraries from the jars.
+   */
   private static List<String> plainJava() {
     return List.of(
         Path.of(System.getProperty("java.home"), "bin", "java").toString(),

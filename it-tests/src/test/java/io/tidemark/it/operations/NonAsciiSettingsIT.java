@@ -16,8 +16,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The launchers under {@code env -i}, where the locale is C. Commands are written to a script,
- * because this JVM's own locale may be unable to encode them as arguments.
+ * Tests non-ASCII arguments and environment variables under {@code env -i}, where the locale is C.
+ * Commands are written to a script, because this JVM's own locale may be unable to encode them as
+ * arguments.
  */
 @Tag("operations")
 final class NonAsciiSettingsIT {

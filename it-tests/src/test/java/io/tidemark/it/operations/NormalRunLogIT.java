@@ -18,18 +18,18 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** What a member writes when nothing goes wrong. */
+/** Tests the log output of a member during a run without failures. */
 @Tag("operations")
 class NormalRunLogIT {
   private static final int SIGTERM_EXIT_CODE = 128 + 15;
 
   @RegisterExtension final ClustersExtension clustersExtension = ClustersExtension.perTest();
 
-  /** One JSON object a line, and nothing that would wake anybody. */
+  /** Every line must be a JSON object at info level. */
   @Test
   void startAndStopWriteNoErrors() {
     Assumptions.assumeTrue(Product.underTest() == Product.TIDEMARK);
-    // How fast this machine is just now is no question here.
+    // Raise the slow request thresholds, so that a busy machine causes no warnings.
     ProcessCluster cluster =
         clustersExtension.start(
             ClusterSpec.of(1)

@@ -55,8 +55,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * One cluster through the events that an operator looks for in the log. Messages, levels and field
- * names are etcd 3.7's.
+ * Takes one cluster through the events that operators look for in the log, and checks that the
+ * messages, levels and field names match etcd 3.7's.
  */
 @Tag("operations")
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
@@ -104,8 +104,10 @@ class OperationalLoggingIT {
   }
 
   /**
-   * Waits for a line; {@code message} is a regular expression, {@code fields} are names and values
-   * in turn.
+   * Waits for a matching log entry and returns it.
+   *
+   * @param message a regular expression for the whole message
+   * @param fields alternating field names and expected values
    */
   private static JsonObject awaitLog(int member, String level, String message, String... fields) {
     Predicate<String> matcher =
@@ -348,7 +350,7 @@ class OperationalLoggingIT {
       }
     }
     output.awaitLine(
-        "a count",
+        "a log line with a suppressed count",
         line -> line.contains("client endpoint") && line.contains("\"suppressed\""),
         TIMEOUT);
     Await.until(

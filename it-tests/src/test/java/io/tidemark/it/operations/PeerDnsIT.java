@@ -29,15 +29,24 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Members whose peer URLs are DNS names that come, go and change, as in a StatefulSet. */
+/**
+ * Tests members whose peer URLs are DNS names that appear, hang and change address, as in a
+ * Kubernetes StatefulSet.
+ */
 @Tag("operations")
 class PeerDnsIT {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
-  /** Less than two periods of the JVM's default cache: 10 s for failures, 30 s for addresses. */
+  /**
+   * Shorter than two TTLs of the JVM's default DNS cache, which are 10 s for failures and 30 s for
+   * addresses.
+   */
   private static final Duration THREE_LOOKUPS_TIMEOUT = Duration.ofSeconds(15);
 
-  /** Longer than a leader without a quorum or a follower without heartbeats waits. */
+  /**
+   * Long enough for a leader without a quorum to step down, or for a follower without heartbeats to
+   * start an election.
+   */
   private static final Duration THREE_ELECTION_TIMEOUTS = Duration.ofSeconds(3);
 
   @RegisterExtension final ClustersExtension clustersExtension = ClustersExtension.perTest();
@@ -71,7 +80,7 @@ class PeerDnsIT {
     members.get(2).start();
     awaitServing(2);
 
-    // m2 dies, and queries for its name are dropped.
+    // Kill m2, and make DNS lookups of its name hang.
     StatusResponse before = clients.get(0).status().orThrow();
     Files.createFile(directory.resolve("m2.test.hang"));
     members.get(2).kill();
@@ -85,7 +94,8 @@ class PeerDnsIT {
     }
     assertEquals(before.getRaftTerm(), clients.get(0).status().orThrow().getRaftTerm());
 
-    // Meanwhile the other follower moves. Nothing listens on the first of its new addresses.
+    // Meanwhile, the other follower changes address. Nothing listens on the first of its new
+    // addresses.
     int moved = before.getLeader() == before.getHeader().getMemberId() ? 1 : 0;
     members.get(moved).kill();
     awaitThreeLookups(moved);
@@ -129,7 +139,10 @@ class PeerDnsIT {
     Await.until("a put through m" + member, TIMEOUT, () -> client.put("health", "").isSuccess());
   }
 
-  /** Shows that the members that dial it don't cache its name for long. */
+  /**
+   * Waits for three lookups of the member's name, which shows that its peers do not cache the
+   * result for long.
+   */
   private void awaitThreeLookups(int member) {
     Path lookups = directory.resolve("m" + member + ".test.lookups");
     long before = lookups.toFile().length();

@@ -20,9 +20,11 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * Many changes of the members under writes, with members killed meanwhile: nothing acknowledged is
- * lost, at the end all hold the same, the member table too. {@code -Dit.seed=N} repeats a run,
- * {@code -Dit.changes=N} makes another number of changes.
+ * Applies random membership changes under a write workload while killing members. No acknowledged
+ * write may be lost, and all members must end up with the same data and member list.
+ *
+ * <p>Use {@code -Dit.seed=N} to reproduce a run, and {@code -Dit.changes=N} to set the number of
+ * changes.
  */
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 @ResourceIntensive
@@ -31,7 +33,10 @@ class RandomMembershipChangesIT {
 
   @RegisterExtension final ClustersExtension clustersExtension = ClustersExtension.perTest();
 
-  /** Five processes on two cores: a leader that is merely slow must not be voted out. */
+  /**
+   * Starts a cluster with a longer election timeout, so that five processes on two cores cause no
+   * spurious elections.
+   */
   private MembershipChangeDriver start(int members) {
     return new MembershipChangeDriver(
         clustersExtension.start(ClusterSpec.of(members).flags("--election-timeout=2000")));
@@ -52,7 +57,7 @@ class RandomMembershipChangesIT {
   }
 
   private void runRandomChanges(int changes, long seed) {
-    System.out.println(changes + " changes of members, seed " + seed);
+    System.out.println(changes + " membership changes, seed " + seed);
     Random random = new Random(seed);
     MembershipChangeDriver cluster = start(3);
     while (cluster.timings().size() < changes) {
@@ -99,7 +104,10 @@ class RandomMembershipChangesIT {
     }
   }
 
-  /** Half of the time somebody, if the others are a majority without it. */
+  /**
+   * Returns a random voter to kill in half of the calls, provided that the others still form a
+   * quorum; otherwise null.
+   */
   private static @Nullable ScheduledKill randomKill(MembershipChangeDriver cluster, Random random) {
     boolean toleratesFailure = cluster.voters().size() >= 3;
     int member = pickRandom(cluster.voters(), random);
@@ -112,9 +120,9 @@ class RandomMembershipChangesIT {
   }
 
   private static Set<Integer> without(Set<Integer> members, int excluded) {
-    Set<Integer> rest = new TreeSet<>(members);
-    rest.remove(excluded);
-    return rest;
+    Set<Integer> remaining = new TreeSet<>(members);
+    remaining.remove(excluded);
+    return remaining;
   }
 
   private static int pickRandom(Set<Integer> members, Random random) {

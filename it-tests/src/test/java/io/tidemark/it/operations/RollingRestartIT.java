@@ -23,18 +23,23 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * Every member is stopped by SIGTERM and started again, one after the other, under writes through
- * all of them: nothing acknowledged is lost, each stop costs one hand-over at most, and writes
- * through the others pause no longer than that takes.
+ * Restarts each member in sequence with SIGTERM, under writes through all members. No acknowledged
+ * write may be lost, each restart may cause at most one leadership transfer, and writes through the
+ * other members may pause only for that transfer.
  */
 @Timeout(value = 8, unit = TimeUnit.MINUTES)
 class RollingRestartIT {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
-  /** Below the election timeout: no election is waited for. */
+  /**
+   * Shorter than the election timeout, so the test fails if writes have to wait for an election.
+   */
   private static final Duration MAX_WRITE_PAUSE = Duration.ofMillis(2_500);
 
-  /** The gate runs beside other things: there only a cluster that hangs is too late. */
+  /**
+   * The regular test suite shares the CPU with other tests, so this limit only detects a hung
+   * cluster.
+   */
   private static final Duration MAX_WRITE_PAUSE_ON_SHARED_CPU = Duration.ofSeconds(30);
 
   @RegisterExtension final ClustersExtension clustersExtension = ClustersExtension.perTest();
@@ -51,7 +56,10 @@ class RollingRestartIT {
     assertEquals(List.of(0L, 0L, 0L), restartAll(MAX_WRITE_PAUSE));
   }
 
-  /** Gives how many more terms each restart took than its hand-over. */
+  /**
+   * Restarts all members, and returns for each restart the number of term changes beyond the
+   * expected leadership transfer.
+   */
   private List<Long> restartAll(Duration maxPause) {
     ProcessCluster cluster =
         clustersExtension.start(ClusterSpec.of(3).flags("--election-timeout=3000"));
@@ -67,7 +75,7 @@ class RollingRestartIT {
       long after = term(cluster, cluster.awaitLeader());
       extraElections.add(after - term - (member == leader ? 1 : 0));
     }
-    System.out.println("longest pauses of writes in ms, one for each restart: " + pauses);
+    System.out.println("longest write pause per restart, in ms: " + pauses);
     HistoryAssertions.assertHistory(
         new EventLog(ReplicaStates.assertConsistent(cluster).events()), history);
     for (long pause : pauses) {
@@ -92,7 +100,10 @@ class RollingRestartIT {
     }
   }
 
-  /** Between acknowledged changes through the other members; clients are spread evenly. */
+  /**
+   * Returns the longest gap between acknowledged writes through the other members. Clients are
+   * assigned to members round-robin.
+   */
   private static long longestPauseMillis(List<KvOperation> history, int member) {
     List<Long> acknowledged =
         history.stream()

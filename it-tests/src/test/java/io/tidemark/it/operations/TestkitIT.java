@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** The test kit as a stranger's project gets it: out of a repository. */
+/** Tests that an external project can use the testkit as a dependency from a Maven repository. */
 @Tag("long")
 @Timeout(900)
 class TestkitIT {
