@@ -1,23 +1,23 @@
-// Alarms that are raised, and how much room the data has before one is.
+// The Alarms view: active alarms and each member's usage of the storage quota.
 
 import { call, isAbort } from "./api.js";
 import { count, empty, h, heading, hex, show, size } from "./dom.js";
 
-const REFRESH = 2000;
+const REFRESH_MS = 2000;
 
-const MEANINGS = {
-  NOSPACE: "The data has reached the quota: puts, grants of leases and transactions that write are refused. Compact, raise the quota or delete keys, then disarm it: etcdctl alarm disarm.",
-  CORRUPT: "The members' data differ: nothing is served that could be wrong. See the page on disaster recovery.",
+const DESCRIPTIONS = {
+  NOSPACE: "The database has reached its storage quota. Puts, lease grants and write transactions are rejected. Delete keys and compact, or raise the quota, then run: etcdctl alarm disarm.",
+  CORRUPT: "Data inconsistency detected between members. Requests that could return corrupt data are rejected. See the disaster recovery documentation.",
 };
 
-export function create({ cluster, fail }) {
+export function create({ cluster, showError }) {
   const body = h("div", { class: "alarms" });
-  const room = h("div", { class: "cards" });
-  const element = h("div", {}, heading("Alarms", ""), body, h("h2", { class: "apart" }, "Room for data"), room);
+  const quotaCards = h("div", { class: "cards" });
+  const element = h("div", {}, heading("Alarms", ""), body, h("h2", { class: "section-title" }, "Storage quota"), quotaCards);
   let timer;
   let aborter = new AbortController();
 
-  async function look() {
+  async function refresh() {
     clearTimeout(timer);
     aborter.abort();
     aborter = new AbortController();
@@ -27,33 +27,33 @@ export function create({ cluster, fail }) {
       draw(alarms.alarms ?? [], Number(status.dbSizeQuota ?? 0));
     } catch (failure) {
       if (isAbort(failure)) return;
-      fail(failure);
+      showError(failure);
     }
-    if (!signal.aborted) timer = setTimeout(look, REFRESH);
+    if (!signal.aborted) timer = setTimeout(refresh, REFRESH_MS);
   }
 
   function draw(alarms, quota) {
-    if (alarms.length === 0) show(body, empty("No alarms", "Nothing is wrong as far as the members know."));
+    if (alarms.length === 0) show(body, empty("No alarms", "No member has an active alarm."));
     else {
       show(
         body,
         alarms.map(({ memberID = "0", alarm = "NONE" }) =>
-          h("article", { class: "card alarm" }, h("header", {}, h("h2", {}, alarm), h("span", { class: "pill bad" }, cluster.name(memberID)), h("code", {}, hex(memberID))), h("p", {}, MEANINGS[alarm] ?? "")),
+          h("article", { class: "card alarm" }, h("header", {}, h("h2", {}, alarm), h("span", { class: "pill bad" }, cluster.name(memberID)), h("code", {}, hex(memberID))), h("p", {}, DESCRIPTIONS[alarm] ?? "")),
         ),
       );
     }
     show(
-      room,
+      quotaCards,
       cluster.members
-        .filter((member) => member.answers)
+        .filter((member) => member.reachable)
         .map((member) => {
-          const share = quota ? Math.min(1, member.bytes / quota) : 0;
+          const ratio = quota ? Math.min(1, member.bytes / quota) : 0;
           return h(
             "article",
             { class: "card", "data-member": member.name },
-            h("header", {}, h("h2", {}, member.name), h("span", { class: "quiet" }, `${size(member.bytes)} of ${size(quota)}`)),
-            h("div", { class: `gauge ${share > 0.8 ? "high" : ""}` }, h("i", { style: { width: `${Math.max(0.5, share * 100)}%` } })),
-            h("p", { class: "quiet" }, `${size(member.bytesInUse)} in use; readable from revision ${count(Math.max(1, member.compacted))} to ${count(member.revision)}`),
+            h("header", {}, h("h2", {}, member.name), h("span", { class: "muted" }, `${size(member.bytes)} of ${size(quota)}`)),
+            h("div", { class: `gauge ${ratio > 0.8 ? "high" : ""}` }, h("i", { style: { width: `${Math.max(0.5, ratio * 100)}%` } })),
+            h("p", { class: "muted" }, `${size(member.bytesInUse)} in use; retains revisions ${count(Math.max(1, member.compacted))} to ${count(member.revision)}`),
           );
         }),
     );
@@ -61,7 +61,7 @@ export function create({ cluster, fail }) {
 
   return {
     element,
-    start: look,
+    start: refresh,
     stop() {
       clearTimeout(timer);
       aborter.abort();

@@ -1,11 +1,12 @@
-// Talks to this member, and to nobody else: the JSON gateway, what the console asks beside it, metrics.
+// The HTTP client for the serving member's JSON gateway, console API and metrics. It contacts no
+// other host.
 
-const LOGIN = "/v3/auth/authenticate";
-const TOKEN = "tidemark.token";
-const USER = "tidemark.user";
+const LOGIN_PATH = "/v3/auth/authenticate";
+const TOKEN_KEY = "tidemark.token";
+const USER_KEY = "tidemark.user";
 
-// What members say to somebody without a login, or with one that has ended.
-const NOT_LOGGED_IN = ["etcdserver: user name is empty", "etcdserver: invalid auth token", "etcdserver: authentication failed, invalid auth token"];
+// The errors that mean that the auth token is missing, invalid or expired.
+const AUTH_ERRORS = ["etcdserver: user name is empty", "etcdserver: invalid auth token", "etcdserver: authentication failed, invalid auth token"];
 
 export class ApiError extends Error {
   constructor(message, code) {
@@ -16,37 +17,37 @@ export class ApiError extends Error {
 
 let onLoginNeeded = () => {};
 
-/** Says what to do when a call needs a login. */
+/** Registers the callback to run when a request fails for lack of authentication. */
 export function whenLoginNeeded(action) {
   onLoginNeeded = action;
 }
 
-/** Who is logged in, or null. The token lives as long as the tab. */
+/** Returns the name of the logged-in user, or null. The token is kept until the tab is closed. */
 export function user() {
-  return sessionStorage.getItem(USER);
+  return sessionStorage.getItem(USER_KEY);
 }
 
 export async function login(name, password) {
-  const answer = await call(LOGIN, { name, password });
-  sessionStorage.setItem(TOKEN, answer.token);
-  sessionStorage.setItem(USER, name);
+  const result = await call(LOGIN_PATH, { name, password });
+  sessionStorage.setItem(TOKEN_KEY, result.token);
+  sessionStorage.setItem(USER_KEY, name);
 }
 
 export function logout() {
-  sessionStorage.removeItem(TOKEN);
-  sessionStorage.removeItem(USER);
+  sessionStorage.removeItem(TOKEN_KEY);
+  sessionStorage.removeItem(USER_KEY);
 }
 
 function token() {
-  return sessionStorage.getItem(TOKEN);
+  return sessionStorage.getItem(TOKEN_KEY);
 }
 
-function failure(body, fallback, sentToken) {
+function toApiError(body, fallback, sentToken) {
   const error = body && typeof body.error === "object" ? body.error : body;
   const message = error?.message || error?.error || fallback;
   const code = error?.code ?? error?.grpc_code ?? 2;
-  // An answer to a call from before the login says nothing about it.
-  if ((code === 16 || NOT_LOGGED_IN.includes(message)) && sentToken === token()) {
+  // Ignore an auth error for a request that was sent with an earlier token.
+  if ((code === 16 || AUTH_ERRORS.includes(message)) && sentToken === token()) {
     logout();
     onLoginNeeded();
   }
@@ -55,65 +56,68 @@ function failure(body, fallback, sentToken) {
 
 async function post(path, body, signal, sentToken) {
   const headers = { "content-type": "application/json" };
-  if (sentToken && path !== LOGIN) headers.authorization = sentToken;
+  if (sentToken && path !== LOGIN_PATH) headers.authorization = sentToken;
   try {
     return await fetch(path, { method: "POST", headers, body: JSON.stringify(body), signal, cache: "no-store", credentials: "same-origin" });
   } catch (cause) {
     if (cause.name === "AbortError") throw cause;
-    throw new ApiError("this member does not answer", 14);
+    throw new ApiError("member unreachable", 14);
   }
 }
 
-/** One call with one answer. */
+/** Makes a unary call and returns the parsed response. Throws ApiError if the call fails. */
 export async function call(path, body = {}, signal = undefined) {
   const sentToken = token();
   const response = await post(path, body, signal, sentToken);
-  let answer = null;
+  let result = null;
   try {
-    answer = await response.json();
+    result = await response.json();
   } catch (cause) {
     if (cause.name === "AbortError") throw cause;
   }
-  if (!response.ok || answer === null) throw failure(answer, `${response.status} ${response.statusText}`, sentToken);
-  return answer;
+  if (!response.ok || result === null) throw toApiError(result, `${response.status} ${response.statusText}`, sentToken);
+  return result;
 }
 
-/** A call with many answers, one a line; ends when the stream does. */
-export async function stream(path, body, onAnswer, signal) {
+/**
+ * Makes a streaming call and passes each newline-delimited response to onResponse. Resolves when
+ * the stream ends.
+ */
+export async function stream(path, body, onResponse, signal) {
   const sentToken = token();
   const response = await post(path, body, signal, sentToken);
-  if (!response.ok) throw failure(await response.json().catch(() => null), `${response.status} ${response.statusText}`, sentToken);
+  if (!response.ok) throw toApiError(await response.json().catch(() => null), `${response.status} ${response.statusText}`, sentToken);
   const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
-  let rest = "";
+  let partialLine = "";
   try {
     for (;;) {
       const { done, value } = await reader.read();
       if (done) return;
-      const lines = (rest + value).split("\n");
-      rest = lines.pop();
+      const lines = (partialLine + value).split("\n");
+      partialLine = lines.pop();
       for (const line of lines) {
         if (!line) continue;
         const message = JSON.parse(line);
-        if (message.error) throw failure(message, "the stream ended", sentToken);
-        onAnswer(message.result);
+        if (message.error) throw toApiError(message, "stream failed", sentToken);
+        onResponse(message.result);
       }
     }
   } catch (cause) {
     if (cause.name === "AbortError" || cause instanceof ApiError) throw cause;
-    throw new ApiError("the stream broke off", 14);
+    throw new ApiError("connection lost", 14);
   } finally {
     reader.cancel().catch(() => {});
   }
 }
 
-/** The metrics page as text. */
+/** Returns /metrics in the Prometheus text format. */
 export async function metrics(signal) {
   const response = await fetch("/metrics", { signal, cache: "no-store" });
   if (!response.ok) throw new ApiError(`${response.status} ${response.statusText}`, 2);
   return response.text();
 }
 
-/** Whether a failure only means that nobody waits any more. */
-export function isAbort(failure) {
-  return failure?.name === "AbortError";
+/** Returns whether the error only means that the caller aborted the request. */
+export function isAbort(error) {
+  return error?.name === "AbortError";
 }

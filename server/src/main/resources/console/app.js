@@ -1,4 +1,4 @@
-// The frame around the views: which one is shown, the keyboard, the theme, logging in.
+// The application shell: routing between views, keyboard shortcuts, the theme and the login flow.
 
 import { logout, user, whenLoginNeeded } from "./api.js";
 import { Cluster } from "./cluster.js";
@@ -23,33 +23,33 @@ const VIEWS = [
   ["leases", "Leases", leases],
   ["alarms", "Alarms", alarms],
 ];
-const THEME = "tidemark.theme";
-const TOLD = 6000;
+const THEME_KEY = "tidemark.theme";
+const TOAST_MS = 6000;
 
 const main = document.getElementById("main");
 const cluster = new Cluster();
 const sampler = new Sampler();
 const help = helpDialog();
 const toast = h("div", { class: "toast", role: "alert", hidden: true });
-const made = new Map();
+const viewInstances = new Map();
 let current = null;
 let loggingIn = false;
-let hiding;
+let toastTimer;
 
-/** Tells what went wrong, for a while. */
-function fail(failure) {
+/** Shows an error in a toast for a few seconds. */
+function showError(failure) {
   if (loggingIn) return;
   toast.textContent = failure.message;
   toast.hidden = false;
-  clearTimeout(hiding);
-  hiding = setTimeout(() => {
+  clearTimeout(toastTimer);
+  toastTimer = setTimeout(() => {
     toast.hidden = true;
-  }, TOLD);
+  }, TOAST_MS);
 }
 
 function view(name) {
-  if (!made.has(name)) made.set(name, VIEWS.find(([id]) => id === name)[2].create({ cluster, sampler, fail }));
-  return made.get(name);
+  if (!viewInstances.has(name)) viewInstances.set(name, VIEWS.find(([id]) => id === name)[2].create({ cluster, sampler, showError }));
+  return viewInstances.get(name);
 }
 
 async function route() {
@@ -64,55 +64,55 @@ async function route() {
     main.dataset.view = name;
   }
   document.title = `${VIEWS.find(([id]) => id === name)[1]} · Tidemark`;
-  for (const link of document.querySelectorAll("#rail a")) {
+  for (const link of document.querySelectorAll("#sidebar a")) {
     if (link.dataset.view === name) link.setAttribute("aria-current", "page");
     else link.removeAttribute("aria-current");
   }
   try {
     await next.start(new URLSearchParams(query));
   } catch (failure) {
-    fail(failure);
+    showError(failure);
   }
 }
 
-function rail() {
+function renderSidebar() {
   show(
-    document.getElementById("rail"),
+    document.getElementById("sidebar"),
     VIEWS.map(([id, label], i) => h("a", { href: `#/${id}`, "data-view": id }, h("kbd", {}, String(i + 1)), h("span", {}, label))),
   );
 }
 
-function tools() {
+function renderTools() {
   show(
     document.getElementById("tools"),
-    user() ? button(`${user()} · log out`, "Log out", leave) : null,
-    button("◐", "Dark or light (d)", flip, { "aria-label": "Dark or light" }),
-    button("?", "Keyboard (?)", () => help.showModal(), { "aria-label": "Keyboard" }),
+    user() ? button(`${user()} · Log out`, "Log out", onLogout) : null,
+    button("◐", "Toggle dark theme (d)", toggleTheme, { "aria-label": "Toggle dark theme" }),
+    button("?", "Keyboard shortcuts (?)", () => help.showModal(), { "aria-label": "Keyboard shortcuts" }),
   );
 }
 
-function pulse() {
-  const answering = cluster.members.filter((member) => member.answers).length;
+function renderSummary() {
+  const reachableCount = cluster.members.filter((member) => member.reachable).length;
   const leader = cluster.leader();
-  const own = cluster.own();
-  const state = cluster.failure ? "bad" : !leader ? "bad" : answering < cluster.members.length ? "warn" : "good";
+  const localMember = cluster.localMember();
+  const state = cluster.failure ? "bad" : !leader ? "bad" : reachableCount < cluster.members.length ? "warn" : "good";
   const text = cluster.failure
     ? cluster.failure.message
-    : `${answering} of ${cluster.members.length} answer · ${leader ? `${leader.name} leads` : "no leader"} · revision ${count(own?.revision ?? 0)}`;
-  show(document.getElementById("pulse"), h("i", { class: `dot ${state}` }), text);
-  show(document.getElementById("where"), own ? [h("b", {}, own.name), h("code", { title: "Cluster id" }, cluster.id ? hex(cluster.id) : "")] : null);
+    : `${reachableCount} of ${cluster.members.length} reachable · ${leader ? `Leader ${leader.name}` : "No leader"} · Revision ${count(localMember?.revision ?? 0)}`;
+  show(document.getElementById("summary"), h("i", { class: `dot ${state}` }), text);
+  show(document.getElementById("identity"), localMember ? [h("b", {}, localMember.name), h("code", { title: "Cluster ID" }, cluster.id ? hex(cluster.id) : "")] : null);
 }
 
-function askLogin() {
+function showLogin() {
   if (loggingIn) return;
   loggingIn = true;
   current?.stop();
   current = null;
-  made.clear();
-  tools();
+  viewInstances.clear();
+  renderTools();
   const form = loginForm(() => {
     loggingIn = false;
-    tools();
+    renderTools();
     cluster.start();
     route();
   });
@@ -121,19 +121,19 @@ function askLogin() {
   form.querySelector("input").focus();
 }
 
-function leave() {
+function onLogout() {
   logout();
-  askLogin();
+  showLogin();
 }
 
-function flip() {
+function toggleTheme() {
   const root = document.documentElement;
   const dark = root.dataset.theme ? root.dataset.theme === "dark" : matchMedia("(prefers-color-scheme: dark)").matches;
   root.dataset.theme = dark ? "light" : "dark";
-  localStorage.setItem(THEME, root.dataset.theme);
+  localStorage.setItem(THEME_KEY, root.dataset.theme);
 }
 
-function keyboard(event) {
+function onKeyDown(event) {
   if (event.ctrlKey || event.metaKey || event.altKey || event.defaultPrevented || help.open) return;
   const field = event.target.closest("input:not([type=range]), textarea, select");
   if (field) {
@@ -147,23 +147,23 @@ function keyboard(event) {
       ? () => {
           location.hash = `#/${VIEWS[number - 1][0]}`;
         }
-      : { "?": () => help.showModal(), d: flip }[event.key] ?? current?.keys?.[event.key];
+      : { "?": () => help.showModal(), d: toggleTheme }[event.key] ?? current?.keys?.[event.key];
   if (!action) return;
   event.preventDefault();
   action();
 }
 
-const theme = localStorage.getItem(THEME);
+const theme = localStorage.getItem(THEME_KEY);
 if (theme === "dark" || theme === "light") document.documentElement.dataset.theme = theme;
 document.body.append(help, toast);
-whenLoginNeeded(askLogin);
-rail();
-tools();
+whenLoginNeeded(showLogin);
+renderSidebar();
+renderTools();
 cluster.listen(() => {
-  pulse();
+  renderSummary();
   if (!loggingIn) current?.update();
 });
 addEventListener("hashchange", route);
-addEventListener("keydown", keyboard);
+addEventListener("keydown", onKeyDown);
 cluster.start().then(route);
 sampler.start();

@@ -1,18 +1,18 @@
-// Keys and values are bytes. Here they become something that can be looked at without being misled.
+// Converts keys and values, which are arbitrary bytes, to and from text that is safe to display.
 
 import { h } from "./dom.js";
 
-const STRICT = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
+const STRICT_DECODER = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 const ENCODER = new TextEncoder();
 
-// Controls, format characters (which turn the direction of text around, or have no width),
-// separators of lines, and whatever has no glyph.
-const UNSEEN = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\p{Cs}\p{Co}\p{Cn}]/u;
+// Control characters, format characters (bidirectional overrides, zero-width characters), line and
+// paragraph separators, surrogates, and private-use or unassigned code points.
+const NON_PRINTABLE = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\p{Cs}\p{Co}\p{Cn}]/u;
 
-export const NOTHING = new Uint8Array(0);
+export const EMPTY = new Uint8Array(0);
 
 export function fromBase64(text) {
-  if (!text) return NOTHING;
+  if (!text) return EMPTY;
   const binary = atob(text);
   const bytes = new Uint8Array(binary.length);
   for (let i = 0; i < binary.length; i++) bytes[i] = binary.charCodeAt(i);
@@ -31,26 +31,26 @@ export function utf8(text) {
   return ENCODER.encode(text);
 }
 
-/** The text, or null when the bytes aren't UTF-8. */
+/** Decodes the bytes as UTF-8. Returns null if they are not valid UTF-8. */
 export function asText(bytes) {
   try {
-    return STRICT.decode(bytes);
+    return STRICT_DECODER.decode(bytes);
   } catch {
     return null;
   }
 }
 
-export function same(a, b) {
+export function bytesEqual(a, b) {
   if (a.length !== b.length) return false;
   for (let i = 0; i < a.length; i++) if (a[i] !== b[i]) return false;
   return true;
 }
 
 export function startsWith(bytes, prefix) {
-  return bytes.length >= prefix.length && same(bytes.subarray(0, prefix.length), prefix);
+  return bytes.length >= prefix.length && bytesEqual(bytes.subarray(0, prefix.length), prefix);
 }
 
-/** Where the keys with a prefix end, as a range says it. */
+/** Returns the range_end that selects all keys with the prefix, like clientv3.GetPrefixRangeEnd. */
 export function prefixEnd(prefix) {
   for (let i = prefix.length - 1; i >= 0; i--) {
     if (prefix[i] < 255) {
@@ -66,7 +66,7 @@ function escapeByte(byte) {
   return `\\x${byte.toString(16).padStart(2, "0")}`;
 }
 
-function escapePoint(character) {
+function escapeCodePoint(character) {
   if (character === "\n") return "\\n";
   if (character === "\t") return "\\t";
   if (character === "\r") return "\\r";
@@ -74,66 +74,69 @@ function escapePoint(character) {
   return point < 0x100 ? escapeByte(point) : `\\u{${point.toString(16)}}`;
 }
 
-// How long the UTF-8 sequence is that begins here; 0 when there is none.
-function sequence(bytes, at) {
-  const first = bytes[at];
+// Returns the length of the valid UTF-8 sequence that starts at the offset, or 0 if there is none.
+function sequenceLength(bytes, offset) {
+  const first = bytes[offset];
   const length = first < 0x80 ? 1 : first >= 0xc2 && first < 0xe0 ? 2 : first >= 0xe0 && first < 0xf0 ? 3 : first >= 0xf0 && first < 0xf5 ? 4 : 0;
-  if (length === 0 || at + length > bytes.length) return 0;
-  return length === 1 || asText(bytes.subarray(at, at + length)) !== null ? length : 0;
+  if (length === 0 || offset + length > bytes.length) return 0;
+  return length === 1 || asText(bytes.subarray(offset, offset + length)) !== null ? length : 0;
 }
 
 /**
- * Runs of plain text and of escapes, so that what is displayed can't be taken for something else:
- * no control, no turned direction, no invisible character, no broken UTF-8 gets through.
+ * Splits the bytes into runs of plain text and escapes. Non-printable characters and invalid UTF-8
+ * are escaped, so that one key cannot imitate another.
  */
 export function runs(bytes, keepLines = false) {
-  const found = [];
+  const result = [];
   const add = (text, escaped) => {
-    const last = found[found.length - 1];
+    const last = result[result.length - 1];
     if (last && last.escaped === escaped) last.text += text;
-    else found.push({ text, escaped });
+    else result.push({ text, escaped });
   };
-  const whole = asText(bytes);
+  const decoded = asText(bytes);
   const plain = (text) => {
     for (const character of text) {
       const kept = keepLines && (character === "\n" || character === "\t");
-      if (!kept && UNSEEN.test(character)) add(escapePoint(character), true);
+      if (!kept && NON_PRINTABLE.test(character)) add(escapeCodePoint(character), true);
       else add(character, false);
     }
   };
-  if (whole !== null) {
-    plain(whole);
-    return found;
+  if (decoded !== null) {
+    plain(decoded);
+    return result;
   }
   for (let i = 0; i < bytes.length; ) {
-    const length = sequence(bytes, i);
+    const length = sequenceLength(bytes, i);
     if (length === 0) add(escapeByte(bytes[i++]), true);
     else {
-      plain(STRICT.decode(bytes.subarray(i, i + length)));
+      plain(STRICT_DECODER.decode(bytes.subarray(i, i + length)));
       i += length;
     }
   }
-  return found;
+  return result;
 }
 
-/** Bytes as an element: escapes look different from the same characters as text. */
-export function shown(bytes, { keepLines = false, most = Infinity } = {}) {
-  const cut = bytes.length > most ? bytes.subarray(0, most) : bytes;
+/**
+ * Renders at most maxBytes as an element. Escapes are highlighted to distinguish them from literal
+ * text.
+ */
+export function renderBytes(bytes, { keepLines = false, maxBytes = Infinity } = {}) {
+  const truncated = bytes.length > maxBytes ? bytes.subarray(0, maxBytes) : bytes;
   return h(
     "bdi",
     { class: "bytes", dir: "ltr" },
-    runs(cut, keepLines).map((run) => (run.escaped ? h("span", { class: "esc" }, run.text) : run.text)),
-    cut === bytes ? null : h("span", { class: "esc" }, "…"),
+    runs(truncated, keepLines).map((run) => (run.escaped ? h("span", { class: "esc" }, run.text) : run.text)),
+    truncated === bytes ? null : h("span", { class: "esc" }, "…"),
   );
 }
 
-/** Bytes as plain text with escapes, for titles and the address. */
-export function plainly(bytes) {
+/** Returns the bytes as a string with escapes, for tooltips. */
+export function escapeToString(bytes) {
   return runs(bytes).map((run) => run.text).join("");
 }
 
-/** What somebody typed: text, with \xNN for single bytes and \\ for a backslash. */
-export function typed(text) {
+/** Parses user input into bytes: UTF-8 text, with \xNN for a single byte and \\ for a backslash. */
+export function parseInput(text) {
   const out = [];
   const pattern = /\\x([0-9a-fA-F]{2})|\\\\|[^\\]+|\\/gu;
   for (const [piece, code] of text.matchAll(pattern)) {
@@ -143,15 +146,15 @@ export function typed(text) {
   return new Uint8Array(out);
 }
 
-/** The inverse of typed: text that gives these bytes. */
-export function typable(bytes) {
-  const whole = asText(bytes);
-  if (whole !== null && !UNSEEN.test(whole)) return whole.replaceAll("\\", "\\\\");
+/** Formats bytes as user input; the inverse of parseInput. */
+export function formatInput(bytes) {
+  const decoded = asText(bytes);
+  if (decoded !== null && !NON_PRINTABLE.test(decoded)) return decoded.replaceAll("\\", "\\\\");
   let text = "";
   for (let i = 0; i < bytes.length; ) {
-    const length = sequence(bytes, i);
-    const character = length ? STRICT.decode(bytes.subarray(i, i + length)) : "";
-    if (!length || UNSEEN.test(character)) {
+    const length = sequenceLength(bytes, i);
+    const character = length ? STRICT_DECODER.decode(bytes.subarray(i, i + length)) : "";
+    if (!length || NON_PRINTABLE.test(character)) {
       for (let j = 0; j < Math.max(1, length); j++) text += escapeByte(bytes[i + j]);
     } else text += character === "\\" ? "\\\\" : character;
     i += Math.max(1, length);

@@ -1,13 +1,13 @@
-// What is known of the cluster: asked for once a second, told to whoever listens.
+// Polls the status of all members once per second and notifies the listeners.
 
 import { call, isAbort } from "./api.js";
-import { clock, hex } from "./dom.js";
+import { formatTime, hex } from "./dom.js";
 
-const PERIOD = 1000;
-const HIDDEN_PERIOD = 5000;
-const KEPT = 120;
-const EVENTS_KEPT = 50;
-const STALE = 1000;
+const POLL_MS = 1000;
+const HIDDEN_POLL_MS = 5000;
+const MAX_LAG_SAMPLES = 120;
+const MAX_EVENTS = 50;
+const STALE_MS = 1000;
 
 export class Cluster {
   constructor() {
@@ -18,7 +18,7 @@ export class Cluster {
     this.events = [];
     this.listeners = new Set();
     this.lags = new Map();
-    this.round = 0;
+    this.generation = 0;
   }
 
   listen(listener) {
@@ -26,61 +26,64 @@ export class Cluster {
     return () => this.listeners.delete(listener);
   }
 
-  /** Asks now, and goes on asking. */
+  /** Polls immediately, and then periodically. */
   async start() {
     clearTimeout(this.timer);
-    const round = ++this.round;
+    const generation = ++this.generation;
     try {
-      this.take(await call("/console/api/members", {}));
+      this.applyResponse(await call("/console/api/members", {}));
       this.failure = null;
     } catch (failure) {
       if (isAbort(failure)) return;
       this.failure = failure;
     }
-    if (round !== this.round) return;
+    if (generation !== this.generation) return;
     this.listeners.forEach((listener) => listener(this));
-    this.timer = setTimeout(() => this.start(), document.hidden ? HIDDEN_PERIOD : PERIOD);
+    this.timer = setTimeout(() => this.start(), document.hidden ? HIDDEN_POLL_MS : POLL_MS);
   }
 
-  take(answer) {
-    this.self = answer.header.member_id;
-    this.id = answer.header.cluster_id;
-    this.members = (answer.members ?? []).map(read).sort((a, b) => a.name.localeCompare(b.name));
-    const highest = Math.max(0, ...this.members.map((member) => member.commit ?? 0));
+  applyResponse(response) {
+    this.self = response.header.member_id;
+    this.id = response.header.cluster_id;
+    this.members = (response.members ?? []).map(parseMember).sort((a, b) => a.name.localeCompare(b.name));
+    const highestCommit = Math.max(0, ...this.members.map((member) => member.commit ?? 0));
     for (const member of this.members) {
-      member.lag = member.answers ? Math.max(0, target(member, highest) - member.applied) : null;
+      member.lag = member.reachable ? Math.max(0, lagTarget(member, highestCommit) - member.applied) : null;
       const lags = this.lags.get(member.id) ?? [];
       lags.push(member.lag);
-      if (lags.length > KEPT) lags.shift();
+      if (lags.length > MAX_LAG_SAMPLES) lags.shift();
       this.lags.set(member.id, lags);
     }
-    this.notice();
+    this.recordChanges();
   }
 
-  // Writes down what changed since the last look.
-  notice() {
+  // Records the changes of leader, term and reachability since the previous poll.
+  recordChanges() {
     const leader = this.leader()?.id ?? null;
     const term = Math.max(0, ...this.members.map((member) => member.term ?? 0));
-    const silent = new Set(this.members.filter((member) => !member.answers).map((member) => member.id));
-    if (this.seen) {
-      if (leader !== this.seen.leader) {
-        this.note(leader ? `${this.name(leader)} leads, term ${term}` : `no leader, term ${term}`, leader ? "leads" : "bad");
-      } else if (term !== this.seen.term) this.note(`term ${term}`, "");
-      for (const id of silent) if (!this.seen.silent.has(id)) this.note(`${this.name(id)} does not answer`, "bad");
-      for (const id of this.seen.silent) if (!silent.has(id)) this.note(`${this.name(id)} answers again`, "good");
-    } else this.note(leader ? `${this.name(leader)} leads, term ${term}` : "no leader", leader ? "leads" : "bad");
-    this.seen = { leader, term, silent };
+    const unreachable = new Set(this.members.filter((member) => !member.reachable).map((member) => member.id));
+    if (this.previous) {
+      if (leader !== this.previous.leader) {
+        this.addEvent(leader ? `${this.name(leader)} is leader at term ${term}` : `No leader at term ${term}`, leader ? "leader" : "bad");
+      } else if (term !== this.previous.term) this.addEvent(`Term changed to ${term}`, "");
+      for (const id of unreachable) if (!this.previous.unreachable.has(id)) this.addEvent(`${this.name(id)} is unreachable`, "bad");
+      for (const id of this.previous.unreachable) if (!unreachable.has(id)) this.addEvent(`${this.name(id)} is reachable again`, "good");
+    } else this.addEvent(leader ? `${this.name(leader)} is leader at term ${term}` : "No leader", leader ? "leader" : "bad");
+    this.previous = { leader, term, unreachable };
   }
 
-  note(text, kind) {
-    this.events.unshift({ at: clock(), text, kind });
-    this.events.length = Math.min(this.events.length, EVENTS_KEPT);
+  addEvent(text, kind) {
+    this.events.unshift({ at: formatTime(), text, kind });
+    this.events.length = Math.min(this.events.length, MAX_EVENTS);
   }
 
-  /** The member that leads, as the newest term says. */
+  /**
+   * Returns the leader according to the member with the highest term, or undefined if there is
+   * none.
+   */
   leader() {
-    const told = this.members.filter((member) => member.answers && member.leader !== "0");
-    const newest = told.sort((a, b) => b.term - a.term)[0];
+    const withLeader = this.members.filter((member) => member.reachable && member.leader !== "0");
+    const newest = withLeader.sort((a, b) => b.term - a.term)[0];
     return newest ? this.members.find((member) => member.id === newest.leader) : undefined;
   }
 
@@ -88,30 +91,32 @@ export class Cluster {
     return this.members.find((member) => member.id === id)?.name ?? hex(id);
   }
 
-  own() {
-    return this.members.find((member) => member.id === this.self && member.answers);
+  localMember() {
+    return this.members.find((member) => member.id === this.self && member.reachable);
   }
 }
 
-// What a member should have applied. Members answer one after the other while the log goes on, so
-// each is held against what it knew at that moment, unless it has heard nothing for a while.
-function target(member, highest) {
-  return member.leader !== "0" && member.age < STALE ? Math.max(member.commit, member.heard) : highest;
+// Returns the index against which a member's lag is measured. Members are sampled at different
+// times while the log grows, so this is the commit index that the member itself last received. If
+// that value is stale or the member has no leader, it is the highest commit index in the cluster.
+function lagTarget(member, highestCommit) {
+  return member.leader !== "0" && member.age < STALE_MS ? Math.max(member.commit, member.leaderCommit) : highestCommit;
 }
 
-// Numbers below 2^53 become numbers; ids stay text.
-function read({ member, figures, round_trip_micros: roundTrip = "0" }) {
-  const view = { id: member.ID, name: member.name || "(not started)", urls: member.clientURLs ?? [], learner: Boolean(member.isLearner), answers: Boolean(figures) };
-  if (!figures) return view;
-  const number = (name) => Number(figures[name] ?? 0);
-  const watchers = figures.watchers ?? {};
+// Converts one member of the response. Counters become numbers; 64-bit IDs stay strings to keep
+// their precision.
+function parseMember({ member, figures: status, round_trip_micros: roundTrip = "0" }) {
+  const view = { id: member.ID, name: member.name || "(not started)", urls: member.clientURLs ?? [], learner: Boolean(member.isLearner), reachable: Boolean(status) };
+  if (!status) return view;
+  const number = (name) => Number(status[name] ?? 0);
+  const watchers = status.watchers ?? {};
   return Object.assign(view, {
     roundTrip: Number(roundTrip) / 1000,
-    leader: figures.leader_id ?? "0",
+    leader: status.leader_id ?? "0",
     term: number("term"),
     commit: number("commit_index"),
     applied: number("applied_index"),
-    heard: number("leader_commit_heard"),
+    leaderCommit: number("leader_commit_heard"),
     age: number("leader_commit_age_millis"),
     revision: number("revision"),
     compacted: number("compact_revision"),

@@ -1,25 +1,27 @@
-// What changed between two values, line by line; inside a changed line, what lies between its
-// common beginning and end.
+// A line-based diff of two values. Within a changed line, the part between the common prefix and
+// suffix is highlighted.
 
-import { asText, shown, utf8 } from "./bytes.js";
+import { asText, renderBytes, utf8 } from "./bytes.js";
 import { h } from "./dom.js";
 import { hexLines } from "./hex.js";
 import { jsonText } from "./json.js";
 
-// The table of the comparison has this many cells at most.
-const CELLS_MAX = 1_000_000;
-const SHOWN_MAX = 400;
-const LINE_MAX = 2000;
+// The maximum size of the LCS table. Larger inputs are shown as a full replacement.
+const MAX_CELLS = 1_000_000;
+const MAX_ROWS = 400;
+const MAX_LINE_BYTES = 2000;
 
-/** A value as lines, in the form in which both values can be compared. */
+/**
+ * Splits both values into lines in a common format: a hex dump, pretty-printed JSON or plain text.
+ */
 function linesOf(a, b) {
   const texts = [asText(a), asText(b)];
   if (texts.includes(null)) return [a, b].map((bytes) => hexLines(bytes.subarray(0, 16 * 512)));
-  const laidOut = texts.map((text) => (text.length < 200_000 ? jsonText(text) : null));
-  return laidOut.includes(null) ? texts.map((text) => (text === "" ? [] : text.split("\n"))) : laidOut;
+  const formatted = texts.map((text) => (text.length < 200_000 ? jsonText(text) : null));
+  return formatted.includes(null) ? texts.map((text) => (text === "" ? [] : text.split("\n"))) : formatted;
 }
 
-/** Steps [sign, line], sign one of " ", "-", "+". */
+/** Returns the edit script as [sign, line] pairs, where sign is " ", "-" or "+". */
 export function compare(before, after) {
   let head = 0;
   while (head < before.length && head < after.length && before[head] === after[head]) head++;
@@ -28,14 +30,14 @@ export function compare(before, after) {
   const a = before.slice(head, before.length - tail);
   const b = after.slice(head, after.length - tail);
   const kept = (lines) => lines.map((line) => [" ", line]);
-  return [...kept(before.slice(0, head)), ...middle(a, b), ...kept(before.slice(before.length - tail))];
+  return [...kept(before.slice(0, head)), ...lcsDiff(a, b), ...kept(before.slice(before.length - tail))];
 }
 
-function middle(a, b) {
-  if ((a.length + 1) * (b.length + 1) > CELLS_MAX) {
+function lcsDiff(a, b) {
+  if ((a.length + 1) * (b.length + 1) > MAX_CELLS) {
     return [...a.map((line) => ["-", line]), ...b.map((line) => ["+", line])];
   }
-  // longest[i][j]: lines that a from i on and b from j on have in common, in order
+  // longest[i][j] is the length of the longest common subsequence (LCS) of a[i..] and b[j..].
   const width = b.length + 1;
   const longest = new Uint32Array((a.length + 1) * width);
   for (let i = a.length - 1; i >= 0; i--) {
@@ -54,8 +56,8 @@ function middle(a, b) {
   return steps;
 }
 
-// Leaves of each unchanged stretch only what surrounds a change.
-function contexts(steps, around = 3) {
+// Collapses unchanged lines, except for the context around each change.
+function collapseUnchanged(steps, around = 3) {
   const near = steps.map(([sign], i) => sign !== " " || steps.slice(Math.max(0, i - around), i + around + 1).some(([other]) => other !== " "));
   const kept = [];
   steps.forEach((step, i) => {
@@ -65,29 +67,29 @@ function contexts(steps, around = 3) {
   return kept;
 }
 
-// The parts of a line: common beginning, what differs, common end.
-function parts(line, other) {
+// Renders a line as its common prefix, the highlighted difference and its common suffix.
+function highlightChange(line, other) {
   let head = 0;
   while (head < line.length && head < other.length && line[head] === other[head]) head++;
   let tail = 0;
   while (tail < line.length - head && tail < other.length - head && line[line.length - 1 - tail] === other[other.length - 1 - tail]) tail++;
-  const text = (from, to) => shown(utf8(line.slice(from, to).join("")), { most: LINE_MAX });
+  const text = (from, to) => renderBytes(utf8(line.slice(from, to).join("")), { maxBytes: MAX_LINE_BYTES });
   return [text(0, head), h("mark", {}, text(head, line.length - tail)), text(line.length - tail, line.length)];
 }
 
-/** The difference between two values as an element. */
-export function difference(before, after) {
+/** Renders the diff of two values. */
+export function renderDiff(before, after) {
   const [a, b] = linesOf(before, after);
-  const steps = contexts(compare(a, b));
-  if (!steps.some(([sign]) => sign !== " " && sign !== "…")) return h("p", { class: "quiet" }, "The same value was written again.");
-  const rows = steps.slice(0, SHOWN_MAX).map(([sign, line], i) => {
-    // A line that was replaced by one line is compared with it.
-    const alone = (at) => steps[at]?.[0] === "-" && steps[at + 1]?.[0] === "+" && steps[at - 1]?.[0] !== "-" && steps[at + 2]?.[0] !== "+";
-    const other = sign === "-" && alone(i) ? steps[i + 1][1] : sign === "+" && alone(i - 1) ? steps[i - 1][1] : null;
-    const text = other === null ? [shown(utf8(line), { most: LINE_MAX })] : parts([...line], [...other]);
-    const kind = sign === "-" ? "gone" : sign === "+" ? "come" : sign === " " ? "" : "gap";
+  const steps = collapseUnchanged(compare(a, b));
+  if (!steps.some(([sign]) => sign !== " " && sign !== "…")) return h("p", { class: "muted" }, "The value did not change.");
+  const rows = steps.slice(0, MAX_ROWS).map(([sign, line], i) => {
+    // If exactly one line was replaced by one line, highlight the difference within it.
+    const isSingleReplacement = (at) => steps[at]?.[0] === "-" && steps[at + 1]?.[0] === "+" && steps[at - 1]?.[0] !== "-" && steps[at + 2]?.[0] !== "+";
+    const other = sign === "-" && isSingleReplacement(i) ? steps[i + 1][1] : sign === "+" && isSingleReplacement(i - 1) ? steps[i - 1][1] : null;
+    const text = other === null ? [renderBytes(utf8(line), { maxBytes: MAX_LINE_BYTES })] : highlightChange([...line], [...other]);
+    const kind = sign === "-" ? "removed" : sign === "+" ? "added" : sign === " " ? "" : "gap";
     return h("div", { class: `row ${kind}` }, h("span", { class: "sign" }, sign), h("span", {}, text));
   });
-  if (steps.length > SHOWN_MAX) rows.push(h("p", { class: "quiet" }, `${steps.length - SHOWN_MAX} more lines`));
+  if (steps.length > MAX_ROWS) rows.push(h("p", { class: "muted" }, `${steps.length - MAX_ROWS} more lines`));
   return h("div", { class: "diff code" }, rows);
 }

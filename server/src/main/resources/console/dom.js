@@ -1,4 +1,4 @@
-// Builds elements. Text only ever becomes text: nothing here, or anywhere, parses markup.
+// DOM and formatting helpers. Strings always become text nodes; the console never parses markup.
 
 const SVG = "http://www.w3.org/2000/svg";
 
@@ -14,29 +14,29 @@ function fill(element, props, children) {
   return element;
 }
 
-/** An HTML element. Children are elements or text. */
+/** Creates an HTML element. Children are elements or strings. */
 export function h(tag, props = {}, ...children) {
   return fill(document.createElement(tag), props, children);
 }
 
-/** An SVG element. */
+/** Creates an SVG element. */
 export function s(tag, props = {}, ...children) {
   return fill(document.createElementNS(SVG, tag), props, children);
 }
 
-/** Replaces what is inside an element. */
+/** Replaces the children of an element. */
 export function show(element, ...children) {
   element.replaceChildren(...children.flat(4).filter((child) => child !== null && child !== undefined && child !== false));
   return element;
 }
 
-export function button(label, title, onclick, more = {}) {
-  return h("button", { type: "button", title, onclick, ...more }, label);
+export function button(label, title, onclick, props = {}) {
+  return h("button", { type: "button", title, onclick, ...props }, label);
 }
 
-/** A heading with what belongs beside it. */
+/** Creates a view's heading, with an optional description and controls. */
 export function heading(title, note, ...tools) {
-  return h("div", { class: "heading" }, h("h1", {}, title), note ? h("p", {}, note) : null, h("div", { class: "beside" }, tools));
+  return h("div", { class: "heading" }, h("h1", {}, title), note ? h("p", {}, note) : null, h("div", { class: "controls" }, tools));
 }
 
 export function empty(title, text) {
@@ -45,12 +45,12 @@ export function empty(title, text) {
 
 const GROUPED = new Intl.NumberFormat("en-US");
 
-/** A whole number with groups of three. */
+/** Formats an integer with thousands separators. */
 export function count(number) {
   return GROUPED.format(number);
 }
 
-/** A number of bytes for people. */
+/** Formats a byte count with a binary unit. */
 export function size(bytes) {
   let value = Number(bytes);
   for (const unit of ["B", "KiB", "MiB", "GiB"]) {
@@ -60,7 +60,7 @@ export function size(bytes) {
   return "";
 }
 
-/** A number in few characters: 950, 1.2k, 38k, 1.4M. */
+/** Formats a number compactly: 950, 1.2k, 38k, 1.4M. */
 export function short(number) {
   const magnitude = Math.abs(number);
   if (magnitude >= 1e9) return `${trim(number / 1e9)}G`;
@@ -74,11 +74,11 @@ function trim(number) {
   return String(Number(number.toFixed(magnitude >= 10 ? 0 : magnitude >= 1 ? 1 : 2)));
 }
 
-/** Member ids come as decimal text; etcd's tools print them in hexadecimal. */
+/** Formats a decimal member, cluster or lease ID in hexadecimal, as etcdctl does. */
 export function hex(id) {
   return BigInt(id).toString(16);
 }
 
-export function clock(date = new Date()) {
+export function formatTime(date = new Date()) {
   return date.toTimeString().slice(0, 8);
 }

@@ -1,45 +1,46 @@
-// A live feed of changes. What comes faster than it can be shown is counted, not kept.
+// The Watch view: a live feed of events. Events that arrive faster than they can be rendered are
+// counted and dropped.
 
 import { ApiError, isAbort, stream } from "./api.js";
-import { fromBase64, prefixEnd, shown, toBase64, typed } from "./bytes.js";
-import { clock, count, h, heading, show } from "./dom.js";
+import { fromBase64, prefixEnd, renderBytes, toBase64, parseInput } from "./bytes.js";
+import { formatTime, count, h, heading, show } from "./dom.js";
 
-const KEPT = 400;
-const DRAW_EVERY = 100;
-const RETRY = 1000;
+const MAX_ROWS = 400;
+const RENDER_INTERVAL_MS = 100;
+const RETRY_MS = 1000;
 
-export function create({ fail, cluster }) {
-  const prefix = h("input", { type: "search", class: "prefix", placeholder: "prefix; empty for every key", "aria-label": "Prefix", spellcheck: "false", autocomplete: "off" });
-  const from = h("input", { type: "text", inputmode: "numeric", class: "exact", placeholder: "now", "aria-label": "From revision", title: "From revision; empty for now" });
+export function create({ showError, cluster }) {
+  const prefix = h("input", { type: "search", class: "prefix", placeholder: "Key prefix (empty for all keys)", "aria-label": "Prefix", spellcheck: "false", autocomplete: "off" });
+  const startRevision = h("input", { type: "text", inputmode: "numeric", class: "revision-input", placeholder: "current", "aria-label": "Start revision", title: "Start revision (empty for the current revision)" });
   const toggle = h("button", { type: "submit", class: "primary" }, "Watch");
-  const hold = h("button", { type: "button", onclick: () => pause(), title: "Pause (p)" }, "Pause");
-  const form = h("form", { class: "where-to", onsubmit: submit }, prefix, from, toggle, hold);
-  const says = h("p", { class: "says", role: "status" });
+  const pauseButton = h("button", { type: "button", onclick: () => togglePause(), title: "Pause (p)" }, "Pause");
+  const form = h("form", { class: "toolbar", onsubmit: submit }, prefix, startRevision, toggle, pauseButton);
+  const statusLine = h("p", { class: "status", role: "status" });
   const rows = h("tbody", {});
-  const table = h("table", { class: "feed" }, h("thead", {}, h("tr", {}, ["seen", "revision", "", "key", "value"].map((name) => h("th", {}, name)))), rows);
-  const element = h("div", {}, heading("Watch", "Every change as it happens, from any kept revision on."), form, says, table);
+  const table = h("table", { class: "feed" }, h("thead", {}, h("tr", {}, ["Received", "Revision", "Event", "Key", "Value"].map((name) => h("th", {}, name)))), rows);
+  const element = h("div", {}, heading("Watch", "Live events, starting at any revision that has not been compacted."), form, statusLine, table);
 
   let watching = null;
   let paused = false;
-  let waiting = [];
+  let pending = [];
   let total = 0;
   let skipped = 0;
-  let drawing;
+  let renderTimer;
 
-  function say(text) {
-    says.textContent = text;
+  function setStatus(text) {
+    statusLine.textContent = text;
   }
 
   function status() {
     if (!watching) return;
-    const left = skipped ? `, ${count(skipped)} of them too fast to show` : "";
-    const news = paused && waiting.length ? `; ${count(waiting.length)} wait` : "";
-    say(`${paused ? "Paused" : "Watching"}: ${count(total)} changes${left}${news}.`);
+    const skippedText = skipped ? `, ${count(skipped)} not displayed` : "";
+    const pendingText = paused && pending.length ? `; ${count(pending.length)} buffered` : "";
+    setStatus(`${paused ? "Paused" : "Watching"}: ${count(total)} events${skippedText}${pendingText}.`);
   }
 
-  function pause() {
+  function togglePause() {
     paused = !paused;
-    hold.textContent = paused ? "Go on" : "Pause";
+    pauseButton.textContent = paused ? "Resume" : "Pause";
     draw();
   }
 
@@ -47,8 +48,8 @@ export function create({ fail, cluster }) {
     watching?.abort();
     watching = null;
     toggle.textContent = "Watch";
-    hold.hidden = true;
-    say(text);
+    pauseButton.hidden = true;
+    setStatus(text);
   }
 
   function submit(event) {
@@ -57,18 +58,18 @@ export function create({ fail, cluster }) {
       stop();
       return;
     }
-    waiting = [];
+    pending = [];
     total = skipped = 0;
     paused = false;
-    hold.textContent = "Pause";
-    hold.hidden = false;
+    pauseButton.textContent = "Pause";
+    pauseButton.hidden = false;
     show(rows);
     watching = new AbortController();
     toggle.textContent = "Stop";
-    watch(typed(prefix.value), Number(from.value.replaceAll(/\D/g, "")) || 0, watching.signal);
+    watch(parseInput(prefix.value), Number(startRevision.value.replaceAll(/\D/g, "")) || 0, watching.signal);
   }
 
-  // Opens the stream, and opens it again behind the last change that was seen when it breaks off.
+  // Runs the watch. If the stream fails, reconnects and resumes after the last revision received.
   async function watch(start, revision, signal) {
     let next = revision;
     const range = start.length ? { key: toBase64(start), range_end: toBase64(prefixEnd(start)) } : { key: "AA==", range_end: "AA==" };
@@ -76,71 +77,71 @@ export function create({ fail, cluster }) {
       try {
         const request = { create_request: { ...range, start_revision: String(next), prev_kv: true, fragment: true } };
         await stream("/v3/watch", request, (message) => {
-          if (message.canceled) throw new ApiError(reason(message), 11);
+          if (message.canceled) throw new ApiError(cancelReason(message), 11);
           if (message.created) status();
           if (next === 0 && message.created) next = Number(message.header.revision) + 1;
-          for (const change of message.events ?? []) {
-            next = Math.max(next, Number(change.kv.mod_revision) + 1);
-            take(change);
+          for (const watchEvent of message.events ?? []) {
+            next = Math.max(next, Number(watchEvent.kv.mod_revision) + 1);
+            enqueue(watchEvent);
           }
         }, signal);
-        say("The member ended the stream; opening it again.");
+        setStatus("The member closed the watch stream. Reconnecting.");
       } catch (failure) {
         if (isAbort(failure) || signal.aborted) return;
         if (failure.code !== 14) {
-          fail(failure);
+          showError(failure);
           stop(failure.message);
           return;
         }
-        say(`Broken off: ${failure.message}. Opening it again from revision ${count(next)}.`);
+        setStatus(`Watch interrupted: ${failure.message}. Resuming from revision ${count(next)}.`);
       }
-      await new Promise((resolve) => setTimeout(resolve, RETRY));
+      await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
     }
   }
 
-  function reason(message) {
+  function cancelReason(message) {
     const compacted = Number(message.compact_revision ?? 0);
-    return message.cancel_reason || (compacted ? `revision is compacted; the oldest readable one is ${count(compacted)}` : "the watch was cancelled");
+    return message.cancel_reason || (compacted ? `required revision has been compacted; the compact revision is ${count(compacted)}` : "watch canceled");
   }
 
-  function take(change) {
+  function enqueue(watchEvent) {
     total++;
-    waiting.push({ at: clock(), change });
-    if (waiting.length > KEPT) {
-      waiting.shift();
+    pending.push({ at: formatTime(), watchEvent });
+    if (pending.length > MAX_ROWS) {
+      pending.shift();
       skipped++;
     }
-    drawing ??= setTimeout(draw, DRAW_EVERY);
+    renderTimer ??= setTimeout(draw, RENDER_INTERVAL_MS);
   }
 
   function draw() {
-    clearTimeout(drawing);
-    drawing = undefined;
+    clearTimeout(renderTimer);
+    renderTimer = undefined;
     status();
     if (paused) return;
-    const fresh = waiting.reverse().map(({ at, change }) => row(at, change));
-    waiting = [];
-    rows.prepend(...fresh);
-    while (rows.rows.length > KEPT) rows.lastElementChild.remove();
+    const newRows = pending.reverse().map(({ at, watchEvent }) => row(at, watchEvent));
+    pending = [];
+    rows.prepend(...newRows);
+    while (rows.rows.length > MAX_ROWS) rows.lastElementChild.remove();
   }
 
   function row(at, { type = "PUT", kv, prev_kv: before }) {
     const deleted = type === "DELETE";
-    const kind = deleted ? "delete" : before || kv.version !== "1" ? "change" : "create";
+    const kind = deleted ? "delete" : before || kv.version !== "1" ? "update" : "create";
     const link = `#/keys?key=${encodeURIComponent(kv.key)}&rev=${kv.mod_revision}`;
     return h(
       "tr",
       { class: kind },
       h("td", {}, h("time", {}, at)),
-      h("td", { class: "number" }, h("a", { href: link, title: "The keys as of this revision" }, count(BigInt(kv.mod_revision)))),
+      h("td", { class: "number" }, h("a", { href: link, title: "Browse the keys at this revision" }, count(BigInt(kv.mod_revision)))),
       h("td", {}, h("span", { class: `pill ${kind}` }, kind)),
-      h("td", { class: "key" }, shown(fromBase64(kv.key), { most: 300 })),
-      h("td", { class: "text" }, deleted ? h("s", {}, before ? shown(fromBase64(before.value), { most: 160 }) : "") : shown(fromBase64(kv.value), { most: 160 })),
+      h("td", { class: "key" }, renderBytes(fromBase64(kv.key), { maxBytes: 300 })),
+      h("td", { class: "text" }, deleted ? h("s", {}, before ? renderBytes(fromBase64(before.value), { maxBytes: 160 }) : "") : renderBytes(fromBase64(kv.value), { maxBytes: 160 })),
     );
   }
 
-  hold.hidden = true;
-  say("Not watching yet.");
+  pauseButton.hidden = true;
+  setStatus("Not watching.");
   return {
     element,
     start() {
@@ -148,8 +149,8 @@ export function create({ fail, cluster }) {
     },
     stop() {},
     update() {
-      from.placeholder = cluster.own() ? `now, ${count(cluster.own().revision)}` : "now";
+      startRevision.placeholder = cluster.localMember() ? `rev ${count(cluster.localMember().revision)}` : "current";
     },
-    keys: { "/": () => prefix.select(), p: () => watching && pause() },
+    keys: { "/": () => prefix.select(), p: () => watching && togglePause() },
   };
 }

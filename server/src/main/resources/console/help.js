@@ -1,33 +1,33 @@
-// The list of keys on the keyboard.
+// The dialog that lists the keyboard shortcuts.
 
 import { h } from "./dom.js";
 
 const GROUPS = [
-  ["Anywhere", [["1 … 7", "the views, from left to right or top to bottom"], ["d", "dark or light"], ["?", "this list"], ["Esc", "leave a field, close this list"]]],
+  ["Global", [["1 … 7", "Switch view"], ["d", "Toggle dark theme"], ["?", "Show this dialog"], ["Esc", "Leave an input field, or close this dialog"]]],
   [
     "Keys",
     [
-      ["/", "go to a prefix or a key"],
-      ["k", "go to the tree; arrows, Enter, Home and End move in it"],
-      ["[ ]", "one revision back, one on"],
-      ["{ }", "a hundred back, a hundred on"],
-      [", .", "the older version of this key, the newer one"],
-      ["n", "now: follow the newest revision"],
-      ["t j x", "the value as text, as JSON, in hexadecimal"],
+      ["/", "Go to a prefix or key"],
+      ["k", "Focus the key tree; navigate with the arrow keys, Enter, Home and End"],
+      ["[ ]", "Previous or next revision"],
+      ["{ }", "Back or forward 100 revisions"],
+      [", .", "Previous or next version of the selected key"],
+      ["n", "Follow the current revision"],
+      ["t j x", "Show the value as text, JSON or hex"],
     ],
   ],
-  ["Watch", [["/", "another prefix"], ["p", "pause, go on"]]],
+  ["Watch", [["/", "Edit the prefix"], ["p", "Pause or resume"]]],
 ];
 
 export function helpDialog() {
   const close = h("button", { type: "button", onclick: () => dialog.close() }, "Close");
   const dialog = h(
     "dialog",
-    { class: "help", "aria-label": "Keyboard" },
-    h("h2", {}, "Keyboard"),
+    { class: "help", "aria-label": "Keyboard shortcuts" },
+    h("h2", {}, "Keyboard shortcuts"),
     GROUPS.map(([name, keys]) => [
       h("h3", {}, name),
-      h("dl", {}, keys.map(([key, meaning]) => h("div", {}, h("dt", {}, key.split(" ").map((one) => (one === "…" ? one : h("kbd", {}, one)))), h("dd", {}, meaning)))),
+      h("dl", {}, keys.map(([key, description]) => h("div", {}, h("dt", {}, key.split(" ").map((part) => (part === "…" ? part : h("kbd", {}, part)))), h("dd", {}, description)))),
     ]),
     close,
   );

@@ -1,121 +1,121 @@
-// Keys: folders on the left, the value and its history on the right, and over both the revision
-// that all of it is shown at.
+// The Keys view: the key tree on the left, the value and its history on the right, and above them
+// the slider that selects the revision.
 
 import { call, isAbort } from "./api.js";
-import { fromBase64, toBase64, typable, typed } from "./bytes.js";
+import { fromBase64, toBase64, formatInput, parseInput } from "./bytes.js";
 import { h, heading } from "./dom.js";
 import { HistoryView } from "./history.js";
 import { Timeline } from "./timeline.js";
 import { KeyTree, separatorOf } from "./tree.js";
 import { ValueView } from "./value.js";
 
-// A slider that is being dragged moves more often than anybody can read.
-const SETTLE = 90;
+// Debounces the slider, which fires many events while it is dragged.
+const DEBOUNCE_MS = 90;
 
-// How long the page waits before it follows new revisions: at least this, and longer where
-// reading took long.
-const FOLLOW = 1500;
+// Reloads for new revisions are at least FOLLOW_MIN_MS apart, or FOLLOW_FACTOR times the duration
+// of the previous reload if that is longer.
+const FOLLOW_MIN_MS = 1500;
 const FOLLOW_FACTOR = 20;
 
-export function create({ cluster, fail }) {
-  const timeline = new Timeline(() => moved());
-  const tree = new KeyTree({ onChoose: (key) => choose(key), onFailure: fail });
+export function create({ cluster, showError }) {
+  const timeline = new Timeline(() => onRevisionChange());
+  const tree = new KeyTree({ onSelect: (key) => selectKey(key), onFailure: showError });
   const value = new ValueView();
-  const history = new HistoryView({ onVersion: (revision) => timeline.go(revision), onVersions: (revisions) => timeline.mark(revisions), onFailure: fail });
-  const prefix = h("input", { type: "search", class: "prefix", placeholder: "prefix, or a whole key", "aria-label": "Prefix", spellcheck: "false", autocomplete: "off" });
-  const separator = h("input", { type: "text", class: "separator", value: "/", "aria-label": "Separator of folders", title: "Separator of folders", spellcheck: "false" });
-  // With two fields and nothing to submit by, Enter would do nothing.
+  const history = new HistoryView({ onVersion: (revision) => timeline.go(revision), onVersions: (revisions) => timeline.mark(revisions), onFailure: showError });
+  const prefix = h("input", { type: "search", class: "prefix", placeholder: "Key or prefix", "aria-label": "Prefix", spellcheck: "false", autocomplete: "off" });
+  const separator = h("input", { type: "text", class: "separator", value: "/", "aria-label": "Path separator", title: "Path separator", spellcheck: "false" });
+  // A form with two inputs needs a submit button for Enter to submit it.
   const enter = h("button", { type: "submit", hidden: true }, "Go");
-  const form = h("form", { class: "where-to", onsubmit: submit }, prefix, separator, enter);
+  const form = h("form", { class: "toolbar", onsubmit: submit }, prefix, separator, enter);
   const left = h("div", { class: "pane left" }, form, tree.element);
   const right = h("div", { class: "pane right" }, value.element, history.element);
-  const element = h("div", { class: "keys" }, heading("Keys", "Slide back to see them as they were."), timeline.element, h("div", { class: "panes" }, left, right));
+  const element = h("div", { class: "keys" }, heading("Keys", "Move the slider to browse earlier revisions."), timeline.element, h("div", { class: "panes" }, left, right));
 
-  let chosen = null;
-  let seen = -1;
-  let settling;
+  let selectedKey = null;
+  let loadedRevision = -1;
+  let debounceTimer;
   let following;
-  let opening = new AbortController();
+  let valueAborter = new AbortController();
 
-  function moved() {
-    clearTimeout(settling);
+  function onRevisionChange() {
+    clearTimeout(debounceTimer);
     element.classList.toggle("past", !timeline.follows);
-    history.at(timeline.revision);
-    settling = setTimeout(look, SETTLE);
+    history.setRevision(timeline.revision);
+    debounceTimer = setTimeout(reloadAtRevision, DEBOUNCE_MS);
   }
 
-  async function look() {
-    await Promise.all([tree.at(timeline.revision), open()]);
+  async function reloadAtRevision() {
+    await Promise.all([tree.setRevision(timeline.revision), open()]);
   }
 
   async function submit(event) {
     event?.preventDefault();
-    const bytes = typed(prefix.value);
+    const bytes = parseInput(prefix.value);
     await tree.start(bytes, separatorOf(separator.value));
-    if (event && bytes.length > 0 && (await exists(bytes))) await choose(bytes);
+    if (event && bytes.length > 0 && (await exists(bytes))) await selectKey(bytes);
   }
 
   async function exists(key) {
     try {
-      const answer = await call("/v3/kv/range", { key: toBase64(key), count_only: true, serializable: true, revision: String(timeline.revision) });
-      return Boolean(answer.count);
+      const response = await call("/v3/kv/range", { key: toBase64(key), count_only: true, serializable: true, revision: String(timeline.revision) });
+      return Boolean(response.count);
     } catch {
       return false;
     }
   }
 
-  async function choose(key) {
-    chosen = key;
-    tree.chosen = key;
+  async function selectKey(key) {
+    selectedKey = key;
+    tree.selectedKey = key;
     timeline.mark([]);
     await Promise.all([open(), history.open(key, timeline.revision)]);
   }
 
   async function open() {
-    if (chosen === null) return;
-    opening.abort();
-    opening = new AbortController();
-    const key = chosen;
+    if (selectedKey === null) return;
+    valueAborter.abort();
+    valueAborter = new AbortController();
+    const key = selectedKey;
     try {
-      const answer = await call("/v3/kv/range", { key: toBase64(key), serializable: true, revision: String(timeline.revision) }, opening.signal);
-      const pair = answer.kvs?.[0];
-      if (pair) value.open({ ...pair, key, value: fromBase64(pair.value) });
-      else value.blank("Not there", timeline.follows ? "The key is deleted. Its history below may still have it." : "The key did not exist at this revision.");
+      const response = await call("/v3/kv/range", { key: toBase64(key), serializable: true, revision: String(timeline.revision) }, valueAborter.signal);
+      const kv = response.kvs?.[0];
+      if (kv) value.open({ ...kv, key, value: fromBase64(kv.value) });
+      else value.blank("Key not found", timeline.follows ? "The key does not exist at the current revision. Any retained versions are listed below." : "The key did not exist at this revision.");
     } catch (failure) {
-      if (!isAbort(failure)) fail(failure);
+      if (!isAbort(failure)) showError(failure);
     }
   }
 
-  // Follows the newest revision, the more slowly the longer a look takes.
+  // Reloads the view when the current revision advances, backing off if reloads are slow.
   async function follow(revision) {
-    if (!timeline.follows || following || revision === seen || document.hidden) return;
+    if (!timeline.follows || following || revision === loadedRevision || document.hidden) return;
     following = true;
-    seen = revision;
-    const began = performance.now();
-    await Promise.all([tree.reload(), open(), chosen === null ? null : history.open(chosen, 0)]);
-    const pause = Math.max(FOLLOW, FOLLOW_FACTOR * (performance.now() - began));
+    loadedRevision = revision;
+    const startTime = performance.now();
+    await Promise.all([tree.reload(), open(), selectedKey === null ? null : history.open(selectedKey, 0)]);
+    const pause = Math.max(FOLLOW_MIN_MS, FOLLOW_FACTOR * (performance.now() - startTime));
     setTimeout(() => {
       following = false;
     }, pause);
   }
 
   function update() {
-    const own = cluster.own();
-    if (!own) return;
-    timeline.bounds(own.compacted, own.revision);
-    if (seen !== -1) follow(own.revision);
+    const localMember = cluster.localMember();
+    if (!localMember) return;
+    timeline.bounds(localMember.compacted, localMember.revision);
+    if (loadedRevision !== -1) follow(localMember.revision);
   }
 
   async function start(parameters) {
     update();
-    if (parameters.has("prefix")) prefix.value = typable(fromBase64(parameters.get("prefix")));
+    if (parameters.has("prefix")) prefix.value = formatInput(fromBase64(parameters.get("prefix")));
     const revision = Number(parameters.get("rev") ?? 0);
     if (revision > 0) timeline.go(revision);
-    if (seen === -1 || parameters.has("prefix")) await submit();
-    seen = cluster.own()?.revision ?? 0;
+    if (loadedRevision === -1 || parameters.has("prefix")) await submit();
+    loadedRevision = cluster.localMember()?.revision ?? 0;
     if (parameters.has("key")) {
       const key = fromBase64(parameters.get("key"));
-      await choose(key);
+      await selectKey(key);
       await tree.reveal(key);
     }
   }

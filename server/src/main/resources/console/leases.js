@@ -1,25 +1,25 @@
-// Leases with what is left of them and the keys that would go with them.
+// The Leases view: the remaining TTL and the attached keys of each lease.
 
 import { call, isAbort } from "./api.js";
-import { fromBase64, shown } from "./bytes.js";
+import { fromBase64, renderBytes } from "./bytes.js";
 import { button, count, empty, h, heading, hex, show } from "./dom.js";
 
-const PAGE = 50;
-const AT_ONCE = 4;
-const REFRESH = 3000;
-const KEYS_SHOWN = 8;
+const PAGE_SIZE = 50;
+const MAX_IN_FLIGHT = 4;
+const REFRESH_MS = 3000;
+const MAX_KEYS = 8;
 
-export function create({ fail }) {
+export function create({ showError }) {
   const body = h("div", {});
-  const note = h("p", { class: "quiet under" });
-  const element = h("div", {}, heading("Leases", "When one ends, its keys are deleted."), note, body);
-  note.textContent = "Reading…";
-  let shownMost = PAGE;
+  const note = h("p", { class: "muted subtitle" });
+  const element = h("div", {}, heading("Leases", "When a lease expires or is revoked, its attached keys are deleted."), note, body);
+  note.textContent = "Loading…";
+  let limit = PAGE_SIZE;
   let timer;
   let aborter = new AbortController();
-  const known = new Map();
+  const details = new Map();
 
-  async function look() {
+  async function refresh() {
     clearTimeout(timer);
     aborter.abort();
     aborter = new AbortController();
@@ -27,69 +27,69 @@ export function create({ fail }) {
     try {
       const { leases = [] } = await call("/v3/lease/leases", {}, signal);
       const ids = leases.map(({ ID }) => ID);
-      for (const id of known.keys()) if (!ids.includes(id)) known.delete(id);
-      const visible = ids.slice(0, shownMost);
+      for (const id of details.keys()) if (!ids.includes(id)) details.delete(id);
+      const visible = ids.slice(0, limit);
       draw(ids, visible);
       const queue = [...visible];
-      await Promise.all(Array.from({ length: AT_ONCE }, () => worker(queue, signal)));
+      await Promise.all(Array.from({ length: MAX_IN_FLIGHT }, () => worker(queue, signal)));
       draw(ids, visible);
     } catch (failure) {
       if (isAbort(failure)) return;
-      fail(failure);
+      showError(failure);
     }
-    if (!signal.aborted) timer = setTimeout(look, REFRESH);
+    if (!signal.aborted) timer = setTimeout(refresh, REFRESH_MS);
   }
 
   async function worker(queue, signal) {
     for (let id = queue.shift(); id !== undefined; id = queue.shift()) {
-      const answer = await call("/v3/lease/timetolive", { ID: id, keys: true }, signal);
-      known.set(id, { left: Number(answer.TTL ?? 0), granted: Number(answer.grantedTTL ?? 0), keys: answer.keys ?? [] });
+      const response = await call("/v3/lease/timetolive", { ID: id, keys: true }, signal);
+      details.set(id, { remaining: Number(response.TTL ?? 0), granted: Number(response.grantedTTL ?? 0), keys: response.keys ?? [] });
     }
   }
 
   function draw(ids, visible) {
     if (ids.length === 0) {
       note.textContent = "";
-      show(body, empty("No leases", "Nobody has been granted one."));
+      show(body, empty("No leases", "The cluster has no active leases."));
       return;
     }
-    note.textContent = `${count(ids.length)} in all${ids.length > visible.length ? `, ${count(visible.length)} shown` : ""}.`;
+    note.textContent = `${count(ids.length)} total${ids.length > visible.length ? `, ${count(visible.length)} shown` : ""}.`;
     const more = () => {
-      shownMost += PAGE;
-      look();
+      limit += PAGE_SIZE;
+      refresh();
     };
-    const names = ["lease", "time left", "", "keys"];
+    const names = ["Lease ID", "Remaining TTL", "", "Attached keys"];
     show(
       body,
-      h("table", { class: "leases" }, h("thead", {}, h("tr", {}, names.map((name) => h("th", {}, name)))), h("tbody", {}, visible.map((id) => row(id, known.get(id))))),
+      h("table", { class: "leases" }, h("thead", {}, h("tr", {}, names.map((name) => h("th", {}, name)))), h("tbody", {}, visible.map((id) => row(id, details.get(id))))),
       ids.length > visible.length ? button("More", "Show more leases", more, { class: "more" }) : null,
     );
   }
 
   function row(id, lease) {
-    if (!lease) return h("tr", {}, h("td", {}, h("code", {}, hex(id))), h("td", { class: "quiet" }, "…"), h("td", {}), h("td", {}));
-    if (lease.left < 0) return null;
-    const share = lease.granted ? Math.max(0, Math.min(1, lease.left / lease.granted)) : 0;
-    const rest = lease.keys.length - KEYS_SHOWN;
+    if (!lease) return h("tr", {}, h("td", {}, h("code", {}, hex(id))), h("td", { class: "muted" }, "…"), h("td", {}), h("td", {}));
+    if (lease.remaining < 0) return null;
+    const ratio = lease.granted ? Math.max(0, Math.min(1, lease.remaining / lease.granted)) : 0;
+    const hiddenKeys = lease.keys.length - MAX_KEYS;
     return h(
       "tr",
       {},
-      h("td", {}, h("code", { title: `${id} in decimal` }, hex(id))),
-      h("td", { class: "number" }, `${count(lease.left)} s`, h("span", { class: "quiet" }, ` of ${count(lease.granted)}`)),
-      h("td", {}, h("div", { class: `gauge ${share < 0.2 ? "low" : ""}` }, h("i", { style: { width: `${share * 100}%` } }))),
+      h("td", {}, h("code", { title: `Decimal: ${id}` }, hex(id))),
+      h("td", { class: "number" }, `${count(lease.remaining)} s`, h("span", { class: "muted" }, ` of ${count(lease.granted)}`)),
+      h("td", {}, h("div", { class: `gauge ${ratio < 0.2 ? "low" : ""}` }, h("i", { style: { width: `${ratio * 100}%` } }))),
       h(
         "td",
         { class: "key" },
         lease.keys.length === 0 ? h("em", {}, "none") : null,
-        lease.keys.slice(0, KEYS_SHOWN).map((key) => h("a", { class: "chip", href: `#/keys?key=${encodeURIComponent(key)}` }, shown(fromBase64(key), { most: 120 }))),
-        rest > 0 ? h("span", { class: "quiet" }, ` and ${count(rest)} more`) : null,
+        lease.keys.slice(0, MAX_KEYS).map((key) => h("a", { class: "chip", href: `#/keys?key=${encodeURIComponent(key)}` }, renderBytes(fromBase64(key), { maxBytes: 120 }))),
+        hiddenKeys > 0 ? h("span", { class: "muted" }, ` and ${count(hiddenKeys)} more`) : null,
       ),
     );
   }
 
   return {
     element,
-    start: look,
+    start: refresh,
     stop() {
       clearTimeout(timer);
       aborter.abort();

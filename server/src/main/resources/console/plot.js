@@ -1,11 +1,11 @@
-// Line plots in SVG. Colours come from the style sheet, so that they follow the theme.
+// SVG line charts. Colors come from the style sheet, so they follow the theme.
 
 import { h, s, short } from "./dom.js";
 
 const WIDTH = 360;
 const HEIGHT = 96;
 
-// A round number at or above the highest value, so that the scale doesn't twitch.
+// Rounds the axis maximum up, so that the scale does not change with every sample.
 function ceiling(value, binary = false) {
   if (!(value > 0)) return 1;
   if (binary) return 2 ** Math.ceil(Math.log2(value));
@@ -30,9 +30,9 @@ function path(values, top, span) {
 }
 
 /**
- * A plot of some series over the last `span` samples.
- *
- * unit: a function from a value to its text. binary: the scale ends at a power of two. series: [{ name, values }], newest value last.
+ * A chart of one or more series over the last `span` samples. `unit` formats a value. If `binary`
+ * is true, the axis maximum is a power of two. draw() takes [{ name, values }], with the newest
+ * value last.
  */
 export class Plot {
   constructor(title, unit = short, span = 120, binary = false) {
@@ -44,7 +44,7 @@ export class Plot {
     this.top = h("span", { class: "top" });
     this.lines = s("g");
     this.cursor = s("line", { class: "cursor", y1: "0", y2: String(HEIGHT), visibility: "hidden" });
-    this.drawing = s(
+    this.svg = s(
       "svg",
       { viewBox: `0 0 ${WIDTH} ${HEIGHT}`, preserveAspectRatio: "none", role: "img", "aria-label": title },
       s("line", { class: "grid", x1: "0", x2: String(WIDTH), y1: String(HEIGHT - 0.5), y2: String(HEIGHT - 0.5) }),
@@ -52,9 +52,9 @@ export class Plot {
       this.lines,
       this.cursor,
     );
-    this.drawing.addEventListener("pointermove", (event) => this.point(event));
-    this.drawing.addEventListener("pointerleave", () => this.point(null));
-    this.element = h("figure", { class: "plot" }, h("figcaption", {}, h("h2", {}, title), this.legend), h("div", { class: "field" }, this.top, this.drawing));
+    this.svg.addEventListener("pointermove", (event) => this.moveCursor(event));
+    this.svg.addEventListener("pointerleave", () => this.moveCursor(null));
+    this.element = h("figure", { class: "plot" }, h("figcaption", {}, h("h2", {}, title), this.legend), h("div", { class: "field" }, this.top, this.svg));
   }
 
   draw(series) {
@@ -74,30 +74,30 @@ export class Plot {
         return drawn;
       }),
     );
-    this.label();
+    this.updateLegend();
   }
 
-  point(event) {
+  moveCursor(event) {
     if (event === null) {
-      this.back = undefined;
+      this.cursorOffset = undefined;
       this.cursor.setAttribute("visibility", "hidden");
     } else {
-      const box = this.drawing.getBoundingClientRect();
-      const share = (event.clientX - box.left) / box.width;
-      this.back = Math.round((1 - share) * (this.span - 1));
-      const x = String(WIDTH * (1 - this.back / (this.span - 1)));
+      const box = this.svg.getBoundingClientRect();
+      const ratio = (event.clientX - box.left) / box.width;
+      this.cursorOffset = Math.round((1 - ratio) * (this.span - 1));
+      const x = String(WIDTH * (1 - this.cursorOffset / (this.span - 1)));
       this.cursor.setAttribute("x1", x);
       this.cursor.setAttribute("x2", x);
       this.cursor.setAttribute("visibility", "visible");
     }
-    this.label();
+    this.updateLegend();
   }
 
-  // Values under the pointer, else the newest ones.
-  label() {
+  // Updates the legend with the values under the pointer, or else with the latest values.
+  updateLegend() {
     this.legend.replaceChildren(
       ...this.series.map(({ name, values }, i) => {
-        const value = values[values.length - 1 - (this.back ?? 0)];
+        const value = values[values.length - 1 - (this.cursorOffset ?? 0)];
         const text = Number.isFinite(value) ? this.unit(value) : "–";
         return h("li", {}, name ? h("i", { class: `key s${i + 1}` }) : null, name ? `${name} ` : null, h("b", {}, text));
       }),
@@ -105,8 +105,8 @@ export class Plot {
   }
 }
 
-/** A small line without axes. */
-export function spark(values, span = 60) {
+/** Creates a sparkline. */
+export function sparkline(values, span = 60) {
   const top = ceiling(Math.max(0, ...values.filter(Number.isFinite)));
   return s(
     "svg",

@@ -1,34 +1,34 @@
-// Reads Prometheus's text format as far as this member writes it.
+// Parses the subset of the Prometheus text format that a member exports.
 
 const LINE = /^([a-zA-Z_:][\w:]*)(?:\{(.*)\})?\s+(\S+)/;
 const LABEL = /([a-zA-Z_]\w*)="((?:[^"\\]|\\.)*)"/g;
 
-/** Samples by name: a list of { labels, value }. */
+/** Returns a map from each wanted metric name to its samples, as { labels, value }. */
 export function parse(text, wanted) {
-  const found = new Map();
+  const result = new Map();
   for (const line of text.split("\n")) {
     if (line === "" || line[0] === "#") continue;
     const match = LINE.exec(line);
     if (!match || !wanted.has(match[1])) continue;
     const labels = {};
     for (const [, name, value] of (match[2] ?? "").matchAll(LABEL)) labels[name] = value;
-    if (!found.has(match[1])) found.set(match[1], []);
-    found.get(match[1]).push({ labels, value: Number(match[3]) });
+    if (!result.has(match[1])) result.set(match[1], []);
+    result.get(match[1]).push({ labels, value: Number(match[3]) });
   }
-  return found;
+  return result;
 }
 
-/** The sum of a metric's samples that pass; null when there are none. */
-export function sum(samples, name, passes = () => true) {
-  const list = (samples.get(name) ?? []).filter((sample) => passes(sample.labels));
+/** Returns the sum of the samples whose labels match the filter, or null if there are none. */
+export function sum(samples, name, filter = () => true) {
+  const list = (samples.get(name) ?? []).filter((sample) => filter(sample.labels));
   return list.length ? list.reduce((total, sample) => total + sample.value, 0) : null;
 }
 
 /**
- * A quantile of what a histogram counted between two looks, in the metric's unit; null when it
- * counted nothing. Exact to the width of a bucket.
+ * Estimates a quantile of a histogram's observations between two scrapes, like PromQL's
+ * histogram_quantile. Returns it in the metric's unit, or null if there were no observations.
  */
-export function quantile(before, after, name, share) {
+export function quantile(before, after, name, q) {
   const bounds = buckets(after, name);
   const earlier = new Map(buckets(before, name));
   const counts = bounds.map(([bound, total]) => [bound, total - (earlier.get(bound) ?? 0)]);
@@ -37,9 +37,9 @@ export function quantile(before, after, name, share) {
   let below = 0;
   let low = 0;
   for (const [bound, total] of counts) {
-    if (total >= share * all) {
+    if (total >= q * all) {
       if (bound === Infinity) return low;
-      return low + ((bound - low) * (share * all - below)) / Math.max(1, total - below);
+      return low + ((bound - low) * (q * all - below)) / Math.max(1, total - below);
     }
     below = total;
     low = bound;

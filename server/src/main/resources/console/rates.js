@@ -1,11 +1,11 @@
-// Rates and latencies of the member that the page comes from, second by second.
+// The Rates view: per-second rates and latencies of the member that serves the console.
 
 import { call, isAbort, metrics } from "./api.js";
 import { h, heading, short, size } from "./dom.js";
 import { Plot } from "./plot.js";
 import { parse, quantile, sum } from "./prometheus.js";
 
-const PERIOD = 1000;
+const SCRAPE_MS = 1000;
 const SPAN = 120;
 
 const CALLS = "grpc_server_handled_total";
@@ -37,7 +37,10 @@ const KINDS = [
 const millis = (value) => `${value < 10 ? value.toFixed(value < 1 ? 2 : 1) : Math.round(value)} ms`;
 const perSecond = (value) => `${short(value)}/s`;
 
-/** Looks once a second from the moment the page is opened, so that there is something to see. */
+/**
+ * Scrapes the metrics once per second from page load on, so that the charts have data when the view
+ * is opened.
+ */
 export class Sampler {
   constructor() {
     this.series = {};
@@ -46,60 +49,60 @@ export class Sampler {
 
   start() {
     clearTimeout(this.timer);
-    this.look().finally(() => {
-      this.timer = setTimeout(() => this.start(), PERIOD);
+    this.scrape().finally(() => {
+      this.timer = setTimeout(() => this.start(), SCRAPE_MS);
     });
   }
 
-  async look() {
+  async scrape() {
     if (document.hidden) return;
     const sample = { now: performance.now(), values: null, read: null };
     try {
-      const began = performance.now();
+      const startTime = performance.now();
       await call("/v3/kv/range", { key: "AA==", limit: "1", keys_only: true });
-      sample.read = performance.now() - began;
+      sample.read = performance.now() - startTime;
     } catch {
-      // A gap in the line says it.
+      // A failed read shows as a gap in the chart.
     }
     try {
       sample.values = parse(await metrics(), WANTED);
     } catch (failure) {
       if (isAbort(failure)) return;
     }
-    this.take(sample);
+    this.record(sample);
     this.listeners.forEach((listener) => listener());
   }
 
-  take(sample) {
+  record(sample) {
     const before = this.last;
     this.last = sample;
     this.push("read", sample.read);
     const { values } = sample;
     this.push("memory", values && sum(values, "process_resident_memory_bytes"));
     const seconds = before ? (sample.now - before.now) / 1000 : 1;
-    const rate = (passes, name) => {
+    const rate = (filter, name) => {
       if (!values || !before?.values) return null;
-      const [after, earlier] = [sum(values, name, passes), sum(before.values, name, passes)];
+      const [after, earlier] = [sum(values, name, filter), sum(before.values, name, filter)];
       return after === null || earlier === null ? null : Math.max(0, (after - earlier) / seconds);
     };
-    const plain = (key, name) => this.push(key, rate(() => true, name));
-    plain("entries", "etcd_server_proposals_applied_total");
-    plain("revisions", "etcd_debugging_mvcc_current_revision");
-    plain("events", "etcd_debugging_mvcc_events_total");
-    plain("sent", "etcd_network_client_grpc_sent_bytes_total");
-    plain("received", "etcd_network_client_grpc_received_bytes_total");
-    plain("cpu", "process_cpu_seconds_total");
-    for (const [kind, passes] of KINDS) this.push(kind, rate(({ grpc_method: method }) => passes(method), CALLS));
-    const histogram = (name, share) => {
-      const value = values && before?.values ? quantile(before.values, values, name, share) : null;
+    const pushRate = (key, name) => this.push(key, rate(() => true, name));
+    pushRate("entries", "etcd_server_proposals_applied_total");
+    pushRate("revisions", "etcd_debugging_mvcc_current_revision");
+    pushRate("events", "etcd_debugging_mvcc_events_total");
+    pushRate("sent", "etcd_network_client_grpc_sent_bytes_total");
+    pushRate("received", "etcd_network_client_grpc_received_bytes_total");
+    pushRate("cpu", "process_cpu_seconds_total");
+    for (const [kind, filter] of KINDS) this.push(kind, rate(({ grpc_method: method }) => filter(method), CALLS));
+    const histogram = (name, q) => {
+      const value = values && before?.values ? quantile(before.values, values, name, q) : null;
       return value === null ? null : value * 1000;
     };
     this.push("fsync50", histogram(FSYNC, 0.5));
     this.push("fsync99", histogram(FSYNC, 0.99));
     this.push("call50", histogram(HANDLING, 0.5));
     this.push("call99", histogram(HANDLING, 0.99));
-    this.extensive = Boolean(values?.has(`${HANDLING}_bucket`));
-    this.syncs = Boolean(values?.has(`${FSYNC}_bucket`));
+    this.hasRpcLatencyMetrics = Boolean(values?.has(`${HANDLING}_bucket`));
+    this.hasFsyncMetrics = Boolean(values?.has(`${FSYNC}_bucket`));
   }
 
   push(name, value) {
@@ -111,25 +114,25 @@ export class Sampler {
 
 export function create({ sampler, cluster }) {
   const plots = [
-    [new Plot("Changes", perSecond, SPAN), [["revisions", "revisions"], ["log entries", "entries"]]],
-    [new Plot("Calls", perSecond, SPAN), KINDS.map(([kind]) => [kind, kind])],
-    [new Plot("Events sent to watchers", perSecond, SPAN), [["", "events"]]],
-    [new Plot("A linearizable read from this page", millis, SPAN), [["", "read"]]],
-    [new Plot("Time to make the log durable", millis, SPAN), [["p50", "fsync50"], ["p99", "fsync99"]], "syncs"],
-    [new Plot("Time to handle calls", millis, SPAN), [["p50", "call50"], ["p99", "call99"]], "extensive"],
-    [new Plot("Bytes to and from gRPC clients", (value) => `${size(value)}/s`, SPAN, true), [["out", "sent"], ["in", "received"]]],
-    [new Plot("Processor", (value) => `${value.toFixed(2)} cores`, SPAN), [["", "cpu"]]],
-    [new Plot("Memory", size, SPAN, true), [["", "memory"]]],
+    [new Plot("Write rate", perSecond, SPAN), [["revisions", "revisions"], ["applied entries", "entries"]]],
+    [new Plot("RPC rate", perSecond, SPAN), KINDS.map(([kind]) => [kind, kind])],
+    [new Plot("Watch events", perSecond, SPAN), [["", "events"]]],
+    [new Plot("Linearizable read latency (from this browser)", millis, SPAN), [["", "read"]]],
+    [new Plot("WAL fsync duration", millis, SPAN), [["p50", "fsync50"], ["p99", "fsync99"]], "hasFsyncMetrics"],
+    [new Plot("RPC latency", millis, SPAN), [["p50", "call50"], ["p99", "call99"]], "hasRpcLatencyMetrics"],
+    [new Plot("Client gRPC traffic", (value) => `${size(value)}/s`, SPAN, true), [["out", "sent"], ["in", "received"]]],
+    [new Plot("CPU", (value) => `${value.toFixed(2)} cores`, SPAN), [["", "cpu"]]],
+    [new Plot("Resident memory", size, SPAN, true), [["", "memory"]]],
   ];
   const grid = h("div", { class: "plots" }, plots.map(([plot]) => plot.element));
-  const about = h("p", {});
-  const element = h("div", {}, heading("Rates", ""), about, grid);
-  about.className = "quiet under";
+  const description = h("p", {});
+  const element = h("div", {}, heading("Rates", ""), description, grid);
+  description.className = "muted subtitle";
   function draw() {
-    const own = cluster.own();
-    about.textContent = `Of ${own ? own.name : "this member"}, over the last two minutes. Other members show theirs in their own consoles.`;
-    for (const [plot, lines, needs] of plots) {
-      plot.element.hidden = Boolean(needs) && !sampler[needs];
+    const localMember = cluster.localMember();
+    description.textContent = `Metrics of ${localMember ? localMember.name : "this member"} for the last two minutes. Open another member's console to see its metrics.`;
+    for (const [plot, lines, requiredFlag] of plots) {
+      plot.element.hidden = Boolean(requiredFlag) && !sampler[requiredFlag];
       if (!plot.element.hidden) plot.draw(lines.map(([name, key]) => ({ name, values: sampler.series[key] ?? [] })));
     }
   }

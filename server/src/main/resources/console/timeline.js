@@ -1,10 +1,13 @@
-// The revision slider: from the oldest readable revision to the newest, with a mark where the
-// chosen key changed.
+// The revision slider. It runs from the compact revision to the current revision, and marks the
+// revisions at which the selected key changed.
 
 import { button, count, h, show } from "./dom.js";
 
 export class Timeline {
-  /** onMove(revision): 0 means that the newest revision is followed. */
+  /**
+   * onMove(revision) runs when the selection changes; 0 means that the view follows the current
+   * revision.
+   */
   constructor(onMove) {
     this.onMove = onMove;
     this.oldest = 1;
@@ -13,16 +16,16 @@ export class Timeline {
     this.marks = [];
     this.track = h("div", { class: "marks" });
     this.slider = h("input", { type: "range", min: "1", max: "1", value: "1", "aria-label": "Revision", oninput: () => this.go(Number(this.slider.value)) });
-    this.exact = h("input", { type: "text", inputmode: "numeric", class: "exact", "aria-label": "Revision as a number", onchange: () => this.go(Number(this.exact.value.replaceAll(/\D/g, ""))) });
-    this.says = h("p", { class: "says", role: "status" });
-    this.now = button("Now", "Follow the newest revision (n)", () => this.go(this.newest));
+    this.revisionInput = h("input", { type: "text", inputmode: "numeric", class: "revision-input", "aria-label": "Revision number", onchange: () => this.go(Number(this.revisionInput.value.replaceAll(/\D/g, ""))) });
+    this.statusLine = h("p", { class: "status", role: "status" });
+    this.currentButton = button("Current", "Follow the current revision (n)", () => this.go(this.newest));
     this.low = h("span", { class: "end" });
     this.high = h("span", { class: "end" });
     this.element = h(
       "section",
       { class: "timeline", "aria-label": "Revisions" },
-      h("div", { class: "line" }, button("‹", "One revision back ([)", () => this.step(-1)), this.exact, button("›", "One revision on (])", () => this.step(1)), this.now, this.says),
-      h("div", { class: "rail-line" }, this.low, h("div", { class: "groove" }, this.track, this.slider), this.high),
+      h("div", { class: "line" }, button("‹", "Previous revision ([)", () => this.step(-1)), this.revisionInput, button("›", "Next revision (])", () => this.step(1)), this.currentButton, this.statusLine),
+      h("div", { class: "slider-row" }, this.low, h("div", { class: "slider" }, this.track, this.slider), this.high),
     );
   }
 
@@ -30,7 +33,7 @@ export class Timeline {
     return this.revision === 0;
   }
 
-  /** The readable revisions are these now. */
+  /** Updates the range of readable revisions. */
   bounds(oldest, newest) {
     this.oldest = Math.max(1, oldest);
     this.newest = Math.max(newest, this.newest);
@@ -38,7 +41,7 @@ export class Timeline {
     else this.draw();
   }
 
-  /** Revisions at which the chosen key changed. */
+  /** Marks the revisions at which the selected key changed. */
   mark(revisions) {
     this.marks = revisions;
     this.draw();
@@ -48,8 +51,8 @@ export class Timeline {
     this.go((this.follows ? this.newest : this.revision) + by);
   }
 
-  go(wish) {
-    const revision = Math.min(this.newest, Math.max(this.oldest, Math.round(wish) || this.newest));
+  go(requested) {
+    const revision = Math.min(this.newest, Math.max(this.oldest, Math.round(requested) || this.newest));
     const next = revision >= this.newest ? 0 : revision;
     if (next === this.revision) {
       this.draw();
@@ -61,21 +64,21 @@ export class Timeline {
   }
 
   draw() {
-    const at = this.follows ? this.newest : this.revision;
+    const selected = this.follows ? this.newest : this.revision;
     this.slider.min = String(this.oldest);
     this.slider.max = String(this.newest);
-    this.slider.value = String(at);
-    if (document.activeElement !== this.exact) this.exact.value = count(at);
+    this.slider.value = String(selected);
+    if (document.activeElement !== this.revisionInput) this.revisionInput.value = count(selected);
     this.low.textContent = count(this.oldest);
     this.high.textContent = count(this.newest);
-    this.now.disabled = this.follows;
+    this.currentButton.disabled = this.follows;
     this.element.classList.toggle("past", !this.follows);
-    this.says.textContent = this.follows ? "The keys as they are now" : `The keys as of revision ${count(at)}, ${count(this.newest - at)} before now`;
+    this.statusLine.textContent = this.follows ? "Showing the current revision" : `Showing revision ${count(selected)} (${count(this.newest - selected)} behind current)`;
     const width = Math.max(1, this.newest - this.oldest);
     const visible = this.marks.filter((mark) => mark >= this.oldest).slice(0, 400);
     show(
       this.track,
-      visible.map((mark) => h("i", { class: mark === at ? "here" : "", style: { left: `${((mark - this.oldest) / width) * 100}%` } })),
+      visible.map((mark) => h("i", { class: mark === selected ? "here" : "", style: { left: `${((mark - this.oldest) / width) * 100}%` } })),
     );
   }
 }

@@ -1,85 +1,85 @@
-// One key with its value, as text, JSON or hexadecimal.
+// Shows one key's metadata and its value as text, JSON or hex.
 
-import { asText, shown, toBase64 } from "./bytes.js";
+import { asText, renderBytes, toBase64 } from "./bytes.js";
 import { button, count, h, hex, show, size } from "./dom.js";
 import { hexLines } from "./hex.js";
 import { jsonElement, jsonLines } from "./json.js";
 
-const TEXT_SHOWN = 64 * 1024;
-const HEX_SHOWN = 4 * 1024;
-const JSON_MAX = 128 * 1024;
+const MAX_TEXT_BYTES = 64 * 1024;
+const MAX_HEX_BYTES = 4 * 1024;
+const MAX_JSON_BYTES = 128 * 1024;
 const FORMATS = { text: "Text", json: "JSON", hex: "Hex" };
 
 export class ValueView {
   constructor() {
     this.element = h("section", { class: "value", "aria-label": "Value" });
-    this.wish = null;
-    this.whole = false;
-    this.blank("Choose a key", "Its value as of the chosen revision appears here, with its history below.");
+    this.preferredFormat = null;
+    this.showAll = false;
+    this.blank("Select a key", "Its value at the selected revision and its history appear here.");
   }
 
   blank(title, text) {
-    this.pair = null;
+    this.kv = null;
     show(this.element, h("div", { class: "empty" }, h("strong", {}, title), h("p", {}, text)));
   }
 
-  /** pair: { key, value } as bytes, the rest as the gateway says it. */
-  open(pair) {
-    if (this.pair === null || toBase64(this.pair.key) !== toBase64(pair.key)) this.whole = false;
-    this.pair = pair;
+  /** Shows a KeyValue from the gateway whose key and value have been decoded to bytes. */
+  open(kv) {
+    if (this.kv === null || toBase64(this.kv.key) !== toBase64(kv.key)) this.showAll = false;
+    this.kv = kv;
     this.draw();
   }
 
-  /** Shows values in this format from now on, where they can be shown so. */
+  /** Sets the preferred format, which is used for every value that supports it. */
   format(name) {
-    if (this.pair === null) return;
-    this.wish = name;
+    if (this.kv === null) return;
+    this.preferredFormat = name;
     this.draw();
   }
 
   draw() {
-    const { key, value } = this.pair;
+    const { key, value } = this.kv;
     const text = asText(value);
-    const lines = text !== null && value.length <= JSON_MAX ? jsonLines(text) : null;
-    const possible = { text: true, json: lines !== null, hex: true };
-    const usual = lines !== null ? "json" : text !== null ? "text" : "hex";
-    const format = this.wish && possible[this.wish] ? this.wish : usual;
+    const lines = text !== null && value.length <= MAX_JSON_BYTES ? jsonLines(text) : null;
+    const supported = { text: true, json: lines !== null, hex: true };
+    const defaultFormat = lines !== null ? "json" : text !== null ? "text" : "hex";
+    const format = this.preferredFormat && supported[this.preferredFormat] ? this.preferredFormat : defaultFormat;
     const tabs = Object.entries(FORMATS).map(([name, label]) =>
-      h("button", { type: "button", role: "tab", "aria-selected": String(name === format), disabled: !possible[name], onclick: () => this.format(name) }, label),
+      h("button", { type: "button", role: "tab", "aria-selected": String(name === format), disabled: !supported[name], onclick: () => this.format(name) }, label),
     );
     const copy = button("Copy", "Copy the value", () => navigator.clipboard?.writeText(text ?? toBase64(value)));
     show(
       this.element,
-      h("div", { class: "headline" }, h("h2", {}, shown(key, { most: 2048 })), h("div", { class: "tabs", role: "tablist" }, tabs), copy),
-      this.facts(),
+      h("div", { class: "headline" }, h("h2", {}, renderBytes(key, { maxBytes: 2048 })), h("div", { class: "tabs", role: "tablist" }, tabs), copy),
+      this.metadata(),
       this.body(format, value, lines),
     );
   }
 
-  facts() {
-    const { value, create_revision: created = "0", mod_revision: changed = "0", version = "0", lease = "0" } = this.pair;
-    const fact = (name, text) => h("div", {}, h("dt", {}, name), h("dd", {}, text));
+  metadata() {
+    const { value, create_revision: createRevision = "0", mod_revision: modRevision = "0", version = "0", lease = "0" } = this.kv;
+    const field = (name, text) => h("div", {}, h("dt", {}, name), h("dd", {}, text));
     return h(
       "dl",
-      { class: "facts" },
-      fact("created at", count(BigInt(created))),
-      fact("changed at", count(BigInt(changed))),
-      fact("version", count(BigInt(version))),
-      fact("size", size(value.length)),
-      lease === "0" ? null : fact("lease", h("a", { href: "#/leases" }, hex(lease))),
+      { class: "metadata" },
+      field("Create revision", count(BigInt(createRevision))),
+      field("Mod revision", count(BigInt(modRevision))),
+      field("Version", count(BigInt(version))),
+      field("Size", size(value.length)),
+      lease === "0" ? null : field("Lease", h("a", { href: "#/leases" }, hex(lease))),
     );
   }
 
   body(format, value, lines) {
-    if (value.length === 0) return h("p", { class: "quiet" }, "The value is empty.");
+    if (value.length === 0) return h("p", { class: "muted" }, "The value is empty.");
     if (format === "json") return jsonElement(lines);
-    const most = this.whole ? Infinity : format === "hex" ? HEX_SHOWN : TEXT_SHOWN;
-    const cut = value.length > most ? value.subarray(0, most) : value;
-    const body = format === "hex" ? h("pre", { class: "code" }, hexLines(cut).join("\n")) : h("pre", { class: "code wrap" }, shown(cut, { keepLines: true }));
+    const maxBytes = this.showAll ? Infinity : format === "hex" ? MAX_HEX_BYTES : MAX_TEXT_BYTES;
+    const truncated = value.length > maxBytes ? value.subarray(0, maxBytes) : value;
+    const body = format === "hex" ? h("pre", { class: "code" }, hexLines(truncated).join("\n")) : h("pre", { class: "code wrap" }, renderBytes(truncated, { keepLines: true }));
     const all = () => {
-      this.whole = true;
+      this.showAll = true;
       this.draw();
     };
-    return cut === value ? body : [body, button(`Show all ${size(value.length)}`, "Show the whole value", all, { class: "more" })];
+    return truncated === value ? body : [body, button(`Show all ${size(value.length)}`, "Show the whole value", all, { class: "more" })];
   }
 }

@@ -67,7 +67,7 @@ class ConsoleIT {
     browserPage = browser.openPage(1360, 860);
     browserPage.setColorScheme("light");
     visit("/members");
-    browserPage.awaitText("#pulse", "3 of 3 answer");
+    browserPage.awaitText("#summary", "3 of 3 reachable");
   }
 
   @AfterEach
@@ -104,8 +104,8 @@ class ConsoleIT {
   void everyViewWorksAcrossLeaderChange() {
     int leader = cluster.awaitLeader();
     browserPage.awaitTexts(".card h2", "m0", "m1", "m2");
-    browserPage.awaitTexts(".card.leads h2", "m" + leader);
-    browserPage.awaitText("#where", "m" + servingMember);
+    browserPage.awaitTexts(".card.leader h2", "m" + leader);
+    browserPage.awaitText("#identity", "m" + servingMember);
 
     checkKeysView();
     checkWatchFeed();
@@ -116,11 +116,11 @@ class ConsoleIT {
 
     browserPage.press("1");
     cluster.kill(leader);
-    browserPage.awaitText(".card.silent h2", "m" + leader);
+    browserPage.awaitText(".card.unreachable h2", "m" + leader);
     int next = cluster.awaitLeader(cluster.allBut(leader));
-    browserPage.awaitTexts(".card.leads h2", "m" + next);
-    browserPage.awaitText(".events", "m" + next + " leads");
-    browserPage.awaitText(".events", "m" + leader + " does not answer");
+    browserPage.awaitTexts(".card.leader h2", "m" + next);
+    browserPage.awaitText(".events", "m" + next + " is leader");
+    browserPage.awaitText(".events", "m" + leader + " is unreachable");
     screenshot("members");
 
     browserPage.press("4");
@@ -128,8 +128,8 @@ class ConsoleIT {
 
     cluster.restart(leader);
     browserPage.press("1");
-    browserPage.awaitText(".events", "m" + leader + " answers again");
-    browserPage.awaitText("#pulse", "3 of 3 answer");
+    browserPage.awaitText(".events", "m" + leader + " is reachable again");
+    browserPage.awaitText("#summary", "3 of 3 reachable");
   }
 
   private void checkKeysView() {
@@ -144,9 +144,9 @@ class ConsoleIT {
     browserPage.awaitTexts(".headline h2", ConsoleFixture.FLAGS_KEY);
     browserPage.awaitText(".json", "\"budget\": 12345678901234567890");
     browserPage.awaitTexts(
-        ".versions button span:first-of-type", "changed", "changed", "changed", "created");
+        ".versions button span:first-of-type", "updated", "updated", "updated", "created");
     browserPage.awaitTexts(
-        ".diff .come",
+        ".diff .added",
         "+\n\"timeoutMs\": 380,",
         "+\n\"owner\": \"payments\",",
         "+\n\"regions\": [",
@@ -169,27 +169,27 @@ class ConsoleIT {
    */
   private void checkKeyHistory() {
     browserPage.press(",");
-    browserPage.awaitText(".says", "The keys as of revision");
+    browserPage.awaitText(".status", "Showing revision");
     browserPage.awaitText(".json", "\"timeoutMs\": 400");
     browserPage.press(",");
     browserPage.awaitText(".json", "\"timeoutMs\": 250");
-    browserPage.awaitTexts(".diff .gone", "-\n\"retries\": 3,");
-    browserPage.awaitTexts(".diff .come", "+\n\"retries\": 5,");
+    browserPage.awaitTexts(".diff .removed", "-\n\"retries\": 3,");
+    browserPage.awaitTexts(".diff .added", "+\n\"retries\": 5,");
     browserPage.awaitTexts(TREE_ROW + "[aria-level='2']", "▾\nconfig/\n9", "▸\nregistry/\n900");
     screenshot("history");
     browserPage.press("n");
-    browserPage.awaitTexts(".timeline .says", "The keys as they are now");
+    browserPage.awaitTexts(".timeline .status", "Showing the current revision");
     browserPage.awaitText(".json", "\"timeoutMs\": 380");
   }
 
   private void checkWatchFeed() {
     browserPage.press("4");
-    browserPage.awaitText(".says", "Watching: 0 changes.");
+    browserPage.awaitText(".status", "Watching: 0 events.");
     watchPrefix("/live/");
     fixture.put("/live/a", "one");
     fixture.put("/live/a", "two");
     var deleted = cluster.client(0).delete("/live/a").orThrow();
-    browserPage.awaitTexts(".feed .pill", "delete", "change", "create");
+    browserPage.awaitTexts(".feed .pill", "delete", "update", "create");
     browserPage.awaitTexts(".feed td.key", "/live/a", "/live/a", "/live/a");
     browserPage.awaitTexts(".feed td.text", "two", "two", "one");
     screenshot("watch");
@@ -199,9 +199,9 @@ class ConsoleIT {
     browserPage.press("/");
     browserPage.type(prefix);
     browserPage.press("Enter"); // stops the current watch
-    browserPage.awaitText(".says", "Stopped.");
+    browserPage.awaitText(".status", "Stopped.");
     browserPage.press("Enter");
-    browserPage.awaitText(".says", "Watching: 0 changes.");
+    browserPage.awaitText(".status", "Watching: 0 events.");
     browserPage.press("Escape"); // removes the focus from the input
   }
 
@@ -217,7 +217,7 @@ class ConsoleIT {
 
   private void checkLeasesView() {
     browserPage.press("6");
-    browserPage.awaitText("main .under", "9 in all.");
+    browserPage.awaitText("main .subtitle", "9 total.");
     browserPage.await("the TTL gauges", "document.querySelectorAll('.leases .gauge').length === 9");
     browserPage.awaitText(".leases td", "/services/cart/nrt");
     screenshot("leases");
@@ -245,7 +245,7 @@ class ConsoleIT {
   /** Checks that a client that stops reading is listed with its address and watched range. */
   private void checkWatchersView() {
     browserPage.press("5");
-    browserPage.awaitText("main .empty", "Nobody is behind");
+    browserPage.awaitText("main .empty", "No slow watchers");
     try (StalledWatchClient stalled =
         StalledWatchClient.open(cluster.member(0).spec().clientUrl(), "/big/")) {
       String value = "x".repeat(500_000);
@@ -260,12 +260,12 @@ class ConsoleIT {
       assertEquals(1, cluster.metrics(0).get("etcd_debugging_mvcc_slow_watcher_total"));
       screenshot("watchers");
     }
-    browserPage.awaitText("main .empty", "Nobody is behind");
+    browserPage.awaitText("main .empty", "No slow watchers");
   }
 
   private void checkRatesView() {
     browserPage.press("2");
-    browserPage.awaitText(".plot h2", "A linearizable read from this page");
+    browserPage.awaitText(".plot h2", "Linearizable read latency");
     browserPage.await("a few samples", "document.querySelectorAll('.plot .line').length >= 6");
     browserPage.awaitText(".plot:nth-child(1) .legend", "revisions");
     for (int i = 0; i < 40; i++) {
@@ -277,7 +277,7 @@ class ConsoleIT {
     screenshot("rates");
     browserPage.press("d");
     browserPage.press("?");
-    browserPage.awaitText("dialog h2", "Keyboard");
+    browserPage.awaitText("dialog h2", "Keyboard shortcuts");
     screenshot("keyboard");
     browserPage.press("Escape");
     browserPage.await("the help dialog to close", "!document.querySelector('dialog').open");
@@ -306,7 +306,7 @@ class ConsoleIT {
     selectKey("evil\"'`/" + script.replace("/", "|"));
     browserPage.awaitTexts(".headline h2", "evil\"'`/" + script.replace("/", "|"));
     browserPage.awaitTexts("pre.code", image + "\n" + script);
-    browserPage.awaitTexts(".diff .come", "+\n" + image, "+\n" + script);
+    browserPage.awaitTexts(".diff .added", "+\n" + image, "+\n" + script);
     screenshot("hostile");
     selectKey("evil\u202Egnp.exe");
     browserPage.awaitTexts(".headline h2", "evil\\u{202e}gnp.exe");
@@ -314,7 +314,7 @@ class ConsoleIT {
     browserPage.awaitTexts(
         "pre.code", "{\"</pre>" + image.replace("'", "") + "\": \"\\u{202e}\\x00\"}");
     browserPage.press("4");
-    browserPage.awaitText(".says", "Watching: 0 changes.");
+    browserPage.awaitText(".status", "Watching: 0 events.");
     watchPrefix("evil");
     fixture.put("evil\"'`/" + script.replace("/", "|"), image);
     browserPage.awaitTexts(".feed td.text", image);

@@ -67,7 +67,7 @@ class ConsoleLargeKeyspaceIT {
     Browser browser = clustersExtension.register(Browser.start(directory));
     BrowserPage browserPage = browser.openPage(1360, 860);
     browserPage.navigate(cluster.member(1).spec().clientUrl() + "/console/#/members");
-    browserPage.awaitText("#pulse", "3 of 3 answer");
+    browserPage.awaitText("#summary", "3 of 3 reachable");
     var unused =
         browserPage.evaluate(
             "window.longestTask = 0; new PerformanceObserver(list => list.getEntries().forEach("
@@ -89,17 +89,17 @@ class ConsoleLargeKeyspaceIT {
     stepMillis.put(
         "5 load the next page",
         browserPage.measureMillis(
-            "document.querySelector('.tree .grows').click()", rowCountScript(4) + " === 401"));
+            "document.querySelector('.tree .load-more').click()", rowCountScript(4) + " === 401"));
     stepMillis.put(
         "6 go back to the middle revision",
         browserPage.measureMillis(
-            "const s = document.querySelector('.groove input'); s.value = '"
+            "const s = document.querySelector('.slider input'); s.value = '"
                 + half
                 + "'; const was = document.querySelector('.tree > div'); "
                 + "s.dispatchEvent(new Event('input'))",
             "document.querySelector('.timeline.past') && was !== document.querySelector('.tree >"
                 + " div')"));
-    browserPage.awaitText(".timeline .says", "The keys as of revision");
+    browserPage.awaitText(".timeline .status", "Showing revision");
     stepMillis.put(
         "7 open a key with its history",
         browserPage.measureMillis(

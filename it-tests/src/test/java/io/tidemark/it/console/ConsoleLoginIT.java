@@ -56,10 +56,10 @@ class ConsoleLoginIT {
             .evaluate("performance.getEntriesByType('navigation')[0].nextHopProtocol")
             .getAsString());
 
-    browserPage.awaitText("h1", "Who is there?");
+    browserPage.awaitText("h1", "Log in");
     login(browserPage, "reader", "wrong");
     browserPage.awaitTexts(
-        ".problem", "etcdserver: authentication failed, invalid user ID or password");
+        ".error", "etcdserver: authentication failed, invalid user ID or password");
     login(browserPage, "reader", "reader");
     browserPage.awaitTexts(".card h2", "m0");
     browserPage.press("3");
@@ -73,7 +73,7 @@ class ConsoleLoginIT {
     browserPage.awaitText("main .empty", "No alarms");
 
     browserPage.click("#tools button"); // the first button is "Log out"
-    browserPage.awaitText("h1", "Who is there?");
+    browserPage.awaitText("h1", "Log in");
     login(browserPage, "root", "root");
     browserPage.awaitText("main .empty", "No alarms"); // the view survives the logout
     browserPage.press("3");
