@@ -150,8 +150,8 @@ class CertificateReloaderTest {
   void trustsOnlyCertificatesSignedByTheCa() throws Exception {
     try (CertificateReloader reloader = open(null, List.of(), List.of())) {
       assertDoesNotThrow(() -> checkClient(reloader, "node.crt"));
-      assertThrows(CertificateException.class, () -> checkClient(reloader, "stranger.crt"));
-      assertThrows(CertificateException.class, () -> checkServer(reloader, "stranger.crt"));
+      assertThrows(CertificateException.class, () -> checkClient(reloader, "untrusted.crt"));
+      assertThrows(CertificateException.class, () -> checkServer(reloader, "untrusted.crt"));
     }
   }
 
