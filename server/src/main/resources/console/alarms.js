@@ -7,7 +7,7 @@ const REFRESH_MS = 2000;
 
 const DESCRIPTIONS = {
   NOSPACE: "The database has reached its storage quota. Puts, lease grants and write transactions are rejected. Delete keys and compact, or raise the quota, then run: etcdctl alarm disarm.",
-  CORRUPT: "Data inconsistency detected between members. Requests that could return corrupt data are rejected. See the disaster recovery documentation.",
+  CORRUPT: "Data inconsistency detected between members. Writes to keys are rejected. See the disaster recovery documentation.",
 };
 
 export function create({ cluster, showError }) {

@@ -105,7 +105,7 @@ public final class ListWatchCache implements AutoCloseable {
    * handles lost connections itself.
    */
   private void onWatchError(int watchGeneration) {
-    Thread relistThread = new Thread(() -> relist(watchGeneration), "list-again");
+    Thread relistThread = new Thread(() -> relist(watchGeneration), "relist");
     relistThread.setDaemon(true);
     relistThread.start();
   }

@@ -59,7 +59,7 @@ final class MemberExecutors implements AutoCloseable {
     this.timer.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
     this.lease = newScheduledExecutor(threadFactory(member, "lease"));
     this.lease.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
-    this.hash = newScheduledExecutor(threadFactory(member, "digest"));
+    this.hash = newScheduledExecutor(threadFactory(member, "hash"));
     this.background = newSingleThreadExecutor(threadFactory(member, "background"));
   }
 

@@ -65,8 +65,8 @@ final class MemberGauges {
     families.counter("tidemark_watch_compact_cancels_total", watchStats.compactCancels());
     families.counter("tidemark_watch_overflows_total", watchStats.queueOverflows());
     families.counter("tidemark_watch_disk_revisions_total", watchStats.revisionsReadFromDisk());
-    families.counter("tidemark_watch_progress_answered_total", watchStats.progressAllSent());
-    families.counter("tidemark_watch_progress_silent_total", watchStats.progressAllSkipped());
+    families.counter("tidemark_watch_progress_responses_total", watchStats.progressAllSent());
+    families.counter("tidemark_watch_progress_skipped_total", watchStats.progressAllSkipped());
     // Omit revisions until the member has caught up, because they may be lower than those it
     // reported before a restart.
     if (ready.getAsBoolean()) {

@@ -97,8 +97,7 @@ public final class WatchableStore implements AutoCloseable {
     this.dispatcherLoop = new WorkerLoop(prefix + "dispatch", watchDispatcher, loggingHandler);
     for (int i = 0; i < CATCH_UP_THREADS; i++) {
       CatchUpWorker worker = new CatchUpWorker(catchUpQueue, dispatcherLoop::signal);
-      catchUpLoops.add(
-          new WorkerLoop("tidemark-cursor-" + memberName + "-" + i, worker, loggingHandler));
+      catchUpLoops.add(new WorkerLoop(prefix + "catch-up-" + i, worker, loggingHandler));
     }
   }
 

@@ -26,7 +26,7 @@ record BenchCase(
     Routing routing,
     BiFunction<BenchCluster, Integer, BenchWorkload> workload,
     BiFunction<BenchCluster, Integer, BenchWorkload> warmupWorkload) {
-  /** The rows shown in the README, in the syntax of {@code --rows}. */
+  /** The rows of docs/bench/RESULTS.md, in the syntax of {@code --rows}. */
   static final List<String> DEFAULTS =
       List.of(
           "benchmark-put-256@spread",

@@ -90,7 +90,7 @@ final class CompareCommand implements Callable<Integer> {
       names = "--rows",
       split = ",",
       description =
-          "Rows to measure (default: the rows in the README). A suffix, as in"
+          "Rows to measure (default: those of docs/bench/RESULTS.md). A suffix, as in"
               + " put-1@follower, overrides --through.")
   private List<String> caseNames = List.of();
 

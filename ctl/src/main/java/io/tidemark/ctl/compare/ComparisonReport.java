@@ -32,7 +32,7 @@ record ComparisonReport(
     failovers = List.copyOf(failovers);
   }
 
-  /** Returns the summary that is embedded in the README. */
+  /** Returns the summary table, as published in docs/bench/RESULTS.md. */
   String summary() {
     List<String> lines = new ArrayList<>(List.of(conditions, LEGEND, "", SUMMARY_HEADER));
     cases.forEach(benchCase -> lines.add(benchCase.toSummary()));

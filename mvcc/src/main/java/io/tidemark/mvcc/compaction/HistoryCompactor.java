@@ -20,9 +20,9 @@ import org.jspecify.annotations.Nullable;
  * Runs physical compaction in the background; the counterpart of etcd's {@code scheduleCompaction}.
  * It deletes compacted versions in batches, and each batch stores its resume position atomically.
  *
- * <p>Thread-safe. Owns the {@link CompactionState} and the thread {@code tidemark-<member>-sweep}.
- * It deletes only rows that are invisible at and above the compact revision. The apply thread never
- * touches those rows, so the two need no coordination.
+ * <p>Thread-safe. Owns the {@link CompactionState} and the thread {@code
+ * tidemark-<member>-compaction}. It deletes only rows that are invisible at and above the compact
+ * revision. The apply thread never touches those rows, so the two need no coordination.
  */
 public final class HistoryCompactor implements AutoCloseable {
   private final ManualCompactionScheduler manualCompactions;
@@ -57,7 +57,7 @@ public final class HistoryCompactor implements AutoCloseable {
     this.batchRunner = new CompactionBatchRunner(backend, limits.compactionBatchRows(), listener);
     this.state = state;
     this.failureHandler = failureHandler;
-    this.thread = new Thread(this::run, "tidemark-" + memberName + "-sweep");
+    this.thread = new Thread(this::run, "tidemark-" + memberName + "-compaction");
     this.thread.setDaemon(true);
   }
 

@@ -14,8 +14,8 @@ import org.slf4j.LoggerFactory;
  * Reclaims the disk space of deleted rows with a manual RocksDB compaction ({@code compactRange}).
  * This can take long, and no request waits for it.
  *
- * <p>Thread-safe. Owns the thread {@code tidemark-<member>-reclaim}. Requests that arrive during a
- * compaction are coalesced into one.
+ * <p>Thread-safe. Owns the thread {@code tidemark-<member>-compact-range}. Requests that arrive
+ * during a compaction are coalesced into one.
  */
 final class ManualCompactionScheduler implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ManualCompactionScheduler.class);
@@ -37,7 +37,7 @@ final class ManualCompactionScheduler implements AutoCloseable {
     this.backend = backend;
     this.failureHandler = failureHandler;
     this.options.setExclusiveManualCompaction(false);
-    this.thread = new Thread(this::run, "tidemark-" + memberName + "-reclaim");
+    this.thread = new Thread(this::run, "tidemark-" + memberName + "-compact-range");
     this.thread.setDaemon(true);
   }
 
