@@ -171,7 +171,16 @@ public final class AuthService {
             new AuthChange.UserAdd(withoutPassword.toBuilder().setHashedPassword(hash).build()));
   }
 
+  /**
+   * As in etcd, a request without a password carries the new hash itself. If that is empty too, no
+   * password matches it, not even the empty one.
+   */
   private void changePassword(AuthUserChangePasswordRequest request, Responder responder) {
+    if (request.getPassword().isEmpty()) {
+      this.<AuthUserChangePasswordRequest>changeHandler(AuthChange.UserChangePassword::new)
+          .handle(request, responder);
+      return;
+    }
     AuthUserChangePasswordRequest withoutPassword =
         request.toBuilder().clearPassword().clearHashedPassword().build();
     proposeWithPasswordHash(

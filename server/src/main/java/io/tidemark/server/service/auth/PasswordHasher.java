@@ -92,7 +92,7 @@ final class PasswordHasher implements AutoCloseable {
    * Returns whether the password matches the hash. For an unknown user it verifies a dummy hash, so
    * that the response time does not reveal whether the user exists.
    *
-   * @param hash null if the user does not exist
+   * @param hash null if the user does not exist; a malformed hash matches no password
    */
   boolean matches(String password, @Nullable ByteString hash) {
     byte[] bytes = password.getBytes(StandardCharsets.UTF_8);
@@ -100,6 +100,8 @@ final class PasswordHasher implements AutoCloseable {
       byte[] stored = hash == null || hash.isEmpty() ? dummyHash : hash.toByteArray();
       boolean same = VERIFIER.verify(bytes, stored).verified;
       return same && stored != dummyHash;
+    } catch (IllegalArgumentException malformedHash) {
+      return false;
     } finally {
       Arrays.fill(bytes, (byte) 0);
     }

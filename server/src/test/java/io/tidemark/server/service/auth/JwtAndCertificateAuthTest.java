@@ -20,6 +20,7 @@ import io.tidemark.api.etcdserverpb.AuthGrpc;
 import io.tidemark.api.etcdserverpb.AuthRoleAddRequest;
 import io.tidemark.api.etcdserverpb.AuthRoleGrantPermissionRequest;
 import io.tidemark.api.etcdserverpb.AuthUserAddRequest;
+import io.tidemark.api.etcdserverpb.AuthUserChangePasswordRequest;
 import io.tidemark.api.etcdserverpb.AuthUserGrantRoleRequest;
 import io.tidemark.api.etcdserverpb.AuthenticateRequest;
 import io.tidemark.api.etcdserverpb.KVGrpc;
@@ -28,6 +29,7 @@ import io.tidemark.server.testing.SingleMemberCluster;
 import java.io.File;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Base64;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
@@ -70,9 +72,14 @@ final class JwtAndCertificateAuthTest {
   }
 
   private static Channel login(Channel channel, String user) {
+    return login(channel, user, user);
+  }
+
+  private static Channel login(Channel channel, String user, String password) {
     String token =
         AuthGrpc.newBlockingStub(channel)
-            .authenticate(AuthenticateRequest.newBuilder().setName(user).setPassword(user).build())
+            .authenticate(
+                AuthenticateRequest.newBuilder().setName(user).setPassword(password).build())
             .getToken();
     return withHeader(channel, "authorization", "Bearer " + token);
   }
@@ -161,6 +168,50 @@ final class JwtAndCertificateAuthTest {
       } finally {
         channel.shutdownNow();
       }
+    }
+  }
+
+  @Test
+  void changePasswordUsesTheGivenHashOnlyIfThePasswordIsEmpty() throws Exception {
+    try (SingleMemberCluster server = SingleMemberCluster.start(data, "--bcrypt-cost=4");
+        PasswordHasher hasher = new PasswordHasher("test", 4)) {
+      setUp(server.channel, "ann");
+      Channel root = login(server.channel, "root");
+      String hash = Base64.getEncoder().encodeToString(hasher.hash("hashed").toByteArray());
+
+      changePassword(root, "", hash);
+      put(login(server.channel, "ann", "hashed"), "k");
+      assertNoLogin(server.channel, "", "ann");
+
+      changePassword(root, "plain", hash);
+      assertNoLogin(server.channel, "", "hashed");
+
+      assertRejected(EtcdError.AUTH_FAILED, () -> changePassword(root, "", "not Base64!"));
+      Channel ann = login(server.channel, "ann", "plain");
+      assertRejected(EtcdError.PERMISSION_DENIED, () -> changePassword(ann, "", hash));
+      assertRejected(EtcdError.USER_EMPTY, () -> changePassword(server.channel, "", hash));
+
+      for (String unusableHash : new String[] {"", "AAAA"}) {
+        changePassword(root, "", unusableHash);
+        assertNoLogin(server.channel, "", "plain");
+      }
+    }
+  }
+
+  private static void changePassword(Channel channel, String password, String hash) {
+    var unused =
+        AuthGrpc.newBlockingStub(channel)
+            .userChangePassword(
+                AuthUserChangePasswordRequest.newBuilder()
+                    .setName("ann")
+                    .setPassword(password)
+                    .setHashedPassword(hash)
+                    .build());
+  }
+
+  private static void assertNoLogin(Channel channel, String... passwords) {
+    for (String password : passwords) {
+      assertRejected(EtcdError.AUTH_FAILED, () -> login(channel, "ann", password));
     }
   }
 

@@ -43,7 +43,24 @@ final class PasswordHasherTest {
   }
 
   @Test
-  void seventyTwoBytesAreTheLimit() {
+  void malformedHashNeverMatches() {
+    for (int length = 1; length < ETCD_HASH.length(); length++) {
+      assertNoMatch(ETCD_HASH.substring(0, length));
+    }
+    for (int i = 0; i < ETCD_HASH.length(); i++) {
+      assertNoMatch(ETCD_HASH.substring(0, i) + "\0" + ETCD_HASH.substring(i + 1));
+    }
+    for (String cost : new String[] {"00", "03", "32", "99", "-1"}) {
+      assertNoMatch(ETCD_HASH.replace("$10$", "$" + cost + "$"));
+    }
+  }
+
+  private void assertNoMatch(String hash) {
+    assertFalse(passwordHasher.matches("rootpw", ByteString.copyFromUtf8(hash)), hash);
+  }
+
+  @Test
+  void rejectsPasswordsLongerThan72Bytes() {
     assertTrue(PasswordHasher.isWithinLengthLimit("x".repeat(72)));
     assertFalse(PasswordHasher.isWithinLengthLimit("x".repeat(73)));
     assertFalse(PasswordHasher.isWithinLengthLimit("\u00e4".repeat(37)));
