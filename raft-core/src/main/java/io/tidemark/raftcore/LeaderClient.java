@@ -16,7 +16,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Routes proposals, ReadIndex requests and lease renewals to the leader: in process if this member
- * is the leader, otherwise by peer RPC.
+ * is the leader, otherwise by peer RPC. A forwarded proposal corresponds to etcd-raft's {@code
+ * MsgProp}.
  */
 final class LeaderClient implements ProposalTransport, ReadIndexSource, RenewalTransport {
   /** Timeout of a renewal RPC, which needs a quorum. The caller retries after a timeout. */

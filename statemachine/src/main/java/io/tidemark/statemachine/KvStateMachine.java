@@ -47,6 +47,8 @@ import java.util.Set;
  * #leases}. Blocks on disk reads and on one write per entry. Any exception is fatal: the failed
  * entry has not changed the store, and this instance must not be used again. After a snapshot
  * replaces the store, create a new instance, which reloads the leases.
+ *
+ * <p>See also etcd's {@code applyEntryNormal} and {@code consistentIndex}.
  */
 public final class KvStateMachine {
   private final MvccStore store;

@@ -9,7 +9,7 @@ import java.util.List;
 
 /**
  * Queues event batches on the send queues of their streams, splitting them into fragments if
- * requested. Confined to the dispatcher thread.
+ * requested. Confined to the dispatcher thread. Compare etcd's {@code sendFragments}.
  */
 final class EventSender {
   private final long fragmentBytes;

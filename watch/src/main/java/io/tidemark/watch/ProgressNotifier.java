@@ -10,6 +10,8 @@ import java.util.TreeSet;
  * opened together are not notified together.
  *
  * <p>Confined to the dispatcher thread.
+ *
+ * <p>See also etcd's {@code progressIfSync}.
  */
 final class ProgressNotifier {
   private static final int JITTER_DIVISOR = 10;

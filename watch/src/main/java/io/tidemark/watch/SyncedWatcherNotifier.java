@@ -19,6 +19,8 @@ import java.util.List;
  * affected watchers become unsynced.
  *
  * <p>Confined to the dispatcher thread.
+ *
+ * <p>See also etcd's {@code watchableStore.notify} and {@code newWatcherBatch}.
  */
 final class SyncedWatcherNotifier {
   private static final int MAX_REVISIONS_PER_ITERATION = 64;

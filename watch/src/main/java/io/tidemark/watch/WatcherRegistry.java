@@ -13,6 +13,8 @@ import io.tidemark.watch.runtime.WatchInvariants;
  *
  * <p>Confined to the dispatcher thread, except for {@link #notifiedRevision()}, which is
  * thread-safe.
+ *
+ * <p>Compare etcd's {@code syncVictimsLoop}.
  */
 final class WatcherRegistry {
   static final String RESPONSE_TOO_LARGE = "etcdserver: response is too large";

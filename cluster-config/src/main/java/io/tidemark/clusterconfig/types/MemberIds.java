@@ -11,7 +11,8 @@ import java.util.OptionalLong;
 
 /**
  * Computes member and cluster IDs as etcd does. IDs are unsigned 64-bit numbers derived with SHA-1,
- * so all initial members compute the same IDs without communicating. Stateless.
+ * so all initial members compute the same IDs without communicating. Stateless. See also etcd's
+ * {@code computeMemberID} and {@code genID}.
  */
 public final class MemberIds {
   private MemberIds() {}

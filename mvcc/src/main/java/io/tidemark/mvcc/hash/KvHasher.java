@@ -18,6 +18,8 @@ import java.util.zip.CRC32C;
  * whether a version is stored in {@code cur} or in {@code hist}.
  *
  * <p>Not thread-safe.
+ *
+ * <p>Compare etcd's {@code unsafeHashByRev}.
  */
 public final class KvHasher implements AutoCloseable {
   private static final byte VERSION_ROW = 1;

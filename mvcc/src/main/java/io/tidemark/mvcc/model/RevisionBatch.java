@@ -45,7 +45,7 @@ public record RevisionBatch(long revision, List<Change> changes, long bytes, Key
     return new RevisionBatch(revision, stripped, bytes, span);
   }
 
-  /** Returns an equivalent batch that is not loaded. */
+  /** Returns a batch without the changes, which readers must then fetch from the store. */
   public RevisionBatch withoutChanges() {
     return isLoaded()
         ? notLoaded(revision, KeyRange.enclosing(changes, change -> change.current().getKey()))

@@ -10,7 +10,7 @@ import io.tidemark.mvcc.model.SortOrder;
 
 /**
  * Executes range queries: applies the sort order, filters and limit, and computes {@code more} and
- * {@code count}.
+ * {@code count}. Compare etcd's {@code rangeKeys}.
  */
 public final class RangeExecutor {
   private RangeExecutor() {}

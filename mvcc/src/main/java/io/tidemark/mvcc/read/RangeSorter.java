@@ -11,7 +11,7 @@ import java.util.PriorityQueue;
 
 /**
  * Sorts the rows of a range result, buffering no more than the query's limit. Ties are in ascending
- * key order, so that all members return the same result.
+ * key order, so that all members return the same result. Compare etcd's {@code sortRangeResults}.
  */
 final class RangeSorter {
   private final Comparator<KeyValueCursor> order;

@@ -6,7 +6,8 @@ import io.tidemark.mvcc.model.SystemTable;
 import java.util.Arrays;
 
 /**
- * Encodes and decodes the composite row keys.
+ * Encodes and decodes the composite row keys. The keys sort by user key, so there is no in-memory
+ * index like etcd's {@code treeIndex}.
  *
  * <p>A {@code hist} key is the user key with each 00 byte escaped as 00 FF, the terminator 00 01,
  * and the complement of the main revision, so that rows sort by user key and then newest first. A

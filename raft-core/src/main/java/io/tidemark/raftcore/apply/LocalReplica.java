@@ -40,6 +40,8 @@ import org.slf4j.LoggerFactory;
  * <p>Entries are applied on the apply thread only; reads are thread-safe. Installing a snapshot
  * replaces the store while readers are active. Views of the old store stay valid until they are
  * closed.
+ *
+ * <p>Compare etcd's {@code applyAll} and {@code applySnapshot}.
  */
 public final class LocalReplica
     implements HistorySource, CheckpointSource, LeaseState, AutoCloseable {

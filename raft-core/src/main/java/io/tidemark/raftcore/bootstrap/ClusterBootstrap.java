@@ -40,6 +40,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Used once, by the starting thread. Blocks for a few seconds, or for up to a minute while no
  * peer responds to a join.
+ *
+ * <p>Compare etcd's {@code bootstrapCluster}, {@code isMemberBootstrapped} and {@code
+ * ValidateClusterAndAssignIDs}.
  */
 public final class ClusterBootstrap {
   private static final Logger LOG = LoggerFactory.getLogger(ClusterBootstrap.class);

@@ -19,6 +19,8 @@ import org.slf4j.LoggerFactory;
  * <p>A CORRUPT alarm is raised for each member whose hash differs from the majority's, or for the
  * whole cluster if no majority agrees. A compaction during a check silently aborts it; the next
  * check covers the new compact revision.
+ *
+ * <p>See also etcd's {@code CompactHashCheck}.
  */
 public final class CorruptionChecker {
   /**

@@ -11,6 +11,8 @@ import java.util.function.LongPredicate;
  *
  * <p>Renewals do not update the queue: a lease that is still alive when checked is added again
  * under its new expiry time. Uses about 12 bytes per lease. Not thread-safe.
+ *
+ * <p>See also etcd's {@code findExpiredLeases}.
  */
 final class LeaseExpiryQueue {
   private static final long SLOT_MILLIS = 100;

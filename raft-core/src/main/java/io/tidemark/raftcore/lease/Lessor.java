@@ -38,6 +38,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>All state is confined to the lease thread. {@link #renew} and {@link #onApplied} may be called
  * from any thread.
+ *
+ * <p>See also etcd's {@code revokeExpiredLeases} and {@code leaseRevokeRate}.
  */
 public final class Lessor {
   /** The interval between checks for expired leases. */

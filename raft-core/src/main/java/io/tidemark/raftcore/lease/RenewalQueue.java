@@ -12,6 +12,7 @@ import java.util.function.LongSupplier;
 
 /**
  * Queues the renewal requests that wait for the leader's next lease entry, one batch per request.
+ * Every renewal is logged, so etcd's periodic {@code LeaseCheckpoint} is not needed.
  *
  * <p>Holds at most 524,288 lease IDs; when full, it rejects the request and the requesting member
  * retries. Thread-safe.

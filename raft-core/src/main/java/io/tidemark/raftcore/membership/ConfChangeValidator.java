@@ -15,6 +15,9 @@ import java.util.function.LongPredicate;
  * <p>A peer is active if it is connected and has responded within an election timeout, and healthy
  * if it is also stable. Thread-safe.
  *
+ * <p>See also etcd's {@code mayAddMember}, {@code mayRemoveMember}, {@code mayPromoteMember} and
+ * {@code isLearnerReady}.
+ *
  * @param stable whether a peer has had no outage for the health interval; see {@link
  *     PeerHealthTracker}
  * @param members the leader's member table

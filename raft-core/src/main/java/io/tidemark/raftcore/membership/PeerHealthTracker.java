@@ -15,6 +15,8 @@ import java.util.function.LongSupplier;
  * it. Each start is dated to the last sample before it, so sampling never lengthens the interval.
  *
  * <p>{@link #sample} is called on one thread; {@link #isStable} on any.
+ *
+ * <p>See also etcd's {@code isConnectedToQuorumSince}.
  */
 public final class PeerHealthTracker {
   private static final Duration MAX_INTERVAL = Duration.ofSeconds(5);

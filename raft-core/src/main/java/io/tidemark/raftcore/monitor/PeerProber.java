@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Probes the peer port of every other member, and logs and records which are reachable. Raft
  * traffic alone does not show this, because followers do not contact each other. At most one probe
- * per peer is in flight. Confined to the timer thread.
+ * per peer is in flight. Confined to the timer thread. Compare etcd's {@code addPeerToProber}.
  */
 public final class PeerProber {
   private static final Logger LOG = LoggerFactory.getLogger(PeerProber.class);

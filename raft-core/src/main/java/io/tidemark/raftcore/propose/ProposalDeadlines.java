@@ -10,7 +10,7 @@ import java.util.concurrent.Executor;
 
 /**
  * Tracks the deadlines of proposals. All have the same timeout, so arrival order is deadline order.
- * Guarded by the proposer's lock.
+ * Guarded by the proposer's lock. The timeout is etcd's {@code ReqTimeout}.
  */
 final class ProposalDeadlines {
   private final long timeoutNanos;

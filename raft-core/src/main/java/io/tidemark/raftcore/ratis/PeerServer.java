@@ -53,6 +53,8 @@ import org.apache.ratis.util.NettyUtils;
  * <p>Ratis always starts its client and admin services too, and any client that reached them could
  * append raw entries or change the configuration. They cannot be disabled, only moved to separate
  * ports, so this class replaces each of those servers with an empty one on a free loopback port.
+ *
+ * <p>Compare etcd's {@code rafthttp}.
  */
 final class PeerServer implements GrpcServices.Customizer, AutoCloseable {
 

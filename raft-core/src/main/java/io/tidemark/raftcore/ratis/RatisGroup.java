@@ -150,6 +150,7 @@ final class RatisGroup implements ReplicationGroup {
     return tracked != null && tracked.isConnected();
   }
 
+  /** Applies the rule of etcd's {@code isLearnerReady}. */
   @Override
   public boolean isCaughtUp(long id) {
     return hasReplicated(id, (long) Math.ceil(LEARNER_READY_RATIO * lastIndex()));

@@ -18,6 +18,8 @@ import org.slf4j.LoggerFactory;
  * higher term. After {@code --force-new-cluster}, the removed members could elect a leader among
  * themselves, which would pull the surviving member back into the old cluster and its divergent
  * data. This interceptor aborts their calls. Thread-safe.
+ *
+ * <p>Compare etcd's {@code IsIDRemoved}.
  */
 final class RemovedMemberInterceptor implements ServerInterceptor {
   private static final Logger LOG = LoggerFactory.getLogger(RemovedMemberInterceptor.class);

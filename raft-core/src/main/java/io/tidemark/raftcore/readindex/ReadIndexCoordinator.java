@@ -17,6 +17,8 @@ import org.jspecify.annotations.Nullable;
  * <p>One round is in flight at a time; all requests that arrive meanwhile share the next round. No
  * clock or leader lease is involved, so a paused or partitioned leader never returns a stale index.
  * Thread-safe; never blocks. Futures complete on the calling thread or on a Ratis reply thread.
+ *
+ * <p>Compare etcd-raft's {@code readOnly}, {@code ReadOnlySafe} and {@code MsgReadIndex}.
  */
 public final class ReadIndexCoordinator {
   private final LeadershipView leadershipView;

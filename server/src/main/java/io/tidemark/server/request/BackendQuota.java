@@ -20,6 +20,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Only the member that receives the request checks its own size, using etcd's cost estimates.
  * Thread-safe; no method blocks.
+ *
+ * <p>See also etcd's {@code quotaKVServer}.
  */
 public final class BackendQuota {
   private static final Logger LOG = LoggerFactory.getLogger(BackendQuota.class);

@@ -15,7 +15,8 @@ import java.util.function.UnaryOperator;
 
 /**
  * Proposes commands to Raft and sends their results to the client. Cancellation or an expired
- * deadline only discards the response: a proposed command is never withdrawn.
+ * deadline only discards the response: a proposed command is never withdrawn. Compare etcd's {@code
+ * processInternalRaftRequestOnce}.
  */
 public final class WriteHandler {
   private final Replica replica;

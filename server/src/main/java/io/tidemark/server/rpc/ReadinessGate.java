@@ -35,6 +35,8 @@ import org.slf4j.LoggerFactory;
  * beyond {@link #MAX_WAITING_CALLS} fail immediately.
  *
  * <p>Thread-safe; no method blocks.
+ *
+ * <p>Compare etcd's {@code ReadyNotify}.
  */
 public final class ReadinessGate implements ServerInterceptor {
   private static final Logger LOG = LoggerFactory.getLogger(ReadinessGate.class);

@@ -8,6 +8,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The CORS and Host header policy of the HTTP endpoints, configured by {@code --cors} and {@code
  * --host-whitelist} as in etcd. An empty set, or one that contains {@code *}, allows everything.
+ * See also etcd's {@code accessController}.
  *
  * @param origins the origins that may read responses
  * @param hosts the host names that plaintext HTTP requests may use; protects against DNS rebinding

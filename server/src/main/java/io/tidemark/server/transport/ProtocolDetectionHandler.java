@@ -29,6 +29,8 @@ import org.slf4j.LoggerFactory;
  * depend on this, because the gate also checks each call.
  *
  * <p>Confined to the connection's event loop.
+ *
+ * <p>Compare etcd's {@code cmux}.
  */
 final class ProtocolDetectionHandler extends ByteToMessageDecoder {
   private static final Logger LOG = LoggerFactory.getLogger(ProtocolDetectionHandler.class);

@@ -10,7 +10,10 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 
-/** Applies the alarm commands of one log entry. Confined to the apply thread. */
+/**
+ * Applies the alarm commands of one log entry. Confined to the apply thread. Compare etcd's {@code
+ * AlarmStore}.
+ */
 public final class AlarmApplier {
   private static final Comparator<AlarmMember> ORDER =
       Comparator.comparing(AlarmMember::getMemberID, Long::compareUnsigned)

@@ -34,6 +34,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A command is fully validated before its first write, because writes within an entry cannot be
  * rolled back. Confined to the apply thread.
+ *
+ * <p>See also etcd's {@code uberApplier}.
  */
 public final class CommandApplier implements Command.Visitor<CommandResult> {
   private final WriteTxn txn;

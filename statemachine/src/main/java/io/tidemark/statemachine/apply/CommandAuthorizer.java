@@ -12,6 +12,8 @@ import java.util.Optional;
  * returns the error, or empty if the command is permitted.
  *
  * <p>Internal commands, such as lease expiry and auto-compaction, require no permission.
+ *
+ * <p>See also etcd's {@code needAdminPermission}.
  */
 public record CommandAuthorizer(PermissionChecker checker)
     implements Command.Visitor<Optional<EtcdError>> {

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Executes validated KV operations and returns the serialized {@code ResponseOp} of each. Confined
- * to the apply thread.
+ * to the apply thread. Compare etcd's {@code applierV3backend}.
  */
 final class KvApplier implements TxnPlan.Step.Visitor<ByteString> {
   private final WriteTxn txn;

@@ -24,6 +24,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Everything is permitted while auth is disabled. Key permissions also require credentials that
  * were accepted at the current auth revision, whereas admin operations only require that the user
  * currently has the root role.
+ *
+ * <p>See also etcd's {@code isOpPermitted}, {@code isRangeOpPermitted} and {@code checkLeasePuts}.
  */
 public final class PermissionChecker {
   private final AuthState state;

@@ -8,7 +8,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The union of the key ranges of a set of permissions, stored as sorted, disjoint intervals for
- * O(log n) lookups. Immutable.
+ * O(log n) lookups. Immutable. Compare etcd's {@code unifiedRangePermissions} and {@code
+ * checkKeyInterval}.
  */
 final class PermissionRanges {
   static final PermissionRanges EMPTY = new PermissionRanges(List.of());

@@ -6,7 +6,10 @@ import io.tidemark.api.authpb.Role;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The union of the read and write permissions of a user's roles. Immutable. */
+/**
+ * The union of the read and write permissions of a user's roles. Immutable. Compare etcd's {@code
+ * rangePermCache}.
+ */
 record UserPermissions(PermissionRanges read, PermissionRanges write) {
   static UserPermissions of(Iterable<Role> roles) {
     List<PermissionRanges.Interval> read = new ArrayList<>();

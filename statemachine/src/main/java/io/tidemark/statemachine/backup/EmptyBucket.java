@@ -16,6 +16,6 @@ record EmptyBucket(String name) implements BucketCodec {
 
   @Override
   public void restore(ByteString key, ByteString value, BulkLoader loader) {
-    // Nothing to restore.
+    // The entry is discarded, because it describes the source cluster.
   }
 }

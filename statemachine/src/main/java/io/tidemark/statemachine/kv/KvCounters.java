@@ -90,7 +90,10 @@ public final class KvCounters {
     return count;
   }
 
-  /** Counts a step, and returns the number of operations in it. */
+  /**
+   * Updates the counters for a step and returns its number of operations. A put or delete that
+   * reads the previous key-value also counts as a range.
+   */
   private final class OperationCounter implements TxnPlan.Step.Visitor<Integer> {
     @Override
     public Integer range(RangeRequest request) {

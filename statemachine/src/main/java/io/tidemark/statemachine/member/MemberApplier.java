@@ -18,6 +18,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Conditions that only the leader can evaluate, such as peer connectivity and learner progress,
  * are checked before the change is proposed. Confined to the apply thread.
+ *
+ * <p>See also etcd's {@code ValidateConfigurationChange} and {@code applyConfChange}.
  */
 public final class MemberApplier implements MemberChange.Visitor<Optional<EtcdError>> {
   private final WriteTxn txn;

@@ -8,7 +8,8 @@ import java.util.Optional;
 /**
  * Implements {@code --strict-reconfig-check}: rejects a membership change after which the started
  * voters would not form a quorum. A member has started once it has published its name. The
- * counterpart of etcd's {@code IsReadyToAddVotingMember} and related checks. Immutable.
+ * counterpart of etcd's {@code IsReadyToAddVotingMember} and related checks. Immutable. See also
+ * etcd's {@code IsReadyToRemoveVotingMember} and {@code IsReadyToPromoteMember}.
  */
 public record StrictReconfigCheck(List<Member> members)
     implements MemberChange.Visitor<Optional<EtcdError>> {

@@ -19,6 +19,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Each {@code validate} method returns the first error in etcd's order, or null if the request
  * is valid. The size limit is checked last, and only for requests that are written to the Raft log.
  * Immutable and thread-safe; never blocks.
+ *
+ * <p>See also etcd's {@code checkPutRequest} and {@code checkTxnRequest}.
  */
 public final class AdmissionValidator {
   private final RequestLimits limits;

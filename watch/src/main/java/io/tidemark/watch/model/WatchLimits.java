@@ -3,7 +3,8 @@ package io.tidemark.watch.model;
 import java.time.Duration;
 
 /**
- * The memory and batching limits of the watch module.
+ * The memory and batching limits of the watch module. Compare etcd's {@code chanBufLen} and {@code
+ * watchBatchMaxRevs}.
  *
  * @param maxRingBytes bytes of recent revisions kept in memory; the oldest are evicted first
  * @param maxRingRevisions number of recent revisions kept in memory

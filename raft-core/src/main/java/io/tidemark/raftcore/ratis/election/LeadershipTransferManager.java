@@ -31,6 +31,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Thread-safe, except for {@link #checkQuorum} and {@link #checkLogStall}. Only {@link
  * #transferBeforeShutdown} blocks.
+ *
+ * <p>Compare etcd-raft's {@code MsgCheckQuorum}, {@code MsgTransferLeader} and {@code
+ * MsgTimeoutNow}.
  */
 public final class LeadershipTransferManager {
   private static final Logger LOG = LoggerFactory.getLogger(LeadershipTransferManager.class);

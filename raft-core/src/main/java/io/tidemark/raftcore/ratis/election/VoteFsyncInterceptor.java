@@ -11,7 +11,8 @@ import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
 import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
 
 /**
- * Makes the term and vote durable before a vote is granted.
+ * Makes the term and vote durable before a vote is granted. etcd persists them as the {@code
+ * HardState}.
  *
  * <p>Ratis writes the term and vote to a new file, fsyncs it and renames it, but does not fsync the
  * directory. After a power failure the old file may reappear, and the member could vote twice in a

@@ -29,6 +29,8 @@ import org.slf4j.LoggerFactory;
  * DurableIndexFile} and the store, because a corrupt acknowledged record can look the same. For the
  * same reason, a log that ends before the durable index is rejected unless the store contains the
  * missing entries.
+ *
+ * <p>Compare etcd's {@code isTornEntry} and {@code wal.Repair}.
  */
 public final class TornWriteRepair {
   private static final Logger LOG = LoggerFactory.getLogger(TornWriteRepair.class);

@@ -13,6 +13,8 @@ import org.apache.ratis.metrics.Timekeeper;
  * requests and in bytes; when it is full, entries wait in the log.
  *
  * <p>Guarded by the owning {@link ReplicationStream}.
+ *
+ * <p>See also etcd-raft's {@code MaxInflightMsgs}.
  */
 final class Inflights {
   /**

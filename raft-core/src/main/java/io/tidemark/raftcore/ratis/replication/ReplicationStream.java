@@ -28,6 +28,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Any thread may send; responses arrive on network threads. This object's lock guards the
  * streams and the follower's next index. Ratis's log lock and server lock are never acquired while
  * it is held.
+ *
+ * <p>Compare etcd-raft's {@code sendAppend}, {@code MsgApp} and {@code MsgAppResp}.
  */
 final class ReplicationStream implements StreamObserver<AppendEntriesReplyProto> {
   private static final RatisReflection APPEND_ENTRIES =

@@ -29,6 +29,8 @@ import org.jspecify.annotations.Nullable;
  * arbitrary IDs would leak memory. Unknown senders cannot all be rejected, because a lagging member
  * may not have the leader in its member list yet. Therefore only the first {@value
  * #MAX_UNKNOWN_SENDERS} are admitted. Thread-safe.
+ *
+ * <p>Compare etcd's {@code checkClusterCompatibilityFromHeader}.
  */
 public final class RaftHeaderInterceptor implements ServerInterceptor {
   private static final int MAX_UNKNOWN_SENDERS = 64;

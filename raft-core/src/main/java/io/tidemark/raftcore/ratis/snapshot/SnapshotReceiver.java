@@ -41,6 +41,8 @@ import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
  * transfer, so this interceptor does when the next transfer starts. If Ratis fails to move a
  * complete snapshot into place, it leaves the state machine paused permanently; this interceptor
  * reports that as a fatal error.
+ *
+ * <p>Compare etcd's {@code snapshotHandler}.
  */
 public final class SnapshotReceiver implements ServerInterceptor {
   private static final String INSTALL_SNAPSHOT =

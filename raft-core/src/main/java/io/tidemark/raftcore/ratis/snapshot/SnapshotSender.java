@@ -23,6 +23,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The appender thread sends, and responses arrive on a network thread. The state is guarded by
  * this object's lock.
+ *
+ * <p>Compare etcd-raft's {@code MsgSnap}.
  */
 public final class SnapshotSender implements StreamObserver<InstallSnapshotReplyProto> {
   /** Lets one chunk be in transit while the follower writes the previous one. */

@@ -6,7 +6,9 @@ import org.apache.ratis.server.leader.FollowerInfo;
 import org.apache.ratis.server.leader.LeaderState;
 
 /**
- * Advances the leader's commit index on the event loop that received an acknowledgement.
+ * Advances the leader's commit index on the event loop that received an acknowledgement. The commit
+ * rule itself (etcd-raft's {@code maybeCommit}) is Ratis's, in {@code
+ * LeaderStateImpl.updateCommit}.
  *
  * <p>Ratis wakes a separate thread to update the commit index, and that thread wakes the event loop
  * again to notify the followers, which adds two thread switches to every write. This class calls

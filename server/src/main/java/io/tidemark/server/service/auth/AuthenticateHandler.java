@@ -17,6 +17,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Handles the Authenticate RPC. After a read barrier, it verifies the password on a password
  * hashing thread, and then issues a token for the auth revision at which the password was verified.
+ * Compare etcd's {@code CheckPassword}.
  */
 final class AuthenticateHandler {
   private static final Logger LOG = LoggerFactory.getLogger(AuthenticateHandler.class);

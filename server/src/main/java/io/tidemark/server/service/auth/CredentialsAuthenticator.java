@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Authenticates a call by its token or, if it has none and client certificate authentication is on,
  * by the common name of its certificate. Credentials are not checked while authentication is
- * disabled. Thread-safe.
+ * disabled. Thread-safe. Compare etcd's {@code AuthInfoFromCtx} and {@code AuthInfoFromTLS}.
  */
 final class CredentialsAuthenticator implements Authenticator {
   private static final Metadata.Key<String> TOKEN =

@@ -35,6 +35,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Verified tokens are cached, because verifying a signature costs as much as a small read. The
  * cache holds at most {@value #MAX_CACHED_TOKENS} tokens and is cleared when full. Thread-safe.
+ *
+ * <p>See also etcd's {@code tokenJWT}.
  */
 final class JwtTokenProvider implements TokenProvider {
   static final String TOKEN_TYPE = "jwt";

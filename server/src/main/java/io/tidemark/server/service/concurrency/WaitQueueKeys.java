@@ -11,7 +11,8 @@ import io.tidemark.api.etcdserverpb.TxnResponse;
 
 /**
  * Builds the keys and requests of a lock or election wait queue. A waiter's key is {@code
- * name/<lease ID in hex>}, and waiters are ordered by create revision.
+ * name/<lease ID in hex>}, and waiters are ordered by create revision. Compare etcd's {@code
+ * waitDeletes}.
  */
 final class WaitQueueKeys {
   private WaitQueueKeys() {}

@@ -7,7 +7,7 @@ import java.util.concurrent.ThreadLocalRandom;
 
 /**
  * Builds LeaseGrant commands. Assigns a random lease ID if the client did not choose one, and
- * enforces the minimum TTL.
+ * enforces the minimum TTL. etcd calls that minimum {@code minLeaseTTL}.
  */
 public final class LeaseGrantFactory {
   private final long minTtlSeconds;

@@ -32,6 +32,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Confined to the connection's event loop, except for {@link #scheduleSend}, {@link
  * #startOnEventLoop} and {@link #terminate}.
+ *
+ * <p>See also etcd's {@code sendLoop} and {@code recvLoop}.
  */
 final class WatchCall extends ServerCall.Listener<RawRequest>
     implements LeaderLossMonitor.TerminableStream {
