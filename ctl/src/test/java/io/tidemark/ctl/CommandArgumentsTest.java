@@ -74,6 +74,13 @@ class CommandArgumentsTest {
   }
 
   @Test
+  void readCommandsRejectUnknownConsistency() {
+    String expected = "4 Error: unknown consistency flag \"x\"";
+    assertEquals(expected, runFailing("get", "k", "--consistency=x"));
+    assertEquals(expected, runFailing("member", "list", "--consistency=x"));
+  }
+
+  @Test
   void snapshotSaveRejectsMultipleEndpoints() {
     assertEquals(
         "128 Error: snapshot must be requested to one selected node, not multiple [a:1 b:2]",

@@ -2,12 +2,13 @@ package io.tidemark.ctl.command.cluster;
 
 import io.tidemark.api.etcdserverpb.ClusterGrpc;
 import io.tidemark.api.etcdserverpb.MemberListRequest;
+import io.tidemark.ctl.cli.ConsistencyOption;
 import io.tidemark.ctl.client.ClusterConnection;
 import io.tidemark.ctl.command.CliContext;
 import io.tidemark.ctl.output.Printer;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Option;
+import picocli.CommandLine.Mixin;
 
 /**
  * The {@code member} command group and {@code member list}. The other subcommands are in {@link
@@ -22,11 +23,7 @@ public final class MemberCommand {
   public static final class ListCommand implements Callable<Integer> {
     private final CliContext context;
 
-    @Option(
-        names = "--consistency",
-        defaultValue = "l",
-        description = "Read consistency: l (linearizable) or s (serializable).")
-    String consistency = "l";
+    @Mixin ConsistencyOption consistency = new ConsistencyOption();
 
     public ListCommand(CliContext context) {
       this.context = context;
@@ -34,15 +31,14 @@ public final class MemberCommand {
 
     @Override
     public Integer call() {
+      MemberListRequest request =
+          MemberListRequest.newBuilder().setLinearizable(!consistency.isSerializable()).build();
       Printer printer = context.printer();
       try (ClusterConnection clusterConnection = context.connect()) {
         printer.memberList(
             clusterConnection
                 .withCommandTimeout(ClusterGrpc.newBlockingStub(clusterConnection.channel()))
-                .memberList(
-                    MemberListRequest.newBuilder()
-                        .setLinearizable(!consistency.equals("s"))
-                        .build()));
+                .memberList(request));
       }
       return 0;
     }

@@ -5,6 +5,7 @@ import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.api.etcdserverpb.RangeRequest.SortOrder;
 import io.tidemark.api.etcdserverpb.RangeRequest.SortTarget;
 import io.tidemark.ctl.cli.CommandException;
+import io.tidemark.ctl.cli.ConsistencyOption;
 import io.tidemark.ctl.cli.KeyRangeArgument;
 import io.tidemark.ctl.client.ClusterConnection;
 import io.tidemark.ctl.command.CliContext;
@@ -14,6 +15,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -55,11 +57,7 @@ public final class GetCommand implements Callable<Integer> {
   @Option(names = "--print-value-only", description = "Print only the values.")
   boolean valuesOnly;
 
-  @Option(
-      names = "--consistency",
-      defaultValue = "l",
-      description = "Read consistency: l (linearizable) or s (serializable).")
-  String consistency = "l";
+  @Mixin ConsistencyOption consistency = new ConsistencyOption();
 
   @Option(names = "--min-mod-rev", defaultValue = "0", description = "Minimum mod revision.")
   long minModRevision;
@@ -124,7 +122,7 @@ public final class GetCommand implements Callable<Integer> {
         .setRevision(revision)
         .setSortOrder(sortOrder())
         .setSortTarget(sortTarget())
-        .setSerializable(isSerializable())
+        .setSerializable(consistency.isSerializable())
         .setKeysOnly(keysOnly)
         .setCountOnly(countOnly)
         .setMinModRevision(minModRevision)
@@ -132,16 +130,6 @@ public final class GetCommand implements Callable<Integer> {
         .setMinCreateRevision(minCreateRevision)
         .setMaxCreateRevision(maxCreateRevision)
         .build();
-  }
-
-  private boolean isSerializable() {
-    return switch (consistency) {
-      case "s" -> true;
-      case "l" -> false;
-      default ->
-          throw new CommandException(
-              CommandException.BAD_FEATURE, "unknown consistency flag \"" + consistency + "\"");
-    };
   }
 
   private SortOrder sortOrder() {
