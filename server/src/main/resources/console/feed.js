@@ -81,7 +81,8 @@ export function create({ showError, cluster }) {
           if (message.created) status();
           if (next === 0 && message.created) next = Number(message.header.revision) + 1;
           for (const watchEvent of message.events ?? []) {
-            next = Math.max(next, Number(watchEvent.kv.mod_revision) + 1);
+            // A fragment may end within a revision, which must then be requested again.
+            next = Math.max(next, Number(watchEvent.kv.mod_revision) + (message.fragment ? 0 : 1));
             enqueue(watchEvent);
           }
         }, signal);
