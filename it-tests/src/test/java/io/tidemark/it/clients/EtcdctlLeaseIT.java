@@ -145,11 +145,13 @@ class EtcdctlLeaseIT {
   }
 
   private static void awaitKeys(int member, String prefix, int expected) {
-    String counted = "";
-    while (!counted.equals("" + expected)) {
-      Result result =
-          etcdctl(member).withArgs("get", "--prefix", "--keys-only", prefix).run(TIMEOUT);
-      counted = "" + result.out().lines().filter(line -> line.startsWith(prefix)).count();
-    }
+    Await.until(
+        expected + " keys with the prefix " + prefix,
+        TIMEOUT,
+        () -> {
+          Result result =
+              etcdctl(member).withArgs("get", "--prefix", "--keys-only", prefix).run(TIMEOUT);
+          return result.out().lines().filter(line -> line.startsWith(prefix)).count() == expected;
+        });
   }
 }
