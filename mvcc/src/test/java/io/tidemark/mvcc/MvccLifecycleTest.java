@@ -99,7 +99,10 @@ class MvccLifecycleTest {
         () -> "threads leaked; initial count: " + threads);
   }
 
-  /** The rate limit protects request latency, and a member that is stopping serves no requests. */
+  /**
+   * The rate limit on RocksDB's background writes protects request latency. A stopping member
+   * serves no requests, so {@code close} flushes at full speed.
+   */
   @Test
   @Timeout(30)
   void closeIgnoresTheRateLimit() throws Exception {

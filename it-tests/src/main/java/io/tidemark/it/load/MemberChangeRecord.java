@@ -14,7 +14,7 @@ public record MemberChangeRecord(
   /** A {@code MemberAdd} of a learner. */
   public static final String ADD = "add";
 
-  /** A {@code MemberRemove} of that learner. */
+  /** A {@code MemberRemove} of the learner that {@link #ADD} added. */
   public static final String REMOVE = "remove";
 
   /** A linearizable {@code MemberList}. */

@@ -20,7 +20,10 @@ import java.util.concurrent.atomic.AtomicLong;
  * Runs one batch of physical compaction: scans a bounded number of {@code rev} rows and deletes the
  * versions that they superseded. The last batch of a compaction also deletes the {@code rev} rows
  * below the target revision with one range deletion. The rows of the target revision are kept,
- * because a watch may start there. Compare etcd's {@code keyIndex.compact}.
+ * because a watch may start there.
+ *
+ * <p>As with etcd's {@code keyIndex.compact}, each key keeps the version that is visible at the
+ * target revision, if any, and all later versions.
  */
 public final class CompactionBatchRunner {
   // Iterators skip one range tombstone much faster than many point tombstones of the same key.

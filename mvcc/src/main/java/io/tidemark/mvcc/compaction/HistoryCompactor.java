@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Runs physical compaction in the background; the counterpart of etcd's {@code scheduleCompaction}.
  * It deletes compacted versions in batches, and each batch stores its resume position atomically.
+ * {@link CompactionBatchRunner} decides which versions are kept.
  *
  * <p>Thread-safe. Owns the {@link CompactionState} and the thread {@code
  * tidemark-<member>-compaction}. It deletes only rows that are invisible at and above the compact

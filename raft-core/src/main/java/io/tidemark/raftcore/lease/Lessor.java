@@ -36,8 +36,12 @@ import org.jspecify.annotations.Nullable;
  * always evaluated against a table that holds every renewal this leader has logged. Within an
  * entry, renewals precede expiries. On a follower, the lessor only polls for leadership.
  *
- * <p>All state is confined to the lease thread. {@link #renew} and {@link #onApplied} may be called
- * from any thread.
+ * <p>Unlike etcd's {@code Promote}, a leader change does not refresh the leases: the new leader
+ * resumes the logged lease clock, and defers expiries briefly so that clients can reach it.
+ *
+ * <p>State is confined to the lease thread, except for the renewal queue. {@link #renew}, {@link
+ * #wakeUp} and {@link #close} may be called from any thread, and {@link #onApplied} is called on
+ * the apply thread.
  *
  * <p>See also etcd's {@code revokeExpiredLeases} and {@code leaseRevokeRate}.
  */

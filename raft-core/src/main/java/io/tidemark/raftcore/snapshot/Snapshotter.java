@@ -19,13 +19,13 @@ import org.slf4j.LoggerFactory;
  * Takes snapshots and purges the Raft log, like etcd's {@code triggerSnapshot}.
  *
  * <p>A snapshot is triggered when enough entries or bytes have been applied since the last one, or
- * after a membership change. It is taken as a checkpoint in the background and published, and the
- * log is then purged up to the previous snapshot. The entries between the last two triggers are
- * always retained: a busy disk can delay one checkpoint until the next is due, which would leave
- * almost no log for a briefly disconnected follower. etcd decides this in {@code
- * shouldSnapshotToDisk} and {@code compactRaftLog}. A {@code --snapshot-count} below 10,000 sets
- * the number of entries, and the retained entries take the place of etcd's {@code
- * SnapshotCatchUpEntries}.
+ * after a membership change if a new member would have many entries to apply. It is taken as a
+ * checkpoint in the background and published, and the log is then purged up to the previous
+ * snapshot. The entries between the last two triggers are always retained: a busy disk can delay
+ * one checkpoint until the next is due, which would leave almost no log for a briefly disconnected
+ * follower. etcd decides this in {@code shouldSnapshotToDisk} and {@code compactRaftLog}. A {@code
+ * --snapshot-count} below 10,000 sets the number of entries, and the retained entries take the
+ * place of etcd's {@code SnapshotCatchUpEntries}.
  *
  * <p>Ratis's own snapshot requests are not used. They run on its apply thread, which may not get to
  * them under steady writes, so the log would never be purged.

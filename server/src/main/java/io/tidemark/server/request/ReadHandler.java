@@ -62,8 +62,10 @@ public final class ReadHandler {
   }
 
   /**
-   * Authorizes the call, runs {@code reader} against a read view on {@code executor}, and sends the
-   * result. Does not block. {@code reader} may run more than once.
+   * Waits for a read barrier if one is needed, authorizes the call, runs {@code reader} against a
+   * read view on {@code executor}, and sends the result. Does not block. {@code reader} runs again
+   * on a new view, possibly on another executor, if its response is too large for this executor or
+   * is dropped under backpressure.
    */
   public void read(
       boolean linearizable,

@@ -25,7 +25,9 @@ import org.jspecify.annotations.Nullable;
  * were accepted at the current auth revision, whereas admin operations only require that the user
  * currently has the root role.
  *
- * <p>See also etcd's {@code isOpPermitted}, {@code isRangeOpPermitted} and {@code checkLeasePuts}.
+ * <p>See also etcd's {@code IsPutPermitted}, {@code IsRangePermitted}, {@code
+ * IsDeleteRangePermitted}, {@code isOpPermitted}, {@code isRangeOpPermitted} and {@code
+ * checkLeasePuts}.
  */
 public final class PermissionChecker {
   private final AuthState state;
