@@ -32,8 +32,8 @@ public record TidemarkVersion(String server, String cluster) {
   /**
    * Returns the versions to report.
    *
-   * @param override the etcd version to report instead of the default (from {@code
-   *     ETCD_COMPAT_VERSION}); null or empty for the default
+   * @param override the value of {@code ETCD_COMPAT_VERSION}, which replaces the built-in etcd
+   *     version unless it is null or empty
    */
   public static TidemarkVersion reported(@Nullable String override) {
     String server = override == null || override.isEmpty() ? ETCD_VERSION : override;

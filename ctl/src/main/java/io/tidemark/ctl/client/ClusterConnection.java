@@ -113,8 +113,9 @@ public final class ClusterConnection implements AutoCloseable {
   }
 
   /**
-   * Runs an RPC, and repeats it with a new auth token whenever the token has expired. For commands
-   * that may outlive their token.
+   * Runs an RPC, and repeats it with a new auth token if the server rejects the token as invalid or
+   * outdated. Gives up if a new token is rejected within a second. For commands that may outlive
+   * their token.
    */
   public <T> T callWithTokenRefresh(Supplier<T> call) {
     for (boolean refreshed = false; ; refreshed = true) {

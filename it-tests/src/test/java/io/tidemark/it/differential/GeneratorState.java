@@ -133,8 +133,8 @@ final class GeneratorState {
   }
 
   /**
-   * Returns a revision that is within 3 of the current or the compact revision, between the two, or
-   * far out of range.
+   * Returns a revision that is within 3 of the current or the compact revision, between the two,
+   * negative, or {@code Long.MAX_VALUE}.
    */
   long revision() {
     return switch (random.nextInt(10)) {

@@ -42,8 +42,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Tests that a member with the smallest supported heap can delete any number of keys in one
- * revision.
+ * Tests that a member with the smallest supported heap can delete a million keys, or more data than
+ * fits in its heap, in one revision.
  */
 class LargeDeletionIT {
   private static final Duration TIMEOUT = Duration.ofMinutes(3);

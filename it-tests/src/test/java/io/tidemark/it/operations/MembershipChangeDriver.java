@@ -382,8 +382,9 @@ final class MembershipChangeDriver {
   }
 
   /**
-   * Asserts that all members have the same data and member list, and that the recorded history
-   * matches the event log. All learners must have been promoted or removed.
+   * Asserts that all members have the same data and member list, and that the recorded client
+   * operations are consistent with the store's watch events. All learners must have been promoted
+   * or removed.
    *
    * @return the state that the members share
    */

@@ -103,7 +103,10 @@ public final class Lessor {
   private long sequence;
   private @Nullable InFlightEntry inFlight;
 
-  /** The scheduled time of the last entry with expiries, which may have been submitted later. */
+  /**
+   * When the rate limit allowed the last entry with expiries; it may have been submitted later. The
+   * next one is allowed {@link #EXPIRY_INTERVAL_NANOS} after this time.
+   */
   private long lastExpiryNanos;
 
   /** Whether expired leases remained that did not fit into the last entry. */

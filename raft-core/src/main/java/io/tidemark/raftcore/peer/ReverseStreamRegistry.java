@@ -28,8 +28,8 @@ import org.jspecify.annotations.Nullable;
  * own stream, so a read or a keep-alive never queues behind a large proposal.
  *
  * <p>There is at most one stream per known member and method, and it holds only the requests in
- * flight. A stream is closed if a request times out while the transport is not writable.
- * Thread-safe; never blocks.
+ * flight. A stream is closed if its pings stop, or if a request times out while the transport is
+ * not writable. Thread-safe; never blocks.
  */
 public final class ReverseStreamRegistry {
   /** A stream without pings for this many election timeouts is presumed dead. */

@@ -33,7 +33,10 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Timeout(120)
 final class ReplacedAppenderTest {
-  /** Enough failures for the leader to cache an appender that it replaces afterwards. */
+  /**
+   * The number of AppendEntries sends to fail. Each failure makes the leader replace the follower's
+   * appender, and one replacement must happen after Ratis has cached its follower list.
+   */
   private static final int FAILURES = 10;
 
   @TempDir Path directory;

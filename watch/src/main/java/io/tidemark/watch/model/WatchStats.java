@@ -10,10 +10,10 @@ package io.tidemark.watch.model;
  * @param unsynced watchers that are catching up from the ring or from disk
  * @param victims watchers blocked until their stream's send queue drains
  * @param queuedBytes bytes queued for all streams
- * @param pendingEvents events queued for all streams
+ * @param pendingEvents events that are now waiting in the send queues
  * @param ringRevisions revisions in the revision ring
  * @param ringBytes bytes in the revision ring
- * @param events total number of events queued
+ * @param events events added to a send queue since the start
  * @param compactCancels total number of watchers canceled by compaction
  * @param progressAllSent total number of progress requests that got a stream-wide notification
  * @param progressAllSkipped total number of progress requests that got no stream-wide notification
