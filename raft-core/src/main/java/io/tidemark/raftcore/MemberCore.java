@@ -2,6 +2,7 @@ package io.tidemark.raftcore;
 
 import com.codahale.metrics.MetricRegistry;
 import com.google.protobuf.ByteString;
+import io.tidemark.api.concurrent.DaemonThreads;
 import io.tidemark.raftcore.apply.AppliedEntryDumper;
 import io.tidemark.raftcore.apply.ApplyLatencyRecorder;
 import io.tidemark.raftcore.apply.ApplyListener;
@@ -408,9 +409,7 @@ final class MemberCore implements ApplyListener, RaftEventListener {
     keepAliveBatcher.close();
     // Use a dedicated thread: the handler may exit the process, and shutdown must not wait for the
     // calling thread.
-    Thread notifier = new Thread(notification, "tidemark-" + config.name() + "-" + role);
-    notifier.setDaemon(true);
-    notifier.start();
+    DaemonThreads.create("tidemark-" + config.name() + "-" + role, notification).start();
   }
 
   /** Closes all components, Ratis first, and flushes the store. */

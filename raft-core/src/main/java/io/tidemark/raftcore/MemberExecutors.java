@@ -1,5 +1,6 @@
 package io.tidemark.raftcore;
 
+import io.tidemark.api.concurrent.DaemonThreads;
 import io.tidemark.raftcore.lease.LeaseExecutor;
 import java.time.Duration;
 import java.util.concurrent.ExecutionException;
@@ -206,8 +207,7 @@ final class MemberExecutors implements AutoCloseable {
 
   private static ThreadFactory threadFactory(String member, String role) {
     return task -> {
-      Thread thread = new Thread(task, "tidemark-" + member + "-" + role);
-      thread.setDaemon(true);
+      Thread thread = DaemonThreads.create("tidemark-" + member + "-" + role, task);
       thread.setUncaughtExceptionHandler((failed, cause) -> {}); // reported by afterExecute
       return thread;
     };

@@ -1,5 +1,6 @@
 package io.tidemark.server;
 
+import io.tidemark.api.concurrent.DaemonThreads;
 import io.tidemark.clusterconfig.ConfigResult;
 import io.tidemark.clusterconfig.MemberConfig;
 import io.tidemark.clusterconfig.MemberConfigReader;
@@ -67,9 +68,7 @@ public final class Main {
 
   public static void main(String[] args) {
     setDefaultProperties();
-    Thread preloader = new Thread(Main::preload, "tidemark-preload");
-    preloader.setDaemon(true);
-    preloader.start();
+    DaemonThreads.create("tidemark-preload", Main::preload).start();
     int status = MemberConfigReader.read(args, System.getenv()).accept(new Launcher());
     System.out.flush();
     System.exit(status);
@@ -326,8 +325,7 @@ public final class Main {
     }
     log.atInfo().addKeyValue("name", member.name()).log("closing etcd server");
 
-    Thread closeThread = new Thread(member::close, "tidemark-" + member.name() + "-stop");
-    closeThread.setDaemon(true);
+    Thread closeThread = DaemonThreads.create("tidemark-" + member.name() + "-stop", member::close);
     closeThread.start();
     try {
       closeThread.join(SHUTDOWN_TIMEOUT_MILLIS);

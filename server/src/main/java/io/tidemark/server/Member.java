@@ -1,6 +1,7 @@
 package io.tidemark.server;
 
 import com.codahale.metrics.MetricRegistry;
+import io.tidemark.api.concurrent.DaemonThreads;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.clusterconfig.MemberConfig;
 import io.tidemark.raftcore.FatalErrorHandler;
@@ -188,8 +189,7 @@ public final class Member implements AutoCloseable {
   }
 
   private void startReadinessWaiter() {
-    Thread waiter = new Thread(this::awaitReady, "tidemark-" + name + "-ready");
-    waiter.setDaemon(true);
+    Thread waiter = DaemonThreads.create("tidemark-" + name + "-ready", this::awaitReady);
     closer.add("readiness waiter", waiter::interrupt);
     waiter.start();
   }

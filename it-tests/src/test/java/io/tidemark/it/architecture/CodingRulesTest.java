@@ -58,6 +58,20 @@ final class CodingRulesTest {
           .callMethod(System.class, "setProperty", String.class, String.class)
           .because("members can be embedded in another application's JVM");
 
+  /** {@code Main} creates the shutdown hook, which is not a daemon thread. */
+  @ArchTest
+  static final ArchRule THREADS_COME_FROM_ONE_FACTORY =
+      noClasses()
+          .that()
+          .resideInAnyPackage("io.tidemark.[mvcc|watch|statemachine|raftcore|server]..")
+          .and()
+          .doNotHaveFullyQualifiedName("io.tidemark.server.Main")
+          .and()
+          .doNotHaveSimpleName("RatisServerCloser")
+          .should()
+          .callConstructorWhere(target(owner(assignableTo(Thread.class))))
+          .because("DaemonThreads creates the threads of a member");
+
   @ArchTest
   static final ArchRule NO_UNBOUNDED_QUEUES =
       noClasses()

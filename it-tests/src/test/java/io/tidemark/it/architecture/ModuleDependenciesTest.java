@@ -21,11 +21,12 @@ final class ModuleDependenciesTest {
   @ArchTest static final ArchRule CLUSTER_CONFIG_DEPENDENCIES = dependsOnlyOn("clusterconfig");
 
   @ArchTest
-  static final ArchRule MVCC_DEPENDENCIES = dependsOnlyOn("mvcc", "api.mvccpb", "api.errors");
+  static final ArchRule MVCC_DEPENDENCIES =
+      dependsOnlyOn("mvcc", "api.mvccpb", "api.errors", "api.concurrent");
 
   @ArchTest
   static final ArchRule WATCH_DEPENDENCIES =
-      dependsOnlyOn("watch", "mvcc", "api.mvccpb", "api.errors");
+      dependsOnlyOn("watch", "mvcc", "api.mvccpb", "api.errors", "api.concurrent");
 
   @ArchTest
   static final ArchRule STATE_MACHINE_DEPENDENCIES = dependsOnlyOn("statemachine", "mvcc", "api");

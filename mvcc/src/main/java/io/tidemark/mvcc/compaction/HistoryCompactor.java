@@ -1,6 +1,7 @@
 package io.tidemark.mvcc.compaction;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.tidemark.api.concurrent.DaemonThreads;
 import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.mvcc.rocksdb.RocksDbBackend;
 import io.tidemark.mvcc.rocksdb.Threads;
@@ -58,8 +59,7 @@ public final class HistoryCompactor implements AutoCloseable {
     this.batchRunner = new CompactionBatchRunner(backend, limits.compactionBatchRows(), listener);
     this.state = state;
     this.failureHandler = failureHandler;
-    this.thread = new Thread(this::run, "tidemark-" + memberName + "-compaction");
-    this.thread.setDaemon(true);
+    this.thread = DaemonThreads.create("tidemark-" + memberName + "-compaction", this::run);
   }
 
   public void start(long compactRevision) {

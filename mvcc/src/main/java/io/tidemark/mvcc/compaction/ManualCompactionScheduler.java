@@ -1,6 +1,7 @@
 package io.tidemark.mvcc.compaction;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.tidemark.api.concurrent.DaemonThreads;
 import io.tidemark.mvcc.model.StorageException;
 import io.tidemark.mvcc.rocksdb.RocksDbBackend;
 import io.tidemark.mvcc.rocksdb.Threads;
@@ -37,8 +38,7 @@ final class ManualCompactionScheduler implements AutoCloseable {
     this.backend = backend;
     this.failureHandler = failureHandler;
     this.options.setExclusiveManualCompaction(false);
-    this.thread = new Thread(this::run, "tidemark-" + memberName + "-compact-range");
-    this.thread.setDaemon(true);
+    this.thread = DaemonThreads.create("tidemark-" + memberName + "-compact-range", this::run);
   }
 
   void start() {

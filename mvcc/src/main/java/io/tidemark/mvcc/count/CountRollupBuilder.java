@@ -1,6 +1,7 @@
 package io.tidemark.mvcc.count;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.tidemark.api.concurrent.DaemonThreads;
 import io.tidemark.mvcc.rocksdb.RocksDbBackend;
 import io.tidemark.mvcc.rocksdb.RowIterator;
 import io.tidemark.mvcc.rocksdb.SerializedWriteBatch;
@@ -60,8 +61,7 @@ public final class CountRollupBuilder implements AutoCloseable {
     this.progress =
         CountRollupProgress.decode(
             indexConfig, backend.get(ColumnFamily.META, CountRollupProgress.key()));
-    this.thread = new Thread(this::run, "tidemark-count-" + memberName);
-    this.thread.setDaemon(true);
+    this.thread = DaemonThreads.create("tidemark-count-" + memberName, this::run);
   }
 
   public void start() {

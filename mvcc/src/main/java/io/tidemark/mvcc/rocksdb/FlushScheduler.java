@@ -1,6 +1,7 @@
 package io.tidemark.mvcc.rocksdb;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.tidemark.api.concurrent.DaemonThreads;
 import io.tidemark.mvcc.model.MvccLimits;
 import java.util.function.Consumer;
 
@@ -64,8 +65,7 @@ public final class FlushScheduler implements AutoCloseable {
     this.limits = limits;
     this.rateController = new RateLimitController(limits.backgroundBytesPerSecond());
     this.failureHandler = failureHandler;
-    this.thread = new Thread(this::run, "tidemark-" + memberName + "-flush");
-    this.thread.setDaemon(true);
+    this.thread = DaemonThreads.create("tidemark-" + memberName + "-flush", this::run);
   }
 
   public void start() {

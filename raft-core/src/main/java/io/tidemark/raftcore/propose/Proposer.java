@@ -2,6 +2,7 @@ package io.tidemark.raftcore.propose;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
+import io.tidemark.api.concurrent.DaemonThreads;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.raftcore.concurrent.Futures;
 import io.tidemark.raftcore.config.RaftLimits;
@@ -116,8 +117,7 @@ public final class Proposer {
     this.metrics = metrics;
     this.completer = new ProposalCompleter(completionExecutor, metrics);
     this.errorHandler = errorHandler;
-    this.thread = new Thread(this::run, "tidemark-" + name + "-propose");
-    this.thread.setDaemon(true);
+    this.thread = DaemonThreads.create("tidemark-" + name + "-propose", this::run);
   }
 
   /** Starts the proposer thread. */

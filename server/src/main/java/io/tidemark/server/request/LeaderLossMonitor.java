@@ -2,6 +2,7 @@ package io.tidemark.server.request;
 
 import io.grpc.Metadata;
 import io.grpc.Status;
+import io.tidemark.api.concurrent.DaemonThreads;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.server.rpc.RpcStatus;
 import java.time.Duration;
@@ -35,12 +36,7 @@ public final class LeaderLossMonitor implements AutoCloseable {
     this.requireLeader = requireLeader;
     this.scheduler =
         new ScheduledThreadPoolExecutor(
-            1,
-            task -> {
-              Thread thread = new Thread(task, "tidemark-" + member + "-leader-check");
-              thread.setDaemon(true);
-              return thread;
-            });
+            1, DaemonThreads.factory("tidemark-" + member + "-leader-check"));
     long millis = electionTimeout.toMillis();
     var unused =
         scheduler.scheduleWithFixedDelay(this::check, millis, millis, TimeUnit.MILLISECONDS);

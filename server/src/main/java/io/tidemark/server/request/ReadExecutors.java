@@ -1,12 +1,12 @@
 package io.tidemark.server.request;
 
+import io.tidemark.api.concurrent.DaemonThreads;
 import java.util.List;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * The thread pools for reads from the store. Reads block on disk I/O, so they never run on an event
@@ -105,7 +105,6 @@ public final class ReadExecutors implements AutoCloseable {
   }
 
   private static BoundedExecutor newExecutor(int threads, int maxQueued, String name) {
-    AtomicInteger threadNumber = new AtomicInteger();
     ThreadPoolExecutor pool =
         new ThreadPoolExecutor(
             threads,
@@ -113,11 +112,7 @@ public final class ReadExecutors implements AutoCloseable {
             0,
             TimeUnit.SECONDS,
             new ArrayBlockingQueue<>(maxQueued + RESERVED_QUEUE_SLOTS),
-            task -> {
-              Thread thread = new Thread(task, name + threadNumber.getAndIncrement());
-              thread.setDaemon(true);
-              return thread;
-            });
+            DaemonThreads.numberedFactory(name));
     return new BoundedExecutor(pool, maxQueued);
   }
 }

@@ -1,5 +1,6 @@
 package io.tidemark.watch.runtime;
 
+import io.tidemark.api.concurrent.DaemonThreads;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -35,8 +36,7 @@ public final class WorkerLoop implements AutoCloseable {
   }
 
   public void start() {
-    Thread started = new Thread(this::run, name);
-    started.setDaemon(true);
+    Thread started = DaemonThreads.create(name, this::run);
     thread = started;
     started.start();
   }

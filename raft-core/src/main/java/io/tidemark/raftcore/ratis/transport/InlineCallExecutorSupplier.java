@@ -1,5 +1,6 @@
 package io.tidemark.raftcore.ratis.transport;
 
+import io.tidemark.api.concurrent.DaemonThreads;
 import io.tidemark.raftcore.peer.PeerService;
 import java.util.Map;
 import java.util.concurrent.Executor;
@@ -62,12 +63,7 @@ public final class InlineCallExecutorSupplier
    * idle threads exit after a minute.
    */
   public static ExecutorService newCachedPool(String threadName) {
-    return Executors.newCachedThreadPool(
-        task -> {
-          Thread thread = new Thread(task, threadName);
-          thread.setDaemon(true);
-          return thread;
-        });
+    return Executors.newCachedThreadPool(DaemonThreads.factory(threadName));
   }
 
   /** Returns whether an RPC is on the critical path of writes or reads. */

@@ -1,6 +1,7 @@
 package io.tidemark.server.http.debug;
 
 import com.google.protobuf.ByteString;
+import io.tidemark.api.concurrent.DaemonThreads;
 import io.tidemark.server.http.HttpRouter;
 import io.tidemark.server.http.ServerHttpRequest;
 import io.tidemark.server.http.ServerHttpResponse;
@@ -68,12 +69,7 @@ public final class PprofHandler implements AutoCloseable {
    */
   public PprofHandler(String member) {
     executor =
-        Executors.newSingleThreadExecutor(
-            task -> {
-              Thread thread = new Thread(task, "tidemark-" + member + "-debug");
-              thread.setDaemon(true);
-              return thread;
-            });
+        Executors.newSingleThreadExecutor(DaemonThreads.factory("tidemark-" + member + "-debug"));
   }
 
   public void register(HttpRouter router) {

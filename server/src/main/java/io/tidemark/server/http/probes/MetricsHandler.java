@@ -8,6 +8,7 @@ import com.codahale.metrics.Metric;
 import com.codahale.metrics.MetricRegistry;
 import com.codahale.metrics.Timer;
 import com.google.protobuf.ByteString;
+import io.tidemark.api.concurrent.DaemonThreads;
 import io.tidemark.raftcore.metrics.BucketHistogram;
 import io.tidemark.server.http.HttpHandler;
 import io.tidemark.server.http.ServerHttpRequest;
@@ -54,11 +55,7 @@ public final class MetricsHandler implements HttpHandler, AutoCloseable {
             1,
             TimeUnit.MINUTES,
             new ArrayBlockingQueue<>(MAX_QUEUED_SCRAPES),
-            task -> {
-              Thread scraper = new Thread(task, "tidemark-" + member + "-metrics");
-              scraper.setDaemon(true);
-              return scraper;
-            });
+            DaemonThreads.factory("tidemark-" + member + "-metrics"));
     executor.allowCoreThreadTimeOut(true);
   }
 

@@ -3,6 +3,7 @@ package io.tidemark.server.service.auth;
 import at.favre.lib.crypto.bcrypt.BCrypt;
 import at.favre.lib.crypto.bcrypt.LongPasswordStrategies;
 import com.google.protobuf.ByteString;
+import io.tidemark.api.concurrent.DaemonThreads;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Locale;
@@ -10,7 +11,6 @@ import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,7 +45,6 @@ final class PasswordHasher implements AutoCloseable {
   PasswordHasher(String member, int cost) {
     this.cost = cost;
     int threads = Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
-    AtomicInteger number = new AtomicInteger();
     this.executor =
         new ThreadPoolExecutor(
             threads,
@@ -53,12 +52,7 @@ final class PasswordHasher implements AutoCloseable {
             0,
             TimeUnit.SECONDS,
             new ArrayBlockingQueue<>(MAX_QUEUED),
-            task -> {
-              Thread thread =
-                  new Thread(task, "tidemark-" + member + "-password-" + number.getAndIncrement());
-              thread.setDaemon(true);
-              return thread;
-            });
+            DaemonThreads.numberedFactory("tidemark-" + member + "-password-"));
     // An all-zero salt and hash matches no password, but costs as much to verify as a real hash.
     this.dummyHash =
         String.format(Locale.ROOT, "$2a$%02d$%s", cost, ".".repeat(SALT_AND_HASH_LENGTH))

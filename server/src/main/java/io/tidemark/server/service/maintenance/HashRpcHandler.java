@@ -2,6 +2,7 @@ package io.tidemark.server.service.maintenance;
 
 import com.codahale.metrics.MetricRegistry;
 import com.google.protobuf.MessageLite;
+import io.tidemark.api.concurrent.DaemonThreads;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.HashKVRequest;
 import io.tidemark.api.etcdserverpb.HashKVResponse;
@@ -68,11 +69,7 @@ public final class HashRpcHandler implements AutoCloseable {
             1,
             TimeUnit.SECONDS,
             new ArrayBlockingQueue<>(MAX_QUEUED),
-            task -> {
-              Thread thread = new Thread(task, "tidemark-" + member + "-hash");
-              thread.setDaemon(true);
-              return thread;
-            });
+            DaemonThreads.factory("tidemark-" + member + "-hash"));
     executor.allowCoreThreadTimeOut(true);
   }
 

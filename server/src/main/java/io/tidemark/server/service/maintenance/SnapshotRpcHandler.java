@@ -2,6 +2,7 @@ package io.tidemark.server.service.maintenance;
 
 import com.codahale.metrics.MetricRegistry;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.tidemark.api.concurrent.DaemonThreads;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.MaintenanceGrpc;
 import io.tidemark.api.etcdserverpb.SnapshotRequest;
@@ -87,9 +88,7 @@ public final class SnapshotRpcHandler implements AutoCloseable {
       }
       running.add(call);
     }
-    Thread thread = new Thread(() -> run(call), "tidemark-" + member + "-backup");
-    thread.setDaemon(true);
-    thread.start();
+    DaemonThreads.create("tidemark-" + member + "-backup", () -> run(call)).start();
   }
 
   private void run(SnapshotCall call) {

@@ -1,0 +1,30 @@
+package io.tidemark.api.concurrent;
+
+import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/**
+ * Creates the threads of a member. They are daemon threads, so that they do not keep the JVM of an
+ * embedding application alive. Thread-safe.
+ */
+public final class DaemonThreads {
+  private DaemonThreads() {}
+
+  /** Returns a thread that has not been started. */
+  public static Thread create(String name, Runnable task) {
+    Thread thread = new Thread(task, name);
+    thread.setDaemon(true);
+    return thread;
+  }
+
+  /** Returns a factory whose threads all have the same name. */
+  public static ThreadFactory factory(String name) {
+    return task -> create(name, task);
+  }
+
+  /** Returns a factory whose threads are named {@code prefix} followed by 0, 1, 2 and so on. */
+  public static ThreadFactory numberedFactory(String prefix) {
+    AtomicInteger next = new AtomicInteger();
+    return task -> create(prefix + next.getAndIncrement(), task);
+  }
+}
