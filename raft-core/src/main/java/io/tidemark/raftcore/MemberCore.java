@@ -112,11 +112,11 @@ final class MemberCore implements ApplyListener, RaftEventListener {
       FatalErrorHandler errorHandler,
       MetricRegistry registry)
       throws IOException {
-    CloseOnFailure resources = new CloseOnFailure();
+    ResourceCloser resources = new ResourceCloser();
     try {
       return new MemberCore(config, environment, errorHandler, registry, resources);
     } catch (IOException | RuntimeException | Error e) {
-      resources.closeAll(e);
+      resources.closeAll();
       throw e;
     }
   }
@@ -126,7 +126,7 @@ final class MemberCore implements ApplyListener, RaftEventListener {
       MemberEnvironment environment,
       FatalErrorHandler errorHandler,
       MetricRegistry registry,
-      CloseOnFailure resources)
+      ResourceCloser resources)
       throws IOException {
     this.config = config;
     this.errorHandler = errorHandler;
@@ -139,19 +139,21 @@ final class MemberCore implements ApplyListener, RaftEventListener {
     // Run the steps that a wrong flag can fail before writing the identity file, which all later
     // starts must match.
     StorageOpener.probePeerPort(config);
-    this.transport = resources.register(new PeerTransport(config));
+    this.transport = resources.add("peer transport", new PeerTransport(config));
     this.wal = WalDirectory.lock(config);
     if (wal != null) {
-      resources.register(wal);
+      resources.add("WAL directory", wal);
     }
     Files.createDirectories(raft);
     MemberIdentityFile.verifyOrCreate(member, config);
     Path snapshotDir = raft.resolve(RatisNode.group(config.clusterId()).toString()).resolve("sm");
     this.executors =
-        resources.register(
+        resources.add(
+            "executors",
             new MemberExecutors(config.name(), e -> onFatalError("running a background task", e)));
     this.replica =
-        resources.register(
+        resources.add(
+            "store",
             StorageOpener.openReplica(
                 member.resolve("kv"),
                 new StoreDirectory(
@@ -163,7 +165,8 @@ final class MemberCore implements ApplyListener, RaftEventListener {
       wal.link();
     }
     this.watchableStore =
-        resources.register(
+        resources.add(
+            "watchable store",
             new WatchableStore(
                 config.name(),
                 replica,
@@ -190,7 +193,7 @@ final class MemberCore implements ApplyListener, RaftEventListener {
             reverseStreams,
             transport,
             peerMetrics);
-    resources.register(node::close);
+    resources.add("Ratis server", node::close);
     metrics.registerLogGauges(node.log());
     metrics.registerStoreGauges(replica::memoryBytes);
     this.peerClient = new PeerClient(group, node::openChannel, reverseStreams, peerMetrics);

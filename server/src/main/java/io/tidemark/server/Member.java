@@ -1,5 +1,6 @@
 package io.tidemark.server;
 
+import io.tidemark.clusterconfig.TidemarkVersion;
 import com.codahale.metrics.MetricRegistry;
 import io.tidemark.api.concurrent.DaemonThreads;
 import io.tidemark.api.errors.EtcdError;
@@ -7,6 +8,7 @@ import io.tidemark.clusterconfig.MemberConfig;
 import io.tidemark.raftcore.FatalErrorHandler;
 import io.tidemark.raftcore.RaftMember;
 import io.tidemark.raftcore.RaftStatus;
+import io.tidemark.raftcore.ResourceCloser;
 import io.tidemark.server.request.ReadHandler;
 import io.tidemark.server.rpc.ReadinessGate;
 import io.tidemark.server.service.health.ServingState;

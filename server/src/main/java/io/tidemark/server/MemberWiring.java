@@ -1,5 +1,6 @@
 package io.tidemark.server;
 
+import io.tidemark.clusterconfig.TidemarkVersion;
 import com.codahale.metrics.MetricRegistry;
 import io.tidemark.clusterconfig.DiscoveryConfig;
 import io.tidemark.clusterconfig.LoggingConfig;
@@ -7,6 +8,7 @@ import io.tidemark.clusterconfig.MemberConfig;
 import io.tidemark.clusterconfig.model.BootstrapConfig;
 import io.tidemark.clusterconfig.types.Urls;
 import io.tidemark.raftcore.RaftMember;
+import io.tidemark.raftcore.ResourceCloser;
 import io.tidemark.raftcore.bootstrap.ClusterBootstrap;
 import io.tidemark.raftcore.bootstrap.ForceNewCluster;
 import io.tidemark.raftcore.config.MemberEnvironment;

@@ -1,7 +1,8 @@
-package io.tidemark.server;
+package io.tidemark.raftcore;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.util.ArrayDeque;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -9,7 +10,7 @@ import org.slf4j.LoggerFactory;
  * Closes resources in reverse order of registration. A failure is logged, and the remaining
  * resources are still closed. Thread-safe.
  */
-final class ResourceCloser {
+public final class ResourceCloser {
   private static final Logger LOG = LoggerFactory.getLogger(ResourceCloser.class);
 
   private record Resource(String name, AutoCloseable closeable) {}
@@ -17,12 +18,14 @@ final class ResourceCloser {
   @GuardedBy("this")
   private final ArrayDeque<Resource> resources = new ArrayDeque<>();
 
-  synchronized void add(String name, AutoCloseable resource) {
+  /** Registers a resource under a name for the log, and returns the resource. */
+  public synchronized <T extends AutoCloseable> T add(String name, T resource) {
     resources.push(new Resource(name, resource));
+    return resource;
   }
 
   /** Closes all registered resources and blocks until they are closed. Idempotent. */
-  void closeAll() {
+  public void closeAll() {
     for (Resource resource = pollNext(); resource != null; resource = pollNext()) {
       try {
         resource.closeable().close();
@@ -35,7 +38,7 @@ final class ResourceCloser {
     }
   }
 
-  private synchronized Resource pollNext() {
+  private synchronized @Nullable Resource pollNext() {
     return resources.poll();
   }
 }
