@@ -25,10 +25,12 @@
     <module>watch</module>
     <module>statemachine</module>
     <module>raft-core</module>
+    <module>backup</module>
     <module>server</module>
     <module>ctl</module>
-    <module>dist</module>
     <module>testkit</module>
+    <module>tools</module>
+    <module>dist</module>
     <module>it-tests</module>
   </modules>
 
@@ -290,6 +292,11 @@
       </dependency>
       <dependency>
         <groupId>io.tidemark</groupId>
+        <artifactId>tidemark-backup</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.tidemark</groupId>
         <artifactId>tidemark-server</artifactId>
         <version>${project.version}</version>
       </dependency>
@@ -305,7 +312,7 @@
       </dependency>
       <dependency>
         <groupId>io.tidemark</groupId>
-        <artifactId>tidemark-it-tests</artifactId>
+        <artifactId>tidemark-tools</artifactId>
         <version>${project.version}</version>
       </dependency>
     </dependencies>
@@ -583,9 +590,9 @@
             <version>0.8.14</version>
             <configuration>
               <excludes>
-                <!-- Generated code and test harnesses. -->
+                <!-- Generated code and development tools. -->
                 <exclude>io/tidemark/api/*pb/**</exclude>
-                <exclude>io/tidemark/it/**</exclude>
+                <exclude>io/tidemark/tools/**</exclude>
               </excludes>
             </configuration>
             <executions>

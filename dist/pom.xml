@@ -23,9 +23,16 @@
 
   <dependencies>
     <dependency>
-      <!-- The client module also brings in the server. -->
+      <groupId>io.tidemark</groupId>
+      <artifactId>tidemark-server</artifactId>
+    </dependency>
+    <dependency>
       <groupId>io.tidemark</groupId>
       <artifactId>tidemark-ctl</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.tidemark</groupId>
+      <artifactId>tidemark-tools</artifactId>
     </dependency>
   </dependencies>
 

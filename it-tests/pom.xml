@@ -15,6 +15,8 @@
   <properties>
     <!-- The mirror tests hold the JDK's sources and three copies of them, with their events, in the heap. -->
     <test.heap>2g</test.heap>
+    <maven.install.skip>true</maven.install.skip>
+    <maven.deploy.skip>true</maven.deploy.skip>
   </properties>
 
   <dependencies>
@@ -29,6 +31,10 @@
     <dependency>
       <groupId>io.tidemark</groupId>
       <artifactId>tidemark-checker</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.tidemark</groupId>
+      <artifactId>tidemark-tools</artifactId>
     </dependency>
     <dependency>
       <!-- Makes Maven assemble the installation before the tests that run it. -->
@@ -54,11 +60,19 @@
       <artifactId>logback-classic</artifactId>
       <scope>test</scope>
     </dependency>
-    <dependency>
-      <groupId>org.hdrhistogram</groupId>
-      <artifactId>HdrHistogram</artifactId>
-    </dependency>
   </dependencies>
+
+  <build>
+    <plugins>
+      <plugin>
+        <!-- This module has only tests. -->
+        <artifactId>maven-jar-plugin</artifactId>
+        <configuration>
+          <skipIfEmpty>true</skipIfEmpty>
+        </configuration>
+      </plugin>
+    </plugins>
+  </build>
 
   <profiles>
     <profile>
@@ -91,6 +105,10 @@
         </dependency>
         <dependency>
           <groupId>io.tidemark</groupId>
+          <artifactId>tidemark-backup</artifactId>
+        </dependency>
+        <dependency>
+          <groupId>io.tidemark</groupId>
           <artifactId>tidemark-server</artifactId>
         </dependency>
       </dependencies>
@@ -106,9 +124,6 @@
                 <goals>
                   <goal>report-aggregate</goal>
                 </goals>
-                <configuration>
-                  <includeCurrentProject>true</includeCurrentProject>
-                </configuration>
               </execution>
             </executions>
           </plugin>

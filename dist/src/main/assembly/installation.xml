@@ -14,7 +14,7 @@
       <destName>tidemark.jar</destName>
     </file>
     <file>
-      <source>../server/src/main/resources/io/tidemark/server/version.properties</source>
+      <source>../cluster-config/src/main/resources/io/tidemark/clusterconfig/version.properties</source>
       <outputDirectory>lib</outputDirectory>
       <filtered>true</filtered>
     </file>

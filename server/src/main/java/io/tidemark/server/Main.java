@@ -4,7 +4,9 @@ import io.tidemark.api.concurrent.DaemonThreads;
 import io.tidemark.clusterconfig.ConfigResult;
 import io.tidemark.clusterconfig.MemberConfig;
 import io.tidemark.clusterconfig.MemberConfigReader;
+import io.tidemark.clusterconfig.TidemarkVersion;
 import io.tidemark.clusterconfig.model.MemberLimits;
+import io.tidemark.mvcc.rocksdb.RocksDbLibrary;
 import io.tidemark.raftcore.FatalErrorHandler;
 import io.tidemark.raftcore.concurrent.Futures;
 import io.tidemark.raftcore.datadir.RecoveryAdvice;
@@ -13,7 +15,6 @@ import io.tidemark.raftcore.failpoint.FailpointServer;
 import io.tidemark.server.logging.LoggingConfigurator;
 import io.tidemark.server.preflight.DataDirValidator;
 import io.tidemark.server.preflight.MemoryValidator;
-import io.tidemark.server.preflight.NativeLibraryLoader;
 import io.tidemark.server.transport.TransportServer;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
@@ -226,7 +227,7 @@ public final class Main {
    */
   private static void loadNativeLibraries(MemberConfig config) throws IOException {
     DataDirValidator.validate(config); // never write even a temporary file to a foreign directory
-    String directory = NativeLibraryLoader.load(config.dataDir()).toAbsolutePath().toString();
+    String directory = RocksDbLibrary.load(config.dataDir()).toAbsolutePath().toString();
     for (String netty : NETTY_PREFIXES) {
       // Netty extracts its libraries there, and deletes them once loaded.
       setDefault(netty + "native.workdir", directory);

@@ -1,10 +1,10 @@
 package io.tidemark.server;
 
-import io.tidemark.clusterconfig.TidemarkVersion;
 import com.codahale.metrics.MetricRegistry;
 import io.tidemark.api.concurrent.DaemonThreads;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.clusterconfig.MemberConfig;
+import io.tidemark.clusterconfig.TidemarkVersion;
 import io.tidemark.raftcore.FatalErrorHandler;
 import io.tidemark.raftcore.RaftMember;
 import io.tidemark.raftcore.RaftStatus;

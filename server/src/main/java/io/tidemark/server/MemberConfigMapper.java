@@ -4,104 +4,28 @@ import io.tidemark.clusterconfig.MemberConfig;
 import io.tidemark.clusterconfig.model.MemberUrls;
 import io.tidemark.clusterconfig.model.TlsInfo;
 import io.tidemark.clusterconfig.tls.TlsConfig;
-import io.tidemark.clusterconfig.types.MemberIds;
-import io.tidemark.clusterconfig.types.PeerUrlMatcher;
 import io.tidemark.clusterconfig.types.Urls;
-import io.tidemark.mvcc.model.MvccLimits;
-import io.tidemark.raftcore.config.BackgroundTasksConfig;
-import io.tidemark.raftcore.config.FileDescriptorLimits;
-import io.tidemark.raftcore.config.PeerInfo;
+import io.tidemark.raftcore.config.RaftConfigMapper;
 import io.tidemark.raftcore.config.RaftLimits;
 import io.tidemark.raftcore.config.RaftMemberConfig;
-import io.tidemark.raftcore.config.WalConfig;
 import io.tidemark.server.service.auth.AuthenticationManager;
 import io.tidemark.server.transport.HttpAccessPolicy;
 import io.tidemark.server.transport.TransportConfig;
 import io.tidemark.server.transport.TransportLimits;
 import io.tidemark.server.transport.tls.SelfSignedCertificates;
-import io.tidemark.watch.model.WatchLimits;
 import java.net.URI;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.OptionalLong;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Derives the configuration of each component from a {@link MemberConfig}. Stateless. */
 final class MemberConfigMapper {
-  /**
-   * etcd's allowance for gRPC overhead on top of the maximum request size ({@code
-   * grpcOverheadBytes}).
-   */
-  static final int MESSAGE_OVERHEAD_BYTES = 512 * 1024;
-
   private MemberConfigMapper() {}
 
   static RaftMemberConfig raftConfig(MemberConfig config) {
-    return raftConfig(config, peerTls(config));
-  }
-
-  /** Returns a Raft configuration without peer TLS, for offline work on a data directory. */
-  static RaftMemberConfig offlineRaftConfig(MemberConfig config) {
-    return raftConfig(config, null);
-  }
-
-  private static RaftMemberConfig raftConfig(MemberConfig config, @Nullable TlsConfig peerTls) {
-    Map<String, List<URI>> cluster = new LinkedHashMap<>(config.bootstrap().initialCluster());
-    List<URI> advertised = config.urls().advertisePeer();
-    // On the first start the --initial-cluster entry is authoritative, because all initial members
-    // derive the same IDs from it. On later starts the flag may omit this member or list an old
-    // address.
-    List<URI> listed = cluster.get(config.name());
-    if (listed == null
-        || (config.isInitialized()
-            && !new PeerUrlMatcher(Duration.ZERO).matches(listed, advertised))) {
-      cluster.put(config.name(), advertised);
-    }
-    String token = config.bootstrap().token();
-    List<PeerInfo> initialMembers = new ArrayList<>();
-    cluster.forEach(
-        (name, urls) ->
-            initialMembers.add(
-                new PeerInfo(MemberIds.memberId(urls, token, OptionalLong.empty()), name, urls)));
-    PeerInfo self =
-        initialMembers.stream()
-            .filter(member -> member.name().equals(config.name()))
-            .findFirst()
-            .orElseThrow();
-    return new RaftMemberConfig(
-        MemberIds.clusterId(initialMembers.stream().map(PeerInfo::id).toList()),
-        self.id(),
-        config.name(),
-        initialMembers,
-        config.urls().advertiseClient().stream().map(URI::toString).toList(),
-        config.dataDir(),
-        new WalConfig(config.walDir(), !config.raft().unsafeNoFsync()),
-        config.urls().listenPeer(),
-        peerTls,
-        Duration.ofMillis(config.raft().heartbeatIntervalMillis()),
-        Duration.ofMillis(config.raft().electionTimeoutMillis()),
-        config.limits().warningApplyDuration(),
-        RaftLimits.defaults(config.limits().maxRequestBytes())
-            .withSnapshotEntries(config.raft().snapshotCount()),
-        MvccLimits.defaults()
-            .withMemoryBytes(config.limits().storeMemoryBytes())
-            .withCompactionBatches(
-                config.limits().compactionBatchLimit(), config.limits().compactionSleepInterval())
-            .withOpenFiles(FileDescriptorLimits.ofProcess().storeFiles()),
-        WatchLimits.defaults()
-            .withFragmentBytes(maxMessageBytes(config))
-            .withProgressInterval(config.limits().watchProgressNotifyInterval()),
-        new BackgroundTasksConfig(
-            config.compaction().retentionPeriod(),
-            config.compaction().retentionRevisions(),
-            config.corruption().compactHashCheckInterval(),
-            config.corruption().checkInterval(),
-            config.bootstrap().autoPromoteLearners()));
+    return RaftConfigMapper.map(config, peerTls(config));
   }
 
   static TransportConfig transportConfig(MemberConfig config) {
@@ -116,7 +40,7 @@ final class MemberConfigMapper {
         config.urls().listenClient(),
         config.urls().listenClientHttp(),
         usesTls ? tls(config.security().client(), clientFixturesDir(config), config) : null,
-        maxMessageBytes(config),
+        config.limits().maxMessageBytes(),
         (int) Math.min(Integer.MAX_VALUE, config.limits().maxConcurrentStreams()),
         new TransportConfig.Keepalive(
             config.keepalive().minTime(),
@@ -124,7 +48,7 @@ final class MemberConfigMapper {
             config.keepalive().timeout()),
         TransportConfig.Timeouts.defaults(),
         TransportLimits.forProcess(
-            maxMessageBytes(config),
+            config.limits().maxMessageBytes(),
             RaftLimits.defaults(config.limits().maxRequestBytes()).queueBytes()),
         HttpAccessPolicy.of(config.http().cors(), config.http().hostWhitelist()));
   }
@@ -135,12 +59,6 @@ final class MemberConfigMapper {
         config.security().authTokenTtl(),
         config.security().bcryptCost(),
         config.security().client().clientCertAuth());
-  }
-
-  static int maxMessageBytes(MemberConfig config) {
-    return (int)
-        Math.min(
-            Integer.MAX_VALUE, (long) config.limits().maxRequestBytes() + MESSAGE_OVERHEAD_BYTES);
   }
 
   private static @Nullable TlsConfig tls(TlsInfo files, Path selfSignedDir, MemberConfig config) {

@@ -1,5 +1,6 @@
 package io.tidemark.server;
 
+import io.tidemark.clusterconfig.TidemarkVersion;
 import io.tidemark.clusterconfig.types.MemberIds;
 import io.tidemark.raftcore.RaftStatus;
 import io.tidemark.raftcore.lease.LeaseMetrics;

@@ -1,10 +1,10 @@
 package io.tidemark.server;
 
-import io.tidemark.clusterconfig.TidemarkVersion;
 import com.codahale.metrics.MetricRegistry;
 import io.tidemark.clusterconfig.DiscoveryConfig;
 import io.tidemark.clusterconfig.LoggingConfig;
 import io.tidemark.clusterconfig.MemberConfig;
+import io.tidemark.clusterconfig.TidemarkVersion;
 import io.tidemark.clusterconfig.model.BootstrapConfig;
 import io.tidemark.clusterconfig.types.Urls;
 import io.tidemark.raftcore.RaftMember;

@@ -1,6 +1,7 @@
 package io.tidemark.server;
 
 import io.tidemark.clusterconfig.MemberConfig;
+import io.tidemark.clusterconfig.TidemarkVersion;
 import io.tidemark.clusterconfig.model.AutoCompactionConfig;
 import io.tidemark.clusterconfig.model.MemberUrls;
 import io.tidemark.clusterconfig.model.SecurityConfig;

@@ -39,4 +39,12 @@ public record MemberLimits(
    * setting.
    */
   public static final int MAX_REQUEST_BYTES_LIMIT = 16 << 20;
+
+  /** etcd's allowance for gRPC overhead ({@code grpcOverheadBytes}). */
+  private static final int MESSAGE_OVERHEAD_BYTES = 512 * 1024;
+
+  /** Returns the maximum size of a gRPC message: the largest request plus etcd's allowance. */
+  public int maxMessageBytes() {
+    return (int) Math.min(Integer.MAX_VALUE, (long) maxRequestBytes + MESSAGE_OVERHEAD_BYTES);
+  }
 }

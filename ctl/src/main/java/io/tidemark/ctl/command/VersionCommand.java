@@ -1,6 +1,6 @@
 package io.tidemark.ctl.command;
 
-import io.tidemark.server.TidemarkVersion;
+import io.tidemark.clusterconfig.TidemarkVersion;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 

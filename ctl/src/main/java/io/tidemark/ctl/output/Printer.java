@@ -12,7 +12,7 @@ import io.tidemark.api.etcdserverpb.RangeResponse;
 import io.tidemark.api.etcdserverpb.ResponseHeader;
 import io.tidemark.api.etcdserverpb.TxnResponse;
 import io.tidemark.api.etcdserverpb.WatchResponse;
-import io.tidemark.server.SnapshotRestore.FileStatus;
+import io.tidemark.backup.SnapshotFileReader.FileStatus;
 import java.util.List;
 
 /** Prints responses in one output format. Confined to the main thread. */

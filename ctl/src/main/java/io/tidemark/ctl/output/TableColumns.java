@@ -2,8 +2,8 @@ package io.tidemark.ctl.output;
 
 import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.api.etcdserverpb.StatusResponse;
+import io.tidemark.backup.SnapshotFileReader.FileStatus;
 import io.tidemark.ctl.cli.GoFormat;
-import io.tidemark.server.SnapshotRestore.FileStatus;
 import java.time.Duration;
 import java.util.List;
 

@@ -12,8 +12,8 @@ import io.tidemark.api.etcdserverpb.RangeResponse;
 import io.tidemark.api.etcdserverpb.ResponseHeader;
 import io.tidemark.api.etcdserverpb.TxnResponse;
 import io.tidemark.api.etcdserverpb.WatchResponse;
+import io.tidemark.backup.SnapshotFileReader.FileStatus;
 import io.tidemark.ctl.cli.CommandException;
-import io.tidemark.server.SnapshotRestore.FileStatus;
 import java.io.PrintStream;
 import java.util.List;
 

@@ -36,16 +36,27 @@ final class ModuleDependenciesTest {
       dependsOnlyOn("raftcore", "statemachine", "watch", "clusterconfig", "mvcc", "api");
 
   @ArchTest
-  static final ArchRule SERVER_DEPENDENCIES =
-      dependsOnlyOn("server", "raftcore", "statemachine", "watch", "clusterconfig", "mvcc", "api");
+  static final ArchRule BACKUP_DEPENDENCIES =
+      dependsOnlyOn("backup", "raftcore", "statemachine", "clusterconfig", "mvcc", "api");
 
   @ArchTest
-  static final ArchRule CTL_DEPENDENCIES =
-      dependsOnlyOn("ctl", "api", "server", "clusterconfig.tls");
+  static final ArchRule SERVER_DEPENDENCIES =
+      dependsOnlyOn(
+          "server", "backup", "raftcore", "statemachine", "watch", "clusterconfig", "mvcc", "api");
+
+  @ArchTest
+  static final ArchRule CTL_DEPENDENCIES = dependsOnlyOn("ctl", "api", "backup", "clusterconfig");
 
   @ArchTest
   static final ArchRule TESTKIT_DEPENDENCIES =
       dependsOnlyOn("testkit", "server", "clusterconfig", "api");
+
+  @ArchTest
+  static final ArchRule TOOLS_DEPENDENCIES =
+      dependsOnlyOn("tools", "api", "checker", "testkit", "backup", "backup");
+
+  /** The distribution contains the benchmark, but neither the checker nor the test kit. */
+  @ArchTest static final ArchRule BENCH_DEPENDENCIES = dependsOnlyOn("tools.bench", "api");
 
   @ArchTest
   static final ArchRule ONLY_MVCC_USES_ROCKSDB = libraryUsedOnlyBy("mvcc", "org.rocksdb..");
@@ -62,6 +73,7 @@ final class ModuleDependenciesTest {
                   "io.tidemark.mvcc..",
                   "io.tidemark.watch..",
                   "io.tidemark.statemachine..",
+                  "io.tidemark.backup..",
                   "io.tidemark.clusterconfig..",
                   "io.tidemark.api.errors.."))
           .should()

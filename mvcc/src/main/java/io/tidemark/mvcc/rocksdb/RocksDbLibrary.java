@@ -16,6 +16,42 @@ public final class RocksDbLibrary {
   private RocksDbLibrary() {}
 
   /**
+   * Loads the library, extracting it if necessary. Tries the data directory before the temporary
+   * directory, because hardened hosts mount the latter read-only or {@code noexec}.
+   *
+   * @param dataDir the data directory; created if absent
+   * @return the directory that worked, to be used for other native libraries
+   * @throws IOException if neither directory works; the message includes both errors
+   */
+  public static Path load(Path dataDir) throws IOException {
+    IOException dataDirFailure;
+    try {
+      loadThrough(Files.createDirectories(dataDir));
+      return dataDir;
+    } catch (IOException e) {
+      dataDirFailure = e;
+    }
+    Path tmpDir = Path.of(System.getProperty("java.io.tmpdir"));
+    try {
+      Path privateDir = Files.createTempDirectory(tmpDir, "tidemark-");
+      try {
+        loadThrough(privateDir);
+      } finally {
+        Files.delete(privateDir);
+      }
+      return tmpDir;
+    } catch (IOException e) {
+      throw new IOException(
+          String.format(
+              "cannot load RocksDB's native library through the data directory %s (%s) or the"
+                  + " temporary directory %s (%s); make one of them writable and not noexec, or"
+                  + " set -Djava.library.path to lib/native of the unpacked distribution",
+              dataDir, dataDirFailure, tmpDir, e),
+          e);
+    }
+  }
+
+  /**
    * Loads the library from {@code java.library.path}, or else from an extracted file that is
    * deleted as soon as it is mapped. The file has a fixed name, so the next call removes a file
    * left by a killed process.
@@ -24,7 +60,7 @@ public final class RocksDbLibrary {
    * @throws IOException if the directory is read-only, full or mounted {@code noexec}; the caller
    *     may try another directory
    */
-  public static synchronized void load(Path directory) throws IOException {
+  private static synchronized void loadThrough(Path directory) throws IOException {
     try {
       NativeLibraryLoader.getInstance().loadLibrary(directory.toAbsolutePath().toString());
     } catch (RuntimeException | UnsatisfiedLinkError e) {

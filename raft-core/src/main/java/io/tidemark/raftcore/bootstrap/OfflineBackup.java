@@ -12,10 +12,8 @@ import io.tidemark.raftcore.datadir.WalDirectory;
 import io.tidemark.raftcore.ratis.OfflineLog;
 import io.tidemark.raftcore.ratis.RatisNode;
 import io.tidemark.raftcore.snapshot.SnapshotFiles;
-import io.tidemark.statemachine.backup.SnapshotFileWriter;
 import io.tidemark.statemachine.member.InitialCluster;
 import java.io.IOException;
-import java.io.OutputStream;
 import java.nio.channels.FileChannel;
 import java.nio.file.FileSystemException;
 import java.nio.file.FileVisitOption;
@@ -28,9 +26,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes a backup from the data directory of a stopped member, without a leader and without
- * authentication. The data directory is not modified: the Raft log is replayed into a copy of the
- * store.
+ * Provides the contents for a backup from the data directory of a stopped member, without a leader
+ * and without authentication. The data directory is not modified: the Raft log is replayed into a
+ * copy of the store.
  *
  * <p>Runs on the calling thread and blocks on disk I/O.
  */
@@ -46,15 +44,22 @@ public final class OfflineBackup {
    */
   public record Result(long revision, long term, long index) {}
 
+  /** Writes the backup itself. */
+  @FunctionalInterface
+  public interface ViewWriter {
+    /** Writes the contents of {@code view}, which is valid only during the call. */
+    void write(ReadView view) throws IOException;
+  }
+
   /**
-   * Writes a snapshot file in etcd's format, including its hash, to {@code out}.
+   * Passes the store, with all entries of the log applied, to {@code writer}.
    *
    * @param scratchParent the parent directory of the temporary copy; SST files are hard-linked if
    *     it is on the same file system as the data directory
    * @throws IOException if the directory holds no member, the member is running, or its files are
    *     incomplete or corrupt
    */
-  public static Result write(Path dataDirectory, Path scratchParent, OutputStream out)
+  public static Result write(Path dataDirectory, Path scratchParent, ViewWriter writer)
       throws IOException {
     Path member = dataDirectory.resolve("member");
     long clusterId =
@@ -73,21 +78,20 @@ public final class OfflineBackup {
               lock(group.resolve("current").resolve(WalDirectory.LOCK_FILE), member)) {
         copy(member, copy);
       }
-      return replayAndWrite(copy, initialCluster, out);
+      return replayAndWrite(copy, initialCluster, writer);
     } finally {
       SnapshotFiles.delete(scratch);
     }
   }
 
-  private static Result replayAndWrite(Path member, InitialCluster initialCluster, OutputStream out)
-      throws IOException {
+  private static Result replayAndWrite(
+      Path member, InitialCluster initialCluster, ViewWriter writer) throws IOException {
     try (OfflineLog log = OfflineLog.open(member.resolve("raft"), initialCluster.clusterId());
         LocalReplica replica =
             LogReplayer.openStore(member, initialCluster, MvccLimits.defaults(), "backup")) {
       LogReplayer.replay(log, replica);
       try (ReadView view = replica.view()) {
-        SnapshotFileWriter file = SnapshotFileWriter.measure(view, () -> {});
-        out.write(file.writeTo((bytes, length) -> out.write(bytes, 0, length)));
+        writer.write(view);
         AppliedPosition last = view.applied();
         return new Result(view.revision(), last.term(), last.index());
       }

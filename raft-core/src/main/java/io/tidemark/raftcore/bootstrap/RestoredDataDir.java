@@ -1,10 +1,17 @@
 package io.tidemark.raftcore.bootstrap;
 
+import com.google.protobuf.ByteString;
+import io.tidemark.api.etcdserverpb.Member;
+import io.tidemark.mvcc.BulkLoader;
+import io.tidemark.mvcc.model.AppliedPosition;
+import io.tidemark.mvcc.model.SystemTable;
 import io.tidemark.raftcore.config.RaftMemberConfig;
 import io.tidemark.raftcore.datadir.MemberIdentityFile;
 import io.tidemark.raftcore.snapshot.DurableFiles;
 import io.tidemark.raftcore.snapshot.StoreDirectory;
+import io.tidemark.statemachine.lease.LeaseSchema;
 import io.tidemark.statemachine.member.InitialCluster;
+import io.tidemark.statemachine.member.MemberTable;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -21,6 +28,13 @@ import java.nio.file.StandardCopyOption;
 public final class RestoredDataDir {
   /** The name of the member directory until the restore is complete. */
   public static final String STAGING_DIRECTORY = "member.restoring";
+
+  /**
+   * The applied position of a restored store. It is past the start of the log, so that an initial
+   * member that was not restored receives a snapshot instead of replaying the log on an empty
+   * store.
+   */
+  private static final AppliedPosition RESTORED_POSITION = new AppliedPosition(1, 1);
 
   private RestoredDataDir() {}
 
@@ -59,5 +73,24 @@ public final class RestoredDataDir {
     Files.move(staging, member, StandardCopyOption.ATOMIC_MOVE);
     DurableFiles.fsyncDirectory(data);
     return result;
+  }
+
+  /**
+   * Records the new cluster in a store that holds the backup's contents, and completes the store at
+   * {@code revision}.
+   */
+  public static void finishStore(BulkLoader loader, InitialCluster initialCluster, long revision) {
+    loader.tablePut(
+        SystemTable.META,
+        MemberTable.CLUSTER_ID_KEY,
+        MemberTable.encodeId(initialCluster.clusterId()));
+    loader.tablePut(SystemTable.META, LeaseSchema.RESTORED_KEY, ByteString.EMPTY);
+    for (Member initialMember : initialCluster.initialMembers()) {
+      loader.tablePut(
+          SystemTable.MEMBER,
+          MemberTable.encodeId(initialMember.getID()),
+          initialMember.toByteString());
+    }
+    loader.finish(revision, RESTORED_POSITION);
   }
 }

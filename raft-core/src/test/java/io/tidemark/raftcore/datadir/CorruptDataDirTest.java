@@ -8,7 +8,6 @@ import io.tidemark.raftcore.bootstrap.OfflineBackup;
 import io.tidemark.raftcore.config.RaftLimits;
 import io.tidemark.raftcore.testing.TestCluster;
 import java.io.IOException;
-import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -172,9 +171,7 @@ class CorruptDataDirTest {
         "entries 0 to "
             + (firstIndex - 1)
             + " are missing from the Raft log; use another member's data directory or a backup";
-    Executable backup =
-        () ->
-            OfflineBackup.write(cluster.directoryOf(0), directory, OutputStream.nullOutputStream());
+    Executable backup = () -> OfflineBackup.write(cluster.directoryOf(0), directory, view -> {});
     assertEquals(expected, assertThrows(IOException.class, backup).getMessage());
     assertEquals(
         expected, assertThrows(IOException.class, () -> cluster.forceNewCluster(0)).getMessage());

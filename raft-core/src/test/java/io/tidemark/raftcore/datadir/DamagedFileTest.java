@@ -8,8 +8,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.codahale.metrics.MetricRegistry;
 import com.google.protobuf.ByteString;
 import io.tidemark.api.etcdserverpb.PutRequest;
+import io.tidemark.mvcc.BulkLoader;
 import io.tidemark.mvcc.ReadView;
+import io.tidemark.mvcc.history.BackupCursor;
 import io.tidemark.mvcc.model.MvccLimits;
+import io.tidemark.mvcc.model.StoredRecord;
 import io.tidemark.raftcore.RaftMember;
 import io.tidemark.raftcore.bootstrap.ClusterBootstrap;
 import io.tidemark.raftcore.bootstrap.OfflineBackup;
@@ -24,12 +27,10 @@ import io.tidemark.raftcore.config.WalConfig;
 import io.tidemark.raftcore.snapshot.SnapshotFiles;
 import io.tidemark.raftcore.testing.FreePorts;
 import io.tidemark.raftcore.testing.TestCluster;
-import io.tidemark.statemachine.backup.SnapshotFileReader;
-import io.tidemark.statemachine.backup.SnapshotRestorer;
 import io.tidemark.statemachine.command.Command;
+import io.tidemark.statemachine.member.InitialCluster;
 import io.tidemark.watch.model.WatchLimits;
 import java.io.IOException;
-import java.io.OutputStream;
 import java.io.RandomAccessFile;
 import java.io.UncheckedIOException;
 import java.net.URI;
@@ -175,22 +176,10 @@ final class DamagedFileTest {
     if (layout == Layout.RESTORED) {
       Path source = directory.resolve("source");
       int writes = populate(Layout.ONE_SEGMENT, source);
-      Path backup = directory.resolve("backup.db");
-      try (OutputStream out = Files.newOutputStream(backup)) {
-        OfflineBackup.write(source.resolve("data"), directory, out);
-      }
-      try (SnapshotFileReader file =
-          SnapshotFileReader.open(backup, SnapshotFileReader.HashCheck.REQUIRED)) {
-        RestoredDataDir.create(
-            config,
-            (store, cluster) ->
-                SnapshotRestorer.restore(
-                    file,
-                    store,
-                    config.mvccLimits(),
-                    cluster,
-                    new SnapshotRestorer.Options(0, false)));
-      }
+      OfflineBackup.write(
+          source.resolve("data"),
+          directory,
+          view -> RestoredDataDir.create(config, (store, cluster) -> load(view, store, cluster)));
       return writes;
     }
     int writes = 0;
@@ -205,6 +194,19 @@ final class DamagedFileTest {
     } finally {
       member.abort();
     }
+  }
+
+  /** Creates a store as a restore does. The module {@code backup} depends on this one. */
+  private static Path load(ReadView view, Path store, InitialCluster cluster) {
+    try (BulkLoader loader =
+            BulkLoader.create(store, MvccLimits.defaults(), -1, (l, key, from, to) -> {});
+        BackupCursor records = view.backupCursor(() -> {})) {
+      for (StoredRecord next = records.next(); next != null; next = records.next()) {
+        loader.add(next);
+      }
+      RestoredDataDir.finishStore(loader, cluster, view.revision());
+    }
+    return store;
   }
 
   private static int write(RaftMember member, int first) throws Exception {

@@ -1,8 +1,8 @@
 package io.tidemark.ctl.command.snapshot;
 
+import io.tidemark.backup.SnapshotRestore;
 import io.tidemark.ctl.cli.CommandException;
 import io.tidemark.ctl.command.CliContext;
-import io.tidemark.server.SnapshotRestore;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

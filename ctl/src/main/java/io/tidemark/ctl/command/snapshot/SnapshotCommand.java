@@ -1,9 +1,9 @@
 package io.tidemark.ctl.command.snapshot;
 
+import io.tidemark.backup.SnapshotRestore;
 import io.tidemark.ctl.cli.CommandException;
 import io.tidemark.ctl.command.CliContext;
 import io.tidemark.ctl.output.Printer;
-import io.tidemark.server.SnapshotRestore;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Path;

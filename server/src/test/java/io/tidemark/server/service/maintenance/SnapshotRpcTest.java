@@ -15,7 +15,8 @@ import io.tidemark.api.etcdserverpb.MaintenanceGrpc;
 import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.etcdserverpb.SnapshotRequest;
 import io.tidemark.api.etcdserverpb.SnapshotResponse;
-import io.tidemark.server.SnapshotRestore;
+import io.tidemark.backup.SnapshotFileReader.FileStatus;
+import io.tidemark.backup.SnapshotRestore;
 import io.tidemark.server.testing.SingleMemberCluster;
 import java.io.OutputStream;
 import java.nio.file.Files;
@@ -82,7 +83,7 @@ final class SnapshotRpcTest {
       }
       last.getBlob().writeTo(out);
     }
-    SnapshotRestore.FileStatus status = SnapshotRestore.status(file);
+    FileStatus status = SnapshotRestore.status(file);
     assertEquals(13, status.revision());
     assertEquals(total, status.totalSize());
     assertThrows(

@@ -1,0 +1,108 @@
+package io.tidemark.backup;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.UnsafeByteOperations;
+import io.tidemark.api.mvccpb.KeyValue;
+import io.tidemark.backup.bbolt.CorruptFileException;
+import io.tidemark.mvcc.BulkLoader;
+import io.tidemark.mvcc.ReadView;
+import io.tidemark.mvcc.history.BackupCursor;
+import io.tidemark.mvcc.model.StoredRecord;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+
+/**
+ * Codec for etcd's {@code key} bucket, which holds the MVCC history.
+ *
+ * <p>A key is the main revision (8 bytes), {@code _}, the sub-revision (8 bytes) and, for a
+ * tombstone, {@code t}. The value is a serialized {@link KeyValue}, which for a tombstone contains
+ * only the key. An entry with an empty value is a placeholder that only records its revision.
+ *
+ * @param throttle called repeatedly while the store is scanned
+ */
+record KeyBucket(Runnable throttle) implements BucketCodec {
+  static final String NAME = "key";
+  private static final int KEY_BYTES = 17;
+  private static final byte SEPARATOR = '_';
+  private static final byte TOMBSTONE = 't';
+
+  @Override
+  public String name() {
+    return NAME;
+  }
+
+  @Override
+  public void export(ReadView view, EntrySink entrySink) throws IOException {
+    long newest = 0;
+    try (BackupCursor records = view.backupCursor(throttle)) {
+      for (StoredRecord next = records.next(); next != null; next = records.next()) {
+        newest = next.main();
+        entrySink.put(revisionKey(next.main(), next.sub(), next.tombstone()), encodeValue(next));
+      }
+    }
+    // etcd derives the current revision from the last entry, so add a placeholder if needed. A new
+    // store is at revision 1 without any entries.
+    if (newest < view.revision() && view.revision() > 1) {
+      entrySink.put(revisionKey(view.revision(), 0, false), ByteString.EMPTY);
+    }
+  }
+
+  private static ByteString encodeValue(StoredRecord record) {
+    return record.tombstone()
+        ? KeyValue.newBuilder().setKey(record.kv().getKey()).build().toByteString()
+        : record.kv().toByteString();
+  }
+
+  @Override
+  public void restore(ByteString key, ByteString value, BulkLoader loader)
+      throws CorruptFileException {
+    long main = mainRevision(key);
+    long sub = key.substring(9, KEY_BYTES).asReadOnlyByteBuffer().getLong();
+    if (sub < 0 || sub > Integer.MAX_VALUE) {
+      throw new CorruptFileException("revision " + main + " has an invalid sub-revision " + sub);
+    }
+    boolean tombstone = isTombstone(key);
+    if (value.isEmpty() && !tombstone) {
+      return;
+    }
+    KeyValue kv;
+    try {
+      kv = KeyValue.parseFrom(value);
+    } catch (InvalidProtocolBufferException e) {
+      throw new CorruptFileException("revision " + main + " has a malformed value");
+    }
+    if (!tombstone && kv.getModRevision() != main) {
+      throw new CorruptFileException(
+          "revision " + main + " contains a key with mod revision " + kv.getModRevision());
+    }
+    loader.add(new StoredRecord(main, (int) sub, tombstone, kv));
+  }
+
+  static boolean isTombstone(ByteString key) {
+    return key.size() > KEY_BYTES;
+  }
+
+  /** Parses the main revision from a bucket key. */
+  static long mainRevision(ByteString key) throws CorruptFileException {
+    boolean tombstone = key.size() == KEY_BYTES + 1 && key.byteAt(KEY_BYTES) == TOMBSTONE;
+    if ((key.size() != KEY_BYTES && !tombstone) || key.byteAt(8) != SEPARATOR) {
+      throw new CorruptFileException("malformed revision in the key bucket");
+    }
+    long main = key.asReadOnlyByteBuffer().getLong();
+    if (main <= 0) {
+      throw new CorruptFileException("invalid revision " + main);
+    }
+    return main;
+  }
+
+  /** Encodes a revision in etcd's format, which the {@code meta} bucket also uses. */
+  static ByteString revisionKey(long main, int sub, boolean tombstone) {
+    ByteBuffer key = ByteBuffer.allocate(tombstone ? KEY_BYTES + 1 : KEY_BYTES);
+    key.putLong(main).put(SEPARATOR).putLong(sub);
+    if (tombstone) {
+      key.put(TOMBSTONE);
+    }
+    return UnsafeByteOperations.unsafeWrap(key.array());
+  }
+}

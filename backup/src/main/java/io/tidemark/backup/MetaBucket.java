@@ -1,0 +1,109 @@
+package io.tidemark.backup;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
+import io.tidemark.api.etcdserverpb.Member;
+import io.tidemark.backup.bbolt.BboltReader;
+import io.tidemark.backup.bbolt.CorruptFileException;
+import io.tidemark.mvcc.BulkLoader;
+import io.tidemark.mvcc.ReadView;
+import io.tidemark.statemachine.member.MemberTable;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+
+/**
+ * Codec for etcd's {@code meta} bucket: the consistent index and term, the voters, and the compact
+ * revision.
+ */
+final class MetaBucket implements BucketCodec {
+  static final String NAME = "meta";
+  private static final String FINISHED_COMPACTION = "finishedCompactRev";
+  private static final String SCHEDULED_COMPACTION = "scheduledCompactRev";
+  private static final String STORAGE_VERSION = "storageVersion";
+
+  @Override
+  public String name() {
+    return NAME;
+  }
+
+  @Override
+  public void export(ReadView view, EntrySink entrySink) throws IOException {
+    put(entrySink, "confState", ByteString.copyFromUtf8(confStateJson(MemberTable.members(view))));
+    put(entrySink, "consistent_index", encodeLong(Math.max(0, view.applied().index())));
+    if (view.compactRevision() > 0) {
+      ByteString revision = KeyBucket.revisionKey(view.compactRevision(), 0, false);
+      put(entrySink, FINISHED_COMPACTION, revision);
+      put(entrySink, SCHEDULED_COMPACTION, revision);
+    }
+    put(entrySink, "term", encodeLong(view.applied().term()));
+  }
+
+  @Override
+  public void restore(ByteString key, ByteString value, BulkLoader loader) {
+    // The log position and voters belong to the old cluster. SnapshotRestorer reads the compact
+    // revision before it restores the buckets.
+  }
+
+  /**
+   * Returns the file's compact revision, including a scheduled but unfinished compaction, or -1 if
+   * it was never compacted.
+   */
+  static long compactRevision(BboltReader file) throws IOException {
+    return Math.max(revision(file, FINISHED_COMPACTION), revision(file, SCHEDULED_COMPACTION));
+  }
+
+  /** Returns whether the last compaction has finished deleting obsolete entries. */
+  static boolean isCompactionFinished(BboltReader file) throws IOException {
+    return revision(file, FINISHED_COMPACTION) >= revision(file, SCHEDULED_COMPACTION);
+  }
+
+  /**
+   * Returns etcd's storage schema version. It is empty before etcd 3.6 and in Tidemark's backups.
+   */
+  static String storageVersion(BboltReader file) throws IOException {
+    return value(file, STORAGE_VERSION).map(ByteString::toStringUtf8).orElse("");
+  }
+
+  private static long revision(BboltReader file, String name) throws IOException {
+    Optional<ByteString> value = value(file, name);
+    if (value.isPresent() && value.get().size() < Long.BYTES) {
+      throw new CorruptFileException(name + " is not a valid revision");
+    }
+    return value.map(bytes -> bytes.asReadOnlyByteBuffer().getLong()).orElse(-1L);
+  }
+
+  private static Optional<ByteString> value(BboltReader file, String name) throws IOException {
+    List<ByteString> found = new ArrayList<>();
+    file.forEachEntry(
+        NAME,
+        (key, value) -> {
+          if (key.toStringUtf8().equals(name)) {
+            found.add(ByteString.copyFrom(value.asReadOnlyByteBuffer()));
+          }
+        });
+    return found.stream().findFirst();
+  }
+
+  private static String confStateJson(List<Member> members) {
+    String ids =
+        members.stream()
+            .filter(member -> !member.getIsLearner())
+            .map(member -> Long.toUnsignedString(member.getID()))
+            .collect(Collectors.joining(","));
+    return "{\"voters\":[" + ids + "],\"auto_leave\":false}";
+  }
+
+  private static void put(EntrySink entrySink, String name, ByteString value) throws IOException {
+    entrySink.put(ByteString.copyFromUtf8(name), value);
+  }
+
+  private static ByteString encodeLong(long value) {
+    byte[] bytes = new byte[Long.BYTES];
+    ByteBuffer.wrap(bytes).putLong(value);
+    return UnsafeByteOperations.unsafeWrap(bytes);
+  }
+}

@@ -1,0 +1,20 @@
+package io.tidemark.backup;
+
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+
+/** The SHA-256 checksum at the end of a snapshot file. */
+final class SnapshotChecksum {
+  /** The length of the checksum. */
+  static final int BYTES = 32;
+
+  private SnapshotChecksum() {}
+
+  static MessageDigest sha256() {
+    try {
+      return MessageDigest.getInstance("SHA-256");
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException("SHA-256 is not available in this JVM", e);
+    }
+  }
+}

@@ -1,0 +1,71 @@
+package io.tidemark.backup;
+
+import io.tidemark.backup.bbolt.BboltWriter;
+import io.tidemark.backup.bbolt.PageSink;
+import io.tidemark.mvcc.ReadView;
+import java.io.IOException;
+import java.security.MessageDigest;
+import java.util.List;
+
+/**
+ * Writes a view of the store as an etcd snapshot file: a bbolt database with etcd's buckets,
+ * followed by its SHA-256 checksum. The file contains the history from the compact revision
+ * onwards.
+ *
+ * <p>The meta pages at the start of the file refer to the last pages, so the view is scanned twice:
+ * once to compute the layout and once to write. Only the layout is kept between passes, so a
+ * backup's memory and disk usage do not grow with the store. Not thread-safe.
+ */
+public final class SnapshotFileWriter {
+  private final BboltWriter.Source source;
+  private final BboltWriter.Layout layout;
+
+  private SnapshotFileWriter(BboltWriter.Source source, BboltWriter.Layout layout) {
+    this.source = source;
+    this.layout = layout;
+  }
+
+  /**
+   * Runs the first pass, which computes the file's layout.
+   *
+   * @param view remains owned by the caller, which must keep it open until the file is written
+   * @param throttle called frequently during both passes; may sleep to limit the rate or throw to
+   *     abort
+   */
+  public static SnapshotFileWriter measure(ReadView view, Runnable throttle) throws IOException {
+    List<BucketCodec> buckets = BucketCodecs.all(throttle);
+    BboltWriter.Source source =
+        out -> {
+          for (BucketCodec bucket : buckets) {
+            out.beginBucket();
+            bucket.export(view, out::put);
+            out.endBucket(bucket.name());
+          }
+        };
+    return new SnapshotFileWriter(
+        source, BboltWriter.measure(source, (bytes, length) -> throttle.run()));
+  }
+
+  /** Returns the size of the file, excluding the checksum. */
+  public long sizeBytes() {
+    return layout.sizeBytes();
+  }
+
+  /**
+   * Runs the second pass, which writes the file.
+   *
+   * @param sink receives the file without the checksum; may throw to abort
+   * @return the SHA-256 checksum, which the caller appends to the file
+   */
+  public byte[] writeTo(PageSink sink) throws IOException {
+    MessageDigest digest = SnapshotChecksum.sha256();
+    BboltWriter.write(
+        source,
+        layout,
+        (bytes, length) -> {
+          digest.update(bytes, 0, length);
+          sink.accept(bytes, length);
+        });
+    return digest.digest();
+  }
+}

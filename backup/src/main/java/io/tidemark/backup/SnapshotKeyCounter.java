@@ -1,0 +1,53 @@
+package io.tidemark.backup;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.tidemark.api.mvccpb.KeyValue;
+import io.tidemark.backup.bbolt.CorruptFileException;
+import java.util.SortedSet;
+import java.util.TreeSet;
+
+/**
+ * Counts the keys that exist at a snapshot's last revision, as {@code etcdutl snapshot status}
+ * does. The entries of the {@code key} bucket must be added in revision order. Not thread-safe.
+ *
+ * <p>Uses constant memory, because a key has one entry up to the compact revision, and above it
+ * each creation has version 1 and each deletion has a tombstone. Only an unfinished compaction
+ * leaves several entries per key below the compact revision; those keys are tracked in a set.
+ */
+final class SnapshotKeyCounter {
+  private final long compactRevision;
+  private final boolean compactionFinished;
+  private final SortedSet<ByteString> partlyCompacted =
+      new TreeSet<>(ByteString.unsignedLexicographicalComparator());
+  private long count;
+
+  SnapshotKeyCounter(long compactRevision, boolean compactionFinished) {
+    this.compactRevision = compactRevision;
+    this.compactionFinished = compactionFinished;
+  }
+
+  void add(ByteString revisionKey, ByteString value) throws CorruptFileException {
+    long revision = KeyBucket.mainRevision(revisionKey);
+    boolean tombstone = KeyBucket.isTombstone(revisionKey);
+    KeyValue kv;
+    try {
+      kv = KeyValue.parseFrom(value);
+    } catch (InvalidProtocolBufferException e) {
+      throw new CorruptFileException("revision " + revision + " has a malformed value");
+    }
+    if (revision > compactRevision) {
+      count += tombstone ? -1 : kv.getVersion() <= 1 ? 1 : 0;
+    } else if (compactionFinished) {
+      count += tombstone ? 0 : 1;
+    } else if (tombstone) {
+      partlyCompacted.remove(kv.getKey());
+    } else {
+      partlyCompacted.add(kv.getKey());
+    }
+  }
+
+  long count() {
+    return count + partlyCompacted.size();
+  }
+}

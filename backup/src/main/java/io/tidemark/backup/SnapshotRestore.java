@@ -1,0 +1,176 @@
+package io.tidemark.backup;
+
+import io.tidemark.backup.SnapshotFileReader.FileStatus;
+import io.tidemark.clusterconfig.ConfigResult;
+import io.tidemark.clusterconfig.MemberConfig;
+import io.tidemark.clusterconfig.MemberConfigReader;
+import io.tidemark.mvcc.model.StorageException;
+import io.tidemark.mvcc.rocksdb.RocksDbLibrary;
+import io.tidemark.raftcore.bootstrap.OfflineBackup;
+import io.tidemark.raftcore.bootstrap.RestoredDataDir;
+import io.tidemark.raftcore.config.RaftConfigMapper;
+import io.tidemark.raftcore.config.RaftMemberConfig;
+import io.tidemark.raftcore.datadir.RecoveryAdvice;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/**
+ * Offline operations on snapshot files, like {@code etcdutl snapshot}: status, verify, save, and
+ * restore into the data directory of an initial member. All methods block on disk I/O.
+ */
+public final class SnapshotRestore {
+  private SnapshotRestore() {}
+
+  /**
+   * The options for restoring one initial member of a new cluster.
+   *
+   * @param file a snapshot file, or a member's database file
+   * @param flags the member's bootstrap flags: name, data directory, initial cluster, cluster token
+   *     and advertised peer URLs
+   * @param verifyHash whether the file must end with a valid hash of its contents
+   * @param bumpRevision the amount to add to the revision
+   * @param markCompacted whether to mark all revisions up to the new one as compacted
+   */
+  public record RestoreOptions(
+      Path file, List<String> flags, boolean verifyHash, long bumpRevision, boolean markCompacted) {
+    public RestoreOptions {
+      flags = List.copyOf(flags);
+    }
+  }
+
+  /** The restored data directory, with its IDs and revisions. */
+  public record RestoreResult(
+      Path dataDirectory, long memberId, long clusterId, long revision, long compactRevision) {}
+
+  /**
+   * Reads the entire file and returns its summary.
+   *
+   * @throws IOException with a user-facing message, if the file is unreadable or corrupt
+   */
+  public static FileStatus status(Path file) throws IOException {
+    try (SnapshotFileReader snapshot =
+        SnapshotFileReader.open(file, SnapshotFileReader.HashCheck.IF_PRESENT)) {
+      return snapshot.status();
+    }
+  }
+
+  /**
+   * Verifies the integrity hash of a snapshot file without interpreting its contents.
+   *
+   * @throws IOException with a user-facing message, if the file is unreadable or corrupt
+   */
+  public static void verify(Path file) throws IOException {
+    SnapshotFileReader.open(file, SnapshotFileReader.HashCheck.REQUIRED).close();
+  }
+
+  /**
+   * Writes a snapshot file from the data directory of a stopped member; see {@link OfflineBackup}.
+   *
+   * @param scratchParent the directory in which a temporary copy of the data directory is made
+   * @return the revision and the last Raft log entry of the snapshot, as text for the user
+   * @throws IOException with a user-facing message, if the data directory is unreadable or corrupt
+   */
+  public static String save(Path dataDirectory, Path scratchParent, OutputStream out)
+      throws IOException {
+    Path libraries = Files.createTempDirectory(scratchParent, "tidemark-");
+    try {
+      RocksDbLibrary.load(libraries);
+    } finally {
+      Files.delete(libraries);
+    }
+    try {
+      OfflineBackup.Result saved =
+          OfflineBackup.write(
+              dataDirectory,
+              scratchParent,
+              view -> {
+                SnapshotFileWriter file = SnapshotFileWriter.measure(view, () -> {});
+                out.write(file.writeTo((bytes, length) -> out.write(bytes, 0, length)));
+              });
+      return "revision %d, last log entry: term %d, index %d"
+          .formatted(saved.revision(), saved.term(), saved.index());
+    } catch (UncheckedIOException | StorageException e) {
+      throw new IOException(
+          "cannot read " + dataDirectory + ": " + RecoveryAdvice.forFailure(e), e);
+    }
+  }
+
+  /**
+   * Creates the data directory of one initial member. Members restored from the same file with the
+   * same initial cluster have identical stores.
+   *
+   * @throws IOException with a user-facing message, if the file is unreadable or corrupt or the
+   *     data directory is not empty
+   * @throws IllegalArgumentException if the flags are invalid; the message lists one error per line
+   */
+  public static RestoreResult restore(RestoreOptions options) throws IOException {
+    RaftMemberConfig raftConfig = RaftConfigMapper.map(parseConfig(options.flags()), null);
+    Path dataDir = raftConfig.dataDirectory();
+    requireEmpty(dataDir);
+    SnapshotFileReader.HashCheck hashMode =
+        options.verifyHash()
+            ? SnapshotFileReader.HashCheck.REQUIRED
+            : SnapshotFileReader.HashCheck.IGNORED;
+    try (SnapshotFileReader file = SnapshotFileReader.open(options.file(), hashMode)) {
+      RocksDbLibrary.load(dataDir);
+      SnapshotRestorer.Options changes =
+          new SnapshotRestorer.Options(options.bumpRevision(), options.markCompacted());
+      SnapshotRestorer.Result result =
+          RestoredDataDir.create(
+              raftConfig,
+              (store, initialCluster) ->
+                  SnapshotRestorer.restore(
+                      file, store, raftConfig.mvccLimits(), initialCluster, changes));
+      return new RestoreResult(
+          dataDir,
+          raftConfig.memberId(),
+          raftConfig.clusterId(),
+          result.revision(),
+          result.compactRevision());
+    }
+  }
+
+  private static MemberConfig parseConfig(List<String> flags) {
+    return MemberConfigReader.read(flags.toArray(String[]::new), Map.of())
+        .accept(new ConfigExtractor());
+  }
+
+  private static void requireEmpty(Path dataDir) throws IOException {
+    if (!Files.exists(dataDir)) {
+      return;
+    }
+    try (Stream<Path> children = Files.list(dataDir)) {
+      if (children.anyMatch(child -> !child.endsWith(RestoredDataDir.STAGING_DIRECTORY))) {
+        throw new IOException("data-dir \"" + dataDir + "\" not empty or could not be read");
+      }
+    }
+  }
+
+  private static final class ConfigExtractor implements ConfigResult.Visitor<MemberConfig> {
+    @Override
+    public MemberConfig valid(ConfigResult.Valid valid) {
+      return valid.config();
+    }
+
+    @Override
+    public MemberConfig invalid(ConfigResult.Invalid invalid) {
+      throw new IllegalArgumentException(String.join("\n", invalid.errors()));
+    }
+
+    @Override
+    public MemberConfig help(ConfigResult.Help help) {
+      throw new IllegalArgumentException("--help is not a valid restore flag");
+    }
+
+    @Override
+    public MemberConfig version() {
+      throw new IllegalArgumentException("--version is not a valid restore flag");
+    }
+  }
+}

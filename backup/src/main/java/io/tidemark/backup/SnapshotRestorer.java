@@ -1,0 +1,86 @@
+package io.tidemark.backup;
+
+import com.google.protobuf.ByteString;
+import io.tidemark.backup.bbolt.BboltReader;
+import io.tidemark.backup.bbolt.CorruptFileException;
+import io.tidemark.mvcc.BulkLoader;
+import io.tidemark.mvcc.model.KeyComparator;
+import io.tidemark.mvcc.model.MvccLimits;
+import io.tidemark.raftcore.bootstrap.RestoredDataDir;
+import io.tidemark.statemachine.member.InitialCluster;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * Creates the initial store of a new cluster from a snapshot file, like {@code etcdutl snapshot
+ * restore}. The same file and initial cluster always produce the same store, so each member can be
+ * restored on its own host. Blocks on disk I/O.
+ */
+final class SnapshotRestorer {
+  private SnapshotRestorer() {}
+
+  /**
+   * Options that adjust the restored revision.
+   *
+   * @param bumpRevision amount added to the revision, so that new writes do not reuse revisions
+   *     that clients of the old cluster may have seen; 0 for none
+   * @param markCompacted whether to mark the new revision as compacted, which forces watchers of
+   *     the old cluster to resynchronize
+   */
+  record Options(long bumpRevision, boolean markCompacted) {
+    /** Restores the revisions unchanged. */
+    static final Options NONE = new Options(0, false);
+
+    Options {
+      if (bumpRevision < 0) {
+        throw new IllegalArgumentException("the revision bump must not be negative");
+      }
+    }
+  }
+
+  /** The revision and compact revision of the restored store. */
+  record Result(long revision, long compactRevision) {}
+
+  /**
+   * Restores a snapshot file into an empty or nonexistent directory.
+   *
+   * @throws CorruptFileException if the file contains data that etcd never writes; the message is
+   *     suitable for the user, and the directory is left unusable
+   */
+  static Result restore(
+      SnapshotFileReader file,
+      Path store,
+      MvccLimits limits,
+      InitialCluster initialCluster,
+      Options options)
+      throws IOException {
+    BboltReader bbolt = file.bbolt();
+    long compacted = MetaBucket.compactRevision(bbolt);
+    long revision = Math.addExact(lastRevision(bbolt, compacted), options.bumpRevision());
+    long compactRevision = options.markCompacted() ? revision : compacted;
+    Map<ByteString, BucketCodec> codecs = new TreeMap<>(KeyComparator::compare);
+    for (BucketCodec bucket : BucketCodecs.all(() -> {})) {
+      codecs.put(ByteString.copyFromUtf8(bucket.name()), bucket);
+    }
+    try (BulkLoader loader =
+        BulkLoader.create(store, limits, compactRevision, LeaseBucket::reattachKey)) {
+      bbolt.forEachBucket(
+          (name, bucket) -> {
+            BucketCodec codec = codecs.get(name);
+            if (codec != null) {
+              bbolt.forEachEntryOf(bucket, (key, value) -> codec.restore(key, value, loader));
+            }
+          });
+      RestoredDataDir.finishStore(loader, initialCluster, revision);
+    }
+    return new Result(revision, compactRevision);
+  }
+
+  private static long lastRevision(BboltReader bbolt, long compacted) throws IOException {
+    ByteString last = bbolt.lastKey(KeyBucket.NAME);
+    long newest = last == null ? 1 : KeyBucket.mainRevision(last);
+    return Math.max(newest, compacted);
+  }
+}

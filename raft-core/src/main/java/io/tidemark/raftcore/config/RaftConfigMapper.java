@@ -1,0 +1,81 @@
+package io.tidemark.raftcore.config;
+
+import io.tidemark.clusterconfig.MemberConfig;
+import io.tidemark.clusterconfig.tls.TlsConfig;
+import io.tidemark.clusterconfig.types.MemberIds;
+import io.tidemark.clusterconfig.types.PeerUrlMatcher;
+import io.tidemark.mvcc.model.MvccLimits;
+import io.tidemark.watch.model.WatchLimits;
+import java.net.URI;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import org.jspecify.annotations.Nullable;
+
+/** Derives a {@link RaftMemberConfig} from a member's flags. Stateless. */
+public final class RaftConfigMapper {
+  private RaftConfigMapper() {}
+
+  /**
+   * Returns the configuration, with the IDs that follow from {@code --initial-cluster}.
+   *
+   * @param peerTls the TLS configuration of peer connections; null for plaintext, and for offline
+   *     work on a data directory
+   */
+  public static RaftMemberConfig map(MemberConfig config, @Nullable TlsConfig peerTls) {
+    Map<String, List<URI>> cluster = new LinkedHashMap<>(config.bootstrap().initialCluster());
+    List<URI> advertised = config.urls().advertisePeer();
+    // On the first start the --initial-cluster entry is authoritative, because all initial members
+    // derive the same IDs from it. On later starts the flag may omit this member or list an old
+    // address.
+    List<URI> listed = cluster.get(config.name());
+    if (listed == null
+        || (config.isInitialized()
+            && !new PeerUrlMatcher(Duration.ZERO).matches(listed, advertised))) {
+      cluster.put(config.name(), advertised);
+    }
+    String token = config.bootstrap().token();
+    List<PeerInfo> initialMembers = new ArrayList<>();
+    cluster.forEach(
+        (name, urls) ->
+            initialMembers.add(
+                new PeerInfo(MemberIds.memberId(urls, token, OptionalLong.empty()), name, urls)));
+    PeerInfo self =
+        initialMembers.stream()
+            .filter(member -> member.name().equals(config.name()))
+            .findFirst()
+            .orElseThrow();
+    return new RaftMemberConfig(
+        MemberIds.clusterId(initialMembers.stream().map(PeerInfo::id).toList()),
+        self.id(),
+        config.name(),
+        initialMembers,
+        config.urls().advertiseClient().stream().map(URI::toString).toList(),
+        config.dataDir(),
+        new WalConfig(config.walDir(), !config.raft().unsafeNoFsync()),
+        config.urls().listenPeer(),
+        peerTls,
+        Duration.ofMillis(config.raft().heartbeatIntervalMillis()),
+        Duration.ofMillis(config.raft().electionTimeoutMillis()),
+        config.limits().warningApplyDuration(),
+        RaftLimits.defaults(config.limits().maxRequestBytes())
+            .withSnapshotEntries(config.raft().snapshotCount()),
+        MvccLimits.defaults()
+            .withMemoryBytes(config.limits().storeMemoryBytes())
+            .withCompactionBatches(
+                config.limits().compactionBatchLimit(), config.limits().compactionSleepInterval())
+            .withOpenFiles(FileDescriptorLimits.ofProcess().storeFiles()),
+        WatchLimits.defaults()
+            .withFragmentBytes(config.limits().maxMessageBytes())
+            .withProgressInterval(config.limits().watchProgressNotifyInterval()),
+        new BackgroundTasksConfig(
+            config.compaction().retentionPeriod(),
+            config.compaction().retentionRevisions(),
+            config.corruption().compactHashCheckInterval(),
+            config.corruption().checkInterval(),
+            config.bootstrap().autoPromoteLearners()));
+  }
+}

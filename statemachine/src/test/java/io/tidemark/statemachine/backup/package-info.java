@@ -1,5 +1,0 @@
-/** Tests for writing, reading and restoring backups, including deliberately corrupted ones. */
-@NullMarked
-package io.tidemark.statemachine.backup;
-
-import org.jspecify.annotations.NullMarked;
