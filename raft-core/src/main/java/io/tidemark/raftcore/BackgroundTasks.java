@@ -3,15 +3,19 @@ package io.tidemark.raftcore;
 import io.tidemark.api.etcdserverpb.AlarmMember;
 import io.tidemark.api.etcdserverpb.AlarmType;
 import io.tidemark.mvcc.ReadView;
+import io.tidemark.raftcore.apply.LocalReplica;
 import io.tidemark.raftcore.compactor.AutoCompactor;
 import io.tidemark.raftcore.compactor.CompactionSchedule;
+import io.tidemark.raftcore.config.RaftMemberConfig;
 import io.tidemark.raftcore.corruption.BackgroundHasher;
 import io.tidemark.raftcore.corruption.CorruptionChecker;
 import io.tidemark.raftcore.corruption.HashCheckContext;
 import io.tidemark.raftcore.membership.LearnerAutoPromoter;
+import io.tidemark.raftcore.peer.PeerClient;
 import io.tidemark.raftcore.peer.PeerHashKvRequest;
 import io.tidemark.raftcore.peer.PeerHashKvResponse;
 import io.tidemark.raftcore.propose.ProposalResult;
+import io.tidemark.raftcore.propose.Proposer;
 import io.tidemark.raftcore.ratis.RatisNode;
 import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.member.MemberChange;
@@ -29,36 +33,52 @@ final class BackgroundTasks implements AutoCloseable {
   private static final long PROMOTION_CHECK_MILLIS = 1_000;
   private static final long RPC_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  private final MemberCore core;
+  private final RaftMemberConfig config;
+  private final RatisNode node;
+  private final LocalReplica replica;
+  private final MembershipManager membership;
+  private final Proposer proposer;
+  private final PeerClient peerClient;
+  private final MemberExecutors executors;
   private final BackgroundHasher hasher;
   private final HashCheckContext hashCheckContext = new MemberHashCheckContext();
 
-  BackgroundTasks(MemberCore core, Consumer<RuntimeException> errorHandler) {
-    this.core = core;
-    this.hasher = new BackgroundHasher(core.replica::view, core.executors.hash, errorHandler);
+  BackgroundTasks(
+      RaftMemberConfig config,
+      RatisNode node,
+      LocalReplica replica,
+      MembershipManager membership,
+      Proposer proposer,
+      PeerClient peerClient,
+      MemberExecutors executors,
+      Consumer<RuntimeException> errorHandler) {
+    this.config = config;
+    this.node = node;
+    this.replica = replica;
+    this.membership = membership;
+    this.proposer = proposer;
+    this.peerClient = peerClient;
+    this.executors = executors;
+    this.hasher = new BackgroundHasher(replica::view, executors.hash, errorHandler);
   }
 
   void start() {
     CorruptionChecker checker =
         new CorruptionChecker(
-            core.config.name(), core.config.backgroundTasks(), hashCheckContext, System::nanoTime);
-    core.executors.schedulePeriodic(CorruptionChecker.TICK.toMillis(), checker::tick);
-    CompactionSchedule.of(core.config.backgroundTasks(), System.nanoTime(), core.replica.revision())
+            config.name(), config.backgroundTasks(), hashCheckContext, System::nanoTime);
+    executors.schedulePeriodic(CorruptionChecker.TICK.toMillis(), checker::tick);
+    CompactionSchedule.of(config.backgroundTasks(), System.nanoTime(), replica.revision())
         .ifPresent(this::startAutoCompactor);
-    if (core.config.backgroundTasks().autoPromoteLearners()) {
+    if (config.backgroundTasks().autoPromoteLearners()) {
       LearnerAutoPromoter promoter =
           new LearnerAutoPromoter(
-              core.config.memberId(),
-              core.node.group(),
-              core.membership::members,
-              this::propose,
-              core.executors.timer);
-      core.executors.schedulePeriodic(PROMOTION_CHECK_MILLIS, promoter::tick);
+              config.memberId(), node.group(), membership::members, this::propose, executors.timer);
+      executors.schedulePeriodic(PROMOTION_CHECK_MILLIS, promoter::tick);
     }
   }
 
   private CompletableFuture<Boolean> propose(MemberChange change) {
-    return core.proposer
+    return proposer
         .propose(new Command.ChangeMembers(change).encode())
         .thenApply(result -> result instanceof ProposalResult.Applied);
   }
@@ -66,25 +86,24 @@ final class BackgroundTasks implements AutoCloseable {
   private void startAutoCompactor(CompactionSchedule schedule) {
     AutoCompactor compactor =
         new AutoCompactor(
-            core.config.name(),
+            config.name(),
             schedule,
             new AutoCompactor.Dependencies(
                 System::nanoTime,
-                core.replica::revision,
-                core.node::isLeader,
-                core.proposer::propose,
-                core.executors.timer));
-    core.executors.schedulePeriodic(schedule.pollInterval().toMillis(), compactor::tick);
+                replica::revision,
+                node::isLeader,
+                proposer::propose,
+                executors.timer));
+    executors.schedulePeriodic(schedule.pollInterval().toMillis(), compactor::tick);
   }
 
   CompletableFuture<PeerHashKvResponse> hashKv(PeerHashKvRequest request) {
-    return CompletableFuture.supplyAsync(
-        () -> hasher.getOrStart(request), core.executors.completion);
+    return CompletableFuture.supplyAsync(() -> hasher.getOrStart(request), executors.completion);
   }
 
   CompletableFuture<List<Long>> findHashMismatches() {
     return CompletableFuture.supplyAsync(
-            () -> CorruptionChecker.findMismatches(hashCheckContext), core.executors.timer)
+            () -> CorruptionChecker.findMismatches(hashCheckContext), executors.timer)
         .thenCompose(mismatches -> mismatches);
   }
 
@@ -96,22 +115,22 @@ final class BackgroundTasks implements AutoCloseable {
   private final class MemberHashCheckContext implements HashCheckContext {
     @Override
     public long localMemberId() {
-      return core.config.memberId();
+      return config.memberId();
     }
 
     @Override
     public List<Long> memberIds() {
-      return core.membership.startedMemberIds();
+      return membership.startedMemberIds();
     }
 
     @Override
     public boolean isLeader() {
-      return core.node.isLeader();
+      return node.isLeader();
     }
 
     @Override
     public PeerHashKvRequest currentRequest() {
-      try (ReadView view = core.replica.view()) {
+      try (ReadView view = replica.view()) {
         return new PeerHashKvRequest(view.revision(), view.compactRevision());
       }
     }
@@ -120,26 +139,26 @@ final class BackgroundTasks implements AutoCloseable {
     public CompletableFuture<PeerHashKvResponse> fetchHash(long member, PeerHashKvRequest request) {
       return member == localMemberId()
           ? hashKv(request)
-          : core.peerClient.hashKv(RatisNode.peerId(member), request, RPC_TIMEOUT_NANOS);
+          : peerClient.hashKv(RatisNode.peerId(member), request, RPC_TIMEOUT_NANOS);
     }
 
     @Override
     public void raiseCorruptAlarm(long member) {
       AlarmMember alarm =
           AlarmMember.newBuilder().setMemberID(member).setAlarm(AlarmType.CORRUPT).build();
-      if (!core.replica.alarms().all().contains(alarm)) {
-        var unused = core.proposer.propose(new Command.RaiseAlarm(alarm).encode());
+      if (!replica.alarms().all().contains(alarm)) {
+        var unused = proposer.propose(new Command.RaiseAlarm(alarm).encode());
       }
     }
 
     @Override
     public void retryLater(Runnable task) {
-      core.executors.retryLater(task);
+      executors.retryLater(task);
     }
 
     @Override
     public Executor executor() {
-      return core.executors.timer;
+      return executors.timer;
     }
   }
 }

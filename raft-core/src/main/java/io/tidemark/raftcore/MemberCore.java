@@ -1,11 +1,9 @@
 package io.tidemark.raftcore;
 
 import com.codahale.metrics.MetricRegistry;
-import com.google.protobuf.ByteString;
 import io.tidemark.api.concurrent.DaemonThreads;
 import io.tidemark.raftcore.apply.AppliedEntryDumper;
 import io.tidemark.raftcore.apply.ApplyLatencyRecorder;
-import io.tidemark.raftcore.apply.ApplyListener;
 import io.tidemark.raftcore.apply.LocalReplica;
 import io.tidemark.raftcore.concurrent.Futures;
 import io.tidemark.raftcore.config.MemberEnvironment;
@@ -15,7 +13,6 @@ import io.tidemark.raftcore.datadir.IncarnationFile;
 import io.tidemark.raftcore.datadir.MemberIdentityFile;
 import io.tidemark.raftcore.datadir.StorageOpener;
 import io.tidemark.raftcore.datadir.WalDirectory;
-import io.tidemark.raftcore.failpoint.Failpoint;
 import io.tidemark.raftcore.lease.KeepAliveBatcher;
 import io.tidemark.raftcore.lease.LeaseClock;
 import io.tidemark.raftcore.lease.LeaseMetrics;
@@ -39,9 +36,7 @@ import io.tidemark.raftcore.readindex.ReadIndexBatcher;
 import io.tidemark.raftcore.snapshot.SnapshotStorage;
 import io.tidemark.raftcore.snapshot.Snapshotter;
 import io.tidemark.raftcore.snapshot.StoreDirectory;
-import io.tidemark.statemachine.AppliedEntry;
 import io.tidemark.statemachine.command.BatchId;
-import io.tidemark.statemachine.lease.LeaseChanges;
 import io.tidemark.watch.WatchableStore;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -51,17 +46,13 @@ import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Constructs the components of a member and wires them together.
  *
- * <p>Fully constructed before Ratis starts, so that all fields are visible to Ratis threads. {@link
- * #onApplied} defines the order in which the components see an applied entry.
+ * <p>Fully constructed before Ratis starts, so that all fields are visible to Ratis threads.
  */
-final class MemberCore implements ApplyListener, RaftEventListener {
-  private static final Logger LOG = LoggerFactory.getLogger(MemberCore.class);
+final class MemberCore implements RaftEventListener {
 
   /**
    * Deferred work starts after this delay even if the member is not serving yet, because a long
@@ -87,14 +78,14 @@ final class MemberCore implements ApplyListener, RaftEventListener {
   final WriteMetrics writeMetrics;
   final PeerMetrics peerMetrics = new PeerMetrics();
   final ElectionLogger electionLogger;
-  final StatusReporter statusReporter = new StatusReporter(this);
+  final StatusReporter statusReporter;
 
   private final PeerTransport transport;
   private final @Nullable WalDirectory wal;
   private final ReverseStreamDialer reverseDialer;
   private final FatalErrorHandler errorHandler;
   private final SnapshotStorage snapshots = new SnapshotStorage();
-  private final Snapshotter snapshotter;
+
   private final LeaderContactMonitor leaderContact;
   private final CompactionMetrics compactionMetrics;
   final ApplyLatencyRecorder applyLatency;
@@ -176,7 +167,20 @@ final class MemberCore implements ApplyListener, RaftEventListener {
     this.appliedIndex = new AppliedIndexTracker(replica.applied().index(), executors.completion);
     UUID group = RatisNode.group(config.clusterId());
     String self = RatisNode.peerId(config.memberId());
-    PeerRpcHandler peerHandler = new PeerRpcHandler(this);
+    this.leaseClock = new LeaseClock(environment.leaseNanoClock(), replica.leases().clock());
+    this.leaseMetrics = new LeaseMetrics(registry);
+    this.writeMetrics = new WriteMetrics(registry);
+    this.applyLatency = new ApplyLatencyRecorder(writeMetrics, config.slowApplyThreshold());
+    ApplyDispatcher applyDispatcher =
+        new ApplyDispatcher(
+            replica,
+            watchableStore,
+            appliedIndex,
+            leaseClock,
+            applyLatency,
+            compactionMetrics,
+            leaseMetrics);
+    PeerRpcHandler peerHandler = new PeerRpcHandler();
     ReverseStreamRegistry reverseStreams =
         new ReverseStreamRegistry(group, self, this::isKnownMember, config.electionTimeout());
     this.node =
@@ -187,7 +191,7 @@ final class MemberCore implements ApplyListener, RaftEventListener {
             stagingDir,
             replica,
             snapshots,
-            AppliedEntryDumper.wrapIfEnabled(this, config.name()),
+            AppliedEntryDumper.wrapIfEnabled(applyDispatcher, config.name()),
             this,
             peerHandler,
             reverseStreams,
@@ -198,7 +202,7 @@ final class MemberCore implements ApplyListener, RaftEventListener {
     metrics.registerStoreGauges(replica::memoryBytes);
     this.peerClient = new PeerClient(group, node::openChannel, reverseStreams, peerMetrics);
     this.reverseDialer = new ReverseStreamDialer(group, self, peerClient, peerHandler);
-    this.snapshotter =
+    Snapshotter snapshotter =
         new Snapshotter(
             replica,
             snapshots,
@@ -208,8 +212,6 @@ final class MemberCore implements ApplyListener, RaftEventListener {
             node::purge,
             metrics);
     BatchId incarnationId = new BatchId(config.memberId(), IncarnationFile.increment(member), 0);
-    this.leaseClock = new LeaseClock(environment.leaseNanoClock(), replica.leases().clock());
-    this.leaseMetrics = new LeaseMetrics(registry);
     this.lessor =
         new Lessor(
             node,
@@ -228,7 +230,6 @@ final class MemberCore implements ApplyListener, RaftEventListener {
             executors.completion);
     this.leaderContact =
         new LeaderContactMonitor(config.name(), config.electionTimeout().multipliedBy(3));
-    this.writeMetrics = new WriteMetrics(registry);
     this.proposer =
         new Proposer(
             config.name(),
@@ -252,8 +253,36 @@ final class MemberCore implements ApplyListener, RaftEventListener {
             peerClient,
             executors,
             this::terminateAfterRemoval);
-    this.applyLatency = new ApplyLatencyRecorder(writeMetrics, config.slowApplyThreshold());
-    this.backgroundTasks = new BackgroundTasks(this, e -> onFatalError("hashing the store", e));
+    this.backgroundTasks =
+        new BackgroundTasks(
+            config,
+            node,
+            replica,
+            membership,
+            proposer,
+            peerClient,
+            executors,
+            e -> onFatalError("hashing the store", e));
+    this.statusReporter =
+        new StatusReporter(
+            config,
+            node,
+            replica,
+            appliedIndex,
+            watchableStore,
+            membership,
+            peerClient,
+            executors.completion);
+    applyDispatcher.bind(new ApplyDispatcher.Targets(membership, lessor, proposer, snapshotter));
+    peerHandler.bind(
+        new PeerRpcHandler.Targets(
+            node,
+            lessor,
+            membership,
+            readIndexBatcher,
+            backgroundTasks,
+            statusReporter,
+            executors.completion));
   }
 
   void start() throws IOException {
@@ -292,80 +321,6 @@ final class MemberCore implements ApplyListener, RaftEventListener {
       executors.background.execute(() -> replica.store().enableAutoCompaction());
       executors.background.execute(snapshots::prune);
     }
-  }
-
-  /** Called on the apply thread. */
-  @Override
-  public void onApplied(AppliedEntry entry, long index, ByteString bytes, long startNanos) {
-    long endNanos = System.nanoTime();
-    applyLatency.record(bytes, index, startNanos, endNanos);
-    if (!entry.batches().isEmpty()) {
-      watchableStore.notify(entry.batches());
-    }
-    if (entry.compactRevision() != 0) {
-      Failpoint.AFTER_COMPACT.hit();
-      watchableStore.onCompaction(entry.compactRevision());
-      compactionMetrics.onScheduled(replica.store(), entry.compactRevision());
-    }
-    if (entry.membersChanged()) {
-      Failpoint.BEFORE_CONF_CHANGE.hit();
-    }
-    boolean firstMembershipLoad = !membership.isLoaded();
-    if (entry.membersChanged() || firstMembershipLoad) {
-      membership.reload();
-    }
-    appliedIndex.advance(index);
-    onLeasesApplied(entry);
-    proposer.onApplied(entry, startNanos, endNanos);
-    if (entry.membersChanged()) {
-      onMembersChanged();
-    } else if (firstMembershipLoad) {
-      membership.propagate();
-    }
-
-    snapshotter.onApplied(bytes.size());
-  }
-
-  private void onMembersChanged() {
-    membership.propagate();
-    snapshotter.onMembersChanged();
-    if (membership.isRemoved()) {
-      proposer.close(); // a removed member applies no further proposals
-    }
-  }
-
-  private void onLeasesApplied(AppliedEntry entry) {
-    if (entry.leases() != LeaseChanges.NONE) {
-      leaseMetrics.record(entry.leases(), replica.leases());
-      if (entry.leases().clock() != LeaseChanges.CLOCK_UNCHANGED) {
-        leaseClock.onLoggedTime(entry.leases().clock());
-      }
-    }
-    lessor.onApplied(entry);
-  }
-
-  /** Called on the apply thread. */
-  @Override
-  public void onAdvanced(long index) {
-    if (!membership.isLoaded()) {
-      membership.reload(); // the first entry stores the initial members
-      membership.propagate();
-    }
-    appliedIndex.advance(index);
-  }
-
-  /** Called on the apply thread. */
-  @Override
-  public void onRestored(long index) {
-    watchableStore.restore();
-    leaseClock.onLoggedTime(replica.leases().clock());
-    LOG.atInfo()
-        .addKeyValue("watchers", watchableStore.stats().watchers())
-        .log("resuming watchers on the restored store");
-    membership.reload();
-    appliedIndex.advance(index);
-    proposer.onRestored(replica::storedResults);
-    onMembersChanged();
   }
 
   /** Called on a Ratis thread that holds the Ratis lock. */

@@ -3,18 +3,24 @@ package io.tidemark.raftcore;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.tidemarkpb.MemberFigures;
 import io.tidemark.raftcore.concurrent.Futures;
+import io.tidemark.raftcore.lease.Lessor;
 import io.tidemark.raftcore.peer.DescribeClusterRequest;
 import io.tidemark.raftcore.peer.DescribeClusterResponse;
 import io.tidemark.raftcore.peer.PeerHandler;
 import io.tidemark.raftcore.peer.PeerHashKvRequest;
 import io.tidemark.raftcore.peer.PeerHashKvResponse;
 import io.tidemark.raftcore.peer.SubmitResult;
+import io.tidemark.raftcore.ratis.RatisNode;
+import io.tidemark.raftcore.readindex.ReadIndexBatcher;
 import io.tidemark.statemachine.command.EntryFormatException;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -34,11 +40,29 @@ final class PeerRpcHandler implements PeerHandler {
 
   private static final Logger LOG = LoggerFactory.getLogger(PeerRpcHandler.class);
 
-  private final MemberCore core;
   private final Semaphore describePermits = new Semaphore(MAX_PENDING_DESCRIBES);
+  private volatile @Nullable Targets targets;
 
-  PeerRpcHandler(MemberCore core) {
-    this.core = core;
+  /** The components that serve the RPCs. */
+  record Targets(
+      RatisNode node,
+      Lessor lessor,
+      MembershipManager membership,
+      ReadIndexBatcher readIndexBatcher,
+      BackgroundTasks backgroundTasks,
+      StatusReporter statusReporter,
+      Executor completionExecutor) {}
+
+  /**
+   * Must be called before the node starts. The node needs this handler first, and the targets need
+   * the node.
+   */
+  void bind(Targets targets) {
+    this.targets = targets;
+  }
+
+  private Targets targets() {
+    return Objects.requireNonNull(targets);
   }
 
   @Override
@@ -52,32 +76,32 @@ final class PeerRpcHandler implements PeerHandler {
           .log("rejected an invalid forwarded proposal");
       return CompletableFuture.completedFuture(SubmitResult.REJECTED);
     }
-    return core.node.submit(entry);
+    return targets().node.submit(entry);
   }
 
   @Override
   public CompletableFuture<Long> readIndex() {
-    return core.node.readIndexCoordinator().readIndex();
+    return targets().node.readIndexCoordinator().readIndex();
   }
 
   @Override
   public CompletableFuture<long[]> keepAlive(long[] ids) {
-    return core.lessor.renew(ids);
+    return targets().lessor.renew(ids);
   }
 
   @Override
   public CompletableFuture<Optional<EtcdError>> validateMemberChange(byte[] entry) {
-    return core.membership.validateAsLeader(entry);
+    return targets().membership.validateAsLeader(entry);
   }
 
   @Override
   public CompletableFuture<PeerHashKvResponse> hashKv(PeerHashKvRequest request) {
-    return core.backgroundTasks.hashKv(request);
+    return targets().backgroundTasks.hashKv(request);
   }
 
   @Override
   public CompletableFuture<MemberFigures> memberStats() {
-    return core.statusReporter.localStats();
+    return targets().statusReporter.localStats();
   }
 
   @Override
@@ -90,14 +114,15 @@ final class PeerRpcHandler implements PeerHandler {
     // probes.
     CompletableFuture<?> barrier =
         request.linearizable() && describePermits.availablePermits() > MAX_PENDING_DESCRIBES / 2
-            ? core.readIndexBatcher.readBarrier()
+            ? targets().readIndexBatcher.readBarrier()
             : CompletableFuture.completedFuture(null);
     CompletableFuture<DescribeClusterResponse> response =
         barrier
             .copy()
             .completeOnTimeout(null, LINEARIZABLE_WAIT_SECONDS, TimeUnit.SECONDS)
             .thenApplyAsync(
-                any -> core.membership.describe(request.memberId()), core.executors.completion);
+                any -> targets().membership.describe(request.memberId()),
+                targets().completionExecutor);
     Futures.whenComplete(
         CompletableFuture.allOf(barrier, response), (any, failure) -> describePermits.release());
     return response;
@@ -105,6 +130,6 @@ final class PeerRpcHandler implements PeerHandler {
 
   @Override
   public boolean rejectsMessagesFrom(long memberId) {
-    return core.membership.rejectsMessagesFrom(memberId);
+    return targets().membership.rejectsMessagesFrom(memberId);
   }
 }

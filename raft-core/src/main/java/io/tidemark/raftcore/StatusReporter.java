@@ -4,12 +4,18 @@ import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.api.tidemarkpb.MemberFigures;
 import io.tidemark.api.tidemarkpb.MemberView;
 import io.tidemark.api.tidemarkpb.WatcherFigures;
+import io.tidemark.raftcore.apply.LocalReplica;
+import io.tidemark.raftcore.config.RaftMemberConfig;
+import io.tidemark.raftcore.peer.PeerClient;
 import io.tidemark.raftcore.ratis.RatisNode;
 import io.tidemark.raftcore.ratis.replication.LeaderCommitTracker;
+import io.tidemark.raftcore.readindex.AppliedIndexTracker;
 import io.tidemark.watch.SlowWatcherInfo;
+import io.tidemark.watch.WatchableStore;
 import io.tidemark.watch.model.WatchStats;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -21,28 +27,50 @@ final class StatusReporter {
   /** Far longer than a running watch dispatcher needs. A stopped dispatcher never responds. */
   private static final long SLOW_WATCHERS_TIMEOUT_MILLIS = 500;
 
-  private final MemberCore core;
+  private final RaftMemberConfig config;
+  private final RatisNode node;
+  private final LocalReplica replica;
+  private final AppliedIndexTracker appliedIndex;
+  private final WatchableStore watchableStore;
+  private final MembershipManager membership;
+  private final PeerClient peerClient;
+  private final Executor completionExecutor;
 
-  StatusReporter(MemberCore core) {
-    this.core = core;
+  StatusReporter(
+      RaftMemberConfig config,
+      RatisNode node,
+      LocalReplica replica,
+      AppliedIndexTracker appliedIndex,
+      WatchableStore watchableStore,
+      MembershipManager membership,
+      PeerClient peerClient,
+      Executor completionExecutor) {
+    this.config = config;
+    this.node = node;
+    this.replica = replica;
+    this.appliedIndex = appliedIndex;
+    this.watchableStore = watchableStore;
+    this.membership = membership;
+    this.peerClient = peerClient;
+    this.completionExecutor = completionExecutor;
   }
 
   RaftStatus status() {
-    String leader = core.node.leader();
-    LeaderCommitTracker.Observation leaderCommit = core.node.leaderCommitTracker().observe();
+    String leader = node.leader();
+    LeaderCommitTracker.Observation leaderCommit = node.leaderCommitTracker().observe();
     return new RaftStatus(
-        core.config.memberId(),
+        config.memberId(),
         leader == null ? 0 : Long.parseUnsignedLong(leader, 16),
-        core.node.term(),
-        core.node.commitIndex(),
-        core.appliedIndex.get(),
-        core.membership.isLearner(),
+        node.term(),
+        node.commitIndex(),
+        appliedIndex.get(),
+        membership.isLearner(),
         leaderCommit.commitIndex(),
         leaderCommit.age(),
-        core.replica.revision(),
-        core.watchableStore.notifiedRevision(),
-        core.replica.logicalBytes(),
-        core.replica.logicalBytesInUse());
+        replica.revision(),
+        watchableStore.notifiedRevision(),
+        replica.logicalBytes(),
+        replica.logicalBytesInUse());
   }
 
   /**
@@ -50,11 +78,11 @@ final class StatusReporter {
    * never completes exceptionally.
    */
   CompletableFuture<MemberFigures> localStats() {
-    return core.watchableStore
+    return watchableStore
         .slowestWatchers()
         .copy() // other callers may share the future
         .completeOnTimeout(List.of(), SLOW_WATCHERS_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
-        .thenApplyAsync(this::localStats, core.executors.completion);
+        .thenApplyAsync(this::localStats, completionExecutor);
   }
 
   private MemberFigures localStats(List<SlowWatcherInfo> slowest) {
@@ -68,7 +96,7 @@ final class StatusReporter {
         .setLeaderCommitHeard(status.leaderCommitIndex())
         .setLeaderCommitAgeMillis(status.leaderCommitAge().toMillis())
         .setRevision(status.appliedRevision())
-        .setCompactRevision(core.replica.compactRevision())
+        .setCompactRevision(replica.compactRevision())
         .setDbSize(status.dbSize())
         .setDbSizeInUse(status.dbSizeInUse())
         .setIsLearner(status.isLearner())
@@ -77,7 +105,7 @@ final class StatusReporter {
   }
 
   private WatcherFigures watcherStats(RaftStatus status, List<SlowWatcherInfo> slowest) {
-    WatchStats gauges = core.watchableStore.stats();
+    WatchStats gauges = watchableStore.stats();
     return WatcherFigures.newBuilder()
         .setStreams(gauges.streams())
         .setSynced(gauges.synced())
@@ -108,18 +136,18 @@ final class StatusReporter {
    */
   CompletableFuture<List<MemberView>> clusterStatus() {
     List<CompletableFuture<MemberView>> views =
-        core.membership.members().stream().map(this::memberView).toList();
+        membership.members().stream().map(this::memberView).toList();
     return CompletableFuture.allOf(views.toArray(CompletableFuture<?>[]::new))
         .thenApply(all -> views.stream().map(CompletableFuture::join).toList());
   }
 
   private CompletableFuture<MemberView> memberView(Member member) {
     MemberView.Builder view = MemberView.newBuilder().setMember(member);
-    if (member.getID() == core.config.memberId()) {
+    if (member.getID() == config.memberId()) {
       return localStats().thenApply(stats -> view.setFigures(stats).build());
     }
     long startNanos = System.nanoTime();
-    return core.peerClient
+    return peerClient
         .memberStats(RatisNode.peerId(member.getID()), RPC_TIMEOUT_NANOS)
         .handle(
             (stats, failure) ->
