@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Finds the JVM and its common flags. Sourced by tidemark, tidemarkctl and train, which set `home`.
+# Finds the JVM and its common flags. Sourced by the launchers, which set `home`.
 die() { printf '%s: %s\n' "${0##*/}" "$*" >&2 && exit 1; }
 
 jdk=${TIDEMARK_JAVA_HOME:-${JAVA_HOME:-}}

@@ -1,7 +1,6 @@
 package io.tidemark.ctl;
 
 import io.grpc.StatusRuntimeException;
-import io.tidemark.ctl.bench.BenchCommand;
 import io.tidemark.ctl.cli.CommandException;
 import io.tidemark.ctl.cli.RpcErrorFormatter;
 import io.tidemark.ctl.client.GlobalOptions;
@@ -196,7 +195,6 @@ public final class CtlMain {
     commands.put("move-leader", () -> new MoveLeaderCommand(context));
     commands.put("downgrade", () -> new DowngradeCommand(context));
     commands.put("top", () -> new TopCommand(context));
-    commands.put("bench", BenchCommand::new);
     commands.put("version", () -> new VersionCommand(context));
     return commands;
   }

@@ -6,6 +6,7 @@ import io.tidemark.clusterconfig.MemberConfigReader;
 import io.tidemark.server.Main;
 import io.tidemark.server.Member;
 import io.tidemark.server.logging.LoggingConfigurator;
+import io.tidemark.tools.bench.BenchMain;
 import java.io.IOException;
 import java.net.HttpURLConnection;
 import java.net.InetAddress;
@@ -64,7 +65,9 @@ public final class TrainingRun {
       try (Member second = Member.start(config(1))) {
         awaitReady(first, second);
         ctl("put key value");
-        ctl("bench put --callers=16 --warmup=0s --duration=300ms");
+        if (!tls) {
+          bench("put --callers=16 --warmup=0s --duration=300ms");
+        }
         ctl("lease grant 60");
         ctl("del key --prev-kv");
       }
@@ -120,6 +123,12 @@ public final class TrainingRun {
     String[] args =
         (endpoints + " --insecure-skip-tls-verify=" + tls + " " + command).split(" ", -1);
     io.tidemark.ctl.CtlMain.run(args, Map.of(), System.in, System.out, System.err);
+  }
+
+  /** Runs a {@code tidemark-bench} workload and ignores its exit code, like {@link #ctl}. */
+  private void bench(String command) {
+    String endpoints = " --endpoints=" + urls.get(0) + "," + urls.get(2);
+    BenchMain.commandLine().execute((command + endpoints).split(" ", -1));
   }
 
   private static List<String> freeUrls(String scheme, int count) throws IOException {

@@ -2,7 +2,7 @@ package io.tidemark.it.architecture;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.tidemark.it.process.Product;
+import io.tidemark.tools.process.Product;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

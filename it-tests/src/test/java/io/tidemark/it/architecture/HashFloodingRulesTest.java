@@ -42,7 +42,8 @@ final class HashFloodingRulesTest {
       noFields()
           .that()
           .areDeclaredInClassesThat()
-          .resideOutsideOfPackages("io.tidemark.ctl..", "io.tidemark.it..", "io.tidemark.checker..")
+          .resideOutsideOfPackages(
+              "io.tidemark.ctl..", "io.tidemark.tools..", "io.tidemark.checker..")
           .and()
           .areDeclaredInClassesThat()
           .haveNameNotMatching(".*\\.(SimpleTokenProvider|JwtTokenProvider)")

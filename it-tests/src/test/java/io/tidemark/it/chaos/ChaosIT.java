@@ -1,8 +1,8 @@
 package io.tidemark.it.chaos;
 
-import io.tidemark.it.chaosrun.ChaosConfig;
-import io.tidemark.it.nemesis.FaultKind;
 import io.tidemark.it.support.ResourceIntensive;
+import io.tidemark.tools.chaos.ChaosConfig;
+import io.tidemark.tools.chaos.nemesis.FaultKind;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

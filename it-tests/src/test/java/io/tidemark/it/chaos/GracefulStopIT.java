@@ -4,13 +4,13 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
 import io.tidemark.checker.EventLog;
-import io.tidemark.it.harness.ClusterSpec;
-import io.tidemark.it.harness.ProcessCluster;
-import io.tidemark.it.harness.ReplicaStates;
-import io.tidemark.it.history.KvOperation;
-import io.tidemark.it.history.KvWorkload;
 import io.tidemark.it.support.ClustersExtension;
 import io.tidemark.it.support.HistoryAssertions;
+import io.tidemark.tools.chaos.history.KvOperation;
+import io.tidemark.tools.chaos.history.KvWorkload;
+import io.tidemark.tools.harness.ClusterSpec;
+import io.tidemark.tools.harness.ProcessCluster;
+import io.tidemark.tools.harness.ReplicaStates;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Tag;

@@ -2,13 +2,13 @@ package io.tidemark.it.chaos;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.it.client.MemberMetrics;
-import io.tidemark.it.harness.ClusterSpec;
-import io.tidemark.it.harness.ProcessCluster;
-import io.tidemark.it.process.Await;
-import io.tidemark.it.process.TimeoutScale;
 import io.tidemark.it.support.ClustersExtension;
 import io.tidemark.it.support.ResourceIntensive;
+import io.tidemark.tools.client.MemberMetrics;
+import io.tidemark.tools.harness.ClusterSpec;
+import io.tidemark.tools.harness.ProcessCluster;
+import io.tidemark.tools.process.Await;
+import io.tidemark.tools.process.TimeoutScale;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;

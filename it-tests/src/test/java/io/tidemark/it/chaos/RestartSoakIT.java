@@ -2,10 +2,10 @@ package io.tidemark.it.chaos;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.tidemark.it.harness.ClusterSpec;
-import io.tidemark.it.harness.ProcessCluster;
-import io.tidemark.it.process.TimeoutScale;
 import io.tidemark.it.support.ClustersExtension;
+import io.tidemark.tools.harness.ClusterSpec;
+import io.tidemark.tools.harness.ProcessCluster;
+import io.tidemark.tools.process.TimeoutScale;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;

@@ -2,7 +2,7 @@ package io.tidemark.it.clients;
 
 import com.google.gson.JsonElement;
 import com.google.gson.JsonParser;
-import io.tidemark.it.harness.ProcessCluster;
+import io.tidemark.tools.harness.ProcessCluster;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;

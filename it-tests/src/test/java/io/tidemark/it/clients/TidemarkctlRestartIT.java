@@ -5,13 +5,13 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.ctl.CtlMain;
-import io.tidemark.it.process.Await;
-import io.tidemark.it.process.ExternalCommand;
-import io.tidemark.it.process.ExternalCommand.Result;
 import io.tidemark.it.support.TidemarkctlRunner;
 import io.tidemark.testkit.TidemarkCluster;
 import io.tidemark.testkit.TidemarkClusterExtension;
 import io.tidemark.testkit.TidemarkMember;
+import io.tidemark.tools.process.Await;
+import io.tidemark.tools.process.ExternalCommand;
+import io.tidemark.tools.process.ExternalCommand.Result;
 import java.io.ByteArrayOutputStream;
 import java.io.InputStream;
 import java.io.PrintStream;

@@ -6,7 +6,7 @@ import io.tidemark.api.etcdserverpb.LeaseGrpc;
 import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.etcdserverpb.RequestOp;
 import io.tidemark.api.etcdserverpb.TxnRequest;
-import io.tidemark.it.client.MemberClient;
+import io.tidemark.tools.client.MemberClient;
 import java.util.List;
 import java.util.Locale;
 

@@ -6,10 +6,10 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.tidemark.it.browser.Browser;
 import io.tidemark.it.browser.BrowserPage;
-import io.tidemark.it.harness.ClusterSpec;
-import io.tidemark.it.harness.ProcessCluster;
-import io.tidemark.it.process.Product;
 import io.tidemark.it.support.ClustersExtension;
+import io.tidemark.tools.harness.ClusterSpec;
+import io.tidemark.tools.harness.ProcessCluster;
+import io.tidemark.tools.process.Product;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;

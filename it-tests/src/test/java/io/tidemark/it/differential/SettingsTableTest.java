@@ -7,9 +7,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.clusterconfig.ConfigResult;
 import io.tidemark.clusterconfig.MemberConfig;
-import io.tidemark.it.process.PortAllocator;
-import io.tidemark.it.process.Product;
 import io.tidemark.server.Member;
+import io.tidemark.tools.process.PortAllocator;
+import io.tidemark.tools.process.Product;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

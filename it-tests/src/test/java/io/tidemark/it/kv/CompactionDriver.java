@@ -2,10 +2,10 @@ package io.tidemark.it.kv;
 
 import io.tidemark.api.etcdserverpb.CompactionResponse;
 import io.tidemark.api.mvccpb.Event;
-import io.tidemark.it.client.CallResult;
-import io.tidemark.it.client.MemberClient;
-import io.tidemark.it.client.WatchProbe;
-import io.tidemark.it.harness.ReplicaStates;
+import io.tidemark.tools.client.CallResult;
+import io.tidemark.tools.client.MemberClient;
+import io.tidemark.tools.client.WatchProbe;
+import io.tidemark.tools.harness.ReplicaStates;
 import java.util.List;
 
 /**

@@ -5,13 +5,13 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import io.tidemark.api.etcdserverpb.PutRequest;
-import io.tidemark.it.client.MemberClient;
-import io.tidemark.it.harness.ClusterSpec;
-import io.tidemark.it.harness.ProcessCluster;
-import io.tidemark.it.process.Await;
-import io.tidemark.it.process.TimeoutScale;
 import io.tidemark.it.support.ClustersExtension;
 import io.tidemark.it.support.ResourceIntensive;
+import io.tidemark.tools.client.MemberClient;
+import io.tidemark.tools.harness.ClusterSpec;
+import io.tidemark.tools.harness.ProcessCluster;
+import io.tidemark.tools.process.Await;
+import io.tidemark.tools.process.TimeoutScale;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

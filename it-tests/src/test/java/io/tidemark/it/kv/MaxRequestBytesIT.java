@@ -4,11 +4,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.google.protobuf.ByteString;
 import io.tidemark.api.etcdserverpb.PutRequest;
-import io.tidemark.it.client.MemberClient;
-import io.tidemark.it.harness.ClusterSpec;
-import io.tidemark.it.harness.ProcessCluster;
-import io.tidemark.it.process.MemberSpec;
 import io.tidemark.it.support.ClustersExtension;
+import io.tidemark.tools.client.MemberClient;
+import io.tidemark.tools.harness.ClusterSpec;
+import io.tidemark.tools.harness.ProcessCluster;
+import io.tidemark.tools.process.MemberSpec;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;

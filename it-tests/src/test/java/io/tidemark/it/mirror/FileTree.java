@@ -1,7 +1,7 @@
 package io.tidemark.it.mirror;
 
 import com.google.protobuf.ByteString;
-import io.tidemark.it.process.Product;
+import io.tidemark.tools.process.Product;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;

@@ -7,7 +7,7 @@ import io.tidemark.api.etcdserverpb.WatchCreateRequest;
 import io.tidemark.api.etcdserverpb.WatchGrpc;
 import io.tidemark.api.etcdserverpb.WatchRequest;
 import io.tidemark.api.etcdserverpb.WatchResponse;
-import io.tidemark.it.client.MemberClient;
+import io.tidemark.tools.client.MemberClient;
 
 /**
  * A mirror that uses the raw gRPC stub. When the stream ends, it waits for the member to be

@@ -3,7 +3,7 @@ package io.tidemark.it.mirror;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import io.tidemark.api.mvccpb.Event;
-import io.tidemark.it.process.Await;
+import io.tidemark.tools.process.Await;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -1,7 +1,7 @@
 package io.tidemark.it.operations;
 
-import io.tidemark.it.history.KvOperation;
-import io.tidemark.it.history.KvRequest;
+import io.tidemark.tools.chaos.history.KvOperation;
+import io.tidemark.tools.chaos.history.KvRequest;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;

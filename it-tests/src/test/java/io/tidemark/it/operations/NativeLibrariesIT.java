@@ -5,12 +5,12 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.tidemark.it.process.ExternalCommand;
-import io.tidemark.it.process.ExternalCommand.Result;
-import io.tidemark.it.process.ExternalCommand.Running;
-import io.tidemark.it.process.MemberProcess;
-import io.tidemark.it.process.PortAllocator;
-import io.tidemark.it.process.Product;
+import io.tidemark.tools.process.ExternalCommand;
+import io.tidemark.tools.process.ExternalCommand.Result;
+import io.tidemark.tools.process.ExternalCommand.Running;
+import io.tidemark.tools.process.MemberProcess;
+import io.tidemark.tools.process.PortAllocator;
+import io.tidemark.tools.process.Product;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

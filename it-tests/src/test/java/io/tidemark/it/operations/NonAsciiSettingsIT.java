@@ -3,10 +3,10 @@ package io.tidemark.it.operations;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.it.process.EtcdBinaries;
-import io.tidemark.it.process.ExternalCommand;
-import io.tidemark.it.process.PortAllocator;
-import io.tidemark.it.process.Product;
+import io.tidemark.tools.process.EtcdBinaries;
+import io.tidemark.tools.process.ExternalCommand;
+import io.tidemark.tools.process.PortAllocator;
+import io.tidemark.tools.process.Product;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

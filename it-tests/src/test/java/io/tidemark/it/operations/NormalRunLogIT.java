@@ -5,11 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
-import io.tidemark.it.harness.ClusterSpec;
-import io.tidemark.it.harness.ProcessCluster;
-import io.tidemark.it.process.MemberProcess;
-import io.tidemark.it.process.Product;
 import io.tidemark.it.support.ClustersExtension;
+import io.tidemark.tools.harness.ClusterSpec;
+import io.tidemark.tools.harness.ProcessCluster;
+import io.tidemark.tools.process.MemberProcess;
+import io.tidemark.tools.process.Product;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;

@@ -3,10 +3,10 @@ package io.tidemark.it.operations;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.it.harness.ClusterSpec;
 import io.tidemark.it.operations.MembershipChangeDriver.ScheduledKill;
 import io.tidemark.it.support.ClustersExtension;
 import io.tidemark.it.support.ResourceIntensive;
+import io.tidemark.tools.harness.ClusterSpec;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;

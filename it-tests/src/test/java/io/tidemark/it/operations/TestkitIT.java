@@ -2,9 +2,9 @@ package io.tidemark.it.operations;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.tidemark.it.process.ExternalCommand;
-import io.tidemark.it.process.ExternalCommand.Result;
-import io.tidemark.it.process.Product;
+import io.tidemark.tools.process.ExternalCommand;
+import io.tidemark.tools.process.ExternalCommand.Result;
+import io.tidemark.tools.process.Product;
 import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;

@@ -9,7 +9,7 @@ import io.tidemark.api.etcdserverpb.AuthRoleAddRequest;
 import io.tidemark.api.etcdserverpb.AuthRoleGrantPermissionRequest;
 import io.tidemark.api.etcdserverpb.AuthUserAddRequest;
 import io.tidemark.api.etcdserverpb.AuthUserGrantRoleRequest;
-import io.tidemark.it.client.MemberClient;
+import io.tidemark.tools.client.MemberClient;
 
 /** Helpers that set up users and roles. Each user's password equals the user name. */
 final class AuthFixtures {

@@ -2,13 +2,13 @@ package io.tidemark.it.security;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.tidemark.it.harness.ClusterSpec;
-import io.tidemark.it.harness.ProcessCluster;
-import io.tidemark.it.process.EtcdBinaries;
-import io.tidemark.it.process.ExternalCommand;
-import io.tidemark.it.process.ExternalCommand.Result;
-import io.tidemark.it.process.Product;
 import io.tidemark.it.support.ClustersExtension;
+import io.tidemark.tools.harness.ClusterSpec;
+import io.tidemark.tools.harness.ProcessCluster;
+import io.tidemark.tools.process.EtcdBinaries;
+import io.tidemark.tools.process.ExternalCommand;
+import io.tidemark.tools.process.ExternalCommand.Result;
+import io.tidemark.tools.process.Product;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.Collectors;

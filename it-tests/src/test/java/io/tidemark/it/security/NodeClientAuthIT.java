@@ -2,12 +2,12 @@ package io.tidemark.it.security;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.tidemark.it.client.MemberClient;
-import io.tidemark.it.harness.ClusterSpec;
-import io.tidemark.it.harness.ProcessCluster;
-import io.tidemark.it.process.ExternalCommand.Result;
 import io.tidemark.it.support.ClustersExtension;
 import io.tidemark.it.support.NodeScripts;
+import io.tidemark.tools.client.MemberClient;
+import io.tidemark.tools.harness.ClusterSpec;
+import io.tidemark.tools.harness.ProcessCluster;
+import io.tidemark.tools.process.ExternalCommand.Result;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;

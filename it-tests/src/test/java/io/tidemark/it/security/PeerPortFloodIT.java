@@ -4,10 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
-import io.tidemark.it.harness.ClusterSpec;
-import io.tidemark.it.harness.ProcessCluster;
-import io.tidemark.it.process.Product;
 import io.tidemark.it.support.ClustersExtension;
+import io.tidemark.tools.harness.ClusterSpec;
+import io.tidemark.tools.harness.ProcessCluster;
+import io.tidemark.tools.process.Product;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;

@@ -1,8 +1,8 @@
 package io.tidemark.it.support;
 
-import io.tidemark.it.harness.ClusterSpec;
-import io.tidemark.it.harness.ProcessCluster;
-import io.tidemark.it.harness.RunningClusters;
+import io.tidemark.tools.harness.ClusterSpec;
+import io.tidemark.tools.harness.ProcessCluster;
+import io.tidemark.tools.harness.RunningClusters;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import org.junit.jupiter.api.extension.AfterAllCallback;

@@ -6,9 +6,9 @@ import io.tidemark.api.etcdserverpb.WatchCreateRequest;
 import io.tidemark.checker.EventLog;
 import io.tidemark.checker.Violation;
 import io.tidemark.checker.WatchChecker;
-import io.tidemark.it.client.WatchProbe;
-import io.tidemark.it.history.HistoryChecker;
-import io.tidemark.it.history.KvOperation;
+import io.tidemark.tools.chaos.history.HistoryChecker;
+import io.tidemark.tools.chaos.history.KvOperation;
+import io.tidemark.tools.client.WatchProbe;
 import java.util.List;
 import java.util.stream.Collectors;
 

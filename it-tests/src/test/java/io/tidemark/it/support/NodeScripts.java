@@ -5,9 +5,9 @@ import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.WRITE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.tidemark.it.process.ExternalCommand;
-import io.tidemark.it.process.ExternalCommand.Result;
-import io.tidemark.it.process.Product;
+import io.tidemark.tools.process.ExternalCommand;
+import io.tidemark.tools.process.ExternalCommand.Result;
+import io.tidemark.tools.process.Product;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;

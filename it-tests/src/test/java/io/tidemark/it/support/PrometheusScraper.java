@@ -2,9 +2,9 @@ package io.tidemark.it.support;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.tidemark.it.process.ExternalCommand;
-import io.tidemark.it.process.ExternalCommand.Result;
-import io.tidemark.it.process.Product;
+import io.tidemark.tools.process.ExternalCommand;
+import io.tidemark.tools.process.ExternalCommand.Result;
+import io.tidemark.tools.process.Product;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.condition.EnabledIf;
 @Target({ElementType.TYPE, ElementType.METHOD})
 @Retention(RetentionPolicy.RUNTIME)
 @EnabledIf(
-    value = "io.tidemark.it.process.EtcdBinaries#hasReference",
+    value = "io.tidemark.tools.process.EtcdBinaries#hasReference",
     disabledReason = RequiresEtcd37.REASON)
 public @interface RequiresEtcd37 {
   /** The message of a skipped test. */

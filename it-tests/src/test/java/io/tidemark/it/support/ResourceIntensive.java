@@ -3,7 +3,7 @@ package io.tidemark.it.support;
 import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.WRITE;
 
-import io.tidemark.it.process.Product;
+import io.tidemark.tools.process.Product;
 import java.io.IOException;
 import java.lang.annotation.ElementType;
 import java.lang.annotation.Retention;

@@ -3,9 +3,9 @@ package io.tidemark.it.support;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.tidemark.ctl.CtlMain;
-import io.tidemark.it.process.ExternalCommand;
-import io.tidemark.it.process.ExternalCommand.Result;
-import io.tidemark.it.process.Product;
+import io.tidemark.tools.process.ExternalCommand;
+import io.tidemark.tools.process.ExternalCommand.Result;
+import io.tidemark.tools.process.Product;
 import java.io.ByteArrayOutputStream;
 import java.io.InputStream;
 import java.io.PrintStream;

@@ -1,6 +1,6 @@
 package io.tidemark.it.security.tls;
 
-import io.tidemark.it.process.Product;
+import io.tidemark.tools.process.Product;
 
 /**
  * The expected result of a test case. The last two values are known differences from etcd, which

@@ -1,7 +1,7 @@
 package io.tidemark.it.security.tls;
 
 import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
-import io.tidemark.it.process.TimeoutScale;
+import io.tidemark.tools.process.TimeoutScale;
 import java.io.IOException;
 import java.net.Socket;
 import java.net.SocketTimeoutException;

@@ -1,5 +1,0 @@
-/** Tests of the comparison tool's statistics and command line. */
-@NullMarked
-package io.tidemark.ctl.compare;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,9 +1,0 @@
-/**
- * Renders a recording and its violations as a self-contained HTML page or as JSON.
- *
- * <p>The renderers are pure functions. Used by {@code chaosrun}.
- */
-@NullMarked
-package io.tidemark.it.report;
-
-import org.jspecify.annotations.NullMarked;

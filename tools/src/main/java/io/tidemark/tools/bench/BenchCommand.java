@@ -1,0 +1,301 @@
+package io.tidemark.tools.bench;
+
+import io.tidemark.tools.bench.client.BenchEndpoint;
+import io.tidemark.tools.bench.client.BenchException;
+import io.tidemark.tools.bench.report.BenchHtmlReport;
+import io.tidemark.tools.bench.report.BenchReport;
+import io.tidemark.tools.bench.report.ReportJson;
+import io.tidemark.tools.bench.runner.BenchRunner;
+import io.tidemark.tools.bench.workload.BenchWorkload;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.nio.file.Files;
+import java.util.List;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
+
+/**
+ * The {@code tidemark-bench} command, with one subcommand per {@link BenchWorkload}. Exits with
+ * status 1 if no operation succeeded.
+ *
+ * <p>{@link BenchMain} declares {@code --endpoints} (a string) and {@code --help} for all
+ * subcommands. Requests are sent to the endpoints round-robin.
+ */
+@Command(
+    name = "tidemark-bench",
+    description = "Benchmark any etcd v3 API server and report throughput and latency.",
+    subcommands = {
+      KvBenchCommands.PutBenchCommand.class,
+      KvBenchCommands.RangeBenchCommand.class,
+      KvBenchCommands.ListBenchCommand.class,
+      KvBenchCommands.TxnBenchCommand.class,
+      KvBenchCommands.MixedBenchCommand.class,
+      BenchCommand.WatchFanOutCommand.class,
+      BenchCommand.WatchLatencyCommand.class,
+      BenchCommand.WatchIdleCommand.class,
+      BenchCommand.WatchMoveCommand.class,
+      BenchCommand.WatchStallCommand.class,
+      BenchCommand.WatchBehindCommand.class,
+      LeaseBenchCommands.KeepAliveCommand.class,
+      LeaseBenchCommands.ChurnCommand.class,
+      LeaseBenchCommands.ExpireCommand.class,
+      BenchCommand.BackupCommand.class
+    })
+public final class BenchCommand implements Runnable {
+  static final String ENDPOINTS_OPTION = "--endpoints";
+
+  static final String CLIENTS_DESCRIPTION =
+      "Number of concurrent clients (default: ${DEFAULT-VALUE}).";
+  static final String FILL_DESCRIPTION =
+      "Write every key once before the benchmark (default: ${DEFAULT-VALUE}).";
+
+  @Spec private CommandSpec spec = CommandSpec.create();
+
+  @Override
+  public void run() {
+    throw new ParameterException(spec.commandLine(), "missing workload; see tidemark-bench --help");
+  }
+
+  /** Base class of the subcommands: runs a workload and prints its report. */
+  abstract static class WorkloadCommand implements Callable<Integer> {
+    @Mixin private BenchOptions options = new BenchOptions();
+    @Spec private CommandSpec spec = CommandSpec.create();
+
+    abstract BenchWorkload workload();
+
+    boolean shouldFill() {
+      return false;
+    }
+
+    int fillFrom() {
+      return 0;
+    }
+
+    List<BenchEndpoint> endpoints() {
+      OptionSpec option = spec.findOption(ENDPOINTS_OPTION);
+      return BenchEndpoint.parseList(String.valueOf(option.<Object>getValue()));
+    }
+
+    BenchOptions options() {
+      return options;
+    }
+
+    @Override
+    public Integer call() throws InterruptedException {
+      CommandLine commandLine = spec.commandLine();
+      BenchRunner runner;
+      BenchWorkload workload;
+      try {
+        runner = options.newRunner(endpoints());
+        workload = workload();
+      } catch (IllegalArgumentException e) {
+        throw new ParameterException(commandLine, String.valueOf(e.getMessage()), e);
+      }
+      BenchReport report;
+      try {
+        if (shouldFill()) {
+          runner.fill(fillFrom());
+        }
+        report = runner.run(workload);
+        if (options.html != null) {
+          Files.writeString(options.html, BenchHtmlReport.render(report));
+        }
+      } catch (BenchException | IOException e) {
+        commandLine.getErr().println("Error: " + e.getMessage());
+        return 1;
+      }
+      PrintWriter out = commandLine.getOut();
+      out.print(options.json ? ReportJson.encode(report.toJson()) + "\n" : report.toText());
+      out.flush();
+      return report.operations() == 0 ? 1 : 0;
+    }
+  }
+
+  /** Base class of the workloads that measure their effect on the latency of background puts. */
+  abstract static class BackgroundPutsCommand extends WorkloadCommand {
+    @Option(
+        names = "--rate",
+        defaultValue = "1000",
+        description = "Background puts per second (default: ${DEFAULT-VALUE}).")
+    private int rate;
+
+    int rate() {
+      return rate;
+    }
+  }
+
+  /** Base class of the workloads that can watch and write on different endpoints. */
+  abstract static class WatchWorkloadCommand extends WorkloadCommand {
+    @Option(
+        names = "--watch-endpoints",
+        description = "Comma-separated endpoints to watch on (default: --endpoints).")
+    private @Nullable String watchEndpoints;
+
+    @Option(
+        names = "--rate",
+        defaultValue = "1000",
+        description = "Puts per second; 0 runs a closed loop (default: ${DEFAULT-VALUE}).")
+    private int rate;
+
+    int rate() {
+      return rate;
+    }
+
+    List<BenchEndpoint> watchEndpoints() {
+      return watchEndpoints == null ? endpoints() : BenchEndpoint.parseList(watchEndpoints);
+    }
+  }
+
+  @Command(
+      name = "watch",
+      description = "Benchmark watch fan-out: every stream receives every event.")
+  static final class WatchFanOutCommand extends WatchWorkloadCommand {
+    @Option(
+        names = "--streams",
+        defaultValue = "100",
+        description = "Number of streams that watch the prefix (default: ${DEFAULT-VALUE}).")
+    private int streams;
+
+    @Option(
+        names = "--writers",
+        defaultValue = "16",
+        description = "Maximum number of puts in flight (default: ${DEFAULT-VALUE}).")
+    private int writers;
+
+    @Override
+    BenchWorkload workload() {
+      return new BenchWorkload.Watch("watch", watchEndpoints(), streams, writers, rate());
+    }
+  }
+
+  @Command(
+      name = "watch-latency",
+      description = "Measure the latency from a put to its event at one watcher.")
+  static final class WatchLatencyCommand extends WatchWorkloadCommand {
+    @Override
+    BenchWorkload workload() {
+      return new BenchWorkload.Watch(
+          "watch-latency", watchEndpoints().subList(0, 1), 1, 256, rate());
+    }
+  }
+
+  @Command(
+      name = "watch-idle",
+      description = "Measure put latency while idle watchers are registered.")
+  static final class WatchIdleCommand extends BackgroundPutsCommand {
+    @Option(
+        names = "--watchers",
+        defaultValue = "10000",
+        description = "Number of watchers, one key each (default: ${DEFAULT-VALUE}).")
+    private int watchers;
+
+    @Option(
+        names = "--streams",
+        defaultValue = "100",
+        description = "Number of watch streams (default: ${DEFAULT-VALUE}).")
+    private int streams;
+
+    @Override
+    BenchWorkload workload() {
+      return new BenchWorkload.WatchIdle(watchers, streams, rate());
+    }
+  }
+
+  @Command(
+      name = "watch-move",
+      description =
+          "Measure how fast idle watchers reconnect to --watch-endpoints after a disconnect,"
+              + " and put latency meanwhile.")
+  static final class WatchMoveCommand extends WatchWorkloadCommand {
+    @Option(
+        names = "--watchers",
+        defaultValue = "100000",
+        description = "Number of watchers, one key each (default: ${DEFAULT-VALUE}).")
+    private int watchers;
+
+    @Option(
+        names = "--streams",
+        defaultValue = "1000",
+        description = "Number of watch streams (default: ${DEFAULT-VALUE}).")
+    private int streams;
+
+    @Override
+    BenchWorkload workload() {
+      return new BenchWorkload.WatchMove(watchEndpoints(), watchers, streams, rate());
+    }
+  }
+
+  @Command(
+      name = "watch-stall",
+      description =
+          "Stall watch streams for --duration, then measure their catch-up rate and put"
+              + " latency meanwhile.")
+  static final class WatchStallCommand extends BackgroundPutsCommand {
+    @Option(
+        names = "--streams",
+        defaultValue = "1000",
+        description = "Number of streams that watch the prefix (default: ${DEFAULT-VALUE}).")
+    private int streams;
+
+    @Override
+    BenchWorkload workload() {
+      return new BenchWorkload.WatchStall(streams, rate());
+    }
+  }
+
+  @Command(
+      name = "watch-behind",
+      description =
+          "Measure the catch-up rate of watchers that start at an old revision (one at a"
+              + " time, at most 30 s each), and put latency meanwhile.")
+  static final class WatchBehindCommand extends BackgroundPutsCommand {
+    @Option(
+        names = "--revisions",
+        defaultValue = "100000",
+        description =
+            "Number of revisions that a watcher starts behind (default: ${DEFAULT-VALUE}).")
+    private int revisions;
+
+    @Option(
+        names = "--matching-one-in",
+        defaultValue = "1",
+        description = "One in this many revisions matches the watch (default: ${DEFAULT-VALUE}).")
+    private int matchingOneIn;
+
+    @Override
+    BenchWorkload workload() {
+      return new BenchWorkload.WatchBehind(revisions, matchingOneIn, rate());
+    }
+  }
+
+  @Command(
+      name = "backup",
+      description = "Measure put latency while snapshots are downloaded from the first endpoint.")
+  static final class BackupCommand extends BackgroundPutsCommand {
+    @Option(
+        names = "--fill",
+        negatable = true,
+        defaultValue = "true",
+        fallbackValue = "true",
+        description = FILL_DESCRIPTION)
+    private boolean fill;
+
+    @Override
+    BenchWorkload workload() {
+      return new BenchWorkload.Backup(rate());
+    }
+
+    @Override
+    boolean shouldFill() {
+      return fill;
+    }
+  }
+}

@@ -1,0 +1,85 @@
+package io.tidemark.tools.bench;
+
+import io.tidemark.tools.bench.client.BenchEndpoint;
+import io.tidemark.tools.bench.client.BenchTarget;
+import io.tidemark.tools.bench.report.BenchPhases;
+import io.tidemark.tools.bench.report.MeasurementListener;
+import io.tidemark.tools.bench.runner.BenchRunner;
+import io.tidemark.tools.bench.workload.BenchKeySpace;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/** The options common to all workloads. Populated by picocli. */
+final class BenchOptions {
+  @Option(
+      names = "--duration",
+      defaultValue = "10s",
+      converter = DurationConverter.class,
+      description = "Measurement time, such as 500ms, 10s or 2m (default: ${DEFAULT-VALUE}).")
+  Duration duration = Duration.ZERO;
+
+  @Option(
+      names = "--warmup",
+      defaultValue = "3s",
+      converter = DurationConverter.class,
+      description = "Warm-up time before the measurement (default: ${DEFAULT-VALUE}).")
+  Duration warmup = Duration.ZERO;
+
+  @Option(
+      names = "--value-bytes",
+      defaultValue = "256",
+      description = "Value size in bytes (default: ${DEFAULT-VALUE}).")
+  int valueBytes;
+
+  @Option(
+      names = "--key-space",
+      defaultValue = "10000",
+      description = "Number of distinct keys (default: ${DEFAULT-VALUE}).")
+  int keySpace;
+
+  @Option(
+      names = "--prefix",
+      defaultValue = "bench/",
+      description = "Prefix of all keys (default: ${DEFAULT-VALUE}).")
+  String prefix = "";
+
+  @Option(
+      names = "--seed",
+      defaultValue = "1",
+      description = "Random seed for keys and values (default: ${DEFAULT-VALUE}).")
+  long seed;
+
+  @Option(
+      names = "--connections",
+      defaultValue = "2",
+      description = "Connections per endpoint (default: ${DEFAULT-VALUE}).")
+  int connections;
+
+  @Option(
+      names = "--loops",
+      defaultValue = "1",
+      description = "Number of client event loop threads (default: ${DEFAULT-VALUE}).")
+  int loops;
+
+  @Option(
+      names = "--zipf",
+      description = "Choose keys from a Zipf distribution instead of uniformly.")
+  boolean zipf;
+
+  @Option(names = "--json", description = "Print the report as one JSON object.")
+  boolean json;
+
+  @Option(names = "--html", description = "Write an HTML report with plots to this file.")
+  @Nullable Path html;
+
+  BenchRunner newRunner(List<BenchEndpoint> endpoints) {
+    return new BenchRunner(
+        new BenchTarget(endpoints, connections, loops),
+        new BenchKeySpace(prefix, keySpace, valueBytes, seed, zipf),
+        BenchPhases.of(warmup, duration),
+        MeasurementListener.noop());
+  }
+}

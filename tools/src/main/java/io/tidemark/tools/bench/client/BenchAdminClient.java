@@ -1,0 +1,105 @@
+package io.tidemark.tools.bench.client;
+
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import com.google.protobuf.ByteString;
+import io.grpc.Channel;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.grpc.stub.AbstractBlockingStub;
+import io.tidemark.api.errors.EtcdError;
+import io.tidemark.api.etcdserverpb.ClusterGrpc;
+import io.tidemark.api.etcdserverpb.CompactionRequest;
+import io.tidemark.api.etcdserverpb.KVGrpc;
+import io.tidemark.api.etcdserverpb.MaintenanceGrpc;
+import io.tidemark.api.etcdserverpb.MemberAddRequest;
+import io.tidemark.api.etcdserverpb.MemberRemoveRequest;
+import io.tidemark.api.etcdserverpb.MoveLeaderRequest;
+import io.tidemark.api.etcdserverpb.RangeRequest;
+import io.tidemark.api.etcdserverpb.RangeResponse;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Function;
+
+/**
+ * Sends administrative RPCs to one member, each on a new connection. Every method blocks until the
+ * RPC completes or times out, and throws {@link BenchException} on failure.
+ */
+public final class BenchAdminClient {
+  /** The key does not need to exist. */
+  private static final ByteString PROBE_KEY = ByteString.copyFromUtf8("k");
+
+  private static final Duration ADMIN_TIMEOUT = Duration.ofMinutes(2);
+  private static final Duration RETRY_BACKOFF = Duration.ofMillis(500);
+
+  private BenchAdminClient() {}
+
+  /** Performs one linearizable read. */
+  @CanIgnoreReturnValue
+  public static RangeResponse read(BenchEndpoint benchEndpoint, Duration timeout) {
+    RangeRequest request = RangeRequest.newBuilder().setKey(PROBE_KEY).build();
+    return invoke(benchEndpoint, timeout, KVGrpc::newBlockingStub, stub -> stub.range(request));
+  }
+
+  /** Compacts to the current revision and waits for the physical compaction on this member. */
+  public static void compact(BenchEndpoint benchEndpoint) {
+    long revision = read(benchEndpoint, ADMIN_TIMEOUT).getHeader().getRevision();
+    CompactionRequest request =
+        CompactionRequest.newBuilder().setRevision(revision).setPhysical(true).build();
+    invoke(benchEndpoint, ADMIN_TIMEOUT, KVGrpc::newBlockingStub, stub -> stub.compact(request));
+  }
+
+  /** Transfers leadership to the given member. */
+  public static void moveLeader(BenchEndpoint leader, long memberId) {
+    MoveLeaderRequest request = MoveLeaderRequest.newBuilder().setTargetID(memberId).build();
+    invoke(
+        leader, ADMIN_TIMEOUT, MaintenanceGrpc::newBlockingStub, stub -> stub.moveLeader(request));
+  }
+
+  public static void removeMember(BenchEndpoint benchEndpoint, long memberId) {
+    MemberRemoveRequest request = MemberRemoveRequest.newBuilder().setID(memberId).build();
+    reconfigure(benchEndpoint, stub -> stub.memberRemove(request));
+  }
+
+  public static void addMember(BenchEndpoint benchEndpoint, String peerUrl) {
+    MemberAddRequest request =
+        MemberAddRequest.newBuilder().addAllPeerURLs(List.of(peerUrl)).build();
+    reconfigure(benchEndpoint, stub -> stub.memberAdd(request));
+  }
+
+  /**
+   * Runs a membership change, retrying while the cluster reports itself unhealthy, as it does for a
+   * few seconds after a member starts.
+   */
+  private static void reconfigure(
+      BenchEndpoint benchEndpoint, Function<ClusterGrpc.ClusterBlockingStub, ?> call) {
+    long deadline = System.nanoTime() + ADMIN_TIMEOUT.toNanos();
+    while (true) {
+      try {
+        invoke(benchEndpoint, ADMIN_TIMEOUT, ClusterGrpc::newBlockingStub, call);
+        return;
+      } catch (BenchException e) {
+        String error = Status.fromThrowable(e).getDescription();
+        if (!EtcdError.UNHEALTHY.message().equals(error) || System.nanoTime() - deadline > 0) {
+          throw e;
+        }
+        LockSupport.parkNanos(RETRY_BACKOFF.toNanos());
+      }
+    }
+  }
+
+  @CanIgnoreReturnValue
+  static <S extends AbstractBlockingStub<S>, R> R invoke(
+      BenchEndpoint benchEndpoint,
+      Duration timeout,
+      Function<Channel, S> stubFactory,
+      Function<S, R> call) {
+    try (BenchChannelPool benchChannelPool =
+        new BenchChannelPool(new BenchTarget(List.of(benchEndpoint), 1, 1))) {
+      return call.apply(
+          stubFactory.apply(benchChannelPool.channel(0, 0)).withDeadlineAfter(timeout));
+    } catch (StatusRuntimeException e) {
+      throw new BenchException(benchEndpoint + ": " + ClientLoops.formatStatus(e.getStatus()), e);
+    }
+  }
+}

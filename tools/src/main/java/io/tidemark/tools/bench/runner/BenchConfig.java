@@ -1,0 +1,25 @@
+package io.tidemark.tools.bench.runner;
+
+import io.tidemark.tools.bench.client.BenchTarget;
+import io.tidemark.tools.bench.report.BenchPhases;
+import io.tidemark.tools.bench.report.MeasurementListener;
+import io.tidemark.tools.bench.workload.BenchKeySpace;
+
+/**
+ * The configuration common to all workloads.
+ *
+ * @param listener notified when the measurement window starts and ends
+ */
+record BenchConfig(
+    BenchTarget benchTarget,
+    BenchKeySpace keys,
+    BenchPhases benchPhases,
+    MeasurementListener listener) {
+  BenchConfig withKeys(BenchKeySpace newKeys) {
+    return new BenchConfig(benchTarget, newKeys, benchPhases, listener);
+  }
+
+  BenchConfig withListener(MeasurementListener newListener) {
+    return new BenchConfig(benchTarget, keys, benchPhases, newListener);
+  }
+}

@@ -1,0 +1,221 @@
+package io.tidemark.tools.bench.runner;
+
+import com.google.protobuf.ByteString;
+import io.tidemark.api.etcdserverpb.Compare;
+import io.tidemark.api.etcdserverpb.LeaseGrantRequest;
+import io.tidemark.api.etcdserverpb.LeaseRevokeRequest;
+import io.tidemark.api.etcdserverpb.PutRequest;
+import io.tidemark.api.etcdserverpb.RangeRequest;
+import io.tidemark.api.etcdserverpb.RequestOp;
+import io.tidemark.api.etcdserverpb.TxnRequest;
+import io.tidemark.tools.bench.client.BenchMethodDescriptors;
+import io.tidemark.tools.bench.client.BenchOperation;
+import io.tidemark.tools.bench.client.ResponseScanner;
+import io.tidemark.tools.bench.report.LatencyRecorder;
+import io.tidemark.tools.bench.workload.BenchKeySpace;
+import io.tidemark.tools.bench.workload.BenchWorkload;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.SplittableRandom;
+import java.util.concurrent.ThreadLocalRandom;
+import org.jspecify.annotations.Nullable;
+
+/** The {@link BenchOperation} implementations that {@code ClientLoops} runs. */
+final class BenchOperations {
+  static final String CONFLICTS = "conflicts";
+
+  private BenchOperations() {}
+
+  /** Puts a random key. */
+  static final class Put implements BenchOperation {
+    private final BenchKeySpace keys;
+    private final SplittableRandom random;
+
+    Put(BenchKeySpace keys, SplittableRandom random) {
+      this.keys = keys;
+      this.random = random;
+    }
+
+    @Override
+    public UnaryCall firstCall() {
+      PutRequest request =
+          PutRequest.newBuilder()
+              .setKey(keys.randomKey(random))
+              .setValue(keys.randomValue(random))
+              .build();
+      return new UnaryCall(BenchMethodDescriptors.PUT, request);
+    }
+
+    @Override
+    public @Nullable UnaryCall nextCall(byte[] response) {
+      return null;
+    }
+  }
+
+  /** Reads a random key, or a range that starts at a random key. */
+  static final class Range implements BenchOperation {
+    private final BenchKeySpace keys;
+    private final SplittableRandom random;
+    private final BenchWorkload.Range workload;
+    private final ByteString end;
+
+    Range(BenchKeySpace keys, SplittableRandom random, BenchWorkload.Range workload) {
+      this.keys = keys;
+      this.random = random;
+      this.workload = workload;
+      this.end = workload.limit() == 0 ? ByteString.EMPTY : keys.prefixEnd();
+    }
+
+    @Override
+    public UnaryCall firstCall() {
+      RangeRequest request =
+          RangeRequest.newBuilder()
+              .setKey(keys.randomKey(random))
+              .setRangeEnd(end)
+              .setLimit(workload.limit())
+              .setSerializable(workload.serializable())
+              .build();
+      return new UnaryCall(BenchMethodDescriptors.RANGE_DISCARDING, request);
+    }
+
+    @Override
+    public @Nullable UnaryCall nextCall(byte[] response) {
+      return null;
+    }
+  }
+
+  /** Reads or puts a random key. */
+  static final class Mixed implements BenchOperation {
+    private final SplittableRandom random;
+    private final int readPercent;
+    private final BenchOperation read;
+    private final BenchOperation put;
+
+    Mixed(BenchKeySpace keys, SplittableRandom random, BenchWorkload.Mixed workload) {
+      this.random = random;
+      this.readPercent = workload.readPercent();
+      this.read =
+          new Range(
+              keys,
+              random,
+              new BenchWorkload.Range(workload.concurrency(), workload.serializable(), 0));
+      this.put = new Put(keys, random);
+    }
+
+    @Override
+    public UnaryCall firstCall() {
+      return (random.nextInt(100) < readPercent ? read : put).firstCall();
+    }
+
+    @Override
+    public @Nullable UnaryCall nextCall(byte[] response) {
+      return null;
+    }
+  }
+
+  /** Reads a key, then puts it in a transaction guarded by the mod revision that was read. */
+  static final class Txn implements BenchOperation {
+    private final BenchKeySpace keys;
+    private final SplittableRandom random;
+    private final boolean serializable;
+    private final LatencyRecorder recorder;
+    private ByteString key = ByteString.EMPTY;
+    private boolean reading;
+
+    Txn(
+        BenchKeySpace keys,
+        SplittableRandom random,
+        boolean serializable,
+        LatencyRecorder recorder) {
+      this.keys = keys;
+      this.random = random;
+      this.serializable = serializable;
+      this.recorder = recorder;
+    }
+
+    @Override
+    public UnaryCall firstCall() {
+      key = keys.randomKey(random);
+      reading = true;
+      return new UnaryCall(
+          BenchMethodDescriptors.RANGE_WITH_RESPONSE,
+          RangeRequest.newBuilder().setKey(key).setSerializable(serializable).build());
+    }
+
+    @Override
+    public @Nullable UnaryCall nextCall(byte[] response) {
+      try {
+        if (reading) {
+          reading = false;
+          return new UnaryCall(
+              BenchMethodDescriptors.TXN, guardedPut(ResponseScanner.firstModRevision(response)));
+        }
+        if (!ResponseScanner.txnSucceeded(response)) {
+          recorder.incrementNote(CONFLICTS);
+        }
+        return null;
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+    }
+
+    private TxnRequest guardedPut(long modRevision) {
+      PutRequest put =
+          PutRequest.newBuilder().setKey(key).setValue(keys.randomValue(random)).build();
+      return TxnRequest.newBuilder()
+          .addCompare(
+              Compare.newBuilder()
+                  .setKey(key)
+                  .setTarget(Compare.CompareTarget.MOD)
+                  .setResult(Compare.CompareResult.EQUAL)
+                  .setModRevision(modRevision))
+          .addSuccess(RequestOp.newBuilder().setRequestPut(put))
+          .build();
+    }
+  }
+
+  /** Grants a lease, attaches a random key to it and revokes the lease. */
+  static final class LeaseChurn implements BenchOperation {
+    private static final long TTL_SECONDS = 600;
+
+    private final BenchKeySpace keys;
+    private final SplittableRandom random;
+    private long lease;
+    private int responseCount;
+
+    LeaseChurn(BenchKeySpace keys, SplittableRandom random) {
+      this.keys = keys;
+      this.random = random;
+    }
+
+    @Override
+    public UnaryCall firstCall() {
+      responseCount = 0;
+      // The ID is not derived from the seed, because an aborted run may have left leases with the
+      // same IDs behind.
+      lease = ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE);
+      return new UnaryCall(
+          BenchMethodDescriptors.LEASE_GRANT,
+          LeaseGrantRequest.newBuilder().setID(lease).setTTL(TTL_SECONDS).build());
+    }
+
+    @Override
+    public @Nullable UnaryCall nextCall(byte[] response) {
+      return switch (responseCount++) {
+        case 0 ->
+            new UnaryCall(
+                BenchMethodDescriptors.PUT,
+                PutRequest.newBuilder()
+                    .setKey(keys.randomKey(random))
+                    .setValue(keys.randomValue(random))
+                    .setLease(lease)
+                    .build());
+        case 1 ->
+            new UnaryCall(
+                BenchMethodDescriptors.LEASE_REVOKE,
+                LeaseRevokeRequest.newBuilder().setID(lease).build());
+        default -> null;
+      };
+    }
+  }
+}

@@ -1,0 +1,8 @@
+/**
+ * Runs benchmark workloads against running servers. The event loops drive the clients; the calling
+ * thread waits and samples once a second.
+ */
+@NullMarked
+package io.tidemark.tools.bench.runner;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,141 @@
+package io.tidemark.tools.bench.workload;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
+import io.tidemark.api.etcdserverpb.PutRequest;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.SplittableRandom;
+
+/**
+ * The keys and values of a workload: {@code size} keys of equal length under one prefix. Values are
+ * slices of a pool of random bytes, so that no server benefits from compression. Immutable.
+ */
+public final class BenchKeySpace {
+  private static final int KEY_DIGITS = 9;
+  private static final int POOL_BYTES = 1 << 20;
+
+  /** A prime larger than any key space size, and therefore coprime to it. */
+  private static final long SCATTER_PRIME = 2_147_483_647;
+
+  private final String prefix;
+  private final byte[] prefixBytes;
+  private final int size;
+  private final int valueBytes;
+  private final long seed;
+  private final byte[] valuePool;
+  private final boolean zipf;
+
+  /** Creates a key space with a uniform key distribution. */
+  public BenchKeySpace(String prefix, int size, int valueBytes, long seed) {
+    this(prefix, size, valueBytes, seed, false);
+  }
+
+  /**
+   * Creates a key space.
+   *
+   * @param zipf whether keys follow a Zipf distribution, in which the k-th most popular key is
+   *     chosen about 1/k as often as the first
+   */
+  public BenchKeySpace(String prefix, int size, int valueBytes, long seed, boolean zipf) {
+    if (prefix.isEmpty() || size < 1 || size > 999_999_999 || valueBytes < 0) {
+      throw new IllegalArgumentException(
+          "a key space requires a non-empty prefix, 1 to 999,999,999 keys and a non-negative"
+              + " value size");
+    }
+    this.prefix = prefix;
+    this.prefixBytes = prefix.getBytes(StandardCharsets.UTF_8);
+    this.size = size;
+    this.valueBytes = valueBytes;
+    this.seed = seed;
+    this.zipf = zipf;
+    this.valuePool = new byte[POOL_BYTES + valueBytes];
+    new SplittableRandom(seed).nextBytes(valuePool);
+  }
+
+  public String prefix() {
+    return prefix;
+  }
+
+  public int size() {
+    return size;
+  }
+
+  public int valueBytes() {
+    return valueBytes;
+  }
+
+  /**
+   * Returns a random number generator for one client. The sequence is deterministic for a given
+   * seed.
+   */
+  public SplittableRandom random(int client) {
+    return new SplittableRandom(seed * 1_000_003L + client);
+  }
+
+  public ByteString key(int index) {
+    byte[] key = new byte[prefixBytes.length + KEY_DIGITS];
+    System.arraycopy(prefixBytes, 0, key, 0, prefixBytes.length);
+    int remaining = index;
+    for (int position = key.length - 1; position >= prefixBytes.length; position--) {
+      key[position] = (byte) ('0' + remaining % 10);
+      remaining /= 10;
+    }
+    return UnsafeByteOperations.unsafeWrap(key);
+  }
+
+  public ByteString randomKey(SplittableRandom random) {
+    return key(zipf ? scatter(zipfRank(random.nextDouble())) : random.nextInt(size));
+  }
+
+  /** Maps a uniform sample to a log-uniformly distributed rank; rank 0 is the most popular. */
+  private int zipfRank(double uniform) {
+    return (int) Math.min(Math.pow(size + 1.0, uniform) - 1, size - 1);
+  }
+
+  /** Maps each rank to a distinct key index, so that hot keys are not adjacent. */
+  private int scatter(int rank) {
+    return (int) (rank * SCATTER_PRIME % size);
+  }
+
+  public ByteString randomValue(SplittableRandom random) {
+    return UnsafeByteOperations.unsafeWrap(valuePool, random.nextInt(POOL_BYTES), valueBytes);
+  }
+
+  /** Returns a value whose first eight bytes are {@code timestamp}, big-endian. */
+  public ByteString timestampedValue(SplittableRandom random, long timestamp) {
+    byte[] value = new byte[Math.max(Long.BYTES, valueBytes)];
+    System.arraycopy(valuePool, random.nextInt(POOL_BYTES - Long.BYTES), value, 0, value.length);
+    for (int i = 0; i < Long.BYTES; i++) {
+      value[i] = (byte) (timestamp >>> (56 - 8 * i));
+    }
+    return UnsafeByteOperations.unsafeWrap(value);
+  }
+
+  /** Returns a put of a {@link #timestampedValue} to a random key. */
+  public PutRequest timestampedPut(SplittableRandom random, long timestamp) {
+    return PutRequest.newBuilder()
+        .setKey(randomKey(random))
+        .setValue(timestampedValue(random, timestamp))
+        .build();
+  }
+
+  public ByteString prefixKey() {
+    return UnsafeByteOperations.unsafeWrap(prefixBytes);
+  }
+
+  /**
+   * Returns the range end that covers all keys with the prefix, or a zero byte (unbounded) if the
+   * prefix consists only of 0xff bytes.
+   */
+  public ByteString prefixEnd() {
+    for (int length = prefixBytes.length; length > 0; length--) {
+      if (prefixBytes[length - 1] != (byte) 0xff) {
+        byte[] end = Arrays.copyOf(prefixBytes, length);
+        end[length - 1]++;
+        return UnsafeByteOperations.unsafeWrap(end);
+      }
+    }
+    return ByteString.copyFrom(new byte[1]);
+  }
+}

@@ -1,0 +1,411 @@
+package io.tidemark.tools.bench.workload;
+
+import io.tidemark.tools.bench.client.BenchEndpoint;
+import java.time.Duration;
+import java.util.List;
+
+/** An immutable description of a benchmark workload. */
+public sealed interface BenchWorkload {
+  /** Returns the name shown in the report, usually that of the subcommand. */
+  String name();
+
+  <R> R accept(Visitor<R> visitor);
+
+  /** A visitor with one method per workload type. */
+  interface Visitor<R> {
+    R visitPut(Put put);
+
+    R visitRange(Range range);
+
+    R visitTxn(Txn txn);
+
+    R visitMixed(Mixed mixed);
+
+    R visitPagedList(PagedList pagedList);
+
+    R visitWatch(Watch watch);
+
+    R visitLeaseKeepAlive(LeaseKeepAlive keepAlive);
+
+    R visitLeaseChurn(LeaseChurn churn);
+
+    R visitLeaseExpire(LeaseExpire expire);
+
+    R visitBackup(Backup backup);
+
+    R visitDuringEvent(DuringEvent duringEvent);
+
+    R visitWatchIdle(WatchIdle idle);
+
+    R visitWatchMove(WatchMove move);
+
+    R visitWatchStall(WatchStall stall);
+
+    R visitWatchBehind(WatchBehind behind);
+  }
+
+  private static void requirePositive(int count, String name) {
+    if (count < 1) {
+      throw new IllegalArgumentException(name + " must be at least 1");
+    }
+  }
+
+  /**
+   * The concurrency and request rate of a workload.
+   *
+   * @param clients the maximum number of concurrent operations
+   * @param rate operations per second over all clients; 0 for a closed loop
+   */
+  record Concurrency(int clients, int rate) {
+    public Concurrency {
+      requirePositive(clients, "the number of clients");
+      if (rate < 0) {
+        throw new IllegalArgumentException("rate must not be negative");
+      }
+    }
+
+    /** Returns a configuration in which each client runs a closed loop. */
+    public static Concurrency closedLoop(int clients) {
+      return new Concurrency(clients, 0);
+    }
+  }
+
+  /** Puts of random keys. */
+  record Put(Concurrency concurrency) implements BenchWorkload {
+    public Put(int clients) {
+      this(Concurrency.closedLoop(clients));
+    }
+
+    @Override
+    public String name() {
+      return "put";
+    }
+
+    @Override
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.visitPut(this);
+    }
+  }
+
+  /**
+   * Reads that start at random keys.
+   *
+   * @param limit the maximum number of keys per read; 0 reads a single key
+   */
+  record Range(Concurrency concurrency, boolean serializable, int limit) implements BenchWorkload {
+    public Range(int clients, boolean serializable, int limit) {
+      this(Concurrency.closedLoop(clients), serializable, limit);
+    }
+
+    @Override
+    public String name() {
+      return "range";
+    }
+
+    @Override
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.visitRange(this);
+    }
+  }
+
+  /**
+   * Read-modify-write: a read, then a transaction guarded by the mod revision that was read. The
+   * two RPCs count as one operation; a failed comparison is counted as a conflict.
+   */
+  record Txn(Concurrency concurrency, boolean serializable) implements BenchWorkload {
+    public Txn(int clients, boolean serializable) {
+      this(Concurrency.closedLoop(clients), serializable);
+    }
+
+    @Override
+    public String name() {
+      return "txn";
+    }
+
+    @Override
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.visitTxn(this);
+    }
+  }
+
+  /**
+   * A mix of reads and puts of random keys.
+   *
+   * @param readPercent the percentage of operations that are reads, 0 to 100
+   */
+  record Mixed(Concurrency concurrency, boolean serializable, int readPercent)
+      implements BenchWorkload {
+    public Mixed {
+      if (readPercent < 0 || readPercent > 100) {
+        throw new IllegalArgumentException("the read percentage must be between 0 and 100");
+      }
+    }
+
+    @Override
+    public String name() {
+      return "mixed";
+    }
+
+    @Override
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.visitMixed(this);
+    }
+  }
+
+  /**
+   * Repeated paginated listing of all keys, each pass at the revision of its first page. One
+   * operation is one page; each response includes the count of the remaining keys.
+   *
+   * @param limit the maximum number of keys per page
+   */
+  record PagedList(Concurrency concurrency, boolean serializable, int limit)
+      implements BenchWorkload {
+    public PagedList {
+      requirePositive(limit, "limit");
+    }
+
+    @Override
+    public String name() {
+      return "list";
+    }
+
+    @Override
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.visitPagedList(this);
+    }
+  }
+
+  /**
+   * Streams that watch the whole prefix while writers put keys under it. One operation is one event
+   * delivered to one stream; its latency runs from sending the put to receiving the event.
+   *
+   * @param name the name shown in the report
+   * @param watchEndpoints the endpoints on which the streams are opened, round-robin
+   * @param writers the maximum number of puts in flight
+   * @param rate puts per second over all writers; 0 for a closed loop
+   */
+  record Watch(String name, List<BenchEndpoint> watchEndpoints, int streams, int writers, int rate)
+      implements BenchWorkload {
+    public Watch {
+      requirePositive(streams, "streams");
+      requirePositive(writers, "writers");
+      watchEndpoints = List.copyOf(watchEndpoints);
+    }
+
+    @Override
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.visitWatch(this);
+    }
+  }
+
+  /**
+   * Keep-alives for leases with one key each. One operation is one keep-alive; a response for an
+   * expired lease counts as an error.
+   *
+   * @param interval the time between two keep-alives of a lease; zero for no rate limit
+   */
+  record LeaseKeepAlive(int leases, int streams, long ttlSeconds, Duration interval)
+      implements BenchWorkload {
+    public LeaseKeepAlive {
+      requirePositive(streams, "streams");
+      if (leases < streams) {
+        throw new IllegalArgumentException(
+            "the number of leases must be at least the number of streams");
+      }
+    }
+
+    @Override
+    public String name() {
+      return "lease-keepalive";
+    }
+
+    @Override
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.visitLeaseKeepAlive(this);
+    }
+  }
+
+  /**
+   * Clients that each grant a lease, attach a key and revoke the lease in a closed loop. The three
+   * RPCs count as one operation.
+   */
+  record LeaseChurn(int clients) implements BenchWorkload {
+    public LeaseChurn {
+      requirePositive(clients, "the number of clients");
+    }
+
+    @Override
+    public String name() {
+      return "lease-churn";
+    }
+
+    @Override
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.visitLeaseChurn(this);
+    }
+  }
+
+  /**
+   * Leases with one key each that expire together. One operation is one expired lease; the latency
+   * is that of background puts.
+   *
+   * @param rate background puts per second
+   */
+  record LeaseExpire(int leases, long ttlSeconds, int rate) implements BenchWorkload {
+    public LeaseExpire {
+      requirePositive(leases, "leases");
+      requirePositive(rate, "rate");
+    }
+
+    @Override
+    public String name() {
+      return "lease-expire";
+    }
+
+    @Override
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.visitLeaseExpire(this);
+    }
+  }
+
+  /**
+   * Back-to-back snapshot downloads. The operations and latency are those of background puts.
+   *
+   * @param rate background puts per second
+   */
+  record Backup(int rate) implements BenchWorkload {
+    public Backup {
+      requirePositive(rate, "rate");
+    }
+
+    @Override
+    public String name() {
+      return "backup";
+    }
+
+    @Override
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.visitBackup(this);
+    }
+  }
+
+  /**
+   * A {@link ClusterEvent}, such as a leadership transfer. The operations and latency are those of
+   * background puts, measured until the event has finished and for at least the configured
+   * duration.
+   *
+   * @param name the name shown in the report
+   * @param rate background puts per second
+   */
+  record DuringEvent(String name, int rate, ClusterEvent event) implements BenchWorkload {
+    public DuringEvent {
+      requirePositive(rate, "rate");
+    }
+
+    @Override
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.visitDuringEvent(this);
+    }
+  }
+
+  /**
+   * Watchers on keys that are never written. The operations and latency are those of background
+   * puts.
+   *
+   * @param rate background puts per second
+   */
+  record WatchIdle(int watchers, int streams, int rate) implements BenchWorkload {
+    public WatchIdle {
+      requirePositive(watchers, "watchers");
+      requirePositive(streams, "streams");
+      requirePositive(rate, "rate");
+    }
+
+    @Override
+    public String name() {
+      return "watch-idle";
+    }
+
+    @Override
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.visitWatchIdle(this);
+    }
+  }
+
+  /**
+   * Idle watchers that all lose their connections at the same time and are re-created on other
+   * members. One operation is one re-created watcher; the latency is that of background puts.
+   *
+   * @param destinations the endpoints on which the watchers are re-created
+   * @param rate background puts per second
+   */
+  record WatchMove(List<BenchEndpoint> destinations, int watchers, int streams, int rate)
+      implements BenchWorkload {
+    public WatchMove {
+      requirePositive(destinations.size(), "the number of watch endpoints");
+      requirePositive(watchers, "watchers");
+      requirePositive(streams, "streams");
+      requirePositive(rate, "rate");
+      destinations = List.copyOf(destinations);
+    }
+
+    @Override
+    public String name() {
+      return "watch-move";
+    }
+
+    @Override
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.visitWatchMove(this);
+    }
+  }
+
+  /**
+   * Streams that watch all puts, stop reading for a while and then catch up. One operation is one
+   * event received after the stall; the latency is that of background puts.
+   *
+   * @param rate background puts per second
+   */
+  record WatchStall(int streams, int rate) implements BenchWorkload {
+    public WatchStall {
+      requirePositive(streams, "streams");
+      requirePositive(rate, "rate");
+    }
+
+    @Override
+    public String name() {
+      return "watch-stall";
+    }
+
+    @Override
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.visitWatchStall(this);
+    }
+  }
+
+  /**
+   * Watchers that start at an old revision and catch up, one after another. One operation is one
+   * replayed revision; the latency is that of background puts.
+   *
+   * @param revisions how many revisions a watcher starts behind; each revision is one put
+   * @param matchingOneIn one in this many revisions matches the watch; 1 for all
+   * @param rate background puts per second
+   */
+  record WatchBehind(int revisions, int matchingOneIn, int rate) implements BenchWorkload {
+    public WatchBehind {
+      requirePositive(revisions, "revisions");
+      requirePositive(matchingOneIn, "matching-one-in");
+      requirePositive(rate, "rate");
+    }
+
+    @Override
+    public String name() {
+      return "watch-behind";
+    }
+
+    @Override
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.visitWatchBehind(this);
+    }
+  }
+}

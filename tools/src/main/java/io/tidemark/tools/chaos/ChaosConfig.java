@@ -1,0 +1,48 @@
+package io.tidemark.tools.chaos;
+
+import io.tidemark.tools.chaos.nemesis.FaultKind;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+
+/**
+ * The parameters of a chaos run.
+ *
+ * @param duration how long faults are injected; the workload and the checkers run somewhat longer
+ * @param seed the random seed of the fault schedule and of all clients
+ * @param members the cluster size, 3 or 5
+ * @param kinds the fault kinds to choose from
+ * @param maxFaults the number of faults after which the run ends early
+ * @param writesBetweenFaults the number of acknowledged writes to wait for before each fault
+ * @param thinkTime the mean pause of a key-value client between two requests
+ * @param directory the directory for member logs and results; created if missing
+ */
+public record ChaosConfig(
+    Duration duration,
+    long seed,
+    int members,
+    List<FaultKind> kinds,
+    int maxFaults,
+    int writesBetweenFaults,
+    Duration thinkTime,
+    Path directory) {
+  /** The think time for a run that does not share the machine with other tests. */
+  public static final Duration FULL_LOAD_THINK_TIME = Duration.ofMillis(8);
+
+  public ChaosConfig {
+    kinds = List.copyOf(kinds);
+    if (members != 3 && members != 5) {
+      throw new IllegalArgumentException("members must be 3 or 5, not " + members);
+    }
+  }
+
+  /**
+   * Returns the flags for every member. Five members compete for CPU on a two-core machine, so they
+   * get a longer election timeout.
+   */
+  List<String> memberFlags() {
+    return members == 3
+        ? List.of("--snapshot-count=300")
+        : List.of("--snapshot-count=300", "--election-timeout=2000");
+  }
+}

@@ -1,0 +1,142 @@
+package io.tidemark.tools.chaos;
+
+import io.tidemark.tools.chaos.checker.MemberLeaseState;
+import io.tidemark.tools.chaos.checker.MemberState;
+import io.tidemark.tools.chaos.checker.RunRecording;
+import io.tidemark.tools.chaos.nemesis.FaultKind;
+import io.tidemark.tools.chaos.nemesis.FaultRecord;
+import io.tidemark.tools.chaos.nemesis.FaultSchedule;
+import io.tidemark.tools.chaos.nemesis.Nemesis;
+import io.tidemark.tools.chaos.nemesis.ScheduledFault;
+import io.tidemark.tools.harness.ClusterSpec;
+import io.tidemark.tools.harness.ProcessCluster;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Consumer;
+
+/**
+ * Executes one chaos run: starts a cluster and the workloads, has the nemesis inject the scheduled
+ * faults, and records the history.
+ */
+public final class ChaosRunner {
+  private static final Duration WRITE_PROGRESS_TIMEOUT = Duration.ofMinutes(2);
+
+  private final ChaosConfig config;
+  private final Consumer<String> progress;
+  private final Consumer<ProcessCluster> onHealed;
+
+  /**
+   * Creates a runner.
+   *
+   * @param progress receives one line of text after each fault
+   */
+  public ChaosRunner(ChaosConfig config, Consumer<String> progress) {
+    this(config, progress, cluster -> {});
+  }
+
+  /**
+   * Creates a runner with a callback that is invoked each time the cluster has recovered from a
+   * fault.
+   *
+   * @param onHealed may block
+   */
+  ChaosRunner(ChaosConfig config, Consumer<String> progress, Consumer<ProcessCluster> onHealed) {
+    this.config = config;
+    this.progress = progress;
+    this.onHealed = onHealed;
+  }
+
+  /**
+   * Executes the run and blocks until it has finished.
+   *
+   * @throws AssertionError if the cluster is too unhealthy to complete the recording
+   */
+  public RunRecording run() {
+    ClusterSpec clusterSpec =
+        ClusterSpec.of(config.members())
+            .withPeerProxies()
+            .flags(config.memberFlags().toArray(new String[0]));
+    if (config.kinds().contains(FaultKind.DISK_FULL)) {
+      clusterSpec = clusterSpec.smallDisks(Set.of(Nemesis.SMALL_DISK_MEMBER));
+    }
+    if (config.kinds().contains(FaultKind.CLOCK_JUMP)) {
+      clusterSpec = clusterSpec.withFakeClocks();
+    }
+    if (config.kinds().contains(FaultKind.POWER_LOSS)
+        || config.kinds().contains(FaultKind.POWER_OUTAGE)) {
+      clusterSpec = clusterSpec.withPowerLoss();
+    }
+    try (ProcessCluster cluster = clusterSpec.start();
+        ChaosWorkload chaosWorkload =
+            new ChaosWorkload(cluster, config.seed(), config.thinkTime())) {
+      try {
+        return record(cluster, chaosWorkload);
+      } finally {
+        cluster.copyLogsTo(config.directory());
+      }
+    }
+  }
+
+  private RunRecording record(ProcessCluster cluster, ChaosWorkload chaosWorkload) {
+    FaultSchedule faultSchedule = new FaultSchedule(config.kinds(), config.seed());
+    Nemesis nemesis = new Nemesis(cluster);
+    List<FaultRecord> faults = new ArrayList<>();
+    long startNanos = System.nanoTime();
+    while (faults.size() < config.maxFaults()
+        && System.nanoTime() - startNanos < config.duration().toNanos()) {
+      chaosWorkload.kvWorkload().awaitChanges(config.writesBetweenFaults(), WRITE_PROGRESS_TIMEOUT);
+      ScheduledFault scheduledFault = faultSchedule.next();
+      // A joining member must list all current members, so the membership must not change
+      // meanwhile.
+      FaultRecord fault =
+          scheduledFault.kind() == FaultKind.REPLACE
+              ? chaosWorkload
+                  .membership()
+                  .runWithStableMembership(() -> nemesis.execute(scheduledFault))
+              : nemesis.execute(scheduledFault);
+      faults.add(fault);
+      progress.accept(describe(fault));
+      if (fault.readyNanos() == 0) {
+        break;
+      }
+      onHealed.accept(cluster);
+    }
+    chaosWorkload.kvWorkload().awaitChanges(config.writesBetweenFaults(), WRITE_PROGRESS_TIMEOUT);
+    ChaosWorkload.Result result = chaosWorkload.stop();
+    List<MemberState> states = new ArrayList<>();
+    List<MemberLeaseState> leaseStates = new ArrayList<>();
+    for (int member = 0; member < cluster.size(); member++) {
+      states.add(MemberState.of(member, cluster.client(member), result.lastRevision()));
+      leaseStates.addAll(MemberLeaseState.of(member, cluster.client(member)));
+    }
+    return new RunRecording(
+        config.seed(),
+        config.members(),
+        startNanos,
+        System.nanoTime(),
+        result.operations(),
+        result.watchRecordings(),
+        result.lockHolds(),
+        result.leases(),
+        result.compactions(),
+        result.changes(),
+        result.backups(),
+        result.leaders(),
+        faults,
+        states,
+        leaseStates);
+  }
+
+  private static String describe(FaultRecord fault) {
+    String detected =
+        fault.failoverMillis() < 0 ? "" : ", new leader after " + fault.failoverMillis() + " ms";
+    String ready =
+        fault.readyNanos() == 0
+            ? "NOT READY in time"
+            : "ready " + fault.recoveryMillis() + " ms after healing";
+    String evidence = fault.isEffective() ? fault.evidence() : "NO EFFECT";
+    return fault.scheduled() + "  " + fault.members() + ": " + evidence + detected + ", " + ready;
+  }
+}

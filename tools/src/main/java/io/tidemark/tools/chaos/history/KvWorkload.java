@@ -1,0 +1,182 @@
+package io.tidemark.tools.chaos.history;
+
+import io.tidemark.tools.client.MemberClient;
+import io.tidemark.tools.process.Await;
+import io.tidemark.tools.process.TimeoutScale;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
+
+/**
+ * A workload of concurrent clients that read and write a small set of keys until stopped, recording
+ * every operation in a history.
+ *
+ * <p>Each client has its own thread. A client backs off after a failure, so that an unavailable
+ * member does not flood the history.
+ */
+public final class KvWorkload implements AutoCloseable {
+  /** The mix of operations that the clients perform. */
+  public enum Mix {
+    /** Puts, deletes, transactions, and reads of keys and ranges, also at past revisions. */
+    EVERYTHING,
+    /** Linearizable reads only. */
+    READS,
+    /** Puts only. */
+    PUTS
+  }
+
+  private static final Duration STOP_TIMEOUT = Duration.ofSeconds(30);
+  private static final long RETRY_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+
+  private final ConcurrentLinkedQueue<KvOperation> history = new ConcurrentLinkedQueue<>();
+  private final AtomicLong acknowledged = new AtomicLong();
+  private final AtomicInteger attempts = new AtomicInteger();
+  private final List<Thread> clients = new ArrayList<>();
+  private final CompareRevisionChooser compareRevisionChooser = new CompareRevisionChooser();
+  private final String name;
+  private final Mix mix;
+  private final int keys;
+  private final long seed;
+  private volatile long thinkNanos;
+  private volatile boolean stopped;
+
+  private KvWorkload(String name, Mix mix, int keys, long seed) {
+    this.name = name;
+    this.mix = mix;
+    this.keys = keys;
+    this.seed = seed;
+  }
+
+  /**
+   * Starts clients with {@link Mix#EVERYTHING}, assigned round-robin to the given members.
+   *
+   * @param name the prefix of all written values; must be unique within a cluster
+   * @param keys the number of keys that the clients share; at least 4
+   */
+  public static KvWorkload start(
+      String name, List<MemberClient> members, int clients, int keys, long seed) {
+    return start(name, Mix.EVERYTHING, members, clients, keys, seed);
+  }
+
+  /** Starts clients with the given operation mix. */
+  public static KvWorkload start(
+      String name, Mix mix, List<MemberClient> members, int clients, int keys, long seed) {
+    KvWorkload kvWorkload = new KvWorkload(name, mix, keys, seed);
+    for (int i = 0; i < clients; i++) {
+      int client = i;
+      MemberClient member = members.get(i % members.size());
+      RecordingClient recordingClient =
+          new RecordingClient(name + client, member, kvWorkload::record);
+      Thread thread =
+          new Thread(
+              () -> kvWorkload.run(client, member, recordingClient), "it-client-" + name + client);
+      thread.setDaemon(true);
+      thread.start();
+      kvWorkload.clients.add(thread);
+    }
+    return kvWorkload;
+  }
+
+  /**
+   * Sets the pause after each response, which is uniformly distributed between zero and twice
+   * {@code mean}.
+   */
+  public KvWorkload withThinkTime(Duration mean) {
+    thinkNanos = mean.toNanos();
+    return this;
+  }
+
+  private void record(KvOperation kvOperation) {
+    history.add(kvOperation);
+    attempts.incrementAndGet();
+    Optional<KvResult.Success> success = kvOperation.result().success();
+    if (success.isPresent()) {
+      compareRevisionChooser.observe(kvOperation.request(), success.get());
+      if (success.get().changed()) {
+        acknowledged.incrementAndGet();
+      }
+    }
+  }
+
+  private void run(int client, MemberClient member, RecordingClient recordingClient) {
+    Random random = new Random(seed * 31 + client);
+    KvRequestGenerator generator =
+        new KvRequestGenerator(keys, name + client, random, compareRevisionChooser);
+    long revision = 0;
+    boolean failed = false;
+    while (!stopped) {
+      KvRequest kvRequest =
+          switch (mix) {
+            case READS -> generator.get(false);
+            case PUTS -> generator.put();
+            // After a failure the member may have restarted. A serializable read observes the state
+            // that it recovered.
+            case EVERYTHING -> failed ? generator.get(true) : generator.next(revision);
+          };
+      Optional<KvResult.Success> success = recordingClient.execute(kvRequest).success();
+      revision = success.map(KvResult.Success::revision).orElse(revision);
+      failed = success.isEmpty();
+      if (failed && !stopped) {
+        LockSupport.parkNanos(Math.max(RETRY_DELAY_NANOS, thinkNanos));
+        member.resetConnectBackoff();
+      } else if (thinkNanos > 0) {
+        LockSupport.parkNanos((long) (2 * thinkNanos * random.nextDouble()));
+      }
+    }
+  }
+
+  /** Returns the number of operations completed so far, with any outcome. */
+  public int attempts() {
+    return attempts.get();
+  }
+
+  /** Blocks until {@code more} additional operations have completed, with any outcome. */
+  public KvWorkload awaitAttempts(int more, Duration timeout) {
+    int target = attempts() + more;
+    Await.until(more + " more operations by " + name, timeout, () -> attempts() >= target);
+    return this;
+  }
+
+  /** Blocks until {@code more} additional writes have been acknowledged. */
+  public KvWorkload awaitChanges(int more, Duration timeout) {
+    long target = acknowledged() + more;
+    Await.until(
+        more + " more acknowledged writes by " + name, timeout, () -> acknowledged() >= target);
+    return this;
+  }
+
+  /** Returns the number of writes acknowledged so far. */
+  public long acknowledged() {
+    return acknowledged.get();
+  }
+
+  /** Stops the clients, waits for their in-flight operations, and returns the history. */
+  public List<KvOperation> stop() {
+    stopped = true;
+    clients.forEach(LockSupport::unpark);
+    for (Thread client : clients) {
+      try {
+        client.join(TimeoutScale.scale(STOP_TIMEOUT).toMillis());
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+        throw new AssertionError("interrupted while stopping clients", e);
+      }
+      if (client.isAlive()) {
+        throw new AssertionError(client.getName() + " did not terminate");
+      }
+    }
+    return List.copyOf(history);
+  }
+
+  @Override
+  public void close() {
+    stopped = true;
+  }
+}

@@ -1,0 +1,60 @@
+package io.tidemark.tools.chaos.load;
+
+import io.tidemark.tools.chaos.history.CompactionRecord;
+import io.tidemark.tools.client.MemberClient;
+import java.time.Duration;
+import java.util.List;
+import java.util.Queue;
+import java.util.Random;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.LongSupplier;
+
+/**
+ * A client that compacts the store every few seconds, at a recent revision that has already been
+ * recorded.
+ */
+public final class CompactionWorkload implements AutoCloseable {
+  private final List<MemberClient> members;
+  private final LongSupplier recordedRevision;
+  private final Queue<CompactionRecord> requested = new ConcurrentLinkedQueue<>();
+  private final WorkerPool workers;
+
+  /**
+   * Starts the client.
+   *
+   * @param recordedRevision supplies the revision up to which all events have been recorded
+   */
+  public CompactionWorkload(List<MemberClient> members, LongSupplier recordedRevision, long seed) {
+    this.members = members;
+    this.recordedRevision = recordedRevision;
+    this.workers = new WorkerPool("it-compactor-", 1, seed, this::compactOnce);
+    workers.start();
+  }
+
+  private void compactOnce(int worker, Random random) {
+    workers.sleep(Duration.ofMillis(2_000 + random.nextInt(3_000)));
+    MemberClient client =
+        members.get(random.nextInt(members.size())).withTimeout(Duration.ofSeconds(3));
+    client.resetConnectBackoff();
+    long revision = recordedRevision.getAsLong() - random.nextInt(600);
+    if (revision <= 1) {
+      return;
+    }
+    long startNanos = System.nanoTime();
+    boolean acknowledged = client.compact(revision).isSuccess();
+    requested.add(
+        new CompactionRecord(
+            revision, startNanos, acknowledged ? System.nanoTime() : Long.MAX_VALUE));
+  }
+
+  /** Stops the client and returns all its requests, acknowledged or not. */
+  public List<CompactionRecord> stop() {
+    workers.stop();
+    return List.copyOf(requested);
+  }
+
+  @Override
+  public void close() {
+    workers.close();
+  }
+}

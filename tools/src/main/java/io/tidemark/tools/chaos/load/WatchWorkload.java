@@ -1,0 +1,133 @@
+package io.tidemark.tools.chaos.load;
+
+import com.google.protobuf.ByteString;
+import io.tidemark.api.etcdserverpb.WatchCreateRequest;
+import io.tidemark.tools.chaos.recording.RecordingWatchStream;
+import io.tidemark.tools.chaos.recording.WatchRecording;
+import io.tidemark.tools.client.MemberClient;
+import io.tidemark.tools.harness.ReplicaStates;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Queue;
+import java.util.Random;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.LongSupplier;
+
+/**
+ * Clients that repeatedly open a watch stream to a random member, record it for a while, and close
+ * it. Each stream has one to three watches on a key, a range or all keys, starting at the current,
+ * a past or a future revision. Before closing a stream, the client waits for its watches to reach
+ * the member's revision, which exposes a stalled watch.
+ */
+public final class WatchWorkload implements AutoCloseable {
+  private static final int MAX_REVISIONS_BEHIND = 600;
+  private static final int MAX_REVISIONS_AHEAD = 200;
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
+
+  /** Longer than any fault that stalls a member without closing its streams. */
+  private static final Duration CATCH_UP_TIMEOUT = Duration.ofSeconds(30);
+
+  private final Queue<WatchRecording> watchRecordings = new ConcurrentLinkedQueue<>();
+  private final WorkerPool workers;
+
+  /**
+   * Starts the clients.
+   *
+   * @param keys the number of keys, named {@code key0}, {@code key1} and so on
+   * @param latestRevision supplies the approximate current revision
+   */
+  public WatchWorkload(
+      List<MemberClient> members, int clients, int keys, LongSupplier latestRevision, long seed) {
+    this.workers =
+        new WorkerPool(
+            "it-watcher-",
+            clients,
+            seed,
+            (worker, random) ->
+                watchOnce(members, random.nextInt(members.size()), keys, latestRevision, random));
+    workers.start();
+  }
+
+  private void watchOnce(
+      List<MemberClient> members, int member, int keys, LongSupplier latestRevision, Random random)
+      throws InterruptedException {
+    members.get(member).resetConnectBackoff();
+    List<WatchCreateRequest> requests = new ArrayList<>();
+    for (int id = 1; id <= 1 + random.nextInt(3); id++) {
+      requests.add(request(id, keys, latestRevision.getAsLong(), random));
+    }
+    Duration lifetime = Duration.ofMillis(300 + random.nextInt(6_000));
+    try (RecordingWatchStream stream =
+        RecordingWatchStream.open(
+            member, WatchRecording.Purpose.CLIENT, members.get(member).channel(), requests)) {
+      Duration half = lifetime.dividedBy(2);
+      listen(stream, half);
+      stream.requestProgress();
+      listen(stream, half);
+      stream.awaitCaughtUp(ReplicaStates.localRevision(members.get(member)), CATCH_UP_TIMEOUT);
+      watchRecordings.add(stream.recording());
+    }
+    workers.sleep(Duration.ofMillis(100));
+  }
+
+  /** Waits for the given time, or until the stream terminates or the workload is stopped. */
+  private void listen(RecordingWatchStream stream, Duration time) throws InterruptedException {
+    long deadline = System.nanoTime() + time.toNanos();
+    while (!stream.hasEnded() && !workers.isStopped() && System.nanoTime() - deadline < 0) {
+      stream.awaitEnd(POLL_INTERVAL);
+    }
+  }
+
+  private static WatchCreateRequest request(int id, int keys, long latestRevision, Random random) {
+    WatchCreateRequest.Builder request =
+        WatchCreateRequest.newBuilder()
+            .setWatchId(id)
+            .setPrevKv(random.nextBoolean())
+            .setProgressNotify(random.nextInt(3) == 0);
+    switch (random.nextInt(8)) {
+      case 0, 1, 2, 3, 4 -> request.setKey(keyName(random.nextInt(keys)));
+      case 5 -> request.setKey(keyName(0)).setRangeEnd(ByteString.copyFromUtf8("key5"));
+      case 6 -> request.setKey(ByteString.copyFromUtf8("key")).setRangeEnd(prefixEnd("key"));
+      default -> request.setKey(zeroByte()).setRangeEnd(zeroByte());
+    }
+    switch (random.nextInt(4)) {
+      case 0 -> request.setStartRevision(0);
+      case 1 -> request.setStartRevision(latestRevision + random.nextInt(MAX_REVISIONS_AHEAD));
+      default ->
+          request.setStartRevision(
+              Math.max(1, latestRevision - random.nextInt(MAX_REVISIONS_BEHIND)));
+    }
+    if (random.nextInt(6) == 0) {
+      request.addFilters(
+          random.nextBoolean()
+              ? WatchCreateRequest.FilterType.NODELETE
+              : WatchCreateRequest.FilterType.NOPUT);
+    }
+    return request.build();
+  }
+
+  private static ByteString keyName(int key) {
+    return ByteString.copyFromUtf8("key" + key);
+  }
+
+  private static ByteString prefixEnd(String prefix) {
+    int last = prefix.length() - 1;
+    return ByteString.copyFromUtf8(prefix.substring(0, last) + (char) (prefix.charAt(last) + 1));
+  }
+
+  private static ByteString zeroByte() {
+    return ByteString.copyFrom(new byte[] {0});
+  }
+
+  /** Stops the clients and returns the recordings of their streams. */
+  public List<WatchRecording> stop() {
+    workers.stop();
+    return List.copyOf(watchRecordings);
+  }
+
+  @Override
+  public void close() {
+    workers.close();
+  }
+}

@@ -1,0 +1,95 @@
+package io.tidemark.tools.chaos.load;
+
+import io.tidemark.tools.process.TimeoutScale;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.locks.LockSupport;
+
+/** A fixed set of threads that each run a task in a loop until stopped. */
+final class WorkerPool implements AutoCloseable {
+  private static final Duration STOP_TIMEOUT = Duration.ofSeconds(60);
+
+  /** One iteration of a worker's loop. */
+  interface Task {
+    void run(int worker, Random random) throws InterruptedException;
+  }
+
+  private final List<Thread> threads = new ArrayList<>();
+  private volatile boolean stopped;
+  private volatile String failure = "";
+
+  /**
+   * Creates the threads without starting them. Each has its own {@link Random}, derived from {@code
+   * seed}.
+   */
+  WorkerPool(String name, int size, long seed, Task task) {
+    for (int i = 0; i < size; i++) {
+      int worker = i;
+      Thread thread =
+          new Thread(() -> run(worker, new Random(seed * 131 + worker), task), name + worker);
+      thread.setDaemon(true);
+      threads.add(thread);
+    }
+  }
+
+  void start() {
+    threads.forEach(Thread::start);
+  }
+
+  private void run(int worker, Random random, Task task) {
+    try {
+      while (!stopped) {
+        task.run(worker, random);
+      }
+    } catch (InterruptedException e) {
+      // Interrupted by close(); exit immediately.
+    } catch (RuntimeException | AssertionError e) {
+      failure = Thread.currentThread().getName() + ": " + e;
+    }
+  }
+
+  boolean isStopped() {
+    return stopped;
+  }
+
+  /** Sleeps for the given duration, returning early if the pool is stopped. */
+  void sleep(Duration duration) {
+    long deadline = System.nanoTime() + duration.toNanos();
+    for (long remainingNanos = duration.toNanos();
+        remainingNanos > 0 && !stopped;
+        remainingNanos = deadline - System.nanoTime()) {
+      LockSupport.parkNanos(Math.min(remainingNanos, 200_000_000L));
+    }
+  }
+
+  /**
+   * Stops the workers after their current iteration and waits for them.
+   *
+   * @throws AssertionError if a worker failed or does not terminate in time
+   */
+  void stop() {
+    stopped = true;
+    for (Thread thread : threads) {
+      try {
+        thread.join(TimeoutScale.scale(STOP_TIMEOUT).toMillis());
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+        return;
+      }
+      if (thread.isAlive()) {
+        throw new AssertionError(thread.getName() + " did not terminate");
+      }
+    }
+    if (!failure.isEmpty()) {
+      throw new AssertionError(failure);
+    }
+  }
+
+  @Override
+  public void close() {
+    stopped = true;
+    threads.forEach(Thread::interrupt);
+  }
+}

@@ -1,0 +1,9 @@
+/**
+ * Renders a recording and its violations as a self-contained HTML page or as JSON.
+ *
+ * <p>The renderers are pure functions. Used by {@code chaosrun}.
+ */
+@NullMarked
+package io.tidemark.tools.chaos.report;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,308 @@
+package io.tidemark.tools.compare;
+
+import io.tidemark.tools.bench.workload.BenchKeySpace;
+import io.tidemark.tools.bench.workload.BenchWorkload;
+import io.tidemark.tools.bench.workload.ClusterEvent;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+
+/**
+ * One row of the comparison: a workload and the members that receive its requests.
+ *
+ * @param description the text for the results table; {@code %s} stands for the value size
+ * @param valueBytes the value size, or 0 to use {@code --value-bytes}
+ * @param warmupWorkload the workload for the warm-up: the same one, or a smaller one if it takes
+ *     minutes
+ */
+record BenchCase(
+    String name,
+    String description,
+    LoadGeneratorKind generator,
+    int valueBytes,
+    Routing routing,
+    BiFunction<BenchCluster, Integer, BenchWorkload> workload,
+    BiFunction<BenchCluster, Integer, BenchWorkload> warmupWorkload) {
+  /** The rows of docs/bench/RESULTS.md, in the syntax of {@code --rows}. */
+  static final List<String> DEFAULTS =
+      List.of(
+          "benchmark-put-256@spread",
+          "benchmark-put-1@leader",
+          "benchmark-range-lin-256@spread",
+          "benchmark-txn-256@spread",
+          "benchmark-watch-fanout@spread",
+          "put-256@spread",
+          "range-lin-256@spread",
+          "watch-fanout@spread",
+          "watch-quiet-leader@leader",
+          // Runs last, so that the background storage work it causes does not slow down other rows.
+          "benchmark-put-large-256@spread");
+
+  private static final String GET_DESCRIPTION = "linearizable gets of %s";
+  private static final String TXN_DESCRIPTION = "read-modify-write transactions of %s";
+  private static final int HIGH_CONCURRENCY = 256;
+  private static final List<Integer> CLIENT_COUNTS = List.of(1, 16, HIGH_CONCURRENCY, 1_000);
+  private static final int LARGE_VALUE_BYTES = 16 * 1024;
+  private static final int PAGE_SIZE = 500;
+  private static final int FANOUT_STREAMS = 1_000;
+  private static final int FANOUT_WRITERS = 4;
+  private static final int QUIET_RATE = 50;
+
+  /** Puts per second: a busy cluster that is not saturated. */
+  private static final int HALF_LOAD_RATE = 3_000;
+
+  private static final int FEW_WATCHERS = 1_000;
+  private static final int IDLE_WATCHERS = 10_000;
+  private static final int IDLE_STREAMS = 100;
+  private static final int MANY_WATCHERS = 100_000;
+  private static final int MANY_STREAMS = 1_000;
+  private static final int REVISIONS_BEHIND = 100_000;
+  private static final int REVISIONS_FAR_BEHIND = 1_000_000;
+  private static final int RARE_MATCH_ONE_IN = 100;
+  private static final int LEASES = 50_000;
+  private static final int KEEP_ALIVE_STREAMS = 16;
+  private static final long LEASE_TTL_SECONDS = 60;
+
+  private BenchCase(
+      String name, Routing routing, BiFunction<BenchCluster, Integer, BenchWorkload> workload) {
+    this(name, name, LoadGeneratorKind.TIDEMARK_BENCH, 0, routing, workload, workload);
+  }
+
+  /** Returns a copy that runs the warm-up workload. */
+  BenchCase forWarmup() {
+    return new BenchCase(
+        name, description, generator, valueBytes, routing, warmupWorkload, warmupWorkload);
+  }
+
+  private BenchCase withWarmup(BenchCase smaller) {
+    return new BenchCase(
+        name, description, generator, valueBytes, routing, workload, smaller.workload);
+  }
+
+  /** Returns the workload for a cluster whose leader has the index {@code leader}. */
+  BenchWorkload workloadFor(BenchCluster cluster, int leader) {
+    return workload.apply(cluster, leader);
+  }
+
+  BenchCase withDescription(String text) {
+    return new BenchCase(name, text, generator, valueBytes, routing, workload, warmupWorkload);
+  }
+
+  private BenchCase withDescription(String text, int clients) {
+    return withDescription(text + ", " + clients + (clients == 1 ? " client" : " clients"));
+  }
+
+  /** Returns the key space from the command line, with this row's value size if it has one. */
+  BenchKeySpace keys(BenchKeySpace defaults) {
+    return valueBytes == 0
+        ? defaults
+        : new BenchKeySpace(defaults.prefix(), defaults.size(), valueBytes, 1);
+  }
+
+  /** Describes the operation, value size, concurrency and routing for the results table. */
+  String describe(BenchKeySpace defaults) {
+    int bytes = keys(defaults).valueBytes();
+    String size = bytes > 0 && bytes % 1024 == 0 ? bytes / 1024 + " KiB" : bytes + " B";
+    return description.replace("%s", size) + ", " + routing.description();
+  }
+
+  BenchCase withRouting(Routing other) {
+    return new BenchCase(name, description, generator, valueBytes, other, workload, warmupWorkload);
+  }
+
+  /** Returns the name in the syntax of {@code --rows}, such as {@code put-1@leader}. */
+  String fullName() {
+    return name + "@" + routing.name().toLowerCase(Locale.ROOT);
+  }
+
+  String title() {
+    return name + " via " + routing.name().toLowerCase(Locale.ROOT);
+  }
+
+  /**
+   * Returns all rows in report order.
+   *
+   * @param rate puts per second for the watch latency rows and for background puts
+   */
+  static List<BenchCase> all(Routing routing, int rate) {
+    List<BenchCase> cases = new ArrayList<>();
+    CLIENT_COUNTS.forEach(
+        n ->
+            cases.add(
+                fixed("put-" + n, routing, new BenchWorkload.Put(n))
+                    .withDescription("puts of %s", n)));
+    CLIENT_COUNTS.forEach(
+        n ->
+            cases.add(
+                fixed("range-lin-" + n, routing, new BenchWorkload.Range(n, false, 0))
+                    .withDescription(GET_DESCRIPTION, n)));
+    cases.add(fixed("range-ser-256", routing, new BenchWorkload.Range(HIGH_CONCURRENCY, true, 0)));
+    cases.add(
+        fixed(
+            "list-1",
+            routing,
+            new BenchWorkload.PagedList(
+                BenchWorkload.Concurrency.closedLoop(1), false, PAGE_SIZE)));
+    CLIENT_COUNTS.forEach(
+        n ->
+            cases.add(
+                fixed("txn-" + n, routing, new BenchWorkload.Txn(n, false))
+                    .withDescription(TXN_DESCRIPTION, n)));
+    cases.addAll(featureCases(routing, rate));
+    cases.addAll(byEtcdBenchmark(routing));
+    return cases;
+  }
+
+  /**
+   * Returns the row that runs without warm-up. It uses {@code tidemark-bench}, because etcd's
+   * benchmark tool can run for a fixed time only after the throughput has been measured.
+   */
+  static BenchCase cold() {
+    return fixed(
+            "cold-put-" + HIGH_CONCURRENCY, Routing.SPREAD, new BenchWorkload.Put(HIGH_CONCURRENCY))
+        .withDescription("**without warm-up** (one pair): puts of %s", HIGH_CONCURRENCY);
+  }
+
+  private static List<BenchCase> byEtcdBenchmark(Routing routing) {
+    List<BenchCase> cases = new ArrayList<>();
+    for (int n : CLIENT_COUNTS) {
+      cases.add(
+          fixed("put-" + n, routing, new BenchWorkload.Put(n)).withDescription("puts of %s", n));
+      cases.add(
+          fixed("range-lin-" + n, routing, new BenchWorkload.Range(n, false, 0))
+              .withDescription(GET_DESCRIPTION + " (one key)", n));
+      cases.add(
+          fixed("txn-" + n, routing, new BenchWorkload.Txn(n, false))
+              .withDescription(TXN_DESCRIPTION, n));
+    }
+    // etcd's benchmark tool always puts the value "data", and watches on the endpoints that it
+    // writes to.
+    cases.add(
+        watch("watch-fanout", routing, routing, FANOUT_STREAMS, FANOUT_WRITERS, 0)
+            .withDescription("watch events of 4 B to 1,000 streams", FANOUT_WRITERS));
+    cases.replaceAll(benchCase -> benchCase.byEtcdBenchmark(0));
+    cases.add(
+        fixed("put-large-" + HIGH_CONCURRENCY, routing, new BenchWorkload.Put(HIGH_CONCURRENCY))
+            .withDescription("puts of %s", HIGH_CONCURRENCY)
+            .byEtcdBenchmark(LARGE_VALUE_BYTES));
+    return cases;
+  }
+
+  private BenchCase byEtcdBenchmark(int bytes) {
+    return new BenchCase(
+        "benchmark-" + name,
+        description,
+        LoadGeneratorKind.BENCHMARK,
+        bytes,
+        routing,
+        workload,
+        warmupWorkload);
+  }
+
+  /**
+   * Returns the watch, lease, backup and cluster event rows. Most of them measure background puts.
+   */
+  private static List<BenchCase> featureCases(Routing routing, int rate) {
+    BenchCase behind =
+        fixed("watch-behind", routing, new BenchWorkload.WatchBehind(REVISIONS_BEHIND, 1, rate));
+    BenchCase behindRare =
+        fixed(
+            "watch-behind-rare",
+            routing,
+            new BenchWorkload.WatchBehind(REVISIONS_BEHIND, RARE_MATCH_ONE_IN, rate));
+    return List.of(
+        watch("watch-latency-leader", routing, Routing.LEADER, 1, HIGH_CONCURRENCY, rate),
+        watch("watch-latency-follower", routing, Routing.FOLLOWER, 1, HIGH_CONCURRENCY, rate),
+        watch("watch-quiet-leader", routing, Routing.LEADER, 1, HIGH_CONCURRENCY, QUIET_RATE)
+            .withDescription("put-to-event latency, values of %s, " + QUIET_RATE + " puts/s"),
+        watch("watch-quiet-follower", routing, Routing.FOLLOWER, 1, HIGH_CONCURRENCY, QUIET_RATE),
+        watch("watch-busy-leader", routing, Routing.LEADER, 1, HIGH_CONCURRENCY, HALF_LOAD_RATE),
+        watch(
+            "watch-busy-follower", routing, Routing.FOLLOWER, 1, HIGH_CONCURRENCY, HALF_LOAD_RATE),
+        watch("watch-fanout", routing, Routing.SPREAD, FANOUT_STREAMS, FANOUT_WRITERS, 0)
+            .withDescription("watch events of %s to 1,000 streams", FANOUT_WRITERS),
+        fixed(
+            "watch-idle-1k",
+            routing,
+            new BenchWorkload.WatchIdle(FEW_WATCHERS, IDLE_STREAMS, rate)),
+        fixed(
+            "watch-idle-10k",
+            routing,
+            new BenchWorkload.WatchIdle(IDLE_WATCHERS, IDLE_STREAMS, rate)),
+        fixed(
+            "watch-idle-100k",
+            routing,
+            new BenchWorkload.WatchIdle(MANY_WATCHERS, MANY_STREAMS, rate)),
+        watchMove("watch-move-100k", routing, MANY_WATCHERS, rate)
+            .withWarmup(watchMove("watch-move-10k", routing, IDLE_WATCHERS, rate)),
+        fixed("watch-stall", routing, new BenchWorkload.WatchStall(FANOUT_STREAMS, rate)),
+        behind,
+        fixed(
+                "watch-behind-1m",
+                routing,
+                new BenchWorkload.WatchBehind(REVISIONS_FAR_BEHIND, 1, rate))
+            .withWarmup(behind),
+        behindRare,
+        fixed(
+                "watch-behind-rare-1m",
+                routing,
+                new BenchWorkload.WatchBehind(REVISIONS_FAR_BEHIND, RARE_MATCH_ONE_IN, rate))
+            .withWarmup(behindRare),
+        fixed("lease-churn-256", routing, new BenchWorkload.LeaseChurn(HIGH_CONCURRENCY)),
+        fixed("lease-keepalive", routing, keepAlive(Duration.ZERO)),
+        fixed(
+            "lease-expire",
+            routing,
+            new BenchWorkload.LeaseExpire(LEASES, LEASE_TTL_SECONDS, rate)),
+        fixed("backup", routing, new BenchWorkload.Backup(rate)),
+        duringEvent("compaction", routing, rate, cluster -> cluster::compact),
+        duringEvent("leader-move", routing, rate, cluster -> cluster::moveLeader),
+        duringEvent("new-member", routing, rate, cluster -> cluster::replaceFollower));
+  }
+
+  private static BenchCase watchMove(String name, Routing routing, int watchers, int rate) {
+    return new BenchCase(
+        name,
+        routing,
+        (cluster, leader) ->
+            new BenchWorkload.WatchMove(
+                Routing.FOLLOWER.selectEndpoints(cluster.endpoints(), leader),
+                watchers,
+                MANY_STREAMS,
+                rate));
+  }
+
+  private static BenchWorkload keepAlive(Duration interval) {
+    return new BenchWorkload.LeaseKeepAlive(
+        LEASES, KEEP_ALIVE_STREAMS, LEASE_TTL_SECONDS, interval);
+  }
+
+  private static BenchCase fixed(String name, Routing routing, BenchWorkload workload) {
+    return new BenchCase(name, routing, (cluster, leader) -> workload);
+  }
+
+  private static BenchCase duringEvent(
+      String name, Routing routing, int rate, Function<BenchCluster, ClusterEvent> event) {
+    return new BenchCase(
+        name,
+        routing,
+        (cluster, leader) -> new BenchWorkload.DuringEvent(name, rate, event.apply(cluster)));
+  }
+
+  private static BenchCase watch(
+      String name, Routing routing, Routing watchRouting, int streams, int writers, int rate) {
+    return new BenchCase(
+        name,
+        routing,
+        (cluster, leader) ->
+            new BenchWorkload.Watch(
+                name,
+                watchRouting.selectEndpoints(cluster.endpoints(), leader),
+                streams,
+                writers,
+                rate));
+  }
+}

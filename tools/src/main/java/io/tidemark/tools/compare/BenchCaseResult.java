@@ -1,0 +1,191 @@
+package io.tidemark.tools.compare;
+
+import io.tidemark.tools.bench.report.BenchReport;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.function.ToDoubleFunction;
+import java.util.stream.Stream;
+
+/**
+ * All runs of one row. The i-th etcd run and the i-th Tidemark run form a pair. Either list may be
+ * empty.
+ */
+record BenchCaseResult(
+    BenchCase benchCase,
+    String description,
+    List<BenchRunResult> etcd,
+    List<BenchRunResult> tidemark) {
+  private static final Map<String, ToDoubleFunction<BenchRunResult>> METRICS = metrics();
+
+  BenchCaseResult {
+    etcd = List.copyOf(etcd);
+    tidemark = List.copyOf(tidemark);
+  }
+
+  private static Map<String, ToDoubleFunction<BenchRunResult>> metrics() {
+    Map<String, ToDoubleFunction<BenchRunResult>> metrics = new LinkedHashMap<>();
+    metrics.put("operations_per_second", run -> run.report().operationsPerSecond());
+    metrics.put("p50_ms", run -> run.report().latencySummary().p50());
+    metrics.put("p99_ms", run -> run.report().latencySummary().p99());
+    metrics.put("cpu_seconds_per_million", BenchRunResult::cpuSecondsPerMillion);
+    metrics.put("rss_mebibytes", BenchRunResult::rssMebibytes);
+    metrics.put("client_cores", BenchRunResult::clientCores);
+    metrics.put("idle_cluster_cores", BenchRunResult::idleClusterCores);
+    metrics.put("foreign_cores", BenchRunResult::otherProcessCores);
+    return metrics;
+  }
+
+  /** Returns the statistics of the per-pair ratios of Tidemark to etcd. */
+  MinMedianMax ratio(String metric) {
+    return MinMedianMax.ofRatios(values(tidemark, metric), values(etcd, metric));
+  }
+
+  private static List<Double> values(List<BenchRunResult> runs, String metric) {
+    ToDoubleFunction<BenchRunResult> value = METRICS.getOrDefault(metric, run -> 0);
+    return runs.stream().map(value::applyAsDouble).toList();
+  }
+
+  private static long errors(List<BenchRunResult> runs) {
+    return runs.stream().mapToLong(run -> run.report().errorCount()).sum();
+  }
+
+  private static long leaderChanges(List<BenchRunResult> runs) {
+    return runs.stream().filter(BenchRunResult::leaderChanged).count();
+  }
+
+  Map<String, Object> toJson() {
+    Map<String, Object> json = new LinkedHashMap<>();
+    json.put("row", benchCase.name());
+    json.put("workload", description);
+    json.put("through", benchCase.routing().name().toLowerCase(Locale.ROOT));
+    for (String metric : METRICS.keySet()) {
+      Map<String, Object> summaries = new LinkedHashMap<>();
+      if (!etcd.isEmpty()) {
+        summaries.put("etcd", MinMedianMax.of(values(etcd, metric)).toJson());
+      }
+      if (!tidemark.isEmpty()) {
+        summaries.put("tidemark", MinMedianMax.of(values(tidemark, metric)).toJson());
+      }
+      if (!etcd.isEmpty() && !tidemark.isEmpty()) {
+        summaries.put("ratio", ratio(metric).toJson());
+      }
+      json.put(metric, summaries);
+    }
+    json.put("etcd_runs", etcd.stream().map(BenchRunResult::toJson).toList());
+    json.put("tidemark_runs", tidemark.stream().map(BenchRunResult::toJson).toList());
+    return json;
+  }
+
+  /**
+   * Returns a row of the summary table. It includes error counts, because errors distort
+   * throughput.
+   */
+  String toSummary() {
+    return tableRow(
+        description + (errors(etcd) + errors(tidemark) == 0 ? "" : " (" + errorCounts() + ")"),
+        benchCase.generator().toMarkdown(),
+        formatMedians("operations_per_second", 0),
+        formatRatio("operations_per_second"),
+        hasLatency() ? formatMedians("p50_ms", 1) : "-",
+        formatMedians("cpu_seconds_per_million", 1),
+        formatMedians("rss_mebibytes", 0));
+  }
+
+  /** Returns a row of the details table. */
+  String toDetails() {
+    return tableRow(
+        "`" + benchCase.fullName() + "`",
+        hasLatency() ? formatMedians("p99_ms", 1) : "-",
+        hasLatency() ? formatRatio("p99_ms") : "-",
+        formatMedians("client_cores", 2),
+        formatMedians("idle_cluster_cores", 2),
+        formatMedians("foreign_cores", 2),
+        remarks().strip());
+  }
+
+  private static String tableRow(String... cells) {
+    return "| " + String.join(" | ", cells) + " |";
+  }
+
+  private boolean hasLatency() {
+    return Stream.concat(etcd.stream(), tidemark.stream())
+        .anyMatch(run -> run.report().latencySummary().max() > 0);
+  }
+
+  private String errorCounts() {
+    return "errors " + errors(etcd) + "/" + errors(tidemark);
+  }
+
+  private String formatMedians(String metric, int fractionDigits) {
+    return formatMedian(etcd, metric, fractionDigits)
+        + " / "
+        + formatMedian(tidemark, metric, fractionDigits);
+  }
+
+  private String formatRatio(String metric) {
+    return etcd.isEmpty() || tidemark.isEmpty() ? "-" : ratio(metric).toText();
+  }
+
+  private static String formatMedian(List<BenchRunResult> runs, String metric, int fractionDigits) {
+    return runs.isEmpty()
+        ? "-"
+        : String.format(
+            Locale.ROOT,
+            "%,." + fractionDigits + "f",
+            MinMedianMax.of(values(runs, metric)).median());
+  }
+
+  /**
+   * Returns each run's ratio of background put p99 to the baseline; empty if the row has no
+   * background puts.
+   */
+  private static List<Double> putP99Ratios(List<BenchRunResult> runs) {
+    return runs.stream()
+        .map(run -> run.report().notes().get(BenchReport.P99_RATIO))
+        .filter(Number.class::isInstance)
+        .map(ratio -> ((Number) ratio).doubleValue())
+        .toList();
+  }
+
+  private static String formatPutP99Ratios(List<BenchRunResult> runs) {
+    return runs.isEmpty() ? "-" : MinMedianMax.of(putP99Ratios(runs)).toText();
+  }
+
+  /** Counts the runs that timed out, whose throughput covers only part of the work. */
+  private static long incompleteRuns(List<BenchRunResult> runs) {
+    return runs.stream()
+        .filter(run -> run.report().notes().containsKey(BenchReport.REVISIONS_LEFT))
+        .count();
+  }
+
+  private String remarks() {
+    StringBuilder remarks = new StringBuilder();
+    if (!putP99Ratios(etcd).isEmpty() || !putP99Ratios(tidemark).isEmpty()) {
+      remarks
+          .append("  p99 of puts, during / before: ")
+          .append(formatPutP99Ratios(etcd))
+          .append(" / ")
+          .append(formatPutP99Ratios(tidemark));
+    }
+    if (incompleteRuns(etcd) + incompleteRuns(tidemark) > 0) {
+      remarks
+          .append("  incomplete runs ")
+          .append(incompleteRuns(etcd))
+          .append('/')
+          .append(incompleteRuns(tidemark));
+    }
+    if (errors(etcd) + errors(tidemark) > 0) {
+      remarks.append("  ").append(errorCounts());
+    }
+    if (leaderChanges(etcd) + leaderChanges(tidemark) > 0) {
+      remarks
+          .append("  leader changes ")
+          .append(leaderChanges(etcd))
+          .append('/')
+          .append(leaderChanges(tidemark));
+    }
+    return remarks.toString();
+  }
+}

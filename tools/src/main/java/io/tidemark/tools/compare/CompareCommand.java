@@ -1,0 +1,388 @@
+package io.tidemark.tools.compare;
+
+import io.tidemark.tools.bench.DurationConverter;
+import io.tidemark.tools.bench.client.BenchException;
+import io.tidemark.tools.bench.report.BenchPhases;
+import io.tidemark.tools.bench.report.ReportJson;
+import io.tidemark.tools.bench.workload.BenchKeySpace;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.math.BigDecimal;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.LocalDate;
+import java.time.ZoneOffset;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** The {@code compare} command, which benchmarks Tidemark against etcd on the local machine. */
+@Command(
+    name = "compare",
+    mixinStandardHelpOptions = true,
+    description = "Benchmark an etcd cluster and a Tidemark cluster in interleaved pairs of runs.")
+final class CompareCommand implements Callable<Integer> {
+  private static final int TIDEMARK_PORT_OFFSET = 50;
+
+  /** Peer ports are 10 above the client ports, which limits the cluster size. */
+  private static final int MAX_MEMBERS = 9;
+
+  private static final int DEFAULT_FAILOVERS = 3;
+  private static final long QUOTA_BYTES = 8L << 30;
+
+  @Spec private CommandSpec spec = CommandSpec.create();
+
+  @Option(
+      names = "--pairs",
+      defaultValue = "3",
+      description = "Number of etcd/Tidemark run pairs per row (default: ${DEFAULT-VALUE}).")
+  private int pairs;
+
+  @Option(
+      names = "--duration",
+      defaultValue = "3s",
+      converter = DurationConverter.class,
+      description = "Measurement time of each run (default: ${DEFAULT-VALUE}).")
+  private Duration duration = Duration.ZERO;
+
+  @Option(
+      names = "--warmup",
+      defaultValue = "500ms",
+      converter = DurationConverter.class,
+      description =
+          "Warm-up time before each run; tidemark-bench rows only (default:"
+              + " ${DEFAULT-VALUE}).")
+  private Duration warmup = Duration.ZERO;
+
+  @Option(
+      names = "--jit-warmup",
+      defaultValue = "36s",
+      converter = DurationConverter.class,
+      description =
+          "JIT warm-up time per row for Tidemark, before the measured pairs (default:"
+              + " ${DEFAULT-VALUE}).")
+  private Duration jitWarmup = Duration.ZERO;
+
+  @Option(
+      names = "--through",
+      split = ",",
+      defaultValue = "leader",
+      description =
+          "Members that receive the requests: leader, follower, spread, or a comma-separated"
+              + " list (default: ${DEFAULT-VALUE}).")
+  private List<Routing> through = List.of();
+
+  @Option(
+      names = "--rows",
+      split = ",",
+      description =
+          "Rows to measure (default: those of docs/bench/RESULTS.md). A suffix, as in"
+              + " put-1@follower, overrides --through.")
+  private List<String> caseNames = List.of();
+
+  @Option(
+      names = "--list",
+      description = "Print the names of all rows, or of those in --rows, and exit.")
+  private boolean list;
+
+  @Option(
+      names = "--members",
+      defaultValue = "3",
+      description = "Members per cluster, at most 9 (default: ${DEFAULT-VALUE}).")
+  private int members;
+
+  @Option(
+      names = "--leader-kills",
+      description =
+          "Number of leader failovers to measure at the end (default: 3; 0 with --rows or"
+              + " fewer than 3 members).")
+  private @Nullable Integer leaderKills;
+
+  @Option(names = "--etcd-only", description = "Measure only etcd.")
+  private boolean etcdOnly;
+
+  @Option(names = "--tidemark-only", description = "Measure only Tidemark.")
+  private boolean tidemarkOnly;
+
+  @Option(
+      names = "--secured",
+      description = "Connect over TLS with self-signed certificates and authenticate as root.")
+  private boolean secured;
+
+  @Option(
+      names = "--value-bytes",
+      defaultValue = "256",
+      description = "Value size in bytes (default: ${DEFAULT-VALUE}).")
+  private int valueBytes;
+
+  @Option(
+      names = "--key-space",
+      defaultValue = "10000",
+      description = "Number of distinct keys (default: ${DEFAULT-VALUE}).")
+  private int keySpace;
+
+  @Option(
+      names = "--rate",
+      defaultValue = "500",
+      description =
+          "Puts per second for the watch-latency rows and for background puts (default:"
+              + " ${DEFAULT-VALUE}).")
+  private int rate;
+
+  @Option(
+      names = "--base-port",
+      defaultValue = "26000",
+      description =
+          "First port for etcd; Tidemark's ports start 50 higher (default: ${DEFAULT-VALUE}).")
+  private int basePort;
+
+  @Option(
+      names = "--benchmark",
+      defaultValue = ".tools/etcd-3.7/benchmark",
+      description = "Path to etcd's benchmark tool (default: ${DEFAULT-VALUE}).")
+  private String benchmark = "";
+
+  @Option(
+      names = "--etcd",
+      defaultValue = ".tools/etcd-3.7/etcd",
+      description = "Path to the etcd executable (default: ${DEFAULT-VALUE}).")
+  private String etcd = "";
+
+  @Option(
+      names = "--tidemark",
+      defaultValue = "scripts/tidemark",
+      description = "Path to the Tidemark executable (default: ${DEFAULT-VALUE}).")
+  private String tidemark = "";
+
+  @Option(
+      names = "--dir",
+      description =
+          "Parent of the data directories; must not be on tmpfs (default: a temporary"
+              + " directory).")
+  private @Nullable Path parent;
+
+  @Option(names = "--keep", description = "Keep the data directories and logs.")
+  private boolean keep;
+
+  @Option(names = "--out", description = "Write the results to this file as JSON.")
+  private @Nullable Path out;
+
+  @Option(
+      names = "--page",
+      description = "Write the results to this file as Markdown, with additional details.")
+  private @Nullable Path page;
+
+  @Parameters(
+      paramLabel = "MEMBER FLAGS",
+      description =
+          "After --: extra flags for the members of both clusters, such as"
+              + " --election-timeout=3000.")
+  private List<String> memberFlags = List.of();
+
+  @Override
+  public Integer call() throws IOException, InterruptedException {
+    List<BenchCase> cases = selectCases();
+    PrintWriter stdout = spec.commandLine().getOut();
+    if (list) {
+      cases.forEach(benchCase -> stdout.println(benchCase.title()));
+      stdout.flush();
+      return 0;
+    }
+    Path directory =
+        parent == null
+            ? Files.createTempDirectory("tidemark-compare-")
+            : Files.createTempDirectory(Files.createDirectories(parent), "compare-");
+    boolean succeeded = false;
+    try {
+      requireDisk(directory);
+      measure(cases, directory, stdout);
+      succeeded = true;
+    } finally {
+      if (keep || !succeeded) {
+        spec.commandLine().getErr().println("data and logs are in " + directory);
+        spec.commandLine().getErr().flush();
+      } else {
+        BenchCluster.deleteRecursively(directory);
+      }
+    }
+    return 0;
+  }
+
+  private List<BenchCase> selectCases() {
+    List<String> names = caseNames;
+    if (caseNames.isEmpty()) {
+      names =
+          list
+              ? BenchCase.all(Routing.LEADER, rate).stream().map(BenchCase::name).toList()
+              : BenchCase.DEFAULTS;
+    }
+    List<BenchCase> cases = new ArrayList<>();
+    for (String name : names) {
+      List<BenchCase> matching =
+          Arrays.stream(Routing.values())
+              .flatMap(each -> BenchCase.all(each, rate).stream())
+              .filter(
+                  benchCase ->
+                      benchCase.fullName().equals(name)
+                          || (benchCase.name().equals(name)
+                              && through.contains(benchCase.routing())))
+              .toList();
+      if (matching.isEmpty()) {
+        throw new ParameterException(spec.commandLine(), "no such row: " + name + "; see --list");
+      }
+      cases.addAll(matching);
+    }
+    if (secured
+        && cases.stream()
+            .anyMatch(benchCase -> benchCase.generator() == LoadGeneratorKind.BENCHMARK)) {
+      throw new ParameterException(
+          spec.commandLine(),
+          "etcd's benchmark does not accept the self-signed certificates of --secured; choose other rows with --rows");
+    }
+    if (pairs < 1 || jitWarmup.isZero()) {
+      throw new ParameterException(spec.commandLine(), "--pairs and --jit-warmup must be above 0");
+    }
+    if (etcdOnly && tidemarkOnly) {
+      throw new ParameterException(
+          spec.commandLine(), "--etcd-only and --tidemark-only are mutually exclusive");
+    }
+    if (members < 1 || members > MAX_MEMBERS || (failoverCount() > 0 && members < 3)) {
+      throw new ParameterException(
+          spec.commandLine(),
+          "--members must be 1 to 9, and at least 3 with --leader-kills; got " + members);
+    }
+    return cases;
+  }
+
+  private int failoverCount() {
+    if (leaderKills != null) {
+      return leaderKills;
+    }
+    return caseNames.isEmpty() && members >= 3 ? DEFAULT_FAILOVERS : 0;
+  }
+
+  private static void requireDisk(Path directory) throws IOException {
+    String type = Files.getFileStore(directory).type();
+    if (type.equals("tmpfs") || type.equals("ramfs")) {
+      throw new BenchException(
+          directory
+              + " is on an in-memory file system ("
+              + type
+              + "); use --dir to choose a directory on disk");
+    }
+  }
+
+  private void measure(List<BenchCase> cases, Path directory, PrintWriter stdout)
+      throws IOException, InterruptedException {
+    List<String> flags = new ArrayList<>();
+    flags.addAll(List.of("--quota-backend-bytes", Long.toString(QUOTA_BYTES)));
+    flags.addAll(memberFlags);
+    BenchClusterConfig config = new BenchClusterConfig(members, flags, secured);
+    SystemUnderTest etcdSystem = new SystemUnderTest(SystemUnderTest.ETCD, etcd);
+    SystemUnderTest tidemarkSystem = new SystemUnderTest(SystemUnderTest.TIDEMARK, tidemark);
+    String conditions =
+        describeConditions(
+            Stream.of(etcdSystem, tidemarkSystem)
+                .filter(each -> each.equals(etcdSystem) ? !tidemarkOnly : !etcdOnly)
+                .map(SystemUnderTest::version)
+                .collect(Collectors.joining(" and ")));
+    try (BenchClusterManager benchClusterManager = new BenchClusterManager()) {
+      BenchCluster etcdCluster =
+          tidemarkOnly ? null : benchClusterManager.start(etcdSystem, directory, basePort, config);
+      BenchCluster tidemarkCluster =
+          etcdOnly
+              ? null
+              : benchClusterManager.start(
+                  tidemarkSystem, directory, basePort + TIDEMARK_PORT_OFFSET, config);
+      ComparisonRunner runner =
+          new ComparisonRunner(
+              etcdCluster,
+              tidemarkCluster,
+              new BenchKeySpace("bench/", keySpace, valueBytes, 1),
+              BenchPhases.of(warmup, duration),
+              new EtcdBenchmarkRunner(benchmark, directory),
+              spec.commandLine().getErr());
+      if (secured) {
+        runner.enableAuth();
+      }
+      runner.fill();
+      List<BenchCaseResult> results = new ArrayList<>();
+      BenchCaseResult cold = runner.runCold();
+      runner.warmUp(cases, jitWarmup);
+      for (BenchCase benchCase : cases) {
+        results.add(runner.run(benchCase, pairs));
+        // Saves after every row, so that an aborted comparison leaves partial results.
+        save(new ComparisonReport(conditions, results, List.of()));
+      }
+      results.add(cold);
+      save(new ComparisonReport(conditions, results, List.of()));
+      // Failovers run last, because a restarted member loses its JIT warm-up.
+      List<FailoverTimes> failovers =
+          failoverCount() == 0 ? List.of() : runner.measureFailovers(failoverCount());
+      ComparisonReport report = new ComparisonReport(conditions, results, failovers);
+      save(report);
+      stdout.print(report.summary());
+      stdout.flush();
+    }
+  }
+
+  private String describeConditions(String versions) {
+    return String.format(
+        Locale.ROOT,
+        "%s (JDK %d), %s: %d members each, with the same flags and scheduling priority. Members and"
+            + " client share %d cores and one disk%s.%nEach row is %d interleaved pairs of %s s runs,"
+            + " after a warm-up with that workload of %s s for Tidemark and %s s for etcd; %,d keys.",
+        versions,
+        Runtime.version().feature(),
+        LocalDate.now(ZoneOffset.UTC),
+        members,
+        Runtime.getRuntime().availableProcessors(),
+        secured ? "; clients use TLS and passwords" : "",
+        pairs,
+        formatSeconds(duration),
+        formatSeconds(jitWarmup),
+        formatSeconds(ComparisonRunner.ETCD_WARMUP),
+        keySpace);
+  }
+
+  private static String formatSeconds(Duration duration) {
+    return BigDecimal.valueOf(duration.toMillis(), 3).stripTrailingZeros().toPlainString();
+  }
+
+  private void save(ComparisonReport results) throws IOException {
+    if (page != null) {
+      write(page, results.toText());
+    }
+    if (out != null) {
+      Map<String, Object> json = new LinkedHashMap<>();
+      json.put("conditions", results.conditions());
+      json.put("kernel", System.getProperty("os.version", ""));
+      json.put("member_flags", memberFlags);
+      json.put("rows", results.cases().stream().map(BenchCaseResult::toJson).toList());
+      json.put("leader_kills", results.failovers().stream().map(FailoverTimes::toJson).toList());
+      write(out, ReportJson.encode(json) + "\n");
+    }
+  }
+
+  private static void write(Path file, String text) throws IOException {
+    Path directory = file.toAbsolutePath().getParent();
+    if (directory != null) {
+      Files.createDirectories(directory);
+    }
+    Files.writeString(file, text);
+  }
+}

@@ -1,0 +1,159 @@
+package io.tidemark.tools.harness;
+
+import io.tidemark.tools.process.ExternalCommand;
+import io.tidemark.tools.process.MemberProcess;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Random;
+
+/**
+ * Simulates a power failure of one member: kills the process and discards all writes that it had
+ * not fsynced. The member preloads a library that journals its writes and fsyncs; see {@code
+ * powerloss.c}. Requires gcc.
+ *
+ * <p>Not thread-safe.
+ */
+public final class PowerLossSimulator {
+  private static final String SOURCE = "powerloss.c";
+  private static final String JOURNAL_SUFFIX = ".journal";
+  private static final Duration COMPILE_TIMEOUT = Duration.ofSeconds(60);
+
+  private final Path library;
+  private final Path directory;
+  private final String member;
+  private final Path dataDir;
+  private final Path stallFile;
+
+  private PowerLossSimulator(Path library, Path directory, String member) {
+    this.library = library;
+    this.directory = directory;
+    this.member = member;
+    this.dataDir = directory.resolve(member);
+    this.stallFile = directory.resolve(member + ".stall");
+  }
+
+  /** Returns whether the library can be compiled on this machine. */
+  public static boolean isAvailable() {
+    return Compiler.AVAILABLE;
+  }
+
+  /** A lazy holder, so that the trial compilation runs only once for all fault kinds. */
+  private static final class Compiler {
+    private static final boolean AVAILABLE = canCompile();
+  }
+
+  private static boolean canCompile() {
+    try {
+      Path probe = Files.createTempDirectory("power-switch");
+      try {
+        return compile(probe);
+      } finally {
+        Files.deleteIfExists(probe.resolve(SOURCE));
+        Files.deleteIfExists(probe.resolve("powerloss.so"));
+        Files.delete(probe);
+      }
+    } catch (IOException e) {
+      return false;
+    }
+  }
+
+  /** Compiles the library into a cluster's directory and returns its path. */
+  static Path library(Path directory) {
+    try {
+      if (!compile(directory)) {
+        throw new IOException("gcc failed to compile " + SOURCE);
+      }
+      return directory.resolve("powerloss.so");
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private static boolean compile(Path directory) throws IOException {
+    Path source = directory.resolve(SOURCE);
+    try (InputStream in = PowerLossSimulator.class.getResourceAsStream(SOURCE)) {
+      Files.copy(Objects.requireNonNull(in), source, StandardCopyOption.REPLACE_EXISTING);
+    }
+    try {
+      return ExternalCommand.of("gcc", "-O2", "-shared", "-fPIC", "-o")
+              .withArgs(directory.resolve("powerloss.so").toString())
+              .withArgs(source.toString())
+              .withArgs("-lpthread")
+              .run(COMPILE_TIMEOUT)
+              .exitCode()
+          == 0;
+    } catch (UncheckedIOException noCompiler) {
+      return false;
+    }
+  }
+
+  /** Returns the simulator for one member of the cluster in {@code directory}. */
+  static PowerLossSimulator of(Path library, Path directory, String member) {
+    return new PowerLossSimulator(library, directory, member);
+  }
+
+  Path library() {
+    return library;
+  }
+
+  /** Returns the environment variables that the member needs in addition to {@code LD_PRELOAD}. */
+  Map<String, String> environment() {
+    return Map.of(
+        "POWERLOSS_DIR",
+        dataDir.toString(),
+        "POWERLOSS_JOURNAL",
+        directory.resolve(member + JOURNAL_SUFFIX).toString(),
+        "POWERLOSS_STALL",
+        stallFile.toString());
+  }
+
+  /** Makes every subsequent fsync of the member hang, so that unsynced writes accumulate. */
+  public void stallFsyncs() {
+    try {
+      Files.createFile(stallFile);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /**
+   * Kills the member and discards its unsynced writes. The member can be restarted afterwards.
+   *
+   * @param random selects the unsynced Raft log sectors that survive, simulating a torn write
+   */
+  public UnsyncedWrites.Loss powerOff(MemberProcess process, Random random) {
+    long pid = process.pid();
+    process.kill();
+    try {
+      Files.deleteIfExists(stallFile);
+      UnsyncedWrites.Loss loss =
+          UnsyncedWrites.of(directory.resolve(member + JOURNAL_SUFFIX + "." + pid))
+              .discard(dataDir, random);
+      deleteJournals();
+      return loss;
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /**
+   * Deletes the member's journals, including those of earlier processes that exited without a power
+   * loss.
+   */
+  private void deleteJournals() throws IOException {
+    try (DirectoryStream<Path> all =
+        Files.newDirectoryStream(directory, member + JOURNAL_SUFFIX + ".*")) {
+      for (Path journal : all) {
+        Files.delete(journal);
+      }
+    }
+  }
+}

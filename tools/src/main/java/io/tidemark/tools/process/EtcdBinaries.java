@@ -1,0 +1,68 @@
+package io.tidemark.tools.process;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+
+/**
+ * Locates the etcd binaries that {@code scripts/tools} installs in {@code .tools}; {@code PATH} is
+ * not searched. etcd 3.7 is the reference version. It cannot be built on a machine without Go, in
+ * which case etcd 3.4 is used.
+ *
+ * <p>Thread-safe. A lookup throws {@link IllegalStateException} if the binary is missing.
+ */
+public final class EtcdBinaries {
+  private static final String REFERENCE = "etcd-3.7";
+  private static final String LEGACY = "etcd-3.4";
+
+  private EtcdBinaries() {}
+
+  /** Returns whether etcd 3.7 is installed. */
+  public static boolean hasReference() {
+    return Files.isExecutable(directory(REFERENCE).resolve("etcd"));
+  }
+
+  /** Returns the directory of etcd 3.7 if it is installed, otherwise that of 3.4. */
+  public static Path directory() {
+    return directory(release());
+  }
+
+  /** Returns the path of the etcd server binary. */
+  static String etcd() {
+    return path(release(), "etcd");
+  }
+
+  /** Returns an etcdctl command with the given arguments. */
+  public static ExternalCommand etcdctl(String... arguments) {
+    return binary(release(), "etcdctl").withArgs(arguments);
+  }
+
+  /** Returns an etcdutl command. Falls back to etcdctl in 3.4, which has no etcdutl. */
+  public static ExternalCommand etcdutl(String... arguments) {
+    return binary(release(), hasReference() ? "etcdutl" : "etcdctl").withArgs(arguments);
+  }
+
+  /** Returns an etcdctl 3.4 command, for testing compatibility with old clients. */
+  public static ExternalCommand legacyEtcdctl(String... arguments) {
+    return binary(LEGACY, "etcdctl").withArgs(arguments);
+  }
+
+  private static String release() {
+    return hasReference() ? REFERENCE : LEGACY;
+  }
+
+  private static Path directory(String release) {
+    return Product.repositoryRoot().resolve(".tools").resolve(release);
+  }
+
+  private static ExternalCommand binary(String release, String name) {
+    return ExternalCommand.of(path(release, name));
+  }
+
+  private static String path(String release, String name) {
+    Path binary = directory(release).resolve(name);
+    if (!Files.isExecutable(binary)) {
+      throw new IllegalStateException(binary + " is missing; run scripts/tools " + release);
+    }
+    return binary.toString();
+  }
+}

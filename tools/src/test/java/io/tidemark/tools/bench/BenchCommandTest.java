@@ -1,0 +1,148 @@
+package io.tidemark.tools.bench;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.tools.bench.client.BenchEndpoint;
+import io.tidemark.tools.bench.workload.BenchWorkload;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import picocli.CommandLine;
+import picocli.CommandLine.TypeConversionException;
+
+final class BenchCommandTest {
+  private final StringWriter errors = new StringWriter();
+  private final CommandLine commandLine =
+      BenchMain.commandLine().setErr(new PrintWriter(errors, true));
+
+  private BenchCommand.WorkloadCommand parse(String... args) {
+    CommandLine.ParseResult result = commandLine.parseArgs(args);
+    return (BenchCommand.WorkloadCommand) result.subcommand().commandSpec().userObject();
+  }
+
+  @Test
+  void defaultsOfPut() {
+    BenchCommand.WorkloadCommand put = parse("put");
+    assertEquals(new BenchWorkload.Put(1), put.workload());
+    assertFalse(put.shouldFill());
+    BenchOptions options = put.options();
+    assertEquals(List.of(new BenchEndpoint("127.0.0.1", 2379)), put.endpoints());
+    assertEquals(Duration.ofSeconds(10), options.duration);
+    assertEquals(Duration.ofSeconds(3), options.warmup);
+    assertEquals(256, options.valueBytes);
+    assertEquals(10000, options.keySpace);
+    assertEquals("bench/", options.prefix);
+    assertFalse(options.json);
+  }
+
+  @Test
+  void parsesKvAndWatchWorkloadFlags() {
+    assertEquals(new BenchWorkload.Put(256), parse("put", "--callers", "256").workload());
+    assertEquals(
+        new BenchWorkload.Range(8, true, 100),
+        parse("range", "--callers=8", "--consistency", "s", "--limit", "100").workload());
+    assertEquals(
+        new BenchWorkload.Txn(3, false), parse("txn", "--callers=3", "--consistency=l").workload());
+    assertEquals(
+        new BenchWorkload.Mixed(new BenchWorkload.Concurrency(8, 500), true, 95),
+        parse("mixed", "--callers=8", "--rate=500", "--consistency=s", "--reads=95").workload());
+    assertEquals(
+        new BenchWorkload.PagedList(BenchWorkload.Concurrency.closedLoop(2), false, 500),
+        parse("list", "--callers=2").workload());
+    assertEquals(
+        new BenchWorkload.Watch(
+            "watch", List.of(new BenchEndpoint("a", 1), new BenchEndpoint("b", 2)), 50, 4, 0),
+        parse("watch", "--endpoints=a:1,b:2", "--streams=50", "--writers=4", "--rate=0")
+            .workload());
+    assertEquals(
+        new BenchWorkload.Watch("watch-latency", List.of(new BenchEndpoint("c", 3)), 1, 256, 200),
+        parse("watch-latency", "--endpoints=a:1", "--watch-endpoints=c:3", "--rate=200")
+            .workload());
+  }
+
+  @Test
+  void parsesLeaseWorkloadFlags() {
+    assertEquals(
+        new BenchWorkload.LeaseKeepAlive(10_000, 16, 60, Duration.ofSeconds(20)),
+        parse("lease-keepalive").workload());
+    assertEquals(
+        new BenchWorkload.LeaseKeepAlive(100, 2, 10, Duration.ZERO),
+        parse("lease-keepalive", "--leases=100", "--streams=2", "--ttl=10", "--interval=0s")
+            .workload());
+    assertEquals(new BenchWorkload.LeaseChurn(8), parse("lease-churn", "--callers=8").workload());
+    assertEquals(
+        new BenchWorkload.LeaseExpire(50, 30, 200),
+        parse("lease-expire", "--leases=50", "--ttl=30", "--rate=200").workload());
+    assertEquals(new BenchWorkload.Backup(300), parse("backup", "--rate=300").workload());
+  }
+
+  @Test
+  void parsesWatchWorkloadFlags() {
+    assertEquals(new BenchWorkload.WatchIdle(10_000, 100, 1000), parse("watch-idle").workload());
+    assertEquals(
+        new BenchWorkload.WatchIdle(50, 5, 20),
+        parse("watch-idle", "--watchers=50", "--streams=5", "--rate=20").workload());
+    assertEquals(
+        new BenchWorkload.WatchMove(List.of(new BenchEndpoint("a", 1)), 50, 5, 20),
+        parse("watch-move", "--watch-endpoints=a:1", "--watchers=50", "--streams=5", "--rate=20")
+            .workload());
+    assertEquals(
+        new BenchWorkload.WatchStall(5, 20),
+        parse("watch-stall", "--streams=5", "--rate=20").workload());
+    assertEquals(new BenchWorkload.WatchBehind(100_000, 1, 1000), parse("watch-behind").workload());
+    assertEquals(
+        new BenchWorkload.WatchBehind(500, 100, 20),
+        parse("watch-behind", "--revisions=500", "--matching-one-in=100", "--rate=20").workload());
+  }
+
+  @Test
+  void acceptsEndpointsBeforeSubcommand() {
+    assertEquals(
+        List.of(new BenchEndpoint("a", 1), new BenchEndpoint("b", 2)),
+        parse("--endpoints=a:1,b:2", "put").endpoints());
+  }
+
+  @Test
+  void fillingCanBeTurnedOff() {
+    assertTrue(parse("range").shouldFill());
+    assertTrue(parse("range", "--fill").shouldFill());
+    assertFalse(parse("range", "--no-fill").shouldFill());
+    assertFalse(parse("txn", "--no-fill").shouldFill());
+    assertEquals(0, parse("range").fillFrom());
+    assertEquals(7, parse("range", "--fill-from=7").fillFrom());
+  }
+
+  @Test
+  void durationsHaveUnits() {
+    BenchOptions options = parse("put", "--duration=2m", "--warmup=500ms", "--json").options();
+    assertEquals(Duration.ofMinutes(2), options.duration);
+    assertEquals(Duration.ofMillis(500), options.warmup);
+    assertTrue(options.json);
+    assertTrue(parse("put", "--zipf").options().zipf);
+    for (String bad : List.of("", "10", "s", "-1s", "1h", "1.5s", "12345678901s")) {
+      assertThrows(
+          TypeConversionException.class,
+          () -> new DurationConverter().convert(bad),
+          () -> "'" + bad + "'");
+    }
+  }
+
+  @Test
+  void invalidArgumentsAreUsageErrors() {
+    assertEquals(2, commandLine.execute("range", "--consistency=x"));
+    assertTrue(errors.toString().startsWith("--consistency must be l or s\n"));
+    assertEquals(2, commandLine.execute("put", "--endpoints=nowhere"));
+    assertEquals(2, commandLine.execute("put", "--duration=0s"));
+    assertEquals(2, commandLine.execute("put", "--callers=0"));
+    assertEquals(2, commandLine.execute("put", "--rate=-1"));
+    assertEquals(2, commandLine.execute("mixed", "--reads=101"));
+    assertEquals(2, commandLine.execute("list", "--limit=0"));
+    assertEquals(2, commandLine.execute("put", "--bogus"));
+    assertEquals(2, commandLine.execute());
+  }
+}

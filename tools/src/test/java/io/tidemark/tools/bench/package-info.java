@@ -1,0 +1,5 @@
+/** Tests of the {@code bench} command line. */
+@NullMarked
+package io.tidemark.tools.bench;
+
+import org.jspecify.annotations.NullMarked;

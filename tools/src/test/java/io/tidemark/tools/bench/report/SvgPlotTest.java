@@ -1,0 +1,39 @@
+package io.tidemark.tools.bench.report;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import java.util.List;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+final class SvgPlotTest {
+  @Test
+  void axisUsesRoundStepsAndCoversMaximum() {
+    assertEquals(List.of("0", "0.001"), labels(0));
+    assertEquals(List.of("0", "0.1", "0.2", "0.3", "0.4"), labels(0.37));
+    assertEquals(List.of("0", "1", "2", "3", "4", "5", "6"), labels(6));
+    assertEquals(List.of("0", "2", "4", "6", "8"), labels(6.01));
+    assertEquals(List.of("0", "500000", "1000000", "1500000"), labels(1_250_000));
+  }
+
+  private static List<String> labels(double max) {
+    SvgPlot.Axis axis = SvgPlot.Axis.upTo(max);
+    return IntStream.rangeClosed(0, axis.steps()).mapToObj(axis::label).toList();
+  }
+
+  @Test
+  void plotsSingleIntervalWithLabeledAxes() {
+    String svg =
+        SvgPlot.render(
+            "p99", List.of(new BenchReport.Interval(1, 1, 0, 15)), BenchReport.Interval::p99Millis);
+    assertEquals(
+        List.of("0", "5", "10", "15", "0", "0.2", "0.4", "0.6", "0.8", "1", "seconds"),
+        findAll(">([^<]*)</text>", svg));
+    assertEquals(List.of("cx=\"640\" cy=\"0\""), findAll("<circle (.*?) r=", svg));
+  }
+
+  private static List<String> findAll(String pattern, String svg) {
+    return Pattern.compile(pattern).matcher(svg).results().map(each -> each.group(1)).toList();
+  }
+}

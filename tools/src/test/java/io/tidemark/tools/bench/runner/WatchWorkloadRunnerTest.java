@@ -1,0 +1,320 @@
+package io.tidemark.tools.bench.runner;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import com.google.protobuf.ByteString;
+import io.grpc.Server;
+import io.grpc.Status;
+import io.grpc.netty.NettyServerBuilder;
+import io.grpc.stub.StreamObserver;
+import io.tidemark.api.etcdserverpb.KVGrpc;
+import io.tidemark.api.etcdserverpb.PutRequest;
+import io.tidemark.api.etcdserverpb.PutResponse;
+import io.tidemark.api.etcdserverpb.RangeRequest;
+import io.tidemark.api.etcdserverpb.RangeResponse;
+import io.tidemark.api.etcdserverpb.ResponseHeader;
+import io.tidemark.api.etcdserverpb.WatchCreateRequest;
+import io.tidemark.api.etcdserverpb.WatchGrpc;
+import io.tidemark.api.etcdserverpb.WatchRequest;
+import io.tidemark.api.etcdserverpb.WatchResponse;
+import io.tidemark.api.mvccpb.Event;
+import io.tidemark.api.mvccpb.KeyValue;
+import io.tidemark.tools.bench.client.BenchChannelPool;
+import io.tidemark.tools.bench.client.BenchEndpoint;
+import io.tidemark.tools.bench.client.BenchTarget;
+import io.tidemark.tools.bench.report.BenchPhases;
+import io.tidemark.tools.bench.report.BenchReport;
+import io.tidemark.tools.bench.report.MeasurementListener;
+import io.tidemark.tools.bench.workload.BenchKeySpace;
+import io.tidemark.tools.bench.workload.BenchWorkload;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+final class WatchWorkloadRunnerTest {
+  private static final BenchKeySpace KEYS = new BenchKeySpace("p/", 10, 16, 1);
+  private static final BenchPhases PHASES = BenchPhases.of(Duration.ZERO, Duration.ofMillis(400));
+
+  private final FakeStore store = new FakeStore();
+  private Server server = NettyServerBuilder.forPort(0).build();
+
+  @BeforeEach
+  void start() throws IOException {
+    server = LoopbackServer.start(store.new FakeKvService(), store.new FakeWatchService());
+  }
+
+  @AfterEach
+  void stop() {
+    server.shutdownNow();
+  }
+
+  private BenchReport run(BenchWorkload workload) throws InterruptedException {
+    BenchTarget benchTarget = LoopbackServer.target(server);
+    return new BenchRunner(benchTarget, KEYS, PHASES, MeasurementListener.noop()).run(workload);
+  }
+
+  @Test
+  void idleWatchersUseDistinctKeys() throws InterruptedException {
+    BenchReport report = run(new BenchWorkload.WatchIdle(25, 4, 100));
+    assertEquals(Map.of(), report.errors());
+    assertTrue(report.operations() > 0, report::toText);
+    assertEquals(25, report.notes().get(WatchWorkloadRunner.WATCHERS));
+    assertTrue(report.notes().containsKey(BenchReport.P99_RATIO), report::toText);
+    assertEquals(idleKeys(), watchedKeys(store.created()));
+  }
+
+  @Test
+  void moveReopensSameWatches() throws InterruptedException {
+    BenchEndpoint destination = new BenchEndpoint("127.0.0.1", server.getPort());
+    BenchReport report = run(new BenchWorkload.WatchMove(List.of(destination), 25, 4, 100));
+    assertEquals(Map.of(), report.errors());
+    assertEquals(25, report.operations());
+    List<WatchCreateRequest> created = store.created();
+    assertEquals(50, created.size());
+    assertEquals(idleKeys(), watchedKeys(created.subList(0, 25)));
+    assertEquals(idleKeys(), watchedKeys(created.subList(25, 50)));
+  }
+
+  private static Set<String> idleKeys() {
+    return IntStream.range(0, 25).mapToObj("p/idle/%09d"::formatted).collect(Collectors.toSet());
+  }
+
+  /** Returns the keys of the watches that start at the current revision. */
+  private static Set<String> watchedKeys(List<WatchCreateRequest> watches) {
+    return watches.stream()
+        .filter(watch -> watch.getStartRevision() == 0)
+        .map(watch -> watch.getKey().toStringUtf8())
+        .collect(Collectors.toSet());
+  }
+
+  @Test
+  void stalledStreamsReceiveMissedEvents() throws InterruptedException {
+    BenchReport report = run(new BenchWorkload.WatchStall(3, 200));
+    assertEquals(Map.of(), report.errors());
+    // Each stream receives at least the end marker; the number of earlier events depends on timing.
+    assertTrue(report.operations() >= 3, report::toText);
+    assertTrue(report.notes().containsKey(WatchWorkloadRunner.WHILE_STALLED), report::toText);
+  }
+
+  @Test
+  void laggingWatcherReceivesEveryHistoricalEvent() throws InterruptedException {
+    BenchReport report = run(new BenchWorkload.WatchBehind(300, 1, 100));
+    assertEquals(Map.of(), report.errors());
+    long watchers = store.created().size();
+    assertEquals(300 * watchers, report.operations());
+    assertEquals(300 * watchers, report.notes().get(WatchWorkloadRunner.EVENTS));
+    store.created().forEach(watch -> assertEquals(1, watch.getStartRevision()));
+  }
+
+  @Test
+  void nonMatchingRevisionsCountAsOperationsButNotEvents() throws InterruptedException {
+    BenchReport report = run(new BenchWorkload.WatchBehind(300, 100, 100));
+    assertEquals(Map.of(), report.errors());
+    long watchers = store.created().size();
+    assertEquals(300 * watchers, report.operations());
+    // Only revisions 100, 200 and 300 (the end marker) match.
+    assertEquals(3 * watchers, report.notes().get(WatchWorkloadRunner.EVENTS));
+  }
+
+  @Test
+  void timedOutCatchUpReportsPartialProgress() throws InterruptedException {
+    store.limitReplayedEvents(7);
+    BenchConfig config =
+        new BenchConfig(LoopbackServer.target(server), KEYS, PHASES, MeasurementListener.noop());
+    BenchReport report =
+        new WatchWorkloadRunner(config, Duration.ofSeconds(3))
+            .runBehind(new BenchWorkload.WatchBehind(300, 10, 100));
+    assertEquals(Map.of(), report.errors());
+    assertEquals(1, store.created().size());
+    assertEquals(70, report.operations());
+    assertEquals(230L, report.notes().get(BenchReport.REVISIONS_LEFT));
+  }
+
+  @Test
+  void reusesHistoryUntilStale() throws InterruptedException {
+    assertEquals(1, firstRevision(100));
+    assertEquals(101, store.revision());
+    store.addRevisions(5);
+    assertEquals(1, firstRevision(100));
+    assertEquals(106, store.revision());
+    store.addRevisions(1);
+    assertEquals(108, firstRevision(100));
+  }
+
+  @Test
+  void rewritesHistoryIfCompactedOrOfDifferentLength() throws InterruptedException {
+    assertEquals(1, firstRevision(100));
+    assertEquals(102, firstRevision(200));
+    store.compact(103);
+    assertEquals(303, firstRevision(200));
+  }
+
+  private long firstRevision(int revisions) throws InterruptedException {
+    try (BenchChannelPool benchChannelPool = new BenchChannelPool(LoopbackServer.target(server))) {
+      return new CatchUpHistory(
+              benchChannelPool, KEYS, new BenchWorkload.WatchBehind(revisions, 10, 1))
+          .prepare();
+    }
+  }
+
+  /**
+   * A store in which each put is one revision. A watch with a start revision receives only the
+   * history from that revision; a watch without one receives only new events.
+   */
+  private static final class FakeStore {
+    @GuardedBy("this")
+    private final List<KeyValue> puts = new ArrayList<>();
+
+    @GuardedBy("this")
+    private final List<WatchCreateRequest> created = new ArrayList<>();
+
+    @GuardedBy("this")
+    private final Map<StreamObserver<WatchResponse>, WatchCreateRequest> syncedWatches =
+        new HashMap<>();
+
+    @GuardedBy("this")
+    private long compacted;
+
+    @GuardedBy("this")
+    private long maxReplayedEvents = Long.MAX_VALUE;
+
+    synchronized void limitReplayedEvents(int events) {
+      maxReplayedEvents = events;
+    }
+
+    synchronized void compact(long revision) {
+      compacted = revision;
+    }
+
+    synchronized void addRevisions(int revisions) {
+      IntStream.range(0, revisions).forEach(i -> add(PutRequest.getDefaultInstance()));
+    }
+
+    /**
+     * Responds with the latest value of the key, ignoring the requested revision unless it is
+     * compacted.
+     */
+    private synchronized void read(RangeRequest request, StreamObserver<RangeResponse> observer) {
+      if (request.getRevision() > 0 && request.getRevision() < compacted) {
+        observer.onError(Status.OUT_OF_RANGE.asRuntimeException());
+        return;
+      }
+      RangeResponse.Builder response =
+          RangeResponse.newBuilder().setHeader(ResponseHeader.newBuilder().setRevision(revision()));
+      puts.stream()
+          .filter(put -> put.getKey().equals(request.getKey()))
+          .reduce((older, newer) -> newer)
+          .ifPresent(response::addKvs);
+      observer.onNext(response.build());
+      observer.onCompleted();
+    }
+
+    synchronized List<WatchCreateRequest> created() {
+      return List.copyOf(created);
+    }
+
+    private synchronized void add(PutRequest put) {
+      KeyValue kv =
+          KeyValue.newBuilder()
+              .setKey(put.getKey())
+              .setValue(put.getValue())
+              .setModRevision(revision() + 1)
+              .build();
+      puts.add(kv);
+      syncedWatches.forEach(
+          (observer, watch) -> {
+            if (isWithin(kv.getKey(), watch)) {
+              observer.onNext(events(List.of(kv)));
+            }
+          });
+    }
+
+    private synchronized void open(WatchCreateRequest watch, StreamObserver<WatchResponse> stream) {
+      List<KeyValue> past = registerAndReplay(watch);
+      stream.onNext(WatchResponse.newBuilder().setCreated(true).build());
+      if (!past.isEmpty()) {
+        stream.onNext(events(past));
+      }
+      if (watch.getStartRevision() == 0) {
+        syncedWatches.put(stream, watch);
+      }
+    }
+
+    private synchronized void removeWatch(StreamObserver<WatchResponse> stream) {
+      syncedWatches.remove(stream);
+    }
+
+    private static WatchResponse events(List<KeyValue> kvs) {
+      WatchResponse.Builder events = WatchResponse.newBuilder();
+      kvs.forEach(put -> events.addEvents(Event.newBuilder().setKv(put)));
+      return events.build();
+    }
+
+    private synchronized long revision() {
+      return puts.size();
+    }
+
+    private synchronized List<KeyValue> registerAndReplay(WatchCreateRequest watch) {
+      created.add(watch);
+      if (watch.getStartRevision() == 0) {
+        return List.of();
+      }
+      return puts.subList((int) watch.getStartRevision() - 1, puts.size()).stream()
+          .filter(put -> isWithin(put.getKey(), watch))
+          .limit(maxReplayedEvents)
+          .toList();
+    }
+
+    private static boolean isWithin(ByteString key, WatchCreateRequest watch) {
+      var order = ByteString.unsignedLexicographicalComparator();
+      return order.compare(key, watch.getKey()) >= 0 && order.compare(key, watch.getRangeEnd()) < 0;
+    }
+
+    private final class FakeKvService extends KVGrpc.KVImplBase {
+      @Override
+      public void put(PutRequest request, StreamObserver<PutResponse> observer) {
+        add(request);
+        observer.onNext(PutResponse.getDefaultInstance());
+        observer.onCompleted();
+      }
+
+      @Override
+      public void range(RangeRequest request, StreamObserver<RangeResponse> observer) {
+        read(request, observer);
+      }
+    }
+
+    private final class FakeWatchService extends WatchGrpc.WatchImplBase {
+      @Override
+      public StreamObserver<WatchRequest> watch(StreamObserver<WatchResponse> observer) {
+        return new StreamObserver<>() {
+          @Override
+          public void onNext(WatchRequest request) {
+            open(request.getCreateRequest(), observer);
+          }
+
+          @Override
+          public void onError(Throwable failure) {
+            removeWatch(observer); // the benchmark canceled the stream
+          }
+
+          @Override
+          public void onCompleted() {
+            observer.onCompleted();
+          }
+        };
+      }
+    }
+  }
+}

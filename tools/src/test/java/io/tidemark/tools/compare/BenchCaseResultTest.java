@@ -1,0 +1,137 @@
+package io.tidemark.tools.compare;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.tidemark.tools.bench.client.BenchEndpoint;
+import io.tidemark.tools.bench.report.BenchReport;
+import io.tidemark.tools.bench.report.LatencySummary;
+import io.tidemark.tools.bench.workload.BenchKeySpace;
+import io.tidemark.tools.bench.workload.BenchWorkload;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+final class BenchCaseResultTest {
+  private static BenchRunResult runResult(long operations, double p99, double cpuSeconds) {
+    return runResult(operations, p99, cpuSeconds, Map.of());
+  }
+
+  private static BenchRunResult runResult(
+      long operations, double p99, double cpuSeconds, Map<String, Object> notes) {
+    BenchReport report =
+        new BenchReport(
+            "put",
+            2,
+            operations,
+            new LatencySummary(1, 1, 2, p99, p99, p99),
+            Map.of(),
+            notes,
+            0.5,
+            List.of());
+    return new BenchRunResult(report, cpuSeconds, 3L << 20, 0, 1, false);
+  }
+
+  private final BenchCaseResult result =
+      new BenchCaseResult(
+          BenchCase.all(Routing.SPREAD, 500).get(0),
+          "puts",
+          List.of(runResult(2000, 4, 0.2), runResult(1000, 8, 0.2)),
+          List.of(runResult(3000, 2, 0.1), runResult(500, 8, 0.4)));
+
+  @Test
+  void computesRatiosPairwise() {
+    assertEquals(new MinMedianMax(1, 0.5, 1.5), result.ratio("operations_per_second"));
+    assertEquals(new MinMedianMax(0.75, 0.5, 1), result.ratio("p99_ms"));
+    assertEquals(new MinMedianMax(1, 1, 1), result.ratio("rss_mebibytes"));
+  }
+
+  @Test
+  void cpuTimeIsPerMillionOperations() {
+    assertEquals(100.0, runResult(2000, 1, 0.2).cpuSecondsPerMillion());
+    assertEquals(0.0, runResult(0, 1, 0.2).cpuSecondsPerMillion());
+  }
+
+  @Test
+  void omittedClusterHasNoResults() {
+    assertEquals(
+        "| puts | `tidemark-bench` | - / 875 | - | - / 1.0 | - / 416.7 | - / 3 |",
+        new BenchCaseResult(result.benchCase(), "puts", List.of(), result.tidemark()).toSummary());
+  }
+
+  @Test
+  void descriptionIncludesValueSizeClientsAndRouting() {
+    BenchKeySpace keys = new BenchKeySpace("k/", 10, 256, 1);
+    List<BenchCase> cases = BenchCase.all(Routing.SPREAD, 500);
+    assertEquals("puts of 256 B, 1 client, all members", cases.get(0).describe(keys));
+    assertEquals(
+        "puts of 16 KiB, 256 clients, all members", cases.get(cases.size() - 1).describe(keys));
+  }
+
+  @Test
+  void detailsListIncompleteRuns() {
+    BenchRunResult incomplete = runResult(1000, 8, 0.2, Map.of(BenchReport.REVISIONS_LEFT, 5L));
+    String line =
+        new BenchCaseResult(
+                result.benchCase(), "", List.of(incomplete, incomplete), result.tidemark())
+            .toDetails();
+    assertEquals("| incomplete runs 2/0 |", line.substring(line.lastIndexOf("| ")));
+  }
+
+  @Test
+  void rendersMarkdownReport() {
+    FailoverTimes failovers =
+        new FailoverTimes(new SystemUnderTest("etcd", "etcd"), List.of(1.0, 2.0, 1.2));
+    ComparisonReport report =
+        new ComparisonReport("One machine.", List.of(result), List.of(failovers));
+    List<String> summary = report.summary().lines().toList();
+    assertEquals("One machine.", summary.get(0));
+    assertEquals(
+        List.of(
+            "| puts | `tidemark-bench` | 750 / 875 | 1.00 (0.50-1.50) | 1.0 / 1.0 | 150.0 / 416.7 | 3 / 3 |",
+            "",
+            "Failover time, from SIGKILL of the leader to the next successful put: etcd 1.2"
+                + " s (median of 3, 1.0 to 2.0)."),
+        summary.subList(5, 8));
+    List<String> lines = report.toText().lines().toList();
+    assertEquals(summary, lines.subList(4, 12));
+    assertEquals(
+        "| `put-1@spread` | 6.0 / 5.0 | 0.75 (0.50-1.00) | 0.25 / 0.25 | 0.00 / 0.00 | 0.50 / 0.50 |  |",
+        lines.get(lines.size() - 1));
+  }
+
+  @Test
+  void routingSelectsEndpoints() {
+    List<BenchEndpoint> members =
+        List.of(new BenchEndpoint("a", 1), new BenchEndpoint("b", 1), new BenchEndpoint("c", 1));
+    assertEquals(List.of(members.get(2)), Routing.LEADER.selectEndpoints(members, 2));
+    assertEquals(List.of(members.get(0)), Routing.FOLLOWER.selectEndpoints(members, 2));
+    assertEquals(members, Routing.SPREAD.selectEndpoints(members, 2));
+    BenchCluster cluster =
+        new BenchCluster(
+            new SystemUnderTest("x", "prog"),
+            Path.of("/d"),
+            26000,
+            new BenchClusterConfig(3, List.of(), false));
+    BenchCase latency =
+        BenchCase.all(Routing.LEADER, 500).stream()
+            .filter(benchCase -> benchCase.name().equals("watch-latency-follower"))
+            .findFirst()
+            .orElseThrow();
+    assertEquals(
+        new BenchWorkload.Watch(
+            "watch-latency-follower", List.of(new BenchEndpoint("127.0.0.1", 26001)), 1, 256, 500),
+        latency.workloadFor(cluster, 0));
+  }
+
+  @Test
+  void longCasesWarmUpWithSmallerWorkload() {
+    List<String> smaller =
+        BenchCase.all(Routing.LEADER, 500).stream()
+            .map(benchCase -> benchCase.withRouting(Routing.SPREAD))
+            .filter(benchCase -> !benchCase.forWarmup().workload().equals(benchCase.workload()))
+            .map(BenchCase::name)
+            .toList();
+    assertEquals(List.of("watch-move-100k", "watch-behind-1m", "watch-behind-rare-1m"), smaller);
+  }
+}
