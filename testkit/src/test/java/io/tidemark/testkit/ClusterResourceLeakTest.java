@@ -41,10 +41,14 @@ class ClusterResourceLeakTest {
 
   private static void assertNoLeaks(JvmResourceSnapshot before, int files) {
     JvmResourceSnapshot.await(
-        "leaked threads: " + JvmResourceSnapshot.threadsSince(before),
+        () -> "leaked threads: " + JvmResourceSnapshot.threadsSince(before),
         () -> JvmResourceSnapshot.threadsSince(before).isEmpty());
     JvmResourceSnapshot.await(
-        "leaked file descriptors: " + JvmResourceSnapshot.openFiles() + " open, baseline " + files,
+        () ->
+            "leaked file descriptors: "
+                + JvmResourceSnapshot.openFiles()
+                + " open, baseline "
+                + files,
         () -> JvmResourceSnapshot.openFiles() <= files);
     JvmResourceSnapshot after = JvmResourceSnapshot.capture();
     assertEquals(before.hooks(), after.hooks());

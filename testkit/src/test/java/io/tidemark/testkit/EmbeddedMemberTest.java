@@ -133,7 +133,7 @@ class EmbeddedMemberTest {
           rejection::toString);
     }
     JvmResourceSnapshot.await(
-        "leaked threads: " + JvmResourceSnapshot.threadsSince(before),
+        () -> "leaked threads: " + JvmResourceSnapshot.threadsSince(before),
         () -> JvmResourceSnapshot.threadsSince(before).isEmpty());
     try (Member member = Member.start(defaultConfig())) {
       member.ready().get(30, TimeUnit.SECONDS);

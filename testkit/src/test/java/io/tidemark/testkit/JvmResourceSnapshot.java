@@ -15,6 +15,7 @@ import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javax.management.MalformedObjectNameException;
@@ -92,11 +93,12 @@ record JvmResourceSnapshot(
     return now;
   }
 
-  static void await(String what, BooleanSupplier condition) {
+  /** Waits for a condition. The message is built at the timeout, so it names only what is left. */
+  static void await(Supplier<String> message, BooleanSupplier condition) {
     long deadline = System.nanoTime() + TIMEOUT_NANOS;
     while (!condition.getAsBoolean()) {
       if (System.nanoTime() - deadline > 0) {
-        throw new AssertionError(what);
+        throw new AssertionError(message.get());
       }
       LockSupport.parkNanos(20_000_000);
     }

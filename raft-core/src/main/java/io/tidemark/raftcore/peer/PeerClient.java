@@ -1,8 +1,26 @@
 package io.tidemark.raftcore.peer;
 
+import com.google.protobuf.ByteString;
+import org.apache.ratis.thirdparty.io.grpc.stub.StreamObserver;
+import org.apache.ratis.thirdparty.io.grpc.stub.ClientCalls;
+import org.apache.ratis.thirdparty.io.grpc.ClientCall;
+import org.apache.ratis.thirdparty.io.grpc.Channel;
+import org.apache.ratis.thirdparty.io.grpc.CallOptions;
+import java.util.concurrent.TimeUnit;
+import java.util.Arrays;
+import com.google.protobuf.MessageLite;
+import io.tidemark.api.peerpb.PeerStatusRequest;
+import io.tidemark.api.peerpb.PeerHashKvResponse;
+import io.tidemark.api.peerpb.PeerHashKvRequest;
+import io.tidemark.api.peerpb.ValidateMemberChangeRequest;
+import io.tidemark.api.peerpb.LeaseRenewRequest;
+import io.tidemark.api.peerpb.ReadIndexRequest;
+import io.tidemark.api.peerpb.ForwardRequest;
+import io.tidemark.api.peerpb.DescribeClusterResponse;
+import io.tidemark.api.peerpb.DescribeClusterRequest;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.tidemark.api.errors.EtcdError;
-import io.tidemark.api.tidemarkpb.MemberFigures;
+import io.tidemark.api.tidemarkpb.MemberStatus;
 import io.tidemark.raftcore.metrics.PeerMetrics;
 import java.nio.ByteBuffer;
 import java.util.Map;
@@ -21,7 +39,7 @@ import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor;
 import org.apache.ratis.thirdparty.io.grpc.Status;
 
 /**
- * The client side of {@link PeerRpcMethods}, with one lazily opened channel per peer. Requests to
+ * The client side of {@code peer.proto}, with one lazily opened channel per peer. Requests to
  * the leader use the streams in {@link ReverseStreamRegistry} if the leader has opened them.
  * Thread-safe; no method blocks. Unless stated otherwise, a returned future fails if the RPC fails.
  */
@@ -31,12 +49,13 @@ public final class PeerClient implements AutoCloseable {
   private final ReverseStreamRegistry reverseStreams;
   private final PeerMetrics metrics;
   private final Map<String, ManagedChannel> channels = new ConcurrentHashMap<>();
+  private volatile boolean closed;
 
   /** Requests to the leader that are in flight on a connection that this member opened. */
   private final Set<DialedCall> dialed = ConcurrentHashMap.newKeySet();
 
   private record DialedCall(
-      String peerId, String method, SendTracer tracer, CompletableFuture<byte[]> response) {}
+      String peerId, MethodDescriptor<?, ?> method, SendTracer tracer, CompletableFuture<?> response) {}
 
   /**
    * Creates a client for the members of a Raft group.
@@ -55,9 +74,10 @@ public final class PeerClient implements AutoCloseable {
   }
 
   /** Forwards a proposal to the presumed leader. The future never completes exceptionally. */
-  public CompletableFuture<SubmitResult> forward(String peerId, byte[] entry, long timeoutNanos) {
+  public CompletableFuture<SubmitResult> forward(String peerId, ByteString entry, long timeoutNanos) {
     SendTracer tracer = new SendTracer();
-    return callLeader(peerId, PeerRpcMethods.FORWARD, entry, timeoutNanos, tracer)
+    ForwardRequest request = ForwardRequest.newBuilder().setEntry(entry).build();
+    return callLeader(peerId, methods.forward, request, timeoutNanos, tracer)
         .handle(
             (response, failure) -> {
               if (failure != null) {
@@ -65,24 +85,18 @@ public final class PeerClient implements AutoCloseable {
                     ? SubmitResult.REJECTED
                     : SubmitResult.UNKNOWN;
               }
-              return response.length == 1
-                  ? SubmitResult.fromCode(response[0])
-                  : SubmitResult.UNKNOWN;
+              return SubmitResult.fromProto(response);
             });
   }
 
   /** Sends a ReadIndex request. The future fails if the peer is not the leader. */
   public CompletableFuture<Long> readIndex(String peerId, long timeoutNanos) {
-    return callLeader(
-            peerId, PeerRpcMethods.READ_INDEX, new byte[0], timeoutNanos, new SendTracer())
+    ReadIndexRequest request = ReadIndexRequest.getDefaultInstance();
+    return callLeader(peerId, methods.readIndex, request, timeoutNanos, new SendTracer())
         .thenApply(
             response -> {
-              if (response.length != Long.BYTES) {
-                throw Status.FAILED_PRECONDITION
-                    .withDescription(peerId + " is not the leader")
-                    .asRuntimeException();
-              }
-              return ByteBuffer.wrap(response).getLong();
+              checkLeader(peerId, response.hasIndex());
+              return response.getIndex();
             });
   }
 
@@ -91,13 +105,9 @@ public final class PeerClient implements AutoCloseable {
    * not renew them.
    */
   public CompletableFuture<long[]> keepAlive(String peerId, long[] ids, long timeoutNanos) {
-    return callLeader(
-            peerId,
-            PeerRpcMethods.KEEP_ALIVE,
-            LongArrayCodec.toBytes(ids),
-            timeoutNanos,
-            new SendTracer())
-        .thenApply(LongArrayCodec::fromBytes);
+    LeaseRenewRequest request = LeaseRenewRequest.newBuilder().addAllIds(Arrays.stream(ids).boxed().toList()).build();
+    return callLeader(peerId, methods.leaseRenew, request, timeoutNanos, new SendTracer())
+        .thenApply(response -> response.getTtlsList().stream().mapToLong(Long::longValue).toArray());
   }
 
   /**
@@ -105,46 +115,39 @@ public final class PeerClient implements AutoCloseable {
    * if the peer is not the leader.
    */
   public CompletableFuture<Optional<EtcdError>> validateMemberChange(
-      String peerId, byte[] change, long timeoutNanos) {
-    return callLeader(
-            peerId, PeerRpcMethods.VALIDATE_MEMBER_CHANGE, change, timeoutNanos, new SendTracer())
+      String peerId, ByteString entry, long timeoutNanos) {
+    ValidateMemberChangeRequest request = ValidateMemberChangeRequest.newBuilder().setEntry(entry).build();
+    return callLeader(peerId, methods.validateMemberChange, request, timeoutNanos, new SendTracer())
         .thenApply(
             response -> {
-              if (response.length != 1) {
-                throw Status.FAILED_PRECONDITION
-                    .withDescription(peerId + " is not the leader")
-                    .asRuntimeException();
-              }
-              return response[0] == 0 ? Optional.empty() : Optional.of(EtcdError.byId(response[0]));
+              checkLeader(peerId, response.hasErrorId());
+              int id = response.getErrorId();
+              return id == 0 ? Optional.empty() : Optional.of(EtcdError.byId(id));
             });
   }
 
   /** Requests a peer's KV hash. */
   public CompletableFuture<PeerHashKvResponse> hashKv(
       String peerId, PeerHashKvRequest request, long timeoutNanos) {
-    return call(peerId, methods.hashKv(), request.encode(), timeoutNanos, new SendTracer())
-        .thenApply(PeerHashKvResponse::decode);
+    return call(peerId, methods.hashKv, request, timeoutNanos, new SendTracer());
   }
 
   /** Requests a peer's status and statistics. */
-  public CompletableFuture<MemberFigures> memberStats(String peerId, long timeoutNanos) {
-    return call(peerId, methods.memberStats(), new byte[0], timeoutNanos, new SendTracer())
-        .thenApply(
-            response -> {
-              try {
-                return MemberFigures.parseFrom(response);
-              } catch (InvalidProtocolBufferException e) {
-                throw Status.INTERNAL.withCause(e).asRuntimeException();
-              }
-            });
+  public CompletableFuture<MemberStatus> memberStats(String peerId, long timeoutNanos) {
+    PeerStatusRequest request = PeerStatusRequest.getDefaultInstance();
+    return call(peerId, methods.status, request, timeoutNanos, new SendTracer());
   }
 
   /** Requests a peer's view of the cluster. */
   public CompletableFuture<DescribeClusterResponse> describe(
       String peerId, DescribeClusterRequest request, long timeoutNanos) {
-    return call(
-            peerId, DescribeClusterRequest.METHOD, request.encode(), timeoutNanos, new SendTracer())
-        .thenApply(DescribeClusterResponse::decode);
+    return call(peerId, PeerRpcMethods.DESCRIBE_CLUSTER, request, timeoutNanos, new SendTracer());
+  }
+
+  /** Requests the view of the cluster from a peer whose ID is not known yet. */
+  public static CompletableFuture<DescribeClusterResponse> describe(
+      Channel channel, DescribeClusterRequest request, long timeoutNanos) {
+    return unaryCall(channel.newCall(PeerRpcMethods.DESCRIBE_CLUSTER, callOptions(timeoutNanos)), request);
   }
 
   /**
@@ -162,63 +165,97 @@ public final class PeerClient implements AutoCloseable {
     }
   }
 
+  /** Closes all channels. Later requests fail. */
   @Override
   public void close() {
+    closed = true;
     channels.values().forEach(ManagedChannel::shutdownNow);
   }
 
   ManagedChannel channel(String peerId) {
-    return channels.computeIfAbsent(peerId, channelFactory);
+    ManagedChannel channel = channels.computeIfAbsent(peerId, channelFactory);
+    if (closed) {
+      // A timer task or a request can race with close(), which would then miss this channel.
+      channel.shutdownNow();
+    }
+    return channel;
   }
 
-  private CompletableFuture<byte[]> callLeader(
-      String peerId, String method, byte[] request, long timeoutNanos, SendTracer tracer) {
-    CompletableFuture<byte[]> streamed = reverseStreams.call(peerId, method, request, timeoutNanos);
+  private <Q extends MessageLite, R extends MessageLite> CompletableFuture<R> callLeader(
+      String peerId, MethodDescriptor<Q, R> method, Q request, long timeoutNanos, SendTracer tracer) {
+    CompletableFuture<ByteString> streamed = reverseStreams.call(peerId, method, request, timeoutNanos);
     if (streamed != null) {
       tracer.maybeSent = true;
-      return recordTraffic(peerId, request, streamed);
+      return recordTraffic(peerId, request, streamed.thenApply(bytes -> ProtoMarshaller.parse(method.getResponseMarshaller(), bytes)));
     }
     // A copy, so that tick() can complete it without disturbing the RPC's own accounting.
-    CompletableFuture<byte[]> response =
-        call(peerId, methods.unary(method), request, timeoutNanos, tracer).copy();
+    CompletableFuture<R> response = call(peerId, method, request, timeoutNanos, tracer).copy();
     DialedCall call = new DialedCall(peerId, method, tracer, response);
     dialed.add(call);
-    return response.whenComplete((bytes, failure) -> dialed.remove(call));
+    return response.whenComplete((result, failure) -> dialed.remove(call));
   }
 
-  private CompletableFuture<byte[]> call(
-      String peerId,
-      MethodDescriptor<byte[], byte[]> method,
-      byte[] request,
-      long timeoutNanos,
-      SendTracer tracer) {
+  private <Q extends MessageLite, R extends MessageLite> CompletableFuture<R> call(
+      String peerId, MethodDescriptor<Q, R> method, Q request, long timeoutNanos, SendTracer tracer) {
     ManagedChannel channel = channel(peerId);
     if (channel.getState(false) == ConnectivityState.TRANSIENT_FAILURE) {
       // The peer may have recovered, and gRPC's reconnect backoff grows to minutes.
       channel.resetConnectBackoff();
     }
-    return recordTraffic(
-        peerId,
-        request,
-        DescribeClusterRequest.unaryCall(
-            channel,
-            method,
-            request,
-            DescribeClusterRequest.callOptions(timeoutNanos).withStreamTracerFactory(tracer)));
+    CallOptions options = callOptions(timeoutNanos).withStreamTracerFactory(tracer);
+    return recordTraffic(peerId, request, unaryCall(channel.newCall(method, options), request));
   }
 
-  private CompletableFuture<byte[]> recordTraffic(
-      String peerId, byte[] request, CompletableFuture<byte[]> response) {
+  private static CallOptions callOptions(long timeoutNanos) {
+    return CallOptions.DEFAULT.withDeadlineAfter(Math.max(1, timeoutNanos), TimeUnit.NANOSECONDS);
+  }
+
+  /** Starts a unary call and returns its response as a future. */
+  static <Q, R> CompletableFuture<R> unaryCall(ClientCall<Q, R> call, Q request) {
+    CompletableFuture<R> future = new CompletableFuture<>();
+    ClientCalls.asyncUnaryCall(
+        call,
+        request,
+        new StreamObserver<>() {
+          @Override
+          public void onNext(R response) {
+            future.complete(response);
+          }
+
+          @Override
+          public void onError(Throwable failure) {
+            future.completeExceptionally(failure);
+          }
+
+          @Override
+          public void onCompleted() {
+            future.completeExceptionally(
+                Status.INTERNAL
+                    .withDescription("call completed without a response")
+                    .asRuntimeException());
+          }
+        });
+    return future;
+  }
+
+  private <R extends MessageLite> CompletableFuture<R> recordTraffic(
+      String peerId, MessageLite request, CompletableFuture<R> response) {
     PeerMetrics.Peer peer = metrics.peer(peerId);
-    peer.recordSent(request.length);
+    peer.recordSent(request.getSerializedSize());
     return response.whenComplete(
-        (bytes, failure) -> {
+        (result, failure) -> {
           if (failure == null) {
-            peer.recordReceived(bytes.length);
+            peer.recordReceived(result.getSerializedSize());
           } else {
             peer.recordSendFailure();
           }
         });
+  }
+
+  private static void checkLeader(String peerId, boolean hasResult) {
+    if (!hasResult) {
+      throw Status.FAILED_PRECONDITION.withDescription(peerId + " is not the leader").asRuntimeException();
+    }
   }
 
   private static boolean isUnimplemented(Throwable failure) {
