@@ -105,7 +105,7 @@ function lagTarget(member, highestCommit) {
 
 // Converts one member of the response. Counters become numbers; 64-bit IDs stay strings to keep
 // their precision.
-function parseMember({ member, figures: status, round_trip_micros: roundTrip = "0" }) {
+function parseMember({ member, status, round_trip_micros: roundTrip = "0" }) {
   const view = { id: member.ID, name: member.name || "(not started)", urls: member.clientURLs ?? [], learner: Boolean(member.isLearner), reachable: Boolean(status) };
   if (!status) return view;
   const number = (name) => Number(status[name] ?? 0);
@@ -116,7 +116,7 @@ function parseMember({ member, figures: status, round_trip_micros: roundTrip = "
     term: number("term"),
     commit: number("commit_index"),
     applied: number("applied_index"),
-    leaderCommit: number("leader_commit_heard"),
+    leaderCommit: number("leader_commit_index"),
     age: number("leader_commit_age_millis"),
     revision: number("revision"),
     compacted: number("compact_revision"),

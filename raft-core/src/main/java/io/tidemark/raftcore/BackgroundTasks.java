@@ -2,6 +2,8 @@ package io.tidemark.raftcore;
 
 import io.tidemark.api.etcdserverpb.AlarmMember;
 import io.tidemark.api.etcdserverpb.AlarmType;
+import io.tidemark.api.peerpb.PeerHashKvRequest;
+import io.tidemark.api.peerpb.PeerHashKvResponse;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.raftcore.apply.LocalReplica;
 import io.tidemark.raftcore.compactor.AutoCompactor;
@@ -12,8 +14,6 @@ import io.tidemark.raftcore.corruption.CorruptionChecker;
 import io.tidemark.raftcore.corruption.HashCheckContext;
 import io.tidemark.raftcore.membership.LearnerAutoPromoter;
 import io.tidemark.raftcore.peer.PeerClient;
-import io.tidemark.raftcore.peer.PeerHashKvRequest;
-import io.tidemark.raftcore.peer.PeerHashKvResponse;
 import io.tidemark.raftcore.propose.ProposalResult;
 import io.tidemark.raftcore.propose.Proposer;
 import io.tidemark.raftcore.ratis.RatisNode;
@@ -131,7 +131,7 @@ final class BackgroundTasks implements AutoCloseable {
     @Override
     public PeerHashKvRequest currentRequest() {
       try (ReadView view = replica.view()) {
-        return new PeerHashKvRequest(view.revision(), view.compactRevision());
+        return BackgroundHasher.request(view.revision(), view.compactRevision());
       }
     }
 

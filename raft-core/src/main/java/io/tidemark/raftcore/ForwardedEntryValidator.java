@@ -1,6 +1,6 @@
 package io.tidemark.raftcore;
 
-import com.google.protobuf.UnsafeByteOperations;
+import com.google.protobuf.ByteString;
 import io.tidemark.raftcore.config.RaftLimits;
 import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.command.CommandBatch;
@@ -24,11 +24,11 @@ final class ForwardedEntryValidator {
    * @throws EntryFormatException if the entry is too large or malformed, or contains something that
    *     only the leader may propose
    */
-  static void validate(byte[] bytes) {
-    if (bytes.length > RaftLimits.MAX_ENTRY_BYTES) {
+  static void validate(ByteString bytes) {
+    if (bytes.size() > RaftLimits.MAX_ENTRY_BYTES) {
       throw new EntryFormatException("entry exceeds " + RaftLimits.MAX_ENTRY_BYTES + " bytes");
     }
-    CommandBatch commandBatch = EntryCodec.decode(UnsafeByteOperations.unsafeWrap(bytes));
+    CommandBatch commandBatch = EntryCodec.decode(bytes);
     if (commandBatch.id().sequence() < 0) {
       throw new EntryFormatException("negative sequence numbers are reserved for the leader");
     }

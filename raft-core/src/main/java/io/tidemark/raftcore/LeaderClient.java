@@ -49,7 +49,7 @@ final class LeaderClient implements ProposalTransport, ReadIndexSource, RenewalT
   public CompletableFuture<SubmitResult> send(String leader, ByteString entry, long timeoutNanos) {
     return leader.equals(node.id())
         ? node.submit(entry)
-        : peerClient.forward(leader, entry.toByteArray(), timeoutNanos);
+        : peerClient.forward(leader, entry, timeoutNanos);
   }
 
   @Override

@@ -3,6 +3,8 @@ package io.tidemark.raftcore;
 import com.google.protobuf.ByteString;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.Member;
+import io.tidemark.api.peerpb.DescribeClusterRequest;
+import io.tidemark.api.peerpb.DescribeClusterResponse;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.raftcore.apply.LocalReplica;
 import io.tidemark.raftcore.concurrent.Futures;
@@ -16,8 +18,6 @@ import io.tidemark.raftcore.membership.MembershipLogger;
 import io.tidemark.raftcore.membership.PeerHealthTracker;
 import io.tidemark.raftcore.membership.ReplicationGroup;
 import io.tidemark.raftcore.membership.SelfRemovalMonitor;
-import io.tidemark.raftcore.peer.DescribeClusterRequest;
-import io.tidemark.raftcore.peer.DescribeClusterResponse;
 import io.tidemark.raftcore.peer.PeerClient;
 import io.tidemark.raftcore.ratis.RatisNode;
 import io.tidemark.raftcore.ratis.transport.PeerAddressBook;
@@ -249,8 +249,8 @@ final class MembershipManager {
    *
    * @param entry the change as produced by {@link #encode}
    */
-  CompletableFuture<Optional<EtcdError>> validateAsLeader(byte[] entry) {
-    List<Command> commands = EntryCodec.decode(ByteString.copyFrom(entry)).commands();
+  CompletableFuture<Optional<EtcdError>> validateAsLeader(ByteString entry) {
+    List<Command> commands = EntryCodec.decode(entry).commands();
     return commands.size() == 1 && commands.get(0) instanceof Command.ChangeMembers change
         ? validateAsLeader(change.change(), RPC_TIMEOUT_NANOS / 2)
         : CompletableFuture.failedFuture(
@@ -280,10 +280,9 @@ final class MembershipManager {
         : CompletableFuture.failedFuture(new NotLeaderException());
   }
 
-  private static byte[] encode(MemberChange change) {
+  private static ByteString encode(MemberChange change) {
     return EntryCodec.encode(
-            new BatchId(0, 0, 0), List.of(new Command.ChangeMembers(change).encode()))
-        .toByteArray();
+        new BatchId(0, 0, 0), List.of(new Command.ChangeMembers(change).encode()));
   }
 
   /**
@@ -300,13 +299,14 @@ final class MembershipManager {
    */
   DescribeClusterResponse describe(long id) {
     try (ReadView view = replica.view()) {
-      return new DescribeClusterResponse(
-          config.clusterId(),
-          config.memberId(),
-          MemberTable.isRemoved(view, id),
-          group.confState().contains(id),
-          MemberTable.members(view),
-          MemberTable.initialMembers(view));
+      return DescribeClusterResponse.newBuilder()
+          .setClusterId(config.clusterId())
+          .setMemberId(config.memberId())
+          .setRemoved(MemberTable.isRemoved(view, id))
+          .setInConfiguration(group.confState().contains(id))
+          .addAllMembers(MemberTable.members(view))
+          .addAllInitialMembers(MemberTable.initialMembers(view))
+          .build();
     }
   }
 
@@ -351,28 +351,29 @@ final class MembershipManager {
 
   private CompletableFuture<Boolean> isRunning(long id) {
     return peerClient
-        .describe(RatisNode.peerId(id), new DescribeClusterRequest(false, 0), RPC_TIMEOUT_NANOS)
+        .describe(
+            RatisNode.peerId(id), DescribeClusterRequest.getDefaultInstance(), RPC_TIMEOUT_NANOS)
         .handle(
             (response, failure) ->
                 failure == null
-                    && response.memberId() == id
-                    && response.clusterId() == config.clusterId());
+                    && response.getMemberId() == id
+                    && response.getClusterId() == config.clusterId());
   }
 
   private CompletableFuture<SelfRemovalMonitor.RemovalStatus> fetchRemovalStatus(long peerId) {
     return peerClient
         .describe(
             RatisNode.peerId(peerId),
-            new DescribeClusterRequest(false, config.memberId()),
+            DescribeClusterRequest.newBuilder().setMemberId(config.memberId()).build(),
             RPC_TIMEOUT_NANOS)
         .handle(
             (response, failure) -> {
               if (failure != null
-                  || response.clusterId() != config.clusterId()
-                  || !response.removed()) {
+                  || response.getClusterId() != config.clusterId()
+                  || !response.getRemoved()) {
                 return SelfRemovalMonitor.RemovalStatus.MEMBER;
               }
-              return response.inConfiguration()
+              return response.getInConfiguration()
                   ? SelfRemovalMonitor.RemovalStatus.REMOVAL_PENDING
                   : SelfRemovalMonitor.RemovalStatus.REMOVED;
             });

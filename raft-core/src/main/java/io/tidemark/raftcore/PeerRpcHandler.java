@@ -1,14 +1,15 @@
 package io.tidemark.raftcore;
 
+import com.google.protobuf.ByteString;
 import io.tidemark.api.errors.EtcdError;
-import io.tidemark.api.tidemarkpb.MemberFigures;
+import io.tidemark.api.peerpb.DescribeClusterRequest;
+import io.tidemark.api.peerpb.DescribeClusterResponse;
+import io.tidemark.api.peerpb.PeerHashKvRequest;
+import io.tidemark.api.peerpb.PeerHashKvResponse;
+import io.tidemark.api.tidemarkpb.MemberStatus;
 import io.tidemark.raftcore.concurrent.Futures;
 import io.tidemark.raftcore.lease.Lessor;
-import io.tidemark.raftcore.peer.DescribeClusterRequest;
-import io.tidemark.raftcore.peer.DescribeClusterResponse;
 import io.tidemark.raftcore.peer.PeerHandler;
-import io.tidemark.raftcore.peer.PeerHashKvRequest;
-import io.tidemark.raftcore.peer.PeerHashKvResponse;
 import io.tidemark.raftcore.peer.SubmitResult;
 import io.tidemark.raftcore.ratis.RatisNode;
 import io.tidemark.raftcore.readindex.ReadIndexBatcher;
@@ -35,7 +36,7 @@ final class PeerRpcHandler implements PeerHandler {
    */
   private static final long LINEARIZABLE_WAIT_SECONDS = 2;
 
-  /** Any client may call Describe. Requests beyond this number fail at once. */
+  /** Any client may call DescribeCluster. Requests beyond this number fail at once. */
   private static final int MAX_PENDING_DESCRIBES = 1024;
 
   private static final Logger LOG = LoggerFactory.getLogger(PeerRpcHandler.class);
@@ -66,12 +67,12 @@ final class PeerRpcHandler implements PeerHandler {
   }
 
   @Override
-  public CompletableFuture<SubmitResult> forward(byte[] entry) {
+  public CompletableFuture<SubmitResult> forward(ByteString entry) {
     try {
       ForwardedEntryValidator.validate(entry);
     } catch (EntryFormatException e) {
       LOG.atWarn()
-          .addKeyValue("size", entry.length)
+          .addKeyValue("size", entry.size())
           .addKeyValue("error", e.getMessage())
           .log("rejected an invalid forwarded proposal");
       return CompletableFuture.completedFuture(SubmitResult.REJECTED);
@@ -90,7 +91,7 @@ final class PeerRpcHandler implements PeerHandler {
   }
 
   @Override
-  public CompletableFuture<Optional<EtcdError>> validateMemberChange(byte[] entry) {
+  public CompletableFuture<Optional<EtcdError>> validateMemberChange(ByteString entry) {
     return targets().membership.validateAsLeader(entry);
   }
 
@@ -100,7 +101,7 @@ final class PeerRpcHandler implements PeerHandler {
   }
 
   @Override
-  public CompletableFuture<MemberFigures> memberStats() {
+  public CompletableFuture<MemberStatus> memberStats() {
     return targets().statusReporter.localStats();
   }
 
@@ -108,12 +109,12 @@ final class PeerRpcHandler implements PeerHandler {
   public CompletableFuture<DescribeClusterResponse> describe(DescribeClusterRequest request) {
     if (!describePermits.tryAcquire()) {
       return CompletableFuture.failedFuture(
-          new RejectedExecutionException("too many pending Describe requests"));
+          new RejectedExecutionException("too many pending DescribeCluster requests"));
     }
     // Only half of the permits may wait for a read barrier; the other half is reserved for peer
     // probes.
     CompletableFuture<?> barrier =
-        request.linearizable() && describePermits.availablePermits() > MAX_PENDING_DESCRIBES / 2
+        request.getLinearizable() && describePermits.availablePermits() > MAX_PENDING_DESCRIBES / 2
             ? targets().readIndexBatcher.readBarrier()
             : CompletableFuture.completedFuture(null);
     CompletableFuture<DescribeClusterResponse> response =
@@ -121,7 +122,7 @@ final class PeerRpcHandler implements PeerHandler {
             .copy()
             .completeOnTimeout(null, LINEARIZABLE_WAIT_SECONDS, TimeUnit.SECONDS)
             .thenApplyAsync(
-                any -> targets().membership.describe(request.memberId()),
+                any -> targets().membership.describe(request.getMemberId()),
                 targets().completionExecutor);
     Futures.whenComplete(
         CompletableFuture.allOf(barrier, response), (any, failure) -> describePermits.release());

@@ -1,9 +1,9 @@
 package io.tidemark.raftcore;
 
 import io.tidemark.api.etcdserverpb.Member;
-import io.tidemark.api.tidemarkpb.MemberFigures;
+import io.tidemark.api.tidemarkpb.MemberStatus;
 import io.tidemark.api.tidemarkpb.MemberView;
-import io.tidemark.api.tidemarkpb.WatcherFigures;
+import io.tidemark.api.tidemarkpb.WatcherStats;
 import io.tidemark.raftcore.apply.LocalReplica;
 import io.tidemark.raftcore.config.RaftMemberConfig;
 import io.tidemark.raftcore.peer.PeerClient;
@@ -77,7 +77,7 @@ final class StatusReporter {
    * Returns the local status with watcher statistics, including the slowest watchers. The future
    * never completes exceptionally.
    */
-  CompletableFuture<MemberFigures> localStats() {
+  CompletableFuture<MemberStatus> localStats() {
     return watchableStore
         .slowestWatchers()
         .copy() // other callers may share the future
@@ -85,15 +85,15 @@ final class StatusReporter {
         .thenApplyAsync(this::localStats, completionExecutor);
   }
 
-  private MemberFigures localStats(List<SlowWatcherInfo> slowest) {
+  private MemberStatus localStats(List<SlowWatcherInfo> slowest) {
     RaftStatus status = status();
-    return MemberFigures.newBuilder()
+    return MemberStatus.newBuilder()
         .setMemberId(status.memberId())
         .setLeaderId(status.leaderId())
         .setTerm(status.term())
         .setCommitIndex(status.commitIndex())
         .setAppliedIndex(status.appliedIndex())
-        .setLeaderCommitHeard(status.leaderCommitIndex())
+        .setLeaderCommitIndex(status.leaderCommitIndex())
         .setLeaderCommitAgeMillis(status.leaderCommitAge().toMillis())
         .setRevision(status.appliedRevision())
         .setCompactRevision(replica.compactRevision())
@@ -104,9 +104,9 @@ final class StatusReporter {
         .build();
   }
 
-  private WatcherFigures watcherStats(RaftStatus status, List<SlowWatcherInfo> slowest) {
+  private WatcherStats watcherStats(RaftStatus status, List<SlowWatcherInfo> slowest) {
     WatchStats gauges = watchableStore.stats();
-    return WatcherFigures.newBuilder()
+    return WatcherStats.newBuilder()
         .setStreams(gauges.streams())
         .setSynced(gauges.synced())
         .setUnsynced(gauges.unsynced())
@@ -144,7 +144,7 @@ final class StatusReporter {
   private CompletableFuture<MemberView> memberView(Member member) {
     MemberView.Builder view = MemberView.newBuilder().setMember(member);
     if (member.getID() == config.memberId()) {
-      return localStats().thenApply(stats -> view.setFigures(stats).build());
+      return localStats().thenApply(stats -> view.setStatus(stats).build());
     }
     long startNanos = System.nanoTime();
     return peerClient
@@ -153,7 +153,7 @@ final class StatusReporter {
             (stats, failure) ->
                 failure != null || stats.getMemberId() != member.getID()
                     ? view.build()
-                    : view.setFigures(stats).setRoundTripMicros(microsSince(startNanos)).build());
+                    : view.setStatus(stats).setRoundTripMicros(microsSince(startNanos)).build());
   }
 
   private static long microsSince(long nanos) {

@@ -1,6 +1,8 @@
 package io.tidemark.raftcore.bootstrap;
 
 import io.tidemark.api.etcdserverpb.Member;
+import io.tidemark.api.peerpb.DescribeClusterRequest;
+import io.tidemark.api.peerpb.DescribeClusterResponse;
 import io.tidemark.clusterconfig.types.PeerUrlMatcher;
 import io.tidemark.raftcore.config.PeerAddressMapper;
 import io.tidemark.raftcore.config.PeerInfo;
@@ -8,8 +10,7 @@ import io.tidemark.raftcore.config.RaftMemberConfig;
 import io.tidemark.raftcore.datadir.MemberIdentityFile;
 import io.tidemark.raftcore.datadir.MembersFile;
 import io.tidemark.raftcore.datadir.RecoveryAdvice;
-import io.tidemark.raftcore.peer.DescribeClusterRequest;
-import io.tidemark.raftcore.peer.DescribeClusterResponse;
+import io.tidemark.raftcore.peer.PeerClient;
 import io.tidemark.raftcore.ratis.transport.PeerTransport;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -147,17 +148,18 @@ public final class ClusterBootstrap {
    */
   private RaftMemberConfig bootstrapNewCluster() throws IOException {
     for (DescribeClusterResponse response :
-        describeFromPeers(new DescribeClusterRequest(false, configured.memberId()))) {
-      if (response.clusterId() != configured.clusterId()) {
+        describeFromPeers(
+            DescribeClusterRequest.newBuilder().setMemberId(configured.memberId()).build())) {
+      if (response.getClusterId() != configured.clusterId()) {
         continue;
       }
-      if (response.removed()) {
+      if (response.getRemoved()) {
         throw new IOException(
             "member "
                 + Long.toHexString(configured.memberId())
                 + " has been permanently removed from the cluster");
       }
-      for (Member member : response.members()) {
+      for (Member member : response.getMembersList()) {
         if (member.getID() == configured.memberId()) {
           failIfAlreadyBootstrapped(member);
         }
@@ -178,18 +180,18 @@ public final class ClusterBootstrap {
     Member self = findLocalMember(cluster, matcher);
     LOG.atInfo()
         .addKeyValue("name", configured.name())
-        .addKeyValue("cluster-id", Long.toHexString(cluster.clusterId()))
+        .addKeyValue("cluster-id", Long.toHexString(cluster.getClusterId()))
         .addKeyValue("local-member-id", Long.toHexString(self.getID()))
         .log("joining an existing cluster");
     List<PeerInfo> initialMembers = new ArrayList<>();
-    for (Member initialMember : cluster.initialMembers()) {
+    for (Member initialMember : cluster.getInitialMembersList()) {
       initialMembers.add(
           new PeerInfo(
               initialMember.getID(),
               Long.toHexString(initialMember.getID()),
               initialMember.getPeerURLsList().stream().map(URI::create).toList()));
     }
-    return configured.withIdentity(cluster.clusterId(), self.getID(), initialMembers);
+    return configured.withIdentity(cluster.getClusterId(), self.getID(), initialMembers);
   }
 
   /**
@@ -201,7 +203,7 @@ public final class ClusterBootstrap {
     while (true) {
       Map<URI, String> logged = Map.copyOf(failures);
       List<DescribeClusterResponse> responses =
-          describeFromPeers(new DescribeClusterRequest(true, 0));
+          describeFromPeers(DescribeClusterRequest.newBuilder().setLinearizable(true).build());
       if (!responses.isEmpty()) {
         return responses;
       }
@@ -252,10 +254,10 @@ public final class ClusterBootstrap {
     if (self != null) {
       failIfAlreadyBootstrapped(self);
     }
-    if (cluster.members().size() != configured.initialMembers().size()) {
+    if (cluster.getMembersCount() != configured.initialMembers().size()) {
       throw peerUrlMismatch(cluster, "member count is unequal");
     }
-    if (self == null || matched.size() != cluster.members().size()) {
+    if (self == null || matched.size() != cluster.getMembersCount()) {
       throw peerUrlMismatch(
           cluster, "unmatched member while checking PeerURLs" + matcher.describeFailures());
     }
@@ -272,7 +274,7 @@ public final class ClusterBootstrap {
     List<BiPredicate<List<URI>, List<URI>>> comparisons =
         List.of((a, b) -> Set.copyOf(a).equals(Set.copyOf(b)), matcher::matches);
     for (BiPredicate<List<URI>, List<URI>> comparison : comparisons) {
-      for (Member member : cluster.members()) {
+      for (Member member : cluster.getMembersList()) {
         List<URI> urls = member.getPeerURLsList().stream().map(URI::create).toList();
         configured.initialMembers().stream()
             .filter(entry -> !matched.containsKey(entry.name()) && !matched.containsValue(member))
@@ -286,12 +288,12 @@ public final class ClusterBootstrap {
 
   private static IOException peerUrlMismatch(DescribeClusterResponse cluster, String reason) {
     String members =
-        cluster.members().stream()
+        cluster.getMembersList().stream()
             .map(m -> Long.toHexString(m.getID()) + "=" + String.join(",", m.getPeerURLsList()))
             .collect(Collectors.joining(" "));
     return new IOException(
         "error validating peerURLs {ClusterID:"
-            + Long.toHexString(cluster.clusterId())
+            + Long.toHexString(cluster.getClusterId())
             + " Members:["
             + members
             + "]}: "
@@ -324,7 +326,9 @@ public final class ClusterBootstrap {
         for (URI url : other.peerUrls()) {
           ManagedChannel channel = transport.openChannel(url, addressMapper);
           channels.add(channel);
-          inFlight.put(url, request.send(channel, TimeUnit.SECONDS.toNanos(RPC_TIMEOUT_SECONDS)));
+          inFlight.put(
+              url,
+              PeerClient.describe(channel, request, TimeUnit.SECONDS.toNanos(RPC_TIMEOUT_SECONDS)));
         }
       }
       List<DescribeClusterResponse> responses = new ArrayList<>();

@@ -1,10 +1,12 @@
 package io.tidemark.raftcore.corruption;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.tidemark.api.peerpb.PeerHashKvRequest;
+import io.tidemark.api.peerpb.PeerHashKvResponse;
+import io.tidemark.api.peerpb.PeerHashKvResponse.State;
 import io.tidemark.mvcc.ReadView;
+import io.tidemark.mvcc.hash.KvHash;
 import io.tidemark.mvcc.hash.KvHashCursor;
-import io.tidemark.raftcore.peer.PeerHashKvRequest;
-import io.tidemark.raftcore.peer.PeerHashKvResponse;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.ScheduledExecutorService;
@@ -21,6 +23,10 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe. A request at most opens a read view; the hashing runs on a dedicated executor.
  */
 public final class BackgroundHasher implements AutoCloseable {
+  static final PeerHashKvResponse HASHING = response(State.HASHING, 0);
+  static final PeerHashKvResponse BEHIND = response(State.BEHIND, 0);
+  static final PeerHashKvResponse UNAVAILABLE = response(State.UNAVAILABLE, 0);
+
   private static final int CACHE_SIZE = 8;
   private static final int ROWS_PER_STEP = 256;
   private static final long SLICE_NANOS = TimeUnit.MILLISECONDS.toNanos(4);
@@ -58,22 +64,37 @@ public final class BackgroundHasher implements AutoCloseable {
     this.errorHandler = errorHandler;
   }
 
+  /** Returns a request for the hash version of this release. */
+  public static PeerHashKvRequest request(long revision, long compactRevision) {
+    return PeerHashKvRequest.newBuilder()
+        .setHashVersion(KvHash.VERSION)
+        .setRevision(revision)
+        .setCompactRevision(compactRevision)
+        .build();
+  }
+
+  static PeerHashKvResponse response(State state, int hash) {
+    return PeerHashKvResponse.newBuilder().setState(state).setHash(hash).build();
+  }
+
   /**
-   * Returns the cached hash. On a miss, starts hashing if possible and returns {@code Retry}, or
-   * returns {@code Unavailable} if the store has been compacted past the request's compact
-   * revision.
+   * Returns the cached hash. On a miss, starts hashing if possible. {@code peer.proto} describes
+   * the states of the response.
    */
   public PeerHashKvResponse getOrStart(PeerHashKvRequest request) {
+    if (request.getHashVersion() != KvHash.VERSION) {
+      return UNAVAILABLE;
+    }
     synchronized (lock) {
       PeerHashKvResponse cached = cache.get(request);
       if (cached != null) {
         return cached;
       }
       if (running != null || closed) {
-        return new PeerHashKvResponse.Retry(true);
+        return HASHING;
       }
       PeerHashKvResponse response = startHashing(request);
-      if (response.equals(new PeerHashKvResponse.Retry(true))) {
+      if (response.equals(HASHING)) {
         running = request;
       }
       return response;
@@ -82,16 +103,16 @@ public final class BackgroundHasher implements AutoCloseable {
 
   private PeerHashKvResponse startHashing(PeerHashKvRequest request) {
     try (ReadView view = views.get()) {
-      if (view.compactRevision() > request.compactRevision()) {
-        return new PeerHashKvResponse.Unavailable();
+      if (view.compactRevision() > request.getCompactRevision()) {
+        return UNAVAILABLE;
       }
-      if (view.revision() < request.revision()
-          || view.compactRevision() < request.compactRevision()) {
-        return new PeerHashKvResponse.Retry(false);
+      if (view.revision() < request.getRevision()
+          || view.compactRevision() < request.getCompactRevision()) {
+        return BEHIND;
       }
-      KvHashCursor cursor = view.hashCursor(request.revision());
+      KvHashCursor cursor = view.hashCursor(request.getRevision());
       executor.execute(() -> hashSlice(request, cursor));
-      return new PeerHashKvResponse.Retry(true);
+      return HASHING;
     }
   }
 
@@ -103,7 +124,7 @@ public final class BackgroundHasher implements AutoCloseable {
         done = cursor.advance(ROWS_PER_STEP);
       }
       if (done) {
-        PeerHashKvResponse hash = new PeerHashKvResponse.Hash(cursor.result().hash());
+        PeerHashKvResponse hash = response(State.READY, cursor.result().hash());
         cursor.close();
         onHashed(request, hash);
       } else if (!scheduleNextSlice(

@@ -1,8 +1,8 @@
 package io.tidemark.raftcore.corruption;
 
+import io.tidemark.api.peerpb.PeerHashKvRequest;
 import io.tidemark.raftcore.concurrent.Futures;
 import io.tidemark.raftcore.config.BackgroundTasksConfig;
-import io.tidemark.raftcore.peer.PeerHashKvRequest;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -68,7 +68,7 @@ public final class CorruptionChecker {
     PeerHashKvRequest request = context.currentRequest();
     List<Long> members = context.memberIds();
     if (members.size() > 1
-        && (periodicDue || request.compactRevision() > lastCheckedCompactRevision)) {
+        && (periodicDue || request.getCompactRevision() > lastCheckedCompactRevision)) {
       startCheck(request, members);
     }
   }
@@ -93,8 +93,8 @@ public final class CorruptionChecker {
     for (long corrupt : result.corruptMemberIds()) {
       LOG.atError()
           .addKeyValue("name", member)
-          .addKeyValue("revision", request.revision())
-          .addKeyValue("compact-revision", request.compactRevision())
+          .addKeyValue("revision", request.getRevision())
+          .addKeyValue("compact-revision", request.getCompactRevision())
           .addKeyValue("hashes", hex(hashes))
           .addKeyValue("corrupt-member-id", Long.toHexString(corrupt))
           .log("found different hash values from remote peer");
@@ -104,13 +104,13 @@ public final class CorruptionChecker {
       LOG.atInfo()
           .addKeyValue("name", member)
           .addKeyValue("number-of-peers-checked", members - 1)
-          .addKeyValue("revision", request.revision())
-          .addKeyValue("compact-revision", request.compactRevision())
+          .addKeyValue("revision", request.getRevision())
+          .addKeyValue("compact-revision", request.getCompactRevision())
           .log("successfully checked hash on whole cluster");
-      if (request.compactRevision() > lastCheckedCompactRevision) {
+      if (request.getCompactRevision() > lastCheckedCompactRevision) {
         LOG.atInfo().addKeyValue("name", member).log("finished compaction hash check");
       }
-      lastCheckedCompactRevision = request.compactRevision();
+      lastCheckedCompactRevision = request.getCompactRevision();
     }
   }
 

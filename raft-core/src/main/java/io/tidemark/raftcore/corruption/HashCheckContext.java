@@ -1,7 +1,7 @@
 package io.tidemark.raftcore.corruption;
 
-import io.tidemark.raftcore.peer.PeerHashKvRequest;
-import io.tidemark.raftcore.peer.PeerHashKvResponse;
+import io.tidemark.api.peerpb.PeerHashKvRequest;
+import io.tidemark.api.peerpb.PeerHashKvResponse;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;

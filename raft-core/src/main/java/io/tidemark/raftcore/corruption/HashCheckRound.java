@@ -1,8 +1,8 @@
 package io.tidemark.raftcore.corruption;
 
+import io.tidemark.api.peerpb.PeerHashKvRequest;
+import io.tidemark.api.peerpb.PeerHashKvResponse;
 import io.tidemark.raftcore.concurrent.Futures;
-import io.tidemark.raftcore.peer.PeerHashKvRequest;
-import io.tidemark.raftcore.peer.PeerHashKvResponse;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -88,24 +88,11 @@ final class HashCheckRound {
 
   /** Records a response and returns whether the member is still hashing. */
   private boolean recordResponse(long id, PeerHashKvResponse response) {
-    return response.accept(
-        new PeerHashKvResponse.Visitor<>() {
-          @Override
-          public Boolean hash(PeerHashKvResponse.Hash hash) {
-            responses.put(id, Optional.of(hash.hash()));
-            return false;
-          }
-
-          @Override
-          public Boolean retry(PeerHashKvResponse.Retry retry) {
-            return retry.hashing();
-          }
-
-          @Override
-          public Boolean unavailable(PeerHashKvResponse.Unavailable unavailable) {
-            responses.put(id, Optional.empty());
-            return false;
-          }
-        });
+    switch (response.getState()) {
+      case READY -> responses.put(id, Optional.of(response.getHash()));
+      case UNAVAILABLE, UNRECOGNIZED -> responses.put(id, Optional.empty());
+      case HASHING, BEHIND -> {}
+    }
+    return response.getState() == PeerHashKvResponse.State.HASHING;
   }
 }

@@ -1,11 +1,11 @@
 package io.tidemark.raftcore.monitor;
 
+import io.tidemark.api.peerpb.DescribeClusterRequest;
+import io.tidemark.api.peerpb.DescribeClusterResponse;
 import io.tidemark.raftcore.concurrent.Futures;
 import io.tidemark.raftcore.config.RaftMemberConfig;
 import io.tidemark.raftcore.datadir.RecoveryAdvice;
 import io.tidemark.raftcore.metrics.PeerMetrics;
-import io.tidemark.raftcore.peer.DescribeClusterRequest;
-import io.tidemark.raftcore.peer.DescribeClusterResponse;
 import io.tidemark.raftcore.peer.PeerClient;
 import io.tidemark.raftcore.ratis.RatisNode;
 import java.time.Duration;
@@ -87,7 +87,7 @@ public final class PeerProber {
     void send() {
       if (!inFlight) {
         CompletableFuture<DescribeClusterResponse> response =
-            peerClient.describe(peerId, new DescribeClusterRequest(false, 0), TIMEOUT_NANOS);
+            peerClient.describe(peerId, DescribeClusterRequest.getDefaultInstance(), TIMEOUT_NANOS);
         inFlight = true;
         Futures.whenComplete(response, this::onResponse, timer);
       }
@@ -101,14 +101,14 @@ public final class PeerProber {
       }
       if (response == null) {
         onFailure(RecoveryAdvice.rootCauseMessage(Objects.requireNonNull(failure)));
-      } else if (response.clusterId() != config.clusterId()) {
+      } else if (response.getClusterId() != config.clusterId()) {
         onFailure(
             "cluster ID mismatch: the peer URL leads to cluster "
-                + Long.toHexString(response.clusterId()));
-      } else if (response.memberId() != id) {
+                + Long.toHexString(response.getClusterId()));
+      } else if (response.getMemberId() != id) {
         onFailure(
             "member ID mismatch: the peer URL leads to member "
-                + Long.toHexString(response.memberId()));
+                + Long.toHexString(response.getMemberId()));
       } else if (peer.setActive(true)) {
         LOG.atInfo().addKeyValue("peer-id", peerId).log("peer became active");
       }

@@ -1,7 +1,12 @@
 package io.tidemark.raftcore.peer;
 
+import com.google.protobuf.ByteString;
 import io.tidemark.api.errors.EtcdError;
-import io.tidemark.api.tidemarkpb.MemberFigures;
+import io.tidemark.api.peerpb.DescribeClusterRequest;
+import io.tidemark.api.peerpb.DescribeClusterResponse;
+import io.tidemark.api.peerpb.PeerHashKvRequest;
+import io.tidemark.api.peerpb.PeerHashKvResponse;
+import io.tidemark.api.tidemarkpb.MemberStatus;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
@@ -11,7 +16,7 @@ public interface PeerHandler {
    * Appends a forwarded proposal to the log if this member is the leader. The future never
    * completes exceptionally.
    */
-  CompletableFuture<SubmitResult> forward(byte[] entry);
+  CompletableFuture<SubmitResult> forward(ByteString entry);
 
   /**
    * Returns a read index acknowledged by a quorum. The future fails if this member is not the
@@ -29,7 +34,7 @@ public interface PeerHandler {
    * Validates the membership change encoded in an entry and returns the rejection, if any. The
    * future fails if this member is not the leader.
    */
-  CompletableFuture<Optional<EtcdError>> validateMemberChange(byte[] entry);
+  CompletableFuture<Optional<EtcdError>> validateMemberChange(ByteString entry);
 
   /**
    * Returns this member's KV hash if it is available. The future fails if the store cannot be read.
@@ -37,7 +42,7 @@ public interface PeerHandler {
   CompletableFuture<PeerHashKvResponse> hashKv(PeerHashKvRequest request);
 
   /** Returns this member's status and statistics. The future never completes exceptionally. */
-  CompletableFuture<MemberFigures> memberStats();
+  CompletableFuture<MemberStatus> memberStats();
 
   /**
    * Returns this member's view of the cluster. The future fails if too many requests are pending.

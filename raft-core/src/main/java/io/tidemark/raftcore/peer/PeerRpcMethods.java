@@ -1,72 +1,91 @@
 package io.tidemark.raftcore.peer;
 
+import com.google.protobuf.MessageLite;
+import com.google.protobuf.Parser;
+import io.tidemark.api.peerpb.DescribeClusterRequest;
+import io.tidemark.api.peerpb.DescribeClusterResponse;
+import io.tidemark.api.peerpb.ForwardRequest;
+import io.tidemark.api.peerpb.ForwardResponse;
+import io.tidemark.api.peerpb.LeaseRenewRequest;
+import io.tidemark.api.peerpb.LeaseRenewResponse;
+import io.tidemark.api.peerpb.PeerHashKvRequest;
+import io.tidemark.api.peerpb.PeerHashKvResponse;
+import io.tidemark.api.peerpb.PeerStatusRequest;
+import io.tidemark.api.peerpb.ReadIndexRequest;
+import io.tidemark.api.peerpb.ReadIndexResponse;
+import io.tidemark.api.peerpb.ReverseRequest;
+import io.tidemark.api.peerpb.ReverseResponse;
+import io.tidemark.api.peerpb.ValidateMemberChangeRequest;
+import io.tidemark.api.peerpb.ValidateMemberChangeResponse;
+import io.tidemark.api.tidemarkpb.MemberStatus;
 import java.util.List;
+import java.util.Objects;
 import java.util.UUID;
 import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor;
 
 /**
- * Defines the peer RPCs, whose messages are raw bytes.
- *
- * <p>The service name contains the protocol version and the Raft group, so an unrelated server at a
- * peer address responds with UNIMPLEMENTED and has no side effects.
- *
- * <ul>
- *   <li>{@code Forward}: the request is an encoded entry; the response is one byte, see {@link
- *       SubmitResult#code}.
- *   <li>{@code ReadIndex}: the request is empty; the response is the index (8 bytes), or empty if
- *       the peer is not the leader.
- *   <li>{@code KeepAlive}: the request holds lease IDs (8 bytes each); the response, sent once the
- *       renewals are committed, holds the granted TTLs (8 bytes each, 0 for an unknown lease). An
- *       empty response means that the attempt failed and may be retried.
- *   <li>{@code Permit}: the request is an entry with one membership change, which is validated but
- *       not appended; the response is one byte, 0 or the ID of the error, or empty if the peer is
- *       not the leader.
- *   <li>{@code Digest}: see {@link PeerHashKvRequest} and {@link PeerHashKvResponse}.
- *   <li>{@code Figures}: the request is empty; the response is a {@code tidemarkpb.MemberFigures}.
- * </ul>
- *
- * <p>The first four are sent to the leader. They also exist as reverse streams (see {@link
- * ReverseStreamRegistry}), under the same method names in a separate service.
+ * The methods of {@code peer.proto} for one Raft group. The generated gRPC stubs cannot be used,
+ * because the peer port runs on Ratis's shaded gRPC and the service names contain the group.
  */
 final class PeerRpcMethods {
   static final String FORWARD = "Forward";
   static final String READ_INDEX = "ReadIndex";
-  static final String KEEP_ALIVE = "KeepAlive";
-  static final String VALIDATE_MEMBER_CHANGE = "Permit";
-  static final List<String> LEADER_METHODS =
-      List.of(FORWARD, READ_INDEX, KEEP_ALIVE, VALIDATE_MEMBER_CHANGE);
 
-  private final String service;
-  private final MethodDescriptor<byte[], byte[]> hashKv;
-  private final MethodDescriptor<byte[], byte[]> memberStats;
+  static final String DISCOVERY_SERVICE = "tidemark.peer.v1.Discovery";
+  static final MethodDescriptor<DescribeClusterRequest, DescribeClusterResponse> DESCRIBE_CLUSTER =
+      unary(
+          DISCOVERY_SERVICE,
+          "DescribeCluster",
+          DescribeClusterRequest.parser(),
+          DescribeClusterResponse.parser());
+
+  final String service;
+  final String reverseService;
+  final MethodDescriptor<ForwardRequest, ForwardResponse> forward;
+  final MethodDescriptor<ReadIndexRequest, ReadIndexResponse> readIndex;
+  final MethodDescriptor<LeaseRenewRequest, LeaseRenewResponse> leaseRenew;
+  final MethodDescriptor<ValidateMemberChangeRequest, ValidateMemberChangeResponse>
+      validateMemberChange;
+  final MethodDescriptor<PeerHashKvRequest, PeerHashKvResponse> hashKv;
+  final MethodDescriptor<PeerStatusRequest, MemberStatus> status;
 
   PeerRpcMethods(UUID group) {
-    this.service = "tidemark.peer.v1." + group;
-    this.hashKv = unary("Digest");
-    this.memberStats = unary("Figures");
+    service = "tidemark.peer.v1.Peer." + group;
+    reverseService = "tidemark.peer.v1.ReversePeer." + group;
+    forward = unary(service, FORWARD, ForwardRequest.parser(), ForwardResponse.parser());
+    readIndex = unary(service, READ_INDEX, ReadIndexRequest.parser(), ReadIndexResponse.parser());
+    leaseRenew =
+        unary(service, "LeaseRenew", LeaseRenewRequest.parser(), LeaseRenewResponse.parser());
+    validateMemberChange =
+        unary(
+            service,
+            "ValidateMemberChange",
+            ValidateMemberChangeRequest.parser(),
+            ValidateMemberChangeResponse.parser());
+    hashKv = unary(service, "HashKv", PeerHashKvRequest.parser(), PeerHashKvResponse.parser());
+    status = unary(service, "Status", PeerStatusRequest.parser(), MemberStatus.parser());
   }
 
-  String service() {
-    return service;
+  /** Returns the methods that are sent to the leader, each of which has a reverse stream. */
+  List<MethodDescriptor<?, ?>> leaderMethods() {
+    return List.of(forward, readIndex, leaseRenew, validateMemberChange);
   }
 
-  String reverseService() {
-    return service + ".reverse";
+  /** Returns the reverse stream of one of the {@link #leaderMethods}. */
+  MethodDescriptor<ReverseResponse, ReverseRequest> reverse(MethodDescriptor<?, ?> method) {
+    String name = Objects.requireNonNull(method.getBareMethodName());
+    return unary(reverseService, name, ReverseResponse.parser(), ReverseRequest.parser())
+        .toBuilder()
+        .setType(MethodDescriptor.MethodType.BIDI_STREAMING)
+        .build();
   }
 
-  MethodDescriptor<byte[], byte[]> reverse(String method) {
-    return ByteArrayMethodDescriptors.stream(reverseService(), method);
-  }
-
-  MethodDescriptor<byte[], byte[]> hashKv() {
-    return hashKv;
-  }
-
-  MethodDescriptor<byte[], byte[]> memberStats() {
-    return memberStats;
-  }
-
-  MethodDescriptor<byte[], byte[]> unary(String method) {
-    return ByteArrayMethodDescriptors.unary(service, method);
+  private static <Q extends MessageLite, R extends MessageLite> MethodDescriptor<Q, R> unary(
+      String service, String method, Parser<Q> request, Parser<R> response) {
+    return MethodDescriptor.newBuilder(
+            new ProtoMarshaller<>(request), new ProtoMarshaller<>(response))
+        .setType(MethodDescriptor.MethodType.UNARY)
+        .setFullMethodName(MethodDescriptor.generateFullMethodName(service, method))
+        .build();
   }
 }

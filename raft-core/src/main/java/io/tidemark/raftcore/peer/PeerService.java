@@ -1,22 +1,28 @@
 package io.tidemark.raftcore.peer;
 
+import com.google.protobuf.ByteString;
+import com.google.protobuf.MessageLite;
 import io.tidemark.api.errors.EtcdError;
-import io.tidemark.api.tidemarkpb.MemberFigures;
+import io.tidemark.api.peerpb.LeaseRenewRequest;
+import io.tidemark.api.peerpb.LeaseRenewResponse;
+import io.tidemark.api.peerpb.ReadIndexResponse;
+import io.tidemark.api.peerpb.ValidateMemberChangeRequest;
+import io.tidemark.api.peerpb.ValidateMemberChangeResponse;
 import io.tidemark.raftcore.concurrent.Futures;
-import java.nio.ByteBuffer;
-import java.util.Map;
-import java.util.Optional;
+import java.util.Arrays;
+import java.util.List;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor;
+import org.apache.ratis.thirdparty.io.grpc.ServerMethodDefinition;
 import org.apache.ratis.thirdparty.io.grpc.ServerServiceDefinition;
 import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.apache.ratis.thirdparty.io.grpc.stub.ServerCalls;
 import org.apache.ratis.thirdparty.io.grpc.stub.StreamObserver;
-import org.jspecify.annotations.Nullable;
 
-/** The server side of {@link PeerRpcMethods}. */
+/** The server side of the {@code Peer} and {@code Discovery} services of {@code peer.proto}. */
 public final class PeerService {
   /**
    * The unqualified names of the methods on the write and read paths, whose handlers never block.
@@ -24,107 +30,96 @@ public final class PeerService {
   public static final Set<String> INLINE_METHODS =
       Set.of(PeerRpcMethods.FORWARD, PeerRpcMethods.READ_INDEX);
 
-  static final byte[] NO_RESULT = new byte[0];
-
   private PeerService() {}
 
-  /** Returns the peer service of a Raft group, to be added to the peer port. */
+  /** Returns the {@code Peer} service of a Raft group, to be added to the peer port. */
   public static ServerServiceDefinition define(UUID group, PeerHandler handler) {
     PeerRpcMethods methods = new PeerRpcMethods(group);
-    ServerServiceDefinition.Builder service = ServerServiceDefinition.builder(methods.service());
-    leaderHandlers(handler)
-        .forEach(
-            (method, methodHandler) ->
-                service.addMethod(
-                    methods.unary(method),
-                    ServerCalls.asyncUnaryCall(
-                        (request, observer) -> respond(observer, methodHandler.apply(request)))));
+    ServerServiceDefinition.Builder service = ServerServiceDefinition.builder(methods.service);
+    leaderMethods(methods, handler).forEach(method -> service.addMethod(method.unary()));
     return service
-        .addMethod(
-            methods.hashKv(),
-            ServerCalls.asyncUnaryCall(
-                (request, observer) ->
-                    respond(
-                        observer, hashKv(handler, request).thenApply(PeerHashKvResponse::encode))))
-        .addMethod(
-            methods.memberStats(),
-            ServerCalls.asyncUnaryCall(
-                (empty, observer) ->
-                    respond(observer, handler.memberStats().thenApply(MemberFigures::toByteArray))))
+        .addMethod(new BoundMethod<>(methods.hashKv, handler::hashKv).unary())
+        .addMethod(new BoundMethod<>(methods.status, request -> handler.memberStats()).unary())
         .build();
   }
 
   /**
-   * Returns the handlers of {@link PeerRpcMethods#LEADER_METHODS} by name, for unary calls and
-   * reverse streams.
-   */
-  static Map<String, Function<byte[], CompletableFuture<byte[]>>> leaderHandlers(
-      PeerHandler handler) {
-    return Map.of(
-        PeerRpcMethods.FORWARD,
-        entry -> handler.forward(entry).thenApply(result -> new byte[] {(byte) result.code()}),
-        PeerRpcMethods.READ_INDEX,
-        empty -> handler.readIndex().handle((index, failure) -> encode(index, failure)),
-        PeerRpcMethods.KEEP_ALIVE,
-        ids ->
-            handler
-                .keepAlive(LongArrayCodec.fromBytes(ids))
-                .handle((ttls, failure) -> encode(ttls, failure)),
-        PeerRpcMethods.VALIDATE_MEMBER_CHANGE,
-        entry ->
-            handler.validateMemberChange(entry).handle((error, failure) -> encode(error, failure)));
-  }
-
-  private static CompletableFuture<PeerHashKvResponse> hashKv(PeerHandler handler, byte[] request) {
-    return PeerHashKvRequest.decode(request)
-        .map(handler::hashKv)
-        .orElseGet(() -> CompletableFuture.completedFuture(new PeerHashKvResponse.Unavailable()));
-  }
-
-  /**
-   * Returns the {@code Describe} service, which any client may call, whether or not it is a member.
+   * Returns the {@code Discovery} service, which any client may call, whether or not it is a
+   * member.
    */
   public static ServerServiceDefinition defineClusterService(PeerHandler handler) {
-    return ServerServiceDefinition.builder(DescribeClusterRequest.SERVICE)
-        .addMethod(
-            DescribeClusterRequest.METHOD,
-            ServerCalls.asyncUnaryCall(
-                (request, observer) ->
-                    respond(
-                        observer,
-                        handler
-                            .describe(DescribeClusterRequest.decode(request))
-                            .thenApply(DescribeClusterResponse::encode))))
+    return ServerServiceDefinition.builder(PeerRpcMethods.DISCOVERY_SERVICE)
+        .addMethod(new BoundMethod<>(PeerRpcMethods.DESCRIBE_CLUSTER, handler::describe).unary())
         .build();
   }
 
-  private static byte[] encode(@Nullable Optional<EtcdError> error, @Nullable Throwable failure) {
-    if (error == null || failure != null) {
-      return NO_RESULT;
+  /**
+   * Binds the {@link PeerRpcMethods#leaderMethods}, for unary calls and reverse streams. A failed
+   * attempt has an empty response.
+   */
+  static List<BoundMethod<?, ?>> leaderMethods(PeerRpcMethods methods, PeerHandler handler) {
+    return List.of(
+        new BoundMethod<>(
+            methods.forward,
+            request -> handler.forward(request.getEntry()).thenApply(SubmitResult::toProto)),
+        new BoundMethod<>(methods.readIndex, request -> readIndex(handler)),
+        new BoundMethod<>(methods.leaseRenew, request -> leaseRenew(handler, request)),
+        new BoundMethod<>(
+            methods.validateMemberChange, request -> validateMemberChange(handler, request)));
+  }
+
+  private static CompletableFuture<ReadIndexResponse> readIndex(PeerHandler handler) {
+    return handler
+        .readIndex()
+        .thenApply(index -> ReadIndexResponse.newBuilder().setIndex(index).build())
+        .exceptionally(failure -> ReadIndexResponse.getDefaultInstance());
+  }
+
+  private static CompletableFuture<LeaseRenewResponse> leaseRenew(
+      PeerHandler handler, LeaseRenewRequest request) {
+    return handler
+        .keepAlive(request.getIdsList().stream().mapToLong(Long::longValue).toArray())
+        .thenApply(ttls -> Arrays.stream(ttls).boxed().toList())
+        .thenApply(ttls -> LeaseRenewResponse.newBuilder().addAllTtls(ttls).build())
+        .exceptionally(failure -> LeaseRenewResponse.getDefaultInstance());
+  }
+
+  private static CompletableFuture<ValidateMemberChangeResponse> validateMemberChange(
+      PeerHandler handler, ValidateMemberChangeRequest request) {
+    return handler
+        .validateMemberChange(request.getEntry())
+        .thenApply(error -> error.map(EtcdError::id).orElse(0))
+        .thenApply(id -> ValidateMemberChangeResponse.newBuilder().setErrorId(id).build())
+        .exceptionally(failure -> ValidateMemberChangeResponse.getDefaultInstance());
+  }
+
+  /** A method and its handler. */
+  record BoundMethod<Q extends MessageLite, R extends MessageLite>(
+      MethodDescriptor<Q, R> descriptor, Function<Q, CompletableFuture<R>> handler) {
+
+    ServerMethodDefinition<Q, R> unary() {
+      return ServerMethodDefinition.create(descriptor, ServerCalls.asyncUnaryCall(this::respond));
     }
-    return new byte[] {(byte) error.map(EtcdError::id).orElse(0).intValue()};
-  }
 
-  private static byte[] encode(long @Nullable [] ttls, @Nullable Throwable failure) {
-    return ttls == null || failure != null ? NO_RESULT : LongArrayCodec.toBytes(ttls);
-  }
+    /** Serves a request that arrived on a reverse stream. */
+    CompletableFuture<ByteString> serve(ByteString request) {
+      return handler
+          .apply(ProtoMarshaller.parse(descriptor.getRequestMarshaller(), request))
+          .handle(
+              (response, failure) -> failure == null ? response.toByteString() : ByteString.EMPTY);
+    }
 
-  private static byte[] encode(@Nullable Long index, @Nullable Throwable failure) {
-    return index == null || failure != null
-        ? NO_RESULT
-        : ByteBuffer.allocate(Long.BYTES).putLong(index).array();
-  }
-
-  private static void respond(StreamObserver<byte[]> observer, CompletableFuture<byte[]> future) {
-    Futures.whenComplete(
-        future,
-        (bytes, failure) -> {
-          if (failure != null) {
-            observer.onError(Status.UNKNOWN.withCause(failure).asRuntimeException());
-            return;
-          }
-          observer.onNext(bytes);
-          observer.onCompleted();
-        });
+    private void respond(Q request, StreamObserver<R> observer) {
+      Futures.whenComplete(
+          handler.apply(request),
+          (response, failure) -> {
+            if (failure != null) {
+              observer.onError(Status.UNKNOWN.withCause(failure).asRuntimeException());
+              return;
+            }
+            observer.onNext(response);
+            observer.onCompleted();
+          });
+    }
   }
 }

@@ -1,13 +1,14 @@
 package io.tidemark.raftcore.peer;
 
+import io.tidemark.api.peerpb.ReverseRequest;
+import io.tidemark.api.peerpb.ReverseResponse;
 import io.tidemark.raftcore.concurrent.Futures;
+import io.tidemark.raftcore.peer.PeerService.BoundMethod;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.UUID;
-import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
 import org.apache.ratis.thirdparty.io.grpc.CallOptions;
 import org.apache.ratis.thirdparty.io.grpc.ClientCall;
 import org.apache.ratis.thirdparty.io.grpc.ConnectivityState;
@@ -27,10 +28,10 @@ public final class ReverseStreamDialer {
   private final PeerRpcMethods methods;
   private final String self;
   private final PeerClient peerClient;
-  private final Map<String, Function<byte[], CompletableFuture<byte[]>>> handlers;
+  private final List<BoundMethod<?, ?>> leaderMethods;
   private final Map<Key, Stream> streams = new HashMap<>();
 
-  private record Key(String peerId, String method) {}
+  private record Key(String peerId, BoundMethod<?, ?> method) {}
 
   /**
    * Creates a dialer with no streams.
@@ -41,7 +42,7 @@ public final class ReverseStreamDialer {
     this.methods = new PeerRpcMethods(group);
     this.self = self;
     this.peerClient = peerClient;
-    this.handlers = PeerService.leaderHandlers(handler);
+    this.leaderMethods = PeerService.leaderMethods(methods, handler);
   }
 
   /**
@@ -63,13 +64,15 @@ public final class ReverseStreamDialer {
     for (String peerId : peerIds) {
       ManagedChannel channel = peerClient.channel(peerId);
       boolean reopened = false;
-      for (String method : PeerRpcMethods.LEADER_METHODS) {
+      ReverseResponse ping =
+          ReverseResponse.newBuilder()
+              .setPing(ReverseResponse.Ping.newBuilder().setSender(self).setRecipient(peerId))
+              .build();
+      for (BoundMethod<?, ?> method : leaderMethods) {
         Key key = new Key(peerId, method);
         Stream stream = streams.get(key);
-        byte[] ping = ReverseFrameCodec.ping(self, peerId);
         if (stream == null) {
-          stream =
-              new Stream(channel.newCall(methods.reverse(method), CallOptions.DEFAULT), method);
+          stream = new Stream(channel, method);
           streams.put(key, stream);
           stream.start(ping);
           reopened = true;
@@ -85,23 +88,23 @@ public final class ReverseStreamDialer {
   }
 
   /** One reverse stream. Its monitor serializes access to the call. */
-  private final class Stream extends ClientCall.Listener<byte[]> {
-    private final ClientCall<byte[], byte[]> call;
-    private final String method;
+  private final class Stream extends ClientCall.Listener<ReverseRequest> {
+    private final ClientCall<ReverseResponse, ReverseRequest> call;
+    private final BoundMethod<?, ?> method;
     private volatile boolean closed;
 
-    Stream(ClientCall<byte[], byte[]> call, String method) {
-      this.call = call;
+    Stream(ManagedChannel channel, BoundMethod<?, ?> method) {
+      this.call = channel.newCall(methods.reverse(method.descriptor()), CallOptions.DEFAULT);
       this.method = method;
     }
 
-    synchronized void start(byte[] ping) {
+    synchronized void start(ReverseResponse ping) {
       call.start(this, new Metadata());
       call.request(1);
       send(ping);
     }
 
-    synchronized void ping(byte[] ping) {
+    synchronized void ping(ReverseResponse ping) {
       if (call.isReady()) {
         send(ping);
       }
@@ -112,21 +115,20 @@ public final class ReverseStreamDialer {
       call.cancel("the member was removed", null);
     }
 
-    private synchronized void send(byte[] frame) {
+    private synchronized void send(ReverseResponse message) {
       if (!closed) {
-        call.sendMessage(frame);
+        call.sendMessage(message);
       }
     }
 
     @Override
-    public void onMessage(byte[] frame) {
+    public void onMessage(ReverseRequest request) {
       call.request(1);
-      long callId = ReverseFrameCodec.callId(frame);
+      ReverseResponse.Builder reply = ReverseResponse.newBuilder().setCallId(request.getCallId());
       Futures.logFailure(
-          Objects.requireNonNull(handlers.get(method))
-              .apply(ReverseFrameCodec.payload(frame))
-              .exceptionally(failure -> PeerService.NO_RESULT)
-              .thenAccept(response -> send(ReverseFrameCodec.encode(callId, response))));
+          method
+              .serve(request.getRequest())
+              .thenAccept(response -> send(reply.setResponse(response).build())));
     }
 
     @Override

@@ -1,6 +1,10 @@
 package io.tidemark.raftcore.peer;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import com.google.protobuf.ByteString;
+import com.google.protobuf.MessageLite;
+import io.tidemark.api.peerpb.ReverseRequest;
+import io.tidemark.api.peerpb.ReverseResponse;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -10,6 +14,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
+import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor;
 import org.apache.ratis.thirdparty.io.grpc.ServerServiceDefinition;
 import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.apache.ratis.thirdparty.io.grpc.stub.ServerCallStreamObserver;
@@ -43,7 +48,7 @@ public final class ReverseStreamRegistry {
 
   private record Key(String peerId, String method) {}
 
-  private record Call(CompletableFuture<byte[]> response, long deadlineNanos) {}
+  private record Call(CompletableFuture<ByteString> response, long deadlineNanos) {}
 
   /**
    * Creates an empty registry.
@@ -62,28 +67,30 @@ public final class ReverseStreamRegistry {
   /** Returns the service that accepts the streams, to be added to the peer port. */
   public ServerServiceDefinition service() {
     ServerServiceDefinition.Builder service =
-        ServerServiceDefinition.builder(methods.reverseService());
-    for (String method : PeerRpcMethods.LEADER_METHODS) {
+        ServerServiceDefinition.builder(methods.reverseService);
+    for (MethodDescriptor<?, ?> method : methods.leaderMethods()) {
       service.addMethod(
           methods.reverse(method),
           ServerCalls.asyncBidiStreamingCall(
-              out -> new Stream(method, (ServerCallStreamObserver<byte[]>) out)));
+              out ->
+                  new Stream(
+                      method.getFullMethodName(), (ServerCallStreamObserver<ReverseRequest>) out)));
     }
     return service.build();
   }
 
-  boolean isOpen(String peerId, String method) {
-    return streams.containsKey(new Key(peerId, method));
+  boolean isOpen(String peerId, MethodDescriptor<?, ?> method) {
+    return streams.containsKey(new Key(peerId, method.getFullMethodName()));
   }
 
   /**
    * Sends a request over a reverse stream. Returns null, without sending, if there is no such
    * stream.
    */
-  @Nullable CompletableFuture<byte[]> call(
-      String peerId, String method, byte[] request, long timeoutNanos) {
-    Stream stream = streams.get(new Key(peerId, method));
-    return stream == null ? null : stream.call(request, timeoutNanos);
+  @Nullable CompletableFuture<ByteString> call(
+      String peerId, MethodDescriptor<?, ?> method, MessageLite request, long timeoutNanos) {
+    Stream stream = streams.get(new Key(peerId, method.getFullMethodName()));
+    return stream == null ? null : stream.call(request.toByteString(), timeoutNanos);
   }
 
   /** Fails overdue requests and closes dead streams. Called several times a second. */
@@ -93,21 +100,21 @@ public final class ReverseStreamRegistry {
   }
 
   /** One reverse stream, guarded by its own monitor. Futures are completed outside the lock. */
-  private final class Stream implements StreamObserver<byte[]> {
+  private final class Stream implements StreamObserver<ReverseResponse> {
     private final String method;
-    private final ServerCallStreamObserver<byte[]> out;
+    private final ServerCallStreamObserver<ReverseRequest> out;
     private volatile long lastPingNanos;
 
     @GuardedBy("this")
     private final Map<Long, Call> inFlight = new HashMap<>();
 
     @GuardedBy("this")
-    private long lastCallId = ReverseFrameCodec.PING;
+    private long lastCallId;
 
     @GuardedBy("this")
     private boolean closed;
 
-    Stream(String method, ServerCallStreamObserver<byte[]> out) {
+    Stream(String method, ServerCallStreamObserver<ReverseRequest> out) {
       this.method = method;
       this.out = out;
       // With a cancel handler set, gRPC drops messages sent on a cancelled stream instead of
@@ -115,34 +122,34 @@ public final class ReverseStreamRegistry {
       out.setOnCancelHandler(() -> close(Status.CANCELLED));
     }
 
-    synchronized @Nullable CompletableFuture<byte[]> call(byte[] request, long timeoutNanos) {
+    synchronized @Nullable CompletableFuture<ByteString> call(
+        ByteString request, long timeoutNanos) {
       if (closed) {
         return null;
       }
       Call call = new Call(new CompletableFuture<>(), System.nanoTime() + timeoutNanos);
       inFlight.put(++lastCallId, call);
-      out.onNext(ReverseFrameCodec.encode(lastCallId, request));
+      out.onNext(ReverseRequest.newBuilder().setCallId(lastCallId).setRequest(request).build());
       return call.response();
     }
 
     @Override
-    public void onNext(byte[] frame) {
-      long callId = ReverseFrameCodec.callId(frame);
-      if (callId == ReverseFrameCodec.PING) {
-        onPing(ReverseFrameCodec.sender(frame, self));
+    public void onNext(ReverseResponse message) {
+      if (message.hasPing()) {
+        onPing(message.getPing().getSender(), message.getPing().getRecipient());
         return;
       }
       Call call;
       synchronized (this) {
-        call = inFlight.remove(callId);
+        call = inFlight.remove(message.getCallId());
       }
       if (call != null) {
-        call.response().complete(ReverseFrameCodec.payload(frame));
+        call.response().complete(message.getResponse());
       }
     }
 
-    private void onPing(String sender) {
-      if (sender.isEmpty()) {
+    private void onPing(String sender, String recipient) {
+      if (!recipient.equals(self)) {
         close(Status.FAILED_PRECONDITION.withDescription("this is member " + self));
         return;
       }

@@ -1,28 +1,31 @@
 package io.tidemark.raftcore.peer;
 
+import io.tidemark.api.peerpb.ForwardResponse;
+
 /** The outcome of one attempt to append an entry to the leader's log. */
 public enum SubmitResult {
   /** The entry was applied on the leader. */
-  APPLIED(0),
+  APPLIED,
   /** This attempt did not append the entry and never will. */
-  REJECTED(1),
+  REJECTED,
   /** The entry may have been appended. */
-  UNKNOWN(2);
+  UNKNOWN;
 
-  private static final SubmitResult[] VALUES = values();
-
-  private final int code;
-
-  SubmitResult(int code) {
-    this.code = code;
+  ForwardResponse toProto() {
+    ForwardResponse.Result result =
+        switch (this) {
+          case APPLIED -> ForwardResponse.Result.APPLIED;
+          case REJECTED -> ForwardResponse.Result.REJECTED;
+          case UNKNOWN -> ForwardResponse.Result.UNKNOWN;
+        };
+    return ForwardResponse.newBuilder().setResult(result).build();
   }
 
-  /** Returns the one-byte wire encoding. */
-  int code() {
-    return code;
-  }
-
-  static SubmitResult fromCode(int code) {
-    return code >= 0 && code < VALUES.length ? VALUES[code] : UNKNOWN;
+  static SubmitResult fromProto(ForwardResponse response) {
+    return switch (response.getResult()) {
+      case APPLIED -> APPLIED;
+      case REJECTED -> REJECTED;
+      case UNKNOWN, UNRECOGNIZED -> UNKNOWN;
+    };
   }
 }

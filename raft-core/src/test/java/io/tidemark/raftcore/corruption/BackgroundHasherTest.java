@@ -1,15 +1,20 @@
 package io.tidemark.raftcore.corruption;
 
+import static io.tidemark.raftcore.corruption.BackgroundHasher.BEHIND;
+import static io.tidemark.raftcore.corruption.BackgroundHasher.HASHING;
+import static io.tidemark.raftcore.corruption.BackgroundHasher.UNAVAILABLE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
+import io.tidemark.api.peerpb.PeerHashKvRequest;
+import io.tidemark.api.peerpb.PeerHashKvResponse;
+import io.tidemark.api.peerpb.PeerHashKvResponse.State;
 import io.tidemark.mvcc.MvccStore;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.WriteTxn;
+import io.tidemark.mvcc.hash.KvHash;
 import io.tidemark.mvcc.model.MvccLimits;
-import io.tidemark.raftcore.peer.PeerHashKvRequest;
-import io.tidemark.raftcore.peer.PeerHashKvResponse;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,8 +29,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests the responses of {@link BackgroundHasher} against a real store. */
 @Timeout(60)
 class BackgroundHasherTest {
-  private static final PeerHashKvResponse HASHING = new PeerHashKvResponse.Retry(true);
-  private static final PeerHashKvResponse BEHIND = new PeerHashKvResponse.Retry(false);
 
   @TempDir Path directory;
 
@@ -69,7 +72,7 @@ class BackgroundHasherTest {
 
   private PeerHashKvResponse expectedHash(long revision) {
     try (ReadView view = store.view()) {
-      return new PeerHashKvResponse.Hash(view.hash(revision).hash());
+      return BackgroundHasher.response(State.READY, view.hash(revision).hash());
     }
   }
 
@@ -88,7 +91,7 @@ class BackgroundHasherTest {
     for (int i = 0; i < 3000; i++) {
       put("k" + i % 1000);
     }
-    PeerHashKvRequest request = new PeerHashKvRequest(2000, -1);
+    PeerHashKvRequest request = BackgroundHasher.request(2000, -1);
     assertEquals(HASHING, hasher.getOrStart(request));
     put("later");
     assertEquals(expectedHash(2000), await(request));
@@ -102,10 +105,10 @@ class BackgroundHasherTest {
     for (int i = 0; i < 3000; i++) {
       put("k" + i);
     }
-    assertEquals(HASHING, hasher.getOrStart(new PeerHashKvRequest(3001, -1)));
+    assertEquals(HASHING, hasher.getOrStart(BackgroundHasher.request(3001, -1)));
     assertEquals(
         expectedHash(7),
-        await(new PeerHashKvRequest(7, -1)),
+        await(BackgroundHasher.request(7, -1)),
         "the second request is served after the first");
   }
 
@@ -115,19 +118,21 @@ class BackgroundHasherTest {
     put("a");
     put("b");
     compact(3);
+    assertEquals(UNAVAILABLE, hasher.getOrStart(BackgroundHasher.request(4, -1)));
+    assertEquals(UNAVAILABLE, hasher.getOrStart(BackgroundHasher.request(4, 2)));
     assertEquals(
-        new PeerHashKvResponse.Unavailable(), hasher.getOrStart(new PeerHashKvRequest(4, -1)));
-    assertEquals(
-        new PeerHashKvResponse.Unavailable(), hasher.getOrStart(new PeerHashKvRequest(4, 2)));
-    assertEquals(BEHIND, hasher.getOrStart(new PeerHashKvRequest(4, 4)));
-    assertEquals(BEHIND, hasher.getOrStart(new PeerHashKvRequest(5, 3)));
-    assertEquals(expectedHash(4), await(new PeerHashKvRequest(4, 3)));
+        UNAVAILABLE,
+        hasher.getOrStart(
+            BackgroundHasher.request(4, 3).toBuilder().setHashVersion(KvHash.VERSION + 1).build()));
+    assertEquals(BEHIND, hasher.getOrStart(BackgroundHasher.request(4, 4)));
+    assertEquals(BEHIND, hasher.getOrStart(BackgroundHasher.request(5, 3)));
+    assertEquals(expectedHash(4), await(BackgroundHasher.request(4, 3)));
   }
 
   @Test
   void startsNoHashingAfterClose() {
     put("a");
     hasher.close();
-    assertEquals(HASHING, hasher.getOrStart(new PeerHashKvRequest(2, -1)));
+    assertEquals(HASHING, hasher.getOrStart(BackgroundHasher.request(2, -1)));
   }
 }

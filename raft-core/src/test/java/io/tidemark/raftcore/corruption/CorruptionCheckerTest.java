@@ -1,10 +1,14 @@
 package io.tidemark.raftcore.corruption;
 
+import static io.tidemark.raftcore.corruption.BackgroundHasher.BEHIND;
+import static io.tidemark.raftcore.corruption.BackgroundHasher.HASHING;
+import static io.tidemark.raftcore.corruption.BackgroundHasher.UNAVAILABLE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.tidemark.api.peerpb.PeerHashKvRequest;
+import io.tidemark.api.peerpb.PeerHashKvResponse;
+import io.tidemark.api.peerpb.PeerHashKvResponse.State;
 import io.tidemark.raftcore.config.BackgroundTasksConfig;
-import io.tidemark.raftcore.peer.PeerHashKvRequest;
-import io.tidemark.raftcore.peer.PeerHashKvResponse;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -22,9 +26,6 @@ import org.junit.jupiter.api.Test;
  * alarm.
  */
 class CorruptionCheckerTest {
-  private static final PeerHashKvResponse HASHING = new PeerHashKvResponse.Retry(true);
-  private static final PeerHashKvResponse BEHIND = new PeerHashKvResponse.Retry(false);
-  private static final PeerHashKvResponse UNAVAILABLE = new PeerHashKvResponse.Unavailable();
   private static final Duration MINUTE = Duration.ofMinutes(1);
 
   private final FakeCluster cluster = new FakeCluster();
@@ -55,7 +56,8 @@ class CorruptionCheckerTest {
     }
 
     void stubAllHashes(int hash) {
-      memberIds().forEach(member -> stubResponses(member, new PeerHashKvResponse.Hash(hash)));
+      memberIds()
+          .forEach(member -> stubResponses(member, BackgroundHasher.response(State.READY, hash)));
     }
 
     /** Advances the clock by a minute, ticks, and runs all scheduled retries. */
@@ -90,12 +92,12 @@ class CorruptionCheckerTest {
 
     @Override
     public PeerHashKvRequest currentRequest() {
-      return new PeerHashKvRequest(revision, compacted);
+      return BackgroundHasher.request(revision, compacted);
     }
 
     @Override
     public CompletableFuture<PeerHashKvResponse> fetchHash(long member, PeerHashKvRequest request) {
-      requests.add(member + ":" + request.revision() + "/" + request.compactRevision());
+      requests.add(member + ":" + request.getRevision() + "/" + request.getCompactRevision());
       Deque<PeerHashKvResponse> remaining = responses.get(member);
       if (remaining == null) {
         return CompletableFuture.failedFuture(new IllegalStateException("unreachable"));
@@ -170,11 +172,11 @@ class CorruptionCheckerTest {
   @Test
   void raisesAlarmForMinorityMember() {
     cluster.stubAllHashes(1);
-    cluster.stubResponses(3, new PeerHashKvResponse.Hash(2));
+    cluster.stubResponses(3, BackgroundHasher.response(State.READY, 2));
     cluster.advanceOneMinute(checker);
     assertEquals(List.of(3L), cluster.alarms);
     cluster.stubAllHashes(1);
-    cluster.stubResponses(1, new PeerHashKvResponse.Hash(2));
+    cluster.stubResponses(1, BackgroundHasher.response(State.READY, 2));
     cluster.advanceOneMinute(checker);
     assertEquals(List.of(3L, 1L), cluster.alarms, "the leader itself can be the corrupt member");
   }
@@ -184,7 +186,7 @@ class CorruptionCheckerTest {
     cluster.stubAllHashes(1);
     PeerHashKvResponse[] slow = new PeerHashKvResponse[101];
     Arrays.fill(slow, HASHING);
-    slow[100] = new PeerHashKvResponse.Hash(9);
+    slow[100] = BackgroundHasher.response(State.READY, 9);
     cluster.stubResponses(2, slow);
     cluster.advanceOneMinute(checker);
     assertEquals(
@@ -211,7 +213,7 @@ class CorruptionCheckerTest {
     cluster.stubAllHashes(1);
     cluster.stubResponses(1, UNAVAILABLE);
     cluster.stubResponses(2, UNAVAILABLE);
-    cluster.stubResponses(3, new PeerHashKvResponse.Hash(2));
+    cluster.stubResponses(3, BackgroundHasher.response(State.READY, 2));
     cluster.advanceOneMinute(checker);
     assertEquals(List.of("1:10/5", "2:10/5", "3:10/5"), cluster.take());
     assertEquals(List.of(), cluster.alarms);
@@ -225,7 +227,7 @@ class CorruptionCheckerTest {
   void abortsCheckOnLeadershipLoss() {
     cluster.stubAllHashes(1);
     cluster.stubResponses(2, HASHING);
-    cluster.stubResponses(3, new PeerHashKvResponse.Hash(2));
+    cluster.stubResponses(3, BackgroundHasher.response(State.READY, 2));
     cluster.now = MINUTE;
     checker.tick();
     cluster.isLeader = false;
@@ -239,7 +241,7 @@ class CorruptionCheckerTest {
     cluster.isLeader = false;
     cluster.stubAllHashes(1);
     assertEquals(List.of(), CorruptionChecker.findMismatches(cluster).join());
-    cluster.stubResponses(3, new PeerHashKvResponse.Hash(2));
+    cluster.stubResponses(3, BackgroundHasher.response(State.READY, 2));
     assertEquals(List.of(3L), CorruptionChecker.findMismatches(cluster).join());
     cluster.stubResponses(3, UNAVAILABLE);
     assertEquals(List.of(), CorruptionChecker.findMismatches(cluster).join());

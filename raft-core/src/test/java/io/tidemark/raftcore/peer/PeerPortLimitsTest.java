@@ -6,6 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.api.peerpb.DescribeClusterRequest;
+import io.tidemark.api.peerpb.DescribeClusterResponse;
+import io.tidemark.api.peerpb.ReverseRequest;
+import io.tidemark.api.peerpb.ReverseResponse;
 import io.tidemark.raftcore.ratis.RatisNode;
 import io.tidemark.raftcore.testing.FakeRaftPeer;
 import io.tidemark.raftcore.testing.TestCluster;
@@ -38,6 +42,7 @@ import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.io.grpc.CallOptions;
 import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
+import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor;
 import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.apache.ratis.thirdparty.io.grpc.StatusRuntimeException;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
@@ -55,7 +60,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(60)
 final class PeerPortLimitsTest {
   private static final int MAX_CONNECTIONS = 128;
-  private static final String DESCRIBE = DescribeClusterRequest.METHOD.getFullMethodName();
+  private static final String DESCRIBE = PeerRpcMethods.DESCRIBE_CLUSTER.getFullMethodName();
   private static final String APPEND_ENTRIES =
       RaftServerProtocolServiceGrpc.getAppendEntriesMethod().getFullMethodName();
 
@@ -130,7 +135,7 @@ final class PeerPortLimitsTest {
             600,
             i -> concat(headers(2 * i + 1, DESCRIBE), frame(RST_STREAM, 2 * i + 1, new byte[4]))));
     assertClosedBy(repeat(8000, i -> frame(SETTINGS, 0, new byte[0])));
-    assertClosedBy(repeat(4097, i -> headers(2 * i + 1, reverseMethod())));
+    assertClosedBy(repeat(4097, i -> headers(2 * i + 1, reverseMethod().getFullMethodName())));
     assertAcceptsEntries();
   }
 
@@ -171,13 +176,12 @@ final class PeerPortLimitsTest {
   @Test
   void reverseStreamsOfUnknownSendersAreRejected() {
     for (String sender : List.of("a".repeat(1 << 20), "abc")) {
-      CompletableFuture<byte[]> response =
-          DescribeClusterRequest.unaryCall(
-              channel,
-              ByteArrayMethodDescriptors.unary(
-                  new PeerRpcMethods(group).reverseService(), PeerRpcMethods.FORWARD),
-              ReverseFrameCodec.ping(sender, id(0)),
-              CallOptions.DEFAULT);
+      ReverseResponse ping =
+          ReverseResponse.newBuilder()
+              .setPing(ReverseResponse.Ping.newBuilder().setSender(sender).setRecipient(id(0)))
+              .build();
+      CompletableFuture<ReverseRequest> response =
+          PeerClient.unaryCall(channel.newCall(reverseMethod(), CallOptions.DEFAULT), ping);
       Status status = Status.fromThrowable(assertThrows(ExecutionException.class, response::get));
       assertEquals("the sender is not a known member", status.getDescription());
     }
@@ -217,11 +221,16 @@ final class PeerPortLimitsTest {
     long timeoutNanos = TimeUnit.SECONDS.toNanos(60);
     for (int round = 0; round < 12; round++) {
       for (int i = 0; i < 100; i++) {
-        var unused = new DescribeClusterRequest(true, 0).send(channel, timeoutNanos);
+        var unused =
+            PeerClient.describe(
+                channel,
+                DescribeClusterRequest.newBuilder().setLinearizable(true).build(),
+                timeoutNanos);
       }
       DescribeClusterResponse probe =
-          new DescribeClusterRequest(false, 0).send(channel, timeoutNanos).get();
-      assertEquals(id(0), RatisNode.peerId(probe.memberId()));
+          PeerClient.describe(channel, DescribeClusterRequest.getDefaultInstance(), timeoutNanos)
+              .get();
+      assertEquals(id(0), RatisNode.peerId(probe.getMemberId()));
     }
   }
 
@@ -262,8 +271,9 @@ final class PeerPortLimitsTest {
         .build();
   }
 
-  private String reverseMethod() {
-    return new PeerRpcMethods(group).reverse(PeerRpcMethods.FORWARD).getFullMethodName();
+  private MethodDescriptor<ReverseResponse, ReverseRequest> reverseMethod() {
+    PeerRpcMethods methods = new PeerRpcMethods(group);
+    return methods.reverse(methods.forward);
   }
 
   private Socket connect(String from) throws IOException {
@@ -282,7 +292,7 @@ final class PeerPortLimitsTest {
 
   private Socket connectAsMember() throws IOException {
     Socket socket = connectHttp2();
-    socket.getOutputStream().write(headers(1, reverseMethod()));
+    socket.getOutputStream().write(headers(1, reverseMethod().getFullMethodName()));
     ping(socket);
     return socket;
   }

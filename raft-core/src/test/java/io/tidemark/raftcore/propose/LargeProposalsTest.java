@@ -140,10 +140,9 @@ class LargeProposalsTest {
                   TestCluster.ELECTION_TIMEOUT),
               new PeerMetrics())) {
         for (ByteString entry : invalid) {
-          assertEquals(
-              SubmitResult.REJECTED, peer.forward("a", entry.toByteArray(), timeout).get());
+          assertEquals(SubmitResult.REJECTED, peer.forward("a", entry, timeout).get());
         }
-        assertEquals(SubmitResult.APPLIED, peer.forward("a", valid.toByteArray(), timeout).get());
+        assertEquals(SubmitResult.APPLIED, peer.forward("a", valid, timeout).get());
       }
       assertEquals(committed + 1, cluster.committedIndex(0));
       assertEquals(List.of(), List.copyOf(cluster.fatalErrors));

@@ -9,7 +9,6 @@ import io.tidemark.api.tidemarkpb.ConsoleGrpc;
 import io.tidemark.api.tidemarkpb.HistoryRequest;
 import io.tidemark.api.tidemarkpb.HistoryResponse;
 import io.tidemark.api.tidemarkpb.KeyVersion;
-import io.tidemark.api.tidemarkpb.MemberFigures;
 import io.tidemark.api.tidemarkpb.MemberView;
 import io.tidemark.api.tidemarkpb.MembersRequest;
 import io.tidemark.api.tidemarkpb.MembersResponse;
@@ -87,9 +86,8 @@ public final class ConsoleService {
 
   private static MemberView withoutKeys(MemberView view) {
     MemberView.Builder copy = view.toBuilder();
-    if (view.hasFigures()) {
-      MemberFigures.Builder metrics = copy.getFiguresBuilder();
-      metrics.getWatchersBuilder().clearSlowest();
+    if (view.hasStatus()) {
+      copy.getStatusBuilder().getWatchersBuilder().clearSlowest();
     }
     return copy.build();
   }

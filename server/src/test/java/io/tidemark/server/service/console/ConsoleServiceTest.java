@@ -19,7 +19,7 @@ import io.tidemark.api.tidemarkpb.ConsoleGrpc;
 import io.tidemark.api.tidemarkpb.HistoryRequest;
 import io.tidemark.api.tidemarkpb.HistoryResponse;
 import io.tidemark.api.tidemarkpb.KeyVersion;
-import io.tidemark.api.tidemarkpb.MemberFigures;
+import io.tidemark.api.tidemarkpb.MemberStatus;
 import io.tidemark.api.tidemarkpb.MembersRequest;
 import io.tidemark.api.tidemarkpb.MembersResponse;
 import io.tidemark.server.testing.SingleMemberCluster;
@@ -245,7 +245,7 @@ class ConsoleServiceTest {
     assertEquals(1, response.getMembersCount());
     assertEquals("lone", response.getMembers(0).getMember().getName());
     assertEquals(0, response.getMembers(0).getRoundTripMicros());
-    MemberFigures status = response.getMembers(0).getFigures();
+    MemberStatus status = response.getMembers(0).getStatus();
     assertEquals(response.getHeader().getMemberId(), status.getMemberId());
     assertEquals(status.getMemberId(), status.getLeaderId());
     assertEquals(revision, status.getRevision());

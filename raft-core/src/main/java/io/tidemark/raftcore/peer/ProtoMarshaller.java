@@ -1,0 +1,78 @@
+package io.tidemark.raftcore.peer;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.MessageLite;
+import com.google.protobuf.Parser;
+import com.google.protobuf.UnsafeByteOperations;
+import java.io.ByteArrayInputStream;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.InputStream;
+import org.apache.ratis.thirdparty.io.grpc.KnownLength;
+import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor;
+import org.apache.ratis.thirdparty.io.grpc.Status;
+import org.apache.ratis.thirdparty.io.grpc.StatusRuntimeException;
+
+/**
+ * Marshals a protobuf message for Ratis's shaded gRPC, whose own marshaller accepts only messages
+ * of the shaded protobuf. A malformed message fails the call with INTERNAL.
+ */
+final class ProtoMarshaller<T extends MessageLite> implements MethodDescriptor.Marshaller<T> {
+  private final Parser<T> parser;
+
+  ProtoMarshaller(Parser<T> parser) {
+    this.parser = parser;
+  }
+
+  @Override
+  public InputStream stream(T message) {
+    return new KnownLengthInputStream(message.toByteArray());
+  }
+
+  @Override
+  public T parse(InputStream stream) {
+    try {
+      // An uncompressed message is fully available. Reading with a known length avoids
+      // intermediate buffers.
+      byte[] bytes = new byte[stream.available()];
+      if (stream.readNBytes(bytes, 0, bytes.length) != bytes.length || stream.read() != -1) {
+        throw new EOFException("message length differs from the length reported by the transport");
+      }
+      return parse(this, UnsafeByteOperations.unsafeWrap(bytes));
+    } catch (IOException e) {
+      throw malformed(e);
+    }
+  }
+
+  /**
+   * Parses a message with the marshaller of one of the {@link PeerRpcMethods}. Its {@code bytes}
+   * fields share the input's array, so a forwarded proposal is not copied.
+   */
+  static <T extends MessageLite> T parse(
+      MethodDescriptor.Marshaller<T> marshaller, ByteString bytes) {
+    CodedInputStream input = bytes.newCodedInput();
+    input.enableAliasing(true);
+    try {
+      T message = ((ProtoMarshaller<T>) marshaller).parser.parseFrom(input);
+      input.checkLastTagWas(0);
+      return message;
+    } catch (IOException e) {
+      throw malformed(e);
+    }
+  }
+
+  private static StatusRuntimeException malformed(IOException cause) {
+    return Status.INTERNAL
+        .withDescription("malformed peer message")
+        .withCause(cause)
+        .asRuntimeException();
+  }
+
+  private static final class KnownLengthInputStream extends ByteArrayInputStream
+      implements KnownLength {
+    KnownLengthInputStream(byte[] value) {
+      super(value);
+    }
+  }
+}
