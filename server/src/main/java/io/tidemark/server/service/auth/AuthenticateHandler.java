@@ -10,6 +10,7 @@ import io.tidemark.server.request.Authorizer;
 import io.tidemark.server.request.ReadHandler;
 import io.tidemark.server.rpc.Responder;
 import io.tidemark.statemachine.auth.AuthState;
+import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -44,12 +45,23 @@ final class AuthenticateHandler {
       responder.fail(rejection);
       return;
     }
+    Executor pool = passwordHasher.executor();
     readHandler.afterReadBarrier(
-        true, passwordHasher.executor(), responder, () -> checkPassword(request, responder));
+        true, pool, responder, () -> checkPassword(pool, request, responder));
   }
 
-  /** Runs on a password hashing thread. */
-  private void checkPassword(AuthenticateRequest request, Responder responder) {
+  private void submitCheck(Executor executor, AuthenticateRequest request, Responder responder) {
+    try {
+      executor.execute(
+          () ->
+              ReadHandler.runOrFail(responder, () -> checkPassword(executor, request, responder)));
+    } catch (RejectedExecutionException full) {
+      responder.fail(EtcdError.TOO_MANY_REQUESTS);
+    }
+  }
+
+  /** Runs on {@code current}, and starts again on another executor if the hash requires that. */
+  private void checkPassword(Executor current, AuthenticateRequest request, Responder responder) {
     AuthState state = authorizer.authState();
     if (!state.isEnabled()) {
       responder.fail(EtcdError.AUTH_NOT_ENABLED);
@@ -63,7 +75,10 @@ final class AuthenticateHandler {
       return;
     }
     ByteString hash = user == null ? null : user.getPassword();
-    if (passwordHasher.matches(request.getPassword(), hash) && hash != null) {
+    Executor required = passwordHasher.executorFor(hash);
+    if (required != current) {
+      submitCheck(required, request, responder);
+    } else if (passwordHasher.matches(request.getPassword(), hash) && hash != null) {
       issue(request, hash, state, responder);
     } else {
       // An unknown name is not logged: it may be a mistyped password, and of any length.
@@ -96,13 +111,7 @@ final class AuthenticateHandler {
       issue(request, verifiedHash, state, responder);
       return;
     }
-    try {
-      passwordHasher
-          .executor()
-          .execute(() -> ReadHandler.runOrFail(responder, () -> checkPassword(request, responder)));
-    } catch (RejectedExecutionException full) {
-      responder.fail(EtcdError.TOO_MANY_REQUESTS);
-    }
+    submitCheck(passwordHasher.executor(), request, responder);
   }
 
   /** Issues tokens of one type, simple or JWT. */

@@ -11,14 +11,20 @@ import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Hashes and verifies passwords with bcrypt. bcrypt takes tens of milliseconds of CPU by design, so
- * it must run only on {@link #executor}. That pool uses at most half of the processors, so that
+ * it must run only on this class's threads. The pool uses at most half of the processors, so that
  * logins do not starve other work.
  *
- * <p>The queue is bounded by task count. When it is full, the executor throws {@link
+ * <p>A stored hash can have any cost, and at cost 31 one login attempt takes more than a day. Such
+ * hashes are valid in etcd, so they are not rejected. They are verified on one separate thread,
+ * where they cannot delay the logins of other users; see {@link #executorFor}.
+ *
+ * <p>Each queue is bounded by task count. When it is full, the executor throws {@link
  * java.util.concurrent.RejectedExecutionException}, which callers report as "too many requests".
  */
 final class PasswordHasher implements AutoCloseable {
@@ -26,6 +32,13 @@ final class PasswordHasher implements AutoCloseable {
   private static final int MAX_PASSWORD_BYTES = 72;
 
   private static final int SALT_AND_HASH_LENGTH = 53;
+
+  /** The version, the cost (group 1), and the salt and hash in bcrypt's Base64 alphabet. */
+  private static final Pattern WELL_FORMED_HASH =
+      Pattern.compile("\\$2[abxy]\\$(0[4-9]|[12]\\d|3[01])\\$[./A-Za-z0-9]{53}");
+
+  /** A verification at this cost takes about a second. */
+  private static final int MAX_POOL_COST = 14;
 
   private static final int MAX_QUEUED = 1_000;
 
@@ -35,6 +48,7 @@ final class PasswordHasher implements AutoCloseable {
 
   private final int cost;
   private final ThreadPoolExecutor executor;
+  private final ThreadPoolExecutor slowExecutor;
   private final byte[] dummyHash;
 
   /**
@@ -45,23 +59,41 @@ final class PasswordHasher implements AutoCloseable {
   PasswordHasher(String member, int cost) {
     this.cost = cost;
     int threads = Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
-    this.executor =
-        new ThreadPoolExecutor(
-            threads,
-            threads,
-            0,
-            TimeUnit.SECONDS,
-            new ArrayBlockingQueue<>(MAX_QUEUED),
-            DaemonThreads.numberedFactory("tidemark-" + member + "-password-"));
+    this.executor = newExecutor(threads, "tidemark-" + member + "-password-");
+    this.slowExecutor = newExecutor(1, "tidemark-" + member + "-password-slow-");
     // An all-zero salt and hash matches no password, but costs as much to verify as a real hash.
     this.dummyHash =
         String.format(Locale.ROOT, "$2a$%02d$%s", cost, ".".repeat(SALT_AND_HASH_LENGTH))
             .getBytes(StandardCharsets.US_ASCII);
   }
 
-  /** Returns the executor on which {@link #hash} and {@link #matches} must run. */
+  private static ThreadPoolExecutor newExecutor(int threads, String namePrefix) {
+    return new ThreadPoolExecutor(
+        threads,
+        threads,
+        0,
+        TimeUnit.SECONDS,
+        new ArrayBlockingQueue<>(MAX_QUEUED),
+        DaemonThreads.numberedFactory(namePrefix));
+  }
+
+  /** Returns the pool, on which {@link #hash} must run. */
   Executor executor() {
     return executor;
+  }
+
+  /**
+   * Returns the executor on which {@link #matches} must run for this hash. It is the pool unless
+   * the hash's cost exceeds both {@value #MAX_POOL_COST} and the configured cost.
+   */
+  Executor executorFor(@Nullable ByteString hash) {
+    return costOf(hash) > Math.max(cost, MAX_POOL_COST) ? slowExecutor : executor;
+  }
+
+  /** Returns the cost of the hash, or 0 if it is missing or malformed. */
+  private static int costOf(@Nullable ByteString hash) {
+    Matcher matcher = WELL_FORMED_HASH.matcher(hash == null ? "" : hash.toStringUtf8());
+    return matcher.matches() ? Integer.parseInt(matcher.group(1)) : 0;
   }
 
   /** Returns whether the password fits within bcrypt's 72-byte limit. */
@@ -83,19 +115,17 @@ final class PasswordHasher implements AutoCloseable {
   }
 
   /**
-   * Returns whether the password matches the hash. For an unknown user it verifies a dummy hash, so
-   * that the response time does not reveal whether the user exists.
+   * Returns whether the password matches the hash. For a missing or malformed hash it verifies a
+   * dummy hash, so that the response time does not reveal whether the user exists.
    *
    * @param hash null if the user does not exist; a malformed hash matches no password
    */
   boolean matches(String password, @Nullable ByteString hash) {
     byte[] bytes = password.getBytes(StandardCharsets.UTF_8);
     try {
-      byte[] stored = hash == null || hash.isEmpty() ? dummyHash : hash.toByteArray();
+      byte[] stored = hash == null || costOf(hash) == 0 ? dummyHash : hash.toByteArray();
       boolean same = VERIFIER.verify(bytes, stored).verified;
       return same && stored != dummyHash;
-    } catch (IllegalArgumentException malformedHash) {
-      return false;
     } finally {
       Arrays.fill(bytes, (byte) 0);
     }
@@ -104,5 +134,6 @@ final class PasswordHasher implements AutoCloseable {
   @Override
   public void close() {
     executor.shutdownNow();
+    slowExecutor.shutdownNow();
   }
 }

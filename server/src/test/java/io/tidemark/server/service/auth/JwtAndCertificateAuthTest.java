@@ -1,7 +1,9 @@
 package io.tidemark.server.service.auth;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import io.grpc.Channel;
@@ -27,10 +29,12 @@ import io.tidemark.api.etcdserverpb.KVGrpc;
 import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.server.testing.SingleMemberCluster;
 import java.io.File;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Base64;
 import java.util.Objects;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
@@ -196,6 +200,25 @@ final class JwtAndCertificateAuthTest {
         assertNoLogin(server.channel, "", "plain");
       }
     }
+  }
+
+  @Test
+  @Tag("long")
+  void hashOfHighCostIsVerifiedOutsideThePool() throws Exception {
+    String cost15 = "$2a$15$dtVdixXqlQmmA49Hy6wVbO0Pb9kb0j/fGuBiz9FoS5xX40Rf9E3dG";
+    try (SingleMemberCluster server = SingleMemberCluster.start(data, "--bcrypt-cost=4")) {
+      setUp(server.channel, "ann");
+      String hash = Base64.getEncoder().encodeToString(cost15.getBytes(StandardCharsets.US_ASCII));
+      changePassword(login(server.channel, "root"), "", hash);
+      assertFalse(hasSlowPasswordThread());
+      put(login(server.channel, "ann", "slow"), "k");
+      assertTrue(hasSlowPasswordThread());
+    }
+  }
+
+  private static boolean hasSlowPasswordThread() {
+    return Thread.getAllStackTraces().keySet().stream()
+        .anyMatch(thread -> thread.getName().contains("-password-slow-"));
   }
 
   private static void changePassword(Channel channel, String password, String hash) {

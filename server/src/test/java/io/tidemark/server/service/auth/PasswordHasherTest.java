@@ -2,9 +2,16 @@ package io.tidemark.server.service.auth;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotSame;
+import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
+import java.lang.management.ManagementFactory;
+import java.lang.management.ThreadMXBean;
+import java.util.List;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -53,6 +60,52 @@ final class PasswordHasherTest {
     for (String cost : new String[] {"00", "03", "32", "99", "-1"}) {
       assertNoMatch(ETCD_HASH.replace("$10$", "$" + cost + "$"));
     }
+  }
+
+  /** bcrypt's time is spent on the CPU, and a rejection without it takes a thousandth as long. */
+  @Test
+  void malformedHashTakesAsLongAsAnUnknownUser() {
+    try (PasswordHasher hasher = new PasswordHasher("test", 8)) {
+      for (ByteString hash : List.of(ByteString.copyFromUtf8("malformed"), hashOfCost("99"))) {
+        long malformed = cpuNanos(hasher, hash);
+        long unknownUser = cpuNanos(hasher, null); // second, so that JIT compilation favors it
+        assertTrue(malformed > unknownUser / 20, malformed + " ns instead of " + unknownUser);
+      }
+    }
+  }
+
+  private static long cpuNanos(PasswordHasher hasher, @Nullable ByteString hash) {
+    ThreadMXBean threads = ManagementFactory.getThreadMXBean();
+    long start = threads.getCurrentThreadCpuTime();
+    assertFalse(hasher.matches("rootpw", hash));
+    return threads.getCurrentThreadCpuTime() - start;
+  }
+
+  @Test
+  void matchesHashesOfEveryBcryptVersion() {
+    String hash = passwordHasher.hash("pw").toStringUtf8();
+    for (String version : List.of("$2a", "$2b", "$2x", "$2y")) {
+      assertTrue(
+          passwordHasher.matches("pw", ByteString.copyFromUtf8(version + hash.substring(3))));
+    }
+  }
+
+  @Test
+  void onlyHashesAboveCost14AndTheConfiguredCostLeaveThePool() {
+    Executor pool = passwordHasher.executor();
+    assertSame(pool, passwordHasher.executorFor(null));
+    assertSame(pool, passwordHasher.executorFor(hashOfCost("14")));
+    assertSame(pool, passwordHasher.executorFor(hashOfCost("32")), "malformed");
+    assertNotSame(pool, passwordHasher.executorFor(hashOfCost("15")));
+    assertNotSame(pool, passwordHasher.executorFor(hashOfCost("31")));
+    try (PasswordHasher costly = new PasswordHasher("test", 20)) {
+      assertSame(costly.executor(), costly.executorFor(hashOfCost("20")));
+      assertNotSame(costly.executor(), costly.executorFor(hashOfCost("21")));
+    }
+  }
+
+  private static ByteString hashOfCost(String cost) {
+    return ByteString.copyFromUtf8(ETCD_HASH.replace("$10$", "$" + cost + "$"));
   }
 
   private void assertNoMatch(String hash) {
