@@ -5,7 +5,9 @@ import io.tidemark.raftcore.peer.PeerService;
 import java.util.Map;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
+import java.util.concurrent.SynchronousQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
 import java.util.function.LongPredicate;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
@@ -60,10 +62,17 @@ public final class InlineCallExecutorSupplier
 
   /**
    * Creates a pool of daemon threads for blocking tasks. It has one thread per running task, and
-   * idle threads exit after a minute.
+   * idle threads exit after 5 s, so that a pool shared by the JVM leaves none behind a closed
+   * member.
    */
   public static ExecutorService newCachedPool(String threadName) {
-    return Executors.newCachedThreadPool(DaemonThreads.factory(threadName));
+    return new ThreadPoolExecutor(
+        0,
+        Integer.MAX_VALUE,
+        5,
+        TimeUnit.SECONDS,
+        new SynchronousQueue<>(),
+        DaemonThreads.factory(threadName));
   }
 
   /** Returns whether an RPC is on the critical path of writes or reads. */
