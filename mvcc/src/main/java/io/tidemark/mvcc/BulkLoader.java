@@ -21,7 +21,6 @@ import io.tidemark.mvcc.txn.KeyOverlay;
 import io.tidemark.mvcc.txn.RecentWriteCache;
 import io.tidemark.mvcc.txn.TxnBatchWriter;
 import io.tidemark.mvcc.txn.WriteEvent;
-import io.tidemark.mvcc.upgrade.StorageFormat;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -91,7 +90,6 @@ public final class BulkLoader implements AutoCloseable {
       CountIndexConfig indexConfig) {
     RocksDbBackend backend = RocksDbBackend.open(directory, limits, indexConfig);
     try {
-      StorageFormat.checkOrUpgrade(backend, directory);
       return new BulkLoader(backend, compactRevision, leaseListener);
     } catch (RuntimeException e) {
       backend.release();

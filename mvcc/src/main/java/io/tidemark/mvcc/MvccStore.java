@@ -10,10 +10,10 @@ import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.mvcc.model.StorageException;
 import io.tidemark.mvcc.read.SharedSnapshot;
 import io.tidemark.mvcc.read.StoreReader;
-import io.tidemark.mvcc.rocksdb.CheckpointReader;
 import io.tidemark.mvcc.rocksdb.FlushScheduler;
 import io.tidemark.mvcc.rocksdb.RocksDbBackend;
 import io.tidemark.mvcc.rocksdb.SerializedWriteBatch;
+import io.tidemark.mvcc.rocksdb.StoreMetadata;
 import io.tidemark.mvcc.schema.ColumnFamily;
 import io.tidemark.mvcc.schema.CompactionState;
 import io.tidemark.mvcc.schema.CountIndexConfig;
@@ -21,7 +21,6 @@ import io.tidemark.mvcc.schema.StoreState;
 import io.tidemark.mvcc.txn.DeferredDeletionRunner;
 import io.tidemark.mvcc.txn.RecentWriteCache;
 import io.tidemark.mvcc.txn.TxnBatchWriter;
-import io.tidemark.mvcc.upgrade.StorageFormat;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
@@ -113,8 +112,8 @@ public final class MvccStore implements AutoCloseable {
 
   /**
    * Opens or creates the store in {@code directory} and starts its background threads. Blocks on
-   * disk I/O; the time does not depend on the number of keys, unless a deferred deletion or a
-   * format upgrade has to run.
+   * disk I/O; the time does not depend on the number of keys, unless a deferred deletion has to
+   * run.
    *
    * @param memberName used in thread names
    */
@@ -165,7 +164,6 @@ public final class MvccStore implements AutoCloseable {
       String memberName,
       CompactionListener listener) {
     try {
-      StorageFormat.checkOrUpgrade(backend, directory);
       MvccStore store = new MvccStore(directory, backend, limits, memberName, listener);
       store.state = store.runDeferredDeletions(store.state);
       store.compactor.start(store.state.compactRevision());
@@ -277,7 +275,7 @@ public final class MvccStore implements AutoCloseable {
 
   /** Reads the applied position of a {@linkplain #checkpoint checkpoint} without modifying it. */
   public static AppliedPosition positionOf(Path checkpointDirectory) {
-    return CheckpointReader.readPosition(checkpointDirectory);
+    return StoreMetadata.readPosition(checkpointDirectory);
   }
 
   /**

@@ -122,7 +122,7 @@ class KeyCountTest {
     store.close();
   }
 
-  /** An earlier release could leave such rows behind when it closed. */
+  /** A store that is closed while it builds a large rollup leaves such rows behind. */
   @Test
   void deletesRowsOfIncompleteRollup() throws Exception {
     open();

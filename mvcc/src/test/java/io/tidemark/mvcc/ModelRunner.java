@@ -98,16 +98,6 @@ public final class ModelRunner implements ModelStep.Visitor<Void>, AutoCloseable
   }
 
   @Override
-  public Void upgrade() {
-    store.close();
-    flushed = log.size();
-    FormatDowngrader.downgradeToFormat2(directory.resolve("db"), limits, INDEX_CONFIG);
-    store = open(directory.resolve("db"));
-    check(store, reference);
-    return null;
-  }
-
-  @Override
   public Void crash() {
     store.closeWithoutFlush();
     store = open(directory.resolve("db"));

@@ -20,8 +20,6 @@ sealed interface ModelStep {
 
     R crash();
 
-    R upgrade();
-
     R awaitCompaction();
 
     R awaitRollups();
@@ -43,7 +41,6 @@ sealed interface ModelStep {
     FLUSH,
     REOPEN,
     CRASH,
-    UPGRADE,
     AWAIT_COMPACTION,
     AWAIT_ROLLUPS,
     CHECKPOINT;
@@ -55,7 +52,6 @@ sealed interface ModelStep {
         case FLUSH -> visitor.flush();
         case REOPEN -> visitor.reopen();
         case CRASH -> visitor.crash();
-        case UPGRADE -> visitor.upgrade();
         case AWAIT_COMPACTION -> visitor.awaitCompaction();
         case AWAIT_ROLLUPS -> visitor.awaitRollups();
         case CHECKPOINT -> visitor.checkpoint();

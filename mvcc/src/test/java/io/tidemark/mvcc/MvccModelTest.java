@@ -95,10 +95,7 @@ class MvccModelTest {
             Tuple.of(
                 2,
                 Arbitraries.of(
-                    ModelStep.Action.CRASH,
-                    ModelStep.Action.REOPEN,
-                    ModelStep.Action.UPGRADE,
-                    ModelStep.Action.CHECKPOINT)))
+                    ModelStep.Action.CRASH, ModelStep.Action.REOPEN, ModelStep.Action.CHECKPOINT)))
         .list()
         .ofMinSize(1)
         .ofMaxSize(14);

@@ -2,18 +2,32 @@ package io.tidemark.mvcc;
 
 import static io.tidemark.mvcc.StoreInspector.utf8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.protobuf.ByteString;
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.mvcc.model.MvccLimits;
+import io.tidemark.mvcc.model.StorageException;
 import io.tidemark.mvcc.model.SystemTable;
 import io.tidemark.mvcc.schema.ColumnFamily;
+import io.tidemark.mvcc.schema.StoreState;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.rocksdb.FlushOptions;
+import org.rocksdb.Options;
+import org.rocksdb.RocksDB;
 
 /**
  * Golden-byte tests for the storage format in docs/format.md. Changing these bytes changes the
@@ -166,6 +180,41 @@ class StorageFormatTest {
     }
   }
 
+  /** The store has none of this format's column families, which a read-write open would add. */
+  @ParameterizedTest
+  @ValueSource(strings = {"00", "01", "02", "05", "0401", "none"})
+  void rejectsOtherFormatsWithoutChangingAFile(String format) throws Exception {
+    RocksDB.loadLibrary();
+    try (Options options = new Options().setCreateIfMissing(true);
+        RocksDB db = RocksDB.open(options, directory.toString());
+        FlushOptions flush = new FlushOptions()) {
+      db.put(StoreState.key(), StoreState.INITIAL.encode());
+      if (!format.equals("none")) {
+        db.put(utf8("format").toByteArray(), HexFormat.of().parseHex(format));
+      }
+      db.flush(flush);
+    }
+    Map<Path, ByteString> before = files();
+    StorageException failure =
+        assertThrows(
+            StorageException.class, () -> MvccStore.open(directory, MvccLimits.defaults()));
+    assertEquals(
+        "the store in %s has format %s, and this build reads only format 03; use the build that wrote it"
+            .formatted(directory, format),
+        failure.getMessage());
+    assertEquals(before, files());
+  }
+
+  private Map<Path, ByteString> files() throws IOException {
+    Map<Path, ByteString> contents = new HashMap<>();
+    try (Stream<Path> files = Files.list(directory)) {
+      for (Path file : files.toList()) {
+        contents.put(file, ByteString.copyFrom(Files.readAllBytes(file)));
+      }
+    }
+    return contents;
+  }
+
   private static void fill(MvccStore store) {
     try (WriteTxn txn = store.begin(2, 8)) {
       txn.put(utf8("a\0b"), utf8("one"), 0x1234);
@@ -190,6 +239,6 @@ class StorageFormatTest {
   }
 
   private static String ascii(String text) {
-    return java.util.HexFormat.of().formatHex(utf8(text).toByteArray());
+    return HexFormat.of().formatHex(utf8(text).toByteArray());
   }
 }

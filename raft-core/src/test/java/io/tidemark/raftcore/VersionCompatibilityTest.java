@@ -15,10 +15,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -30,43 +27,16 @@ import org.rocksdb.DBOptions;
 import org.rocksdb.FlushOptions;
 import org.rocksdb.Options;
 import org.rocksdb.RocksDB;
-import org.rocksdb.RocksDBException;
-import org.rocksdb.RocksIterator;
 
 /**
- * Tests mixed versions. Data of an older version is upgraded. Data of a newer version stops the
- * member, before it changes anything, with a message that names both versions.
+ * Tests mixed versions. Data of a newer version stops the member, before it changes anything, with
+ * a message that names both versions.
  */
 @Timeout(120)
 final class VersionCompatibilityTest {
   private static final byte[] FORMAT = "format".getBytes(StandardCharsets.US_ASCII);
-  private static final byte[] RUNS = "runs".getBytes(StandardCharsets.US_ASCII);
 
   @TempDir Path directory;
-
-  /** Upgrades the members one at a time, with writes while each is down. */
-  @Test
-  void upgradesOlderStoreFormatInRollingRestart() throws Exception {
-    try (TestCluster cluster = new TestCluster(directory, 3).startAll()) {
-      for (int n = 0; n < 30; n++) {
-        cluster.putSync(n % 3, "k" + n % 4, "v" + n);
-      }
-      long revision = cluster.member(0).revision();
-      for (int i = 0; i < 3; i++) {
-        cluster.awaitRevision(i, revision);
-        cluster.stop(i);
-        makeFormat1(liveStore(cluster.directoryOf(i)));
-        revision = cluster.putSync((i + 1) % 3, "meanwhile", "m" + i);
-        cluster.start(i);
-        revision = cluster.putSync(i, "after", "a" + i);
-        for (int other = 0; other < 3; other++) {
-          cluster.awaitRevision(other, revision);
-          assertEquals(cluster.kvHash(i), cluster.kvHash(other));
-        }
-      }
-      assertEquals(List.of(), List.copyOf(cluster.fatalErrors));
-    }
-  }
 
   @Test
   void rejectsNewerStoreFormatWithoutChanges() throws Exception {
@@ -78,7 +48,7 @@ final class VersionCompatibilityTest {
       for (int attempt = 0; attempt < 2; attempt++) {
         RuntimeException rejected = assertThrows(RuntimeException.class, () -> cluster.start(0));
         assertTrue(
-            rejected.toString().contains("has format 04, and this version reads formats 01 to 03"),
+            rejected.toString().contains("has format 04, and this build reads only format 03"),
             rejected::toString);
       }
       put(store, FORMAT, new byte[] {3});
@@ -104,7 +74,7 @@ final class VersionCompatibilityTest {
       put(received, FORMAT, new byte[] {4});
       RuntimeException rejected = assertThrows(RuntimeException.class, () -> cluster.start(0));
       assertTrue(
-          rejected.toString().contains("has format 04, and this version reads formats 01 to 03"),
+          rejected.toString().contains("has format 04, and this build reads only format 03"),
           rejected::toString);
       assertEquals(live, liveStore(cluster.directoryOf(0)));
       put(received, FORMAT, new byte[] {3}); // simulates upgrading the binary
@@ -174,39 +144,7 @@ final class VersionCompatibilityTest {
         .array();
   }
 
-  private interface DbEdit {
-    void apply(RocksDB db, List<ColumnFamilyHandle> columnFamilies) throws RocksDBException;
-  }
-
   private static void put(Path store, byte[] key, byte[] value) throws Exception {
-    edit(store, (db, columnFamilies) -> db.put(columnFamilies.get(0), key, value));
-  }
-
-  /**
-   * Converts a store to format 1: removes what later formats added and stores each key's revision
-   * in {@code live}.
-   */
-  private static void makeFormat1(Path store) throws Exception {
-    edit(
-        store,
-        (db, columnFamilies) -> {
-          Map<String, ColumnFamilyHandle> named = new HashMap<>();
-          for (ColumnFamilyHandle columnFamily : columnFamilies) {
-            named.put(new String(columnFamily.getName(), StandardCharsets.US_ASCII), columnFamily);
-          }
-          try (RocksIterator cur = db.newIterator(named.get("cur"))) {
-            for (cur.seekToFirst(); cur.isValid(); cur.next()) {
-              db.put(named.get("live"), cur.key(), Arrays.copyOf(cur.value(), Long.BYTES));
-            }
-          }
-          db.dropColumnFamily(named.get("count"));
-          db.dropColumnFamily(named.get("settled"));
-          db.delete(columnFamilies.get(0), RUNS);
-          db.put(columnFamilies.get(0), FORMAT, new byte[] {1});
-        });
-  }
-
-  private static void edit(Path store, DbEdit dbEdit) throws Exception {
     RocksDB.loadLibrary();
     List<ColumnFamilyDescriptor> descriptors = new ArrayList<>();
     try (Options options = new Options()) {
@@ -218,7 +156,7 @@ final class VersionCompatibilityTest {
     try (DBOptions options = new DBOptions().setAtomicFlush(true);
         RocksDB db = RocksDB.open(options, store.toString(), descriptors, columnFamilies);
         FlushOptions flush = new FlushOptions().setWaitForFlush(true)) {
-      dbEdit.apply(db, columnFamilies);
+      db.put(columnFamilies.get(0), key, value);
       db.flush(flush, columnFamilies.get(0));
       columnFamilies.forEach(ColumnFamilyHandle::close);
     }

@@ -79,12 +79,16 @@ public final class RocksDbBackend {
    * Opens or creates the database with one reference, which the caller owns.
    *
    * @param autoCompaction if false, auto-compaction is disabled until {@link #enableAutoCompaction}
+   * @throws StorageException if the database cannot be opened, or has another format version
    */
   public static RocksDbBackend open(
       Path directory, MvccLimits limits, CountIndexConfig indexConfig, boolean autoCompaction) {
     RocksDbOptions options = RocksDbOptions.create(limits, autoCompaction);
+    RocksDbBackend backend;
+    boolean isNew;
     try {
       Files.createDirectories(directory);
+      isNew = !StoreMetadata.checkFormat(directory);
       List<ColumnFamilyDescriptor> descriptors = new ArrayList<>();
       for (ColumnFamily family : ColumnFamily.values()) {
         descriptors.add(
@@ -96,11 +100,27 @@ public final class RocksDbBackend {
       for (ColumnFamily family : ColumnFamily.values()) {
         handles.put(family, opened.get(handles.size()));
       }
-      return new RocksDbBackend(options, indexConfig, db, handles);
+      backend = new RocksDbBackend(options, indexConfig, db, handles);
     } catch (RocksDBException | IOException e) {
       options.close();
       throw new StorageException(
           "failed to open the store in " + directory + ": " + e.getMessage(), e);
+    } catch (StorageException e) {
+      options.close();
+      throw e;
+    }
+    if (isNew) {
+      backend.writeFormatVersion();
+    }
+    return backend;
+  }
+
+  private void writeFormatVersion() {
+    try {
+      db.put(writeOptions, StoreMetadata.FORMAT_KEY, StoreMetadata.FORMAT_VERSION);
+    } catch (RocksDBException e) {
+      release();
+      throw storageException("write", e);
     }
   }
 

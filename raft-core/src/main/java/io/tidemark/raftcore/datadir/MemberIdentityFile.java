@@ -1,13 +1,11 @@
 package io.tidemark.raftcore.datadir;
 
-import io.tidemark.raftcore.config.PeerInfo;
 import io.tidemark.raftcore.config.RaftMemberConfig;
 import io.tidemark.raftcore.snapshot.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.util.List;
 import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -100,11 +98,8 @@ public final class MemberIdentityFile {
    */
   public static RaftMemberConfig storedConfig(Path directory, Ids ids, RaftMemberConfig configured)
       throws IOException {
-    List<PeerInfo> initialMembers =
-        Files.exists(directory.resolve(InitialClusterFile.FILE_NAME))
-            ? InitialClusterFile.read(directory)
-            : configured.initialMembers();
-    return configured.withIdentity(ids.clusterId(), ids.memberId(), initialMembers);
+    return configured.withIdentity(
+        ids.clusterId(), ids.memberId(), InitialClusterFile.read(directory));
   }
 
   private static Ids parse(Path file) throws IOException {

@@ -13,13 +13,16 @@ final class TextFiles {
   /**
    * Returns the lines of a file; there is at least one.
    *
-   * @throws IOException if the file is truncated; the message includes the remedy
+   * @throws IOException if the file is missing or truncated; the message includes the remedy
    */
   static List<String> readLines(Path file) throws IOException {
-    String text = Files.readString(file);
+    // Use notExists: !exists is also true for a file that is merely inaccessible.
+    String text = Files.notExists(file) ? "" : Files.readString(file);
     if (!text.endsWith("\n")) {
       throw RecoveryAdvice.openFailure(
-          "the member's metadata", file, new CorruptDataException("the file is truncated"));
+          "the member's metadata",
+          file,
+          new CorruptDataException("the file is missing or truncated"));
     }
     return text.lines().toList();
   }
