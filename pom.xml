@@ -55,6 +55,9 @@
     <test.forks>1</test.forks>
     <it.forks>2</it.forks>
     <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
+    <!-- A module opts in to the profile "pit" by clearing pit.skip. It fails below pit.threshold percent. -->
+    <pit.skip>true</pit.skip>
+    <pit.threshold>0</pit.threshold>
     <!-- Set by JaCoCo in the profile "coverage". -->
     <coverage.agent />
 
@@ -73,6 +76,7 @@
     <junit.version>5.14.4</junit.version>
     <logback.version>1.5.38</logback.version>
     <metrics.version>4.2.39</metrics.version>
+    <prometheus.version>1.10.0</prometheus.version>
     <netty.version>4.2.18.Final</netty.version>
     <nullaway.version>0.13.1</nullaway.version>
     <bouncycastle.version>1.84</bouncycastle.version>
@@ -170,6 +174,28 @@
         <groupId>io.dropwizard.metrics</groupId>
         <artifactId>metrics-core</artifactId>
         <version>${metrics.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.prometheus</groupId>
+        <artifactId>prometheus-metrics-model</artifactId>
+        <version>${prometheus.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.prometheus</groupId>
+        <artifactId>prometheus-metrics-exposition-textformats</artifactId>
+        <version>${prometheus.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.prometheus</groupId>
+        <artifactId>prometheus-metrics-instrumentation-jvm</artifactId>
+        <version>${prometheus.version}</version>
+        <exclusions>
+          <!-- Needed only for exemplars. -->
+          <exclusion>
+            <groupId>io.prometheus</groupId>
+            <artifactId>prometheus-metrics-tracer-initializer</artifactId>
+          </exclusion>
+        </exclusions>
       </dependency>
       <dependency>
         <groupId>com.google.code.gson</groupId>
@@ -609,6 +635,38 @@
                 </configuration>
               </execution>
             </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <!-- Mutation testing with PIT. Name no goal: mvn -Ppit -pl watch -am. The report is target/pit-reports/index.html. -->
+      <id>pit</id>
+      <build>
+        <defaultGoal>test-compile pitest:mutationCoverage</defaultGoal>
+        <plugins>
+          <plugin>
+            <groupId>org.pitest</groupId>
+            <artifactId>pitest-maven</artifactId>
+            <version>1.30.2</version>
+            <dependencies>
+              <dependency>
+                <groupId>org.pitest</groupId>
+                <artifactId>pitest-junit5-plugin</artifactId>
+                <version>1.2.3</version>
+              </dependency>
+            </dependencies>
+            <configuration>
+              <skip>${pit.skip}</skip>
+              <mutationThreshold>${pit.threshold}</mutationThreshold>
+              <threads>2</threads>
+              <outputFormats>HTML,CSV</outputFormats>
+              <parseSurefireConfig>false</parseSurefireConfig>
+              <!-- A surviving mutant runs every test that covers it, so tests of sizes and costs are left out. -->
+              <excludedGroups>long</excludedGroups>
+              <excludedTestClasses>*ComplexityTest,*MemoryTest,*AllocationTest,*CollisionTest</excludedTestClasses>
+              <argLine>${test.jvm.args} -Djava.io.tmpdir=${project.build.directory} -Dwatch.seeds=5 -Dreplicas.seeds=1</argLine>
+            </configuration>
           </plugin>
         </plugins>
       </build>

@@ -14,6 +14,7 @@
 
   <properties>
     <test.forks>2</test.forks>
+    <pit.skip>false</pit.skip>
   </properties>
 
   <dependencies>

@@ -12,6 +12,10 @@
   <name>Tidemark state machine</name>
   <description>The deterministic state machine for keys, leases, auth, members and alarms.</description>
 
+  <properties>
+    <pit.skip>false</pit.skip>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.tidemark</groupId>

@@ -12,6 +12,10 @@
   <name>Tidemark watch</name>
   <description>The watchable store: watchers, event delivery and progress notifications.</description>
 
+  <properties>
+    <pit.skip>false</pit.skip>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.tidemark</groupId>

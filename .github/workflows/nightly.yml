@@ -17,7 +17,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        stage: [integration, mutants, conformance]
+        stage: [integration, mutants, pit, conformance]
     steps:
       - uses: actions/checkout@v4
       - uses: ./.github/actions/setup

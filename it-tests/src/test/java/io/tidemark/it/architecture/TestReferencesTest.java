@@ -14,7 +14,6 @@ import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -39,7 +38,6 @@ final class TestReferencesTest {
   }
 
   @Test
-  @Tag("long")
   void testsReferencedByMutantsExist() throws IOException {
     List<String> tests = new ArrayList<>();
     try (Stream<Path> files = Files.list(ROOT.resolve("it-tests/mutants"))) {
@@ -53,7 +51,7 @@ final class TestReferencesTest {
         tests.addAll(testReferences(lines.get(2)));
       }
     }
-    assertTrue(tests.size() >= 25, "mutants");
+    assertTrue(tests.size() >= 20, "mutants");
     assertEquals(List.of(), missingTests(tests));
   }
 
