@@ -93,7 +93,8 @@ public final class EntryCodec {
   }
 
   private static ByteBuffer header(ByteString entry) {
-    ByteBuffer in = entry.asReadOnlyByteBuffer();
+    // The buffer of a substring starts at its offset in the array; positions must start at 0.
+    ByteBuffer in = entry.asReadOnlyByteBuffer().slice();
     if (in.remaining() < HEADER_BYTES) {
       throw new EntryFormatException(
           "entry header is truncated: only " + in.remaining() + " bytes");
