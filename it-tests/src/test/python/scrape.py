@@ -20,6 +20,8 @@ seen = set()
 for family in text_string_to_metric_families(page):
     if family.type == "unknown" or not family.samples:
         sys.exit("no type or no samples: " + family.name)
+    if not family.documentation:
+        sys.exit("no help text: " + family.name)
     labels = set()
     for sample in family.samples:
         key = (sample.name, tuple(sorted(sample.labels.items())))

@@ -24,8 +24,7 @@ import io.tidemark.server.http.probes.HealthHandler;
 import io.tidemark.server.http.probes.MetricsHandler;
 import io.tidemark.server.http.probes.StatusHandler;
 import io.tidemark.server.http.probes.VersionHandler;
-import io.tidemark.server.metrics.MetricFamilies;
-import io.tidemark.server.metrics.ProcessMetrics;
+import io.tidemark.server.metrics.Scrape;
 import io.tidemark.server.preflight.DataDirValidator;
 import io.tidemark.server.request.Authorizer;
 import io.tidemark.server.request.BackendQuota;
@@ -430,14 +429,13 @@ final class MemberWiring {
     new HealthHandler(healthChecks, metrics).register(router);
     MemberGauges gauges =
         new MemberGauges(replica, version, config.limits().quotaBackendBytes(), readiness::isOpen);
-    Consumer<MetricFamilies> collector =
-        metricFamilies -> {
-          gauges.addTo(metricFamilies);
-          raftGauges.addTo(metricFamilies);
-          addRejections(metricFamilies, "client", transport);
-          addRejections(metricFamilies, "metrics", metricsTransport);
-          ProcessMetrics.addTo(metricFamilies);
-          addFeatureGates(metricFamilies);
+    Consumer<Scrape> collector =
+        scrape -> {
+          gauges.addTo(scrape);
+          raftGauges.addTo(scrape);
+          addRejections(scrape, "client", transport);
+          addRejections(scrape, "metrics", metricsTransport);
+          addFeatureGates(scrape);
         };
     MetricsHandler handler = new MetricsHandler(config.name(), metrics, collector);
     closer.add("metrics handler", handler);
@@ -445,20 +443,30 @@ final class MemberWiring {
   }
 
   /** Exports the etcd feature gates that Tidemark implements. */
-  private void addFeatureGates(MetricFamilies metricFamilies) {
-    metricFamilies.gauge(
-        "etcd_server_feature_enabled{name=\"InitialCorruptCheck\",stage=\"ALPHA\"}",
-        config.corruption().initialCheck() ? 1 : 0);
-    metricFamilies.gauge(
-        "etcd_server_feature_enabled{name=\"CompactHashCheck\",stage=\"ALPHA\"}",
-        config.corruption().compactHashCheckInterval().isZero() ? 0 : 1);
+  private void addFeatureGates(Scrape scrape) {
+    scrape.add(
+        "etcd_server_feature_enabled",
+        config.corruption().initialCheck() ? 1 : 0,
+        "name",
+        "InitialCorruptCheck",
+        "stage",
+        "ALPHA");
+    scrape.add(
+        "etcd_server_feature_enabled",
+        config.corruption().compactHashCheckInterval().isZero() ? 0 : 1,
+        "name",
+        "CompactHashCheck",
+        "stage",
+        "ALPHA");
   }
 
   private static void addRejections(
-      MetricFamilies metricFamilies, String listener, @Nullable TransportServer transport) {
-    metricFamilies.counter(
-        "tidemark_connections_rejected_total{listener=\"" + listener + "\"}",
-        transport == null ? 0 : (double) transport.rejectedConnections());
+      Scrape scrape, String listener, @Nullable TransportServer transport) {
+    scrape.add(
+        "tidemark_connections_rejected_total",
+        transport == null ? 0 : (double) transport.rejectedConnections(),
+        "listener",
+        listener);
   }
 
   private void addClientRoutes(

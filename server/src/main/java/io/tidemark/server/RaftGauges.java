@@ -11,13 +11,12 @@ import io.tidemark.raftcore.metrics.SnapshotTransferMetrics;
 import io.tidemark.raftcore.metrics.WriteMetrics;
 import io.tidemark.raftcore.propose.ProposerStats;
 import io.tidemark.raftcore.readindex.ReadIndexBatcher;
-import io.tidemark.server.metrics.MetricFamilies;
+import io.tidemark.server.metrics.Scrape;
 import io.tidemark.server.rpc.SlowCallLogger;
 import io.tidemark.statemachine.kv.KvCounters;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.function.Function;
 
 /**
  * Exports the Raft, proposal, ReadIndex, store and peer metrics of a member, under etcd's metric
@@ -32,85 +31,86 @@ final class RaftGauges {
     this.slowCallLogger = slowCallLogger;
   }
 
-  void addTo(MetricFamilies families) {
+  void addTo(Scrape scrape) {
     WriteMetrics writes = raft.writeMetrics();
-    families.counter("etcd_server_leader_changes_seen_total", (double) raft.leaderChanges());
+    scrape.add("etcd_server_leader_changes_seen_total", (double) raft.leaderChanges());
     ProposerStats proposerStats = raft.proposerStats();
-    families.gauge("etcd_server_proposals_pending", proposerStats.commands());
-    families.counter("etcd_server_proposals_failed_total", (double) writes.failedProposals());
-    families.counter(
+    scrape.add("etcd_server_proposals_pending", proposerStats.commands());
+    scrape.add("etcd_server_proposals_failed_total", (double) writes.failedProposals());
+    scrape.add(
         "etcd_server_slow_apply_total",
         (double) (writes.slowApplies() + slowCallLogger.slowReads()));
     ReadIndexBatcher barriers = raft.readIndexBatcher();
-    families.counter("etcd_server_slow_read_indexes_total", (double) barriers.slowReadIndexes());
-    families.counter("etcd_server_read_indexes_failed_total", (double) barriers.failedReads());
-    families.gauge("tidemark_write_queued_bytes", (double) proposerStats.queuedBytes());
-    families.histograms(
-        "etcd_server_apply_duration_seconds", "op", ",version=\"v3\"", raft.applyDurations());
-    slowCallLogger.requestMetrics().addTo(families);
-    addStore(families);
-    addAlarms(families);
-    addPeers(families);
+    scrape.add("etcd_server_slow_read_indexes_total", (double) barriers.slowReadIndexes());
+    scrape.add("etcd_server_read_indexes_failed_total", (double) barriers.failedReads());
+    scrape.add("tidemark_write_queued_bytes", (double) proposerStats.queuedBytes());
+    scrape.add("etcd_server_apply_duration_seconds", "op", raft.applyDurations(), "version", "v3");
+    slowCallLogger.requestMetrics().addTo(scrape);
+    addStore(scrape);
+    addAlarms(scrape);
+    addPeers(scrape);
   }
 
   /**
    * Adds the MVCC metrics. Blocks on disk I/O: counting the keys reads one row per group of keys.
    */
-  private void addStore(MetricFamilies families) {
+  private void addStore(Scrape scrape) {
     KvCounters counters = raft.kvCounters();
-    families.counter("etcd_mvcc_range_total", (double) counters.ranges());
-    families.counter("etcd_mvcc_put_total", (double) counters.puts());
-    families.counter("etcd_mvcc_delete_total", (double) counters.deletes());
-    families.counter("etcd_mvcc_txn_total", (double) counters.txns());
-    families.gauge("etcd_debugging_mvcc_total_put_size_in_bytes", (double) counters.putBytes());
-    families.gauge("etcd_mvcc_db_open_read_transactions", (double) raft.openViews());
+    scrape.add("etcd_mvcc_range_total", (double) counters.ranges());
+    scrape.add("etcd_mvcc_put_total", (double) counters.puts());
+    scrape.add("etcd_mvcc_delete_total", (double) counters.deletes());
+    scrape.add("etcd_mvcc_txn_total", (double) counters.txns());
+    scrape.add("etcd_debugging_mvcc_total_put_size_in_bytes", (double) counters.putBytes());
+    scrape.add("etcd_mvcc_db_open_read_transactions", (double) raft.openViews());
     try (ReadView view = raft.view()) {
-      families.gauge("etcd_debugging_mvcc_keys_total", (double) view.count(KeyRange.ALL, 0));
+      scrape.add("etcd_debugging_mvcc_keys_total", (double) view.count(KeyRange.ALL, 0));
     }
   }
 
   private static void addSnapshots(
-      MetricFamilies families, String direction, String labels, SnapshotTransferMetrics transfers) {
+      Scrape scrape, String direction, SnapshotTransferMetrics transfers, String... labels) {
     String prefix = "etcd_network_snapshot_" + direction;
-    families.counter(prefix + "_success" + labels, (double) transfers.successes());
-    families.counter(prefix + "_failures" + labels, (double) transfers.failures());
-    families.gauge(prefix + "_inflights_total" + labels, (double) transfers.inFlight());
-    families.histogram(prefix + "_total_duration_seconds" + labels, transfers.seconds());
+    scrape.add(prefix + "_success", (double) transfers.successes(), labels);
+    scrape.add(prefix + "_failures", (double) transfers.failures(), labels);
+    scrape.add(prefix + "_inflights_total", (double) transfers.inFlight(), labels);
+    scrape.add(prefix + "_total_duration_seconds", transfers.seconds(), labels);
   }
 
-  private void addPeers(MetricFamilies families) {
+  private void addPeers(Scrape scrape) {
     PeerMetrics traffic = raft.peerMetrics();
-    families.counter(
-        "tidemark_connections_rejected_total{listener=\"peer\"}",
-        (double) traffic.connectionQuota().rejections());
-    families.counter(
-        "etcd_server_heartbeat_send_failures_total", (double) traffic.lateHeartbeats());
-    families.histogram("etcd_snap_db_fsync_duration_seconds", traffic.snapshotFsyncSeconds());
-    families.histogram("etcd_snap_db_save_total_duration_seconds", traffic.snapshotSaveSeconds());
+    scrape.add(
+        "tidemark_connections_rejected_total",
+        (double) traffic.connectionQuota().rejections(),
+        "listener",
+        "peer");
+    scrape.add("etcd_server_heartbeat_send_failures_total", (double) traffic.lateHeartbeats());
+    scrape.add("etcd_snap_db_fsync_duration_seconds", traffic.snapshotFsyncSeconds());
+    scrape.add("etcd_snap_db_save_total_duration_seconds", traffic.snapshotSaveSeconds());
     String self = MemberIds.hex(raft.status().memberId());
-    Function<String, String> peerLabels = id -> "{Local=\"" + self + "\",Remote=\"" + id + "\"}";
     Map<String, Integer> known = new TreeMap<>(Map.of(self, 0));
     traffic.peerIds().forEach(id -> known.put(id, 0));
     raft.members().forEach(member -> known.put(MemberIds.hex(member.getID()), 1));
     known.forEach(
-        (id, value) -> families.gauge("etcd_network_known_peers" + peerLabels.apply(id), value));
+        (id, value) -> scrape.add("etcd_network_known_peers", value, "Local", self, "Remote", id));
 
     for (String id : traffic.peerIds()) {
       PeerMetrics.Peer peer = traffic.peer(id);
-      String to = "{To=\"" + id + "\"}";
-      families.counter("etcd_network_peer_sent_bytes_total" + to, (double) peer.sentBytes());
-      families.counter("etcd_network_peer_sent_failures_total" + to, (double) peer.sendFailures());
-      String from = "{From=\"" + id + "\"}";
-      families.counter(
-          "etcd_network_peer_received_bytes_total" + from, (double) peer.receivedBytes());
-      families.counter(
-          "etcd_network_peer_received_failures_total" + from, (double) peer.receiveFailures());
-      families.gauge("etcd_network_active_peers" + peerLabels.apply(id), peer.isActive() ? 1 : 0);
-      families.counter(
-          "etcd_network_disconnected_peers_total" + peerLabels.apply(id),
-          (double) peer.disconnects());
-      addSnapshots(families, "send", to, peer.snapshotsSent());
-      addSnapshots(families, "receive", from, peer.snapshotsReceived());
+      scrape.add("etcd_network_peer_sent_bytes_total", (double) peer.sentBytes(), "To", id);
+      scrape.add("etcd_network_peer_sent_failures_total", (double) peer.sendFailures(), "To", id);
+      scrape.add(
+          "etcd_network_peer_received_bytes_total", (double) peer.receivedBytes(), "From", id);
+      scrape.add(
+          "etcd_network_peer_received_failures_total", (double) peer.receiveFailures(), "From", id);
+      scrape.add("etcd_network_active_peers", peer.isActive() ? 1 : 0, "Local", self, "Remote", id);
+      scrape.add(
+          "etcd_network_disconnected_peers_total",
+          (double) peer.disconnects(),
+          "Local",
+          self,
+          "Remote",
+          id);
+      addSnapshots(scrape, "send", peer.snapshotsSent(), "To", id);
+      addSnapshots(scrape, "receive", peer.snapshotsReceived(), "From", id);
     }
   }
 
@@ -118,23 +118,25 @@ final class RaftGauges {
    * Adds a gauge of 1 for each active alarm of any member, and of 0 for each alarm type that this
    * member has not raised.
    */
-  private void addAlarms(MetricFamilies families) {
+  private void addAlarms(Scrape scrape) {
     List<AlarmMember> raised = raft.alarms().all();
     for (AlarmType type : new AlarmType[] {AlarmType.NOSPACE, AlarmType.CORRUPT}) {
       AlarmMember localAlarm =
           AlarmMember.newBuilder().setMemberID(raft.status().memberId()).setAlarm(type).build();
       if (!raised.contains(localAlarm)) {
-        families.gauge(alarmSampleName(localAlarm), 0);
+        addAlarm(scrape, localAlarm, 0);
       }
     }
-    raised.forEach(alarm -> families.gauge(alarmSampleName(alarm), 1));
+    raised.forEach(alarm -> addAlarm(scrape, alarm, 1));
   }
 
-  private static String alarmSampleName(AlarmMember alarm) {
-    return "etcd_debugging_server_alarms{server_id=\""
-        + MemberIds.hex(alarm.getMemberID())
-        + "\",alarm_type=\""
-        + alarm.getAlarm()
-        + "\"}";
+  private static void addAlarm(Scrape scrape, AlarmMember alarm, int value) {
+    scrape.add(
+        "etcd_debugging_server_alarms",
+        value,
+        "server_id",
+        MemberIds.hex(alarm.getMemberID()),
+        "alarm_type",
+        alarm.getAlarm().name());
   }
 }

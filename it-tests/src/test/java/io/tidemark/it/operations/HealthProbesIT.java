@@ -149,7 +149,7 @@ class HealthProbesIT {
       int member, Set<String> statuses, Set<String> optionalStatuses, String... absent)
       throws IOException {
     Map<String, String> scraped = PrometheusScraper.scrape(url(member));
-    scraped.keySet().removeIf(name -> name.matches("(tidemark|jvm|ratis)_.*"));
+    scraped.keySet().removeIf(name -> name.matches("(jvm|ratis)_.*"));
     Map<String, String> expected = documentedMetrics(statuses);
     expected.keySet().removeAll(Set.of(absent));
     Map<String, String> allowed = documentedMetrics(optionalStatuses);
@@ -261,7 +261,7 @@ class HealthProbesIT {
         0,
         cluster
             .metrics(isolated)
-            .get("etcd_server_healthcheck{type=\"readyz\",name=\"linearizable_read\"}"));
+            .get("etcd_server_healthcheck{name=\"linearizable_read\",type=\"readyz\"}"));
     String sendFailuresMetric =
         "etcd_network_peer_sent_failures_total{To=\"" + memberId(isolated) + "\"}";
     Await.until(
@@ -298,10 +298,10 @@ class HealthProbesIT {
     assertMetricsMatchDocumentation(member, Set.of("yes", "peers"), Set.of());
     for (String type : List.of("NOSPACE", "CORRUPT")) {
       String sample =
-          "etcd_debugging_server_alarms{server_id=\""
-              + memberId(member)
-              + "\",alarm_type=\""
+          "etcd_debugging_server_alarms{alarm_type=\""
               + type
+              + "\",server_id=\""
+              + memberId(member)
               + "\"}";
       assertEquals(1, cluster.metrics(member).get(sample), sample);
     }
@@ -343,7 +343,9 @@ class HealthProbesIT {
         Set.of("peers"),
         "etcd_debugging_auth_revision",
         "etcd_debugging_mvcc_compact_revision",
-        "etcd_debugging_mvcc_current_revision");
+        "etcd_debugging_mvcc_current_revision",
+        "tidemark_applied_revision",
+        "tidemark_watch_dispatched_revision");
     cluster.restartAll(others);
     // This probe was sent before quorum was restored, so it may have succeeded or timed out.
     assertTrue(Set.of(READY, UNREADY).contains(statusAndBody(ready)));

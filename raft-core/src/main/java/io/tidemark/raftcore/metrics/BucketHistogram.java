@@ -16,7 +16,7 @@ public final class BucketHistogram implements Metric {
 
   private BucketHistogram(double[] bounds) {
     this.bounds = bounds;
-    this.counts = new LongAdder[bounds.length + 1];
+    this.counts = new LongAdder[bounds.length];
     Arrays.setAll(counts, i -> new LongAdder());
   }
 
@@ -25,15 +25,17 @@ public final class BucketHistogram implements Metric {
    * factor}.
    */
   public static BucketHistogram exponential(double start, double factor, int count) {
-    double[] bounds = new double[count];
+    double[] bounds = new double[count + 1];
     double bound = start;
     for (int i = 0; i < count; i++) {
       bounds[i] = bound;
       bound *= factor;
     }
+    bounds[count] = Double.POSITIVE_INFINITY;
     return new BucketHistogram(bounds);
   }
 
+  /** Records a value, which must not be NaN. */
   public void observe(double value) {
     int index = Arrays.binarySearch(bounds, value);
     counts[index < 0 ? -index - 1 : index].increment();
@@ -47,20 +49,14 @@ public final class BucketHistogram implements Metric {
     observe((System.nanoTime() - start) / 1e9);
   }
 
-  /** Returns the number of bounds, excluding {@code +Inf}. */
-  public int size() {
-    return bounds.length;
+  /** Returns the upper bounds in ascending order. The last one is positive infinity. */
+  public double[] bounds() {
+    return bounds.clone();
   }
 
-  public double bound(int index) {
-    return bounds[index];
-  }
-
-  /**
-   * Returns the non-cumulative count of one bucket. Index {@link #size} is the {@code +Inf} bucket.
-   */
-  public long count(int index) {
-    return counts[index].sum();
+  /** Returns the non-cumulative count of each bucket. */
+  public long[] counts() {
+    return Arrays.stream(counts).mapToLong(LongAdder::sum).toArray();
   }
 
   public double sum() {

@@ -1,7 +1,7 @@
 package io.tidemark.raftcore.metrics;
 
+import com.codahale.metrics.Counter;
 import com.codahale.metrics.Gauge;
-import com.codahale.metrics.Meter;
 import com.codahale.metrics.MetricRegistry;
 import io.tidemark.clusterconfig.types.GoDuration;
 import io.tidemark.mvcc.MvccStore;
@@ -15,12 +15,12 @@ public final class CompactionMetrics {
   private static final Logger LOG = LoggerFactory.getLogger(CompactionMetrics.class);
 
   private final BucketHistogram durationMillis = BucketHistogram.exponential(100, 2, 14);
-  private final Meter keys;
+  private final Counter keys;
   private volatile long lastEpochSeconds;
 
   /** Registers the metrics of one member. */
   public CompactionMetrics(MetricRegistry registry) {
-    this.keys = registry.meter("etcd_debugging_mvcc_db_compaction_keys");
+    this.keys = registry.counter("etcd_debugging_mvcc_db_compaction_keys_total");
     registry.register(
         "etcd_debugging_mvcc_db_compaction_total_duration_milliseconds", durationMillis);
     registry.<Gauge<Long>>register(
@@ -41,7 +41,7 @@ public final class CompactionMetrics {
 
   private void onFinished(MvccStore store, long revision, long nanos) {
     long removed = store.getAndResetCompactedVersions();
-    keys.mark(removed);
+    keys.inc(removed);
     lastEpochSeconds = Instant.now().getEpochSecond();
     durationMillis.observe(nanos / 1e6);
     LOG.atInfo()

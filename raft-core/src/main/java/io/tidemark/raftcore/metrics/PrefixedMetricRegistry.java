@@ -85,41 +85,35 @@ final class PrefixedMetricRegistry implements RatisMetricRegistry {
                     NO_RATES,
                     new Histogram(new SlidingWindowReservoir(RESERVOIR_SIZE)),
                     Clock.defaultClock()));
-    String histogram = histogramName(fullName);
-    return histogram == null
-        ? () -> timer.time()::stop
-        : new HistogramTimekeeper(timer, getOrRegisterHistogram(registry, histogram));
+    BucketHistogram histogram = histogramOf(fullName);
+    return histogram == null ? () -> timer.time()::stop : new HistogramTimekeeper(timer, histogram);
   }
 
-  private static @Nullable String histogramName(String timer) {
-    String existing = HISTOGRAMS.get(timer);
-    if (existing != null) {
-      return existing;
+  private @Nullable BucketHistogram histogramOf(String timer) {
+    String name = HISTOGRAMS.get(timer);
+    if (name != null) {
+      return histograms(registry, name).labels();
     }
     Matcher follower = FOLLOWER_TIMER.matcher(timer);
     if (!follower.matches()) {
       return null;
     }
-    return (follower.group(2) == null
+    name =
+        follower.group(2) == null
             ? "tidemark_write_replicate_seconds"
-            : "etcd_network_peer_round_trip_time_seconds")
-        + "{To=\""
-        + follower.group(1)
-        + "\"}";
+            : "etcd_network_peer_round_trip_time_seconds";
+    return histograms(registry, name, "To").labels(follower.group(1));
   }
 
   /** Registers the histograms up front, because Ratis creates some of its timers lazily. */
   static void registerHistograms(MetricRegistry registry) {
-    HISTOGRAMS.values().forEach(name -> getOrRegisterHistogram(registry, name));
+    HISTOGRAMS.values().forEach(name -> histograms(registry, name).labels());
   }
 
-  /** Returns the named histogram. It outlives a Ratis restart, so its counts never decrease. */
-  private static synchronized BucketHistogram getOrRegisterHistogram(
-      MetricRegistry registry, String name) {
-    if (registry.getMetrics().get(name) instanceof BucketHistogram existing) {
-      return existing;
-    }
-    return registry.register(name, newHistogram(name));
+  /** Returns the named family. It outlives a Ratis restart, so its counts never decrease. */
+  private static LabeledMetric<BucketHistogram> histograms(
+      MetricRegistry registry, String name, String... labelNames) {
+    return LabeledMetric.getOrRegister(registry, name, () -> newHistogram(name), labelNames);
   }
 
   /**

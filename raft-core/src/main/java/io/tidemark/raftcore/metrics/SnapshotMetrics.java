@@ -1,29 +1,29 @@
 package io.tidemark.raftcore.metrics;
 
+import com.codahale.metrics.Counter;
 import com.codahale.metrics.Gauge;
-import com.codahale.metrics.Meter;
 import com.codahale.metrics.MetricRegistry;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongSupplier;
 
 /**
- * Registers and records the metrics of a member's snapshots, Raft log and store memory. Meters are
- * exported with the suffix {@code _total}. Thread-safe.
+ * Registers and records the metrics of a member's snapshots, Raft log and store memory.
+ * Thread-safe.
  */
 public final class SnapshotMetrics {
   private final MetricRegistry registry;
-  private final Meter checkpoints;
-  private final Meter failures;
-  private final Meter installs;
+  private final Counter checkpoints;
+  private final Counter failures;
+  private final Counter installs;
   private final AtomicInteger installing = new AtomicInteger();
   private final BucketHistogram seconds = BucketHistogram.exponential(0.001, 2, 14);
 
   public SnapshotMetrics(MetricRegistry registry) {
     this.registry = registry;
-    this.checkpoints = registry.meter("tidemark_snapshot_checkpoints");
-    this.failures = registry.meter("tidemark_snapshot_checkpoint_failures");
-    this.installs = registry.meter("tidemark_snapshot_installs");
+    this.checkpoints = registry.counter("tidemark_snapshot_checkpoints_total");
+    this.failures = registry.counter("tidemark_snapshot_checkpoint_failures_total");
+    this.installs = registry.counter("tidemark_snapshot_installs_total");
     registry.register("etcd_debugging_snap_save_total_duration_seconds", seconds);
     gauge("etcd_server_snapshot_apply_in_progress_total", installing::get);
   }
@@ -44,12 +44,12 @@ public final class SnapshotMetrics {
 
   /** Records that a checkpoint was published as the latest snapshot, and how long that took. */
   public void recordSaved(Duration took) {
-    checkpoints.mark();
+    checkpoints.inc();
     seconds.observe(took.toNanos() / 1e9);
   }
 
   public void recordSaveFailure() {
-    failures.mark();
+    failures.inc();
   }
 
   /** Records that a received snapshot has begun to replace the store of the running member. */
@@ -60,7 +60,7 @@ public final class SnapshotMetrics {
   /** Records that a snapshot installation has finished. */
   public void recordInstallFinished() {
     installing.decrementAndGet();
-    installs.mark();
+    installs.inc();
   }
 
   private void gauge(String name, LongSupplier value) {

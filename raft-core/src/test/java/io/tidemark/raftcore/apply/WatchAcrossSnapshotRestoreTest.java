@@ -88,7 +88,7 @@ class WatchAcrossSnapshotRestoreTest {
     long last = restoreWhileDispatcherIsBlocked(499, 0);
     assertEquals(0, watch.stats().synced());
     assertEquals(3, watch.stats().unsynced());
-    assertEquals(1, metrics.meter("tidemark_snapshot_installs").getCount());
+    assertEquals(1, metrics.counter("tidemark_snapshot_installs_total").getCount());
 
     blocker.release();
     for (int n = 0; n < 200; n++) {

@@ -161,7 +161,7 @@ class ClusterLeaseTest {
       cluster.awaitRevision(follower, last);
       TestCluster.await(
           "the snapshot to be installed",
-          () -> cluster.meterCount(follower, "tidemark_snapshot_installs") == 1);
+          () -> cluster.counter(follower, "tidemark_snapshot_installs_total") == 1);
       var moved =
           cluster.member(leader).transferLeadership(cluster.initialMembers().get(follower).id());
       assertEquals(follower, cluster.awaitLeader(leader), moved::toString);

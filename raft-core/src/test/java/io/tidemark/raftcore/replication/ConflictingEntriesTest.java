@@ -132,7 +132,7 @@ final class ConflictingEntriesTest {
       cluster.awaitRevision(stale, cluster.member(next).revision());
       cluster.awaitRevision(next, cluster.putSync(stale, "after", "a"));
 
-      assertEquals(1, cluster.meterCount(stale, "tidemark_snapshot_installs"));
+      assertEquals(1, cluster.counter(stale, "tidemark_snapshot_installs_total"));
       assertTrue(cluster.committedIndex(next) < shared + 500);
       assertTrue(cluster.gauge(stale, "tidemark_raft_log_start_index") > shared + 1);
       assertEquals(cluster.kvHash(next), cluster.kvHash(stale));

@@ -126,8 +126,8 @@ public class ClusterSnapshotTest {
       }
       cluster.awaitRevision(follower, 61);
       cluster.isolate(follower);
-      long checkpoints = cluster.meterCount(leader, "tidemark_snapshot_checkpoints");
-      while (cluster.meterCount(leader, "tidemark_snapshot_checkpoints") == checkpoints) {
+      long checkpoints = cluster.counter(leader, "tidemark_snapshot_checkpoints_total");
+      while (cluster.counter(leader, "tidemark_snapshot_checkpoints_total") == checkpoints) {
         TestCluster.revision(cluster.put(leader, "k", value).get(20, TimeUnit.SECONDS));
       }
       String id = Long.toHexString(cluster.initialMembers().get(follower).id());
@@ -145,7 +145,7 @@ public class ClusterSnapshotTest {
       cluster.heal();
       long after = cluster.putSync(leader, "after", "a");
       cluster.awaitRevision(follower, after);
-      assertEquals(0, cluster.meterCount(follower, "tidemark_snapshot_installs"));
+      assertEquals(0, cluster.counter(follower, "tidemark_snapshot_installs_total"));
       assertEquals(cluster.kvHash(leader), cluster.kvHash(follower));
 
       cluster.abort((leader + 2) % 3);
@@ -332,8 +332,8 @@ public class ClusterSnapshotTest {
 
   public static void writeCheckpoints(TestCluster cluster, int member, int more) throws Exception {
     ByteString value = ByteString.copyFrom(new byte[(int) SMALL_LIMITS.snapshotBytes()]);
-    long enough = cluster.meterCount(member, "tidemark_snapshot_checkpoints") + more;
-    while (cluster.meterCount(member, "tidemark_snapshot_checkpoints") < enough) {
+    long enough = cluster.counter(member, "tidemark_snapshot_checkpoints_total") + more;
+    while (cluster.counter(member, "tidemark_snapshot_checkpoints_total") < enough) {
       TestCluster.revision(cluster.put(member, "k", value).get(20, TimeUnit.SECONDS));
     }
   }
@@ -351,13 +351,13 @@ public class ClusterSnapshotTest {
       }
       assertEquals(
           0,
-          cluster.meterCount(0, "tidemark_snapshot_checkpoints"),
+          cluster.counter(0, "tidemark_snapshot_checkpoints_total"),
           "too few bytes to trigger a snapshot");
       PeerInfo newMember = cluster.allocateMember(0xB0);
       ClusterMembershipTest.applyChange(
           cluster.member(0), ClusterMembershipTest.add(newMember, false));
       TestCluster.await(
-          "a checkpoint", () -> cluster.meterCount(0, "tidemark_snapshot_checkpoints") == 1);
+          "a checkpoint", () -> cluster.counter(0, "tidemark_snapshot_checkpoints_total") == 1);
       RaftMember joined = cluster.join(newMember, cluster.initialMembers());
       assertTrue(joined.awaitReady(Duration.ofSeconds(30)));
       assertEquals("store-2", liveStore(cluster, 1), "the store was restored from a snapshot");
@@ -417,8 +417,8 @@ public class ClusterSnapshotTest {
       long most = largest;
       long least = STEADY_PUTS * 1024 / limits.snapshotBytes() / 4;
       for (int member : alive) {
-        assertEquals(0, cluster.meterCount(member, "tidemark_snapshot_checkpoint_failures"));
-        assertTrue(cluster.meterCount(member, "tidemark_snapshot_checkpoints") >= least);
+        assertEquals(0, cluster.counter(member, "tidemark_snapshot_checkpoint_failures_total"));
+        assertTrue(cluster.counter(member, "tidemark_snapshot_checkpoints_total") >= least);
         TestCluster.await("two snapshots", () -> snapshotCount(cluster, member) == 2);
       }
       assertTrue(most <= bound, () -> most + " bytes of log exceed the limit of " + bound);
@@ -450,7 +450,7 @@ public class ClusterSnapshotTest {
 
   private static int snapshotCount(TestCluster cluster, int member) {
     try (Stream<Path> tree = Files.walk(cluster.directoryOf(member).resolve("member/raft"), 3)) {
-      return (int) tree.filter(p -> p.getFileName().toString().startsWith("cp-")).count();
+      return (int) tree.filter(p -> p.getFileName().toString().startsWith("checkpoint-")).count();
     } catch (IOException | UncheckedIOException pruned) {
       return 0;
     }

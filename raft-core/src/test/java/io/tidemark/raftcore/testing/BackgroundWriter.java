@@ -67,7 +67,7 @@ public final class BackgroundWriter implements AutoCloseable {
     Map<Integer, Integer> since = new HashMap<>();
     for (int n = 0; !stopped; n++) {
       for (int member : members) {
-        long count = cluster.meterCount(member, "tidemark_snapshot_checkpoints");
+        long count = cluster.counter(member, "tidemark_snapshot_checkpoints_total");
         Long before = checkpoints.put(member, count);
         if (before == null || before != count) {
           since.put(member, n);

@@ -280,11 +280,6 @@ public final class TestCluster implements AutoCloseable {
     return metrics.get(i).timer(name).getCount();
   }
 
-  /** Returns the count of a meter from the member's latest run. */
-  public long meterCount(int i, String name) {
-    return metrics.get(i).meter(name).getCount();
-  }
-
   /** Returns the value of a counter from the member's latest run. */
   public long counter(int i, String name) {
     return Objects.requireNonNull(metrics.get(i).getCounters().get(name), name).getCount();

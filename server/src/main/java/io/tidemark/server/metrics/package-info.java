@@ -1,9 +1,9 @@
 /**
- * The Prometheus text exposition format on top of a Dropwizard registry, and the standard process
- * metrics.
+ * Exports a Dropwizard registry and the process and JVM metrics through the Prometheus client
+ * library.
  *
- * <p>This package defines no service-specific metrics. It is used by the code that records metrics
- * and by the {@code /metrics} handler.
+ * <p>The resource {@code metrics.properties} gives the type and help text of each metric family.
+ * The library is not loaded before the first scrape, and its global registry is not used.
  */
 @NullMarked
 package io.tidemark.server.metrics;

@@ -2,17 +2,24 @@ package io.tidemark.server.request;
 
 import com.codahale.metrics.MetricRegistry;
 import io.tidemark.raftcore.metrics.BucketHistogram;
+import io.tidemark.raftcore.metrics.LabeledMetric;
 
 /** Records read latency as {@code etcd_server_range_duration_seconds}. Thread-safe. */
 final class RangeDurationMetrics {
   private static final double NANOS_PER_SECOND = 1e9;
 
-  private final BucketHistogram successSeconds = BucketHistogram.exponential(0.0001, 2, 20);
-  private final BucketHistogram failureSeconds = BucketHistogram.exponential(0.0001, 2, 20);
+  private final BucketHistogram successSeconds;
+  private final BucketHistogram failureSeconds;
 
   RangeDurationMetrics(MetricRegistry registry) {
-    registry.register("etcd_server_range_duration_seconds{success=\"true\"}", successSeconds);
-    registry.register("etcd_server_range_duration_seconds{success=\"false\"}", failureSeconds);
+    LabeledMetric<BucketHistogram> seconds =
+        LabeledMetric.getOrRegister(
+            registry,
+            "etcd_server_range_duration_seconds",
+            () -> BucketHistogram.exponential(0.0001, 2, 20),
+            "success");
+    successSeconds = seconds.labels("true");
+    failureSeconds = seconds.labels("false");
   }
 
   void recordSuccess(long nanos) {

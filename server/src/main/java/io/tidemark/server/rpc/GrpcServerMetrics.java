@@ -1,13 +1,15 @@
 package io.tidemark.server.rpc;
 
+import com.codahale.metrics.Counter;
 import com.codahale.metrics.MetricRegistry;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.tidemark.raftcore.metrics.BucketHistogram;
-import io.tidemark.server.metrics.MonotonicCounter;
+import io.tidemark.raftcore.metrics.LabeledMetric;
 import java.util.EnumMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -29,8 +31,8 @@ public final class GrpcServerMetrics {
 
   private final MetricRegistry registry;
   private final boolean histogramsEnabled;
-  private final MonotonicCounter receivedBytes;
-  private final MonotonicCounter sentBytes;
+  private final Counter receivedBytes;
+  private final Counter sentBytes;
   private final Map<String, MethodMetrics> byMethod = new ConcurrentHashMap<>();
   private final Map<String, ClientVersionMetrics> byClientVersion = new ConcurrentHashMap<>();
 
@@ -42,10 +44,8 @@ public final class GrpcServerMetrics {
   public GrpcServerMetrics(MetricRegistry registry, boolean histogramsEnabled) {
     this.registry = registry;
     this.histogramsEnabled = histogramsEnabled;
-    receivedBytes =
-        MonotonicCounter.getOrRegister(registry, "etcd_network_client_grpc_received_bytes_total");
-    sentBytes =
-        MonotonicCounter.getOrRegister(registry, "etcd_network_client_grpc_sent_bytes_total");
+    receivedBytes = registry.counter("etcd_network_client_grpc_received_bytes_total");
+    sentBytes = registry.counter("etcd_network_client_grpc_sent_bytes_total");
     byClientVersion.put(UNKNOWN, new ClientVersionMetrics(UNKNOWN));
   }
 
@@ -81,65 +81,54 @@ public final class GrpcServerMetrics {
   }
 
   private final class ClientVersionMetrics {
-    final MonotonicCounter unary;
-    final MonotonicCounter stream;
+    final Counter unary;
+    final Counter stream;
 
     ClientVersionMetrics(String version) {
-      unary = counter("unary", version);
-      stream = counter("stream", version);
-    }
-
-    private MonotonicCounter counter(String type, String version) {
-      return MonotonicCounter.getOrRegister(
-          registry,
-          "etcd_server_client_requests_total{type=\""
-              + type
-              + "\",client_api_version=\""
-              + version
-              + "\"}");
+      LabeledMetric<Counter> requests =
+          counters("etcd_server_client_requests_total", "type", "client_api_version");
+      unary = requests.labels("unary", version);
+      stream = requests.labels("stream", version);
     }
   }
 
   private final class MethodMetrics {
     final boolean unary;
-    final MonotonicCounter started;
-    final MonotonicCounter received;
-    final MonotonicCounter sent;
-    final Map<Status.Code, MonotonicCounter> handled = new EnumMap<>(Status.Code.class);
+    final Counter started;
+    final Counter received;
+    final Counter sent;
+    final Map<Status.Code, Counter> handled = new EnumMap<>(Status.Code.class);
     final @Nullable BucketHistogram handlingSeconds;
 
     MethodMetrics(MethodDescriptor<?, ?> method) {
       unary = method.getType() == MethodDescriptor.MethodType.UNARY;
-      // Labels are in alphabetical order, as Go's Prometheus client prints them, because scripts
-      // match whole lines.
-      String labels =
-          "grpc_method=\""
-              + method.getBareMethodName()
-              + "\",grpc_service=\""
-              + method.getServiceName()
-              + "\",grpc_type=\""
-              + typeLabel(method.getType())
-              + "\"";
-      started =
-          MonotonicCounter.getOrRegister(registry, "grpc_server_started_total{" + labels + "}");
-      received =
-          MonotonicCounter.getOrRegister(
-              registry, "grpc_server_msg_received_total{" + labels + "}");
-      sent = MonotonicCounter.getOrRegister(registry, "grpc_server_msg_sent_total{" + labels + "}");
+      String service = Objects.requireNonNull(method.getServiceName());
+      String name = Objects.requireNonNull(method.getBareMethodName());
+      String type = typeLabel(method.getType());
+      String[] labels = {"grpc_service", "grpc_method", "grpc_type"};
+      started = counters("grpc_server_started_total", labels).labels(service, name, type);
+      received = counters("grpc_server_msg_received_total", labels).labels(service, name, type);
+      sent = counters("grpc_server_msg_sent_total", labels).labels(service, name, type);
+      LabeledMetric<Counter> byCode =
+          counters(
+              "grpc_server_handled_total", "grpc_service", "grpc_method", "grpc_type", "grpc_code");
       for (Status.Code code : Status.Code.values()) {
-        handled.put(
-            code,
-            MonotonicCounter.getOrRegister(
-                registry,
-                "grpc_server_handled_total{grpc_code=\"" + codeLabel(code) + "\"," + labels + "}"));
+        handled.put(code, byCode.labels(service, name, type, codeLabel(code)));
       }
       handlingSeconds =
           histogramsEnabled
-              ? registry.register(
-                  "grpc_server_handling_seconds{" + labels + "}",
-                  BucketHistogram.exponential(0.001, 2, 14))
+              ? LabeledMetric.getOrRegister(
+                      registry,
+                      "grpc_server_handling_seconds",
+                      () -> BucketHistogram.exponential(0.001, 2, 14),
+                      labels)
+                  .labels(service, name, type)
               : null;
     }
+  }
+
+  private LabeledMetric<Counter> counters(String name, String... labelNames) {
+    return LabeledMetric.getOrRegister(registry, name, Counter::new, labelNames);
   }
 
   private static String typeLabel(MethodDescriptor.MethodType type) {
@@ -202,9 +191,9 @@ public final class GrpcServerMetrics {
 
     /** Records the call's final status. Must be called once, as the last event of the call. */
     public void onClosed(Status status) {
-      MonotonicCounter monotonicCounter = methodMetrics.handled.get(status.getCode());
-      if (monotonicCounter != null) {
-        monotonicCounter.inc();
+      Counter handled = methodMetrics.handled.get(status.getCode());
+      if (handled != null) {
+        handled.inc();
       }
       if (methodMetrics.handlingSeconds != null) {
         methodMetrics.handlingSeconds.observe((System.nanoTime() - startNanos) / NANOS_PER_SECOND);

@@ -6,7 +6,7 @@ import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.AuthGrpc;
 import io.tidemark.raftcore.metrics.BucketHistogram;
 import io.tidemark.raftcore.metrics.OperationHistograms;
-import io.tidemark.server.metrics.MetricFamilies;
+import io.tidemark.server.metrics.Scrape;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
@@ -67,12 +67,11 @@ public final class RequestMetrics {
   }
 
   /** Adds the current samples to {@code out}. */
-  public void addTo(MetricFamilies out) {
-    out.histograms("etcd_server_request_duration_seconds", "type", "", operationHistograms);
-    out.counter("etcd_server_learner_promote_successes", (double) promotions.sum());
+  public void addTo(Scrape out) {
+    out.add("etcd_server_request_duration_seconds", "type", operationHistograms);
+    out.add("etcd_server_learner_promote_successes", (double) promotions.sum());
     failedPromotions.forEach(
         (reason, count) ->
-            out.counter(
-                "etcd_server_learner_promote_failures{Reason=\"" + reason + "\"}", (double) count));
+            out.add("etcd_server_learner_promote_failures", (double) count, "Reason", reason));
   }
 }

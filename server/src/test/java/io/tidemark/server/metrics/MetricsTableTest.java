@@ -1,6 +1,7 @@
 package io.tidemark.server.metrics;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.gson.JsonObject;
@@ -32,8 +33,19 @@ import org.junit.jupiter.api.io.TempDir;
 /** Checks {@code docs/metrics.md} against the {@code /metrics} output of a running member. */
 class MetricsTableTest {
   private static final Path TABLE = Path.of("..", "docs", "metrics.md");
-  private static final Pattern ETCD_METRIC = Pattern.compile("(etcd|grpc|process|os)_.*");
-  private static final Pattern TIDEMARK_METRIC = Pattern.compile("(tidemark|jvm|ratis)_.*");
+  private static final Pattern DOCUMENTED_METRIC =
+      Pattern.compile("(etcd|grpc|process|os|tidemark)_.*");
+  private static final Pattern LIBRARY_METRIC = Pattern.compile("(jvm|ratis)_.*");
+
+  /** The documented metrics whose help texts come from the Prometheus client library. */
+  private static final Set<String> LIBRARY_PROCESS_METRICS =
+      Set.of(
+          "process_cpu_seconds_total",
+          "process_open_fds",
+          "process_max_fds",
+          "process_resident_memory_bytes",
+          "process_virtual_memory_bytes",
+          "process_start_time_seconds");
 
   private static SingleMemberCluster server;
 
@@ -111,13 +123,35 @@ class MetricsTableTest {
     }
     Map<String, String> actual = new TreeMap<>();
     for (PrometheusTextParser.Family family : families.values()) {
-      if (ETCD_METRIC.matcher(family.name()).matches()) {
+      if (DOCUMENTED_METRIC.matcher(family.name()).matches()) {
         actual.put(family.name(), family.type() + " " + family.labels());
       } else {
-        assertTrue(TIDEMARK_METRIC.matcher(family.name()).matches(), family.name());
+        assertTrue(LIBRARY_METRIC.matcher(family.name()).matches(), family.name());
       }
     }
     assertEquals(expected, actual);
+  }
+
+  @Test
+  void documentedDescriptionsAreTheHelpTexts() throws Exception {
+    Map<String, MetricDescription> documented = new TreeMap<>();
+    for (Row row : rows()) {
+      if (!row.support.equals("no") && !LIBRARY_PROCESS_METRICS.contains(row.name)) {
+        documented.put(row.name, new MetricDescription(row.type, row.note.replace("`", "")));
+      }
+    }
+    assertEquals(new TreeMap<>(MetricDescription.BY_NAME), documented);
+  }
+
+  @Test
+  void exportsJvmMetricsWithoutDeadlockDetection() throws Exception {
+    PrometheusTextParser metrics = scrape(server);
+    assertTrue(metrics.value("jvm_memory_used_bytes{area=\"heap\"}") > 0);
+    assertTrue(metrics.value("jvm_threads_current") > 0);
+    assertTrue(metrics.has("jvm_buffer_pool_used_bytes{pool=\"direct\"}"));
+    assertTrue(metrics.families().containsKey("jvm_gc_collection_seconds"));
+    assertFalse(metrics.has("jvm_threads_deadlocked"));
+    assertFalse(metrics.has("jvm_threads_deadlocked_monitor"));
   }
 
   @Test
@@ -174,7 +208,7 @@ class MetricsTableTest {
       PrometheusTextParser metrics =
           scrapeUntil(
               fresh,
-              "etcd_server_request_duration_seconds_count{type=\"Put\",success=\"true\"}",
+              "etcd_server_request_duration_seconds_count{success=\"true\",type=\"Put\"}",
               5);
       assertEquals(5, metrics.value("etcd_mvcc_range_total"));
       assertEquals(7, metrics.value("etcd_mvcc_put_total"));
@@ -185,7 +219,7 @@ class MetricsTableTest {
       assertEquals(
           1,
           metrics.value(
-              "etcd_server_request_duration_seconds_count{type=\"ReadonlyTxn\",success=\"true\"}"));
+              "etcd_server_request_duration_seconds_count{success=\"true\",type=\"ReadonlyTxn\"}"));
       assertEquals(
           1,
           metrics.value(
@@ -243,12 +277,12 @@ class MetricsTableTest {
     assertEquals(1, after.value("grpc_server_handled_total" + bad));
     assertEquals(1, after.value("etcd_server_health_success"));
     assertEquals(
-        1, after.value("etcd_server_healthcheck{type=\"livez\",name=\"serializable_read\"}"));
+        1, after.value("etcd_server_healthcheck{name=\"serializable_read\",type=\"livez\"}"));
     assertEquals(
         1,
         after.value(
-            "etcd_server_healthchecks_total{type=\"livez\",name=\"serializable_read\","
-                + "status=\"success\"}"));
+            "etcd_server_healthchecks_total{name=\"serializable_read\","
+                + "status=\"success\",type=\"livez\"}"));
     assertTrue(after.value("etcd_network_client_grpc_received_bytes_total") > 0);
     assertTrue(after.value("process_resident_memory_bytes") > 10_000_000);
   }

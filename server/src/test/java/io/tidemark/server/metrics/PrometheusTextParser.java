@@ -12,9 +12,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A strict parser for the Prometheus text format (0.0.4). Beyond Prometheus's own rules, it
- * requires every sample to follow the TYPE line of its family and to appear only once.
+ * requires every family to have a HELP line, and every sample to follow the TYPE line of its family
+ * and to appear only once.
  */
 public final class PrometheusTextParser {
+  private static final Pattern HELP = Pattern.compile("# HELP (\\S+) (\\S.*)");
   private static final Pattern TYPE =
       Pattern.compile("# TYPE ([a-zA-Z_:][a-zA-Z0-9_:]*) (counter|gauge|histogram|summary)");
   private static final Pattern SAMPLE =
@@ -25,6 +27,7 @@ public final class PrometheusTextParser {
 
   private final Map<String, Family> families = new TreeMap<>();
   private final Map<String, Double> samples = new LinkedHashMap<>();
+  private final Map<String, String> helpTexts = new TreeMap<>();
   private @Nullable Family current;
 
   /**
@@ -63,9 +66,15 @@ public final class PrometheusTextParser {
   }
 
   private void parseLine(String line) {
+    Matcher help = HELP.matcher(line);
+    if (help.matches()) {
+      check(helpTexts.put(help.group(1), help.group(2)) == null, line);
+      return;
+    }
     if (line.startsWith("# TYPE ")) {
       Matcher type = TYPE.matcher(line);
       check(type.matches(), line);
+      check(helpTexts.containsKey(type.group(1)), "no HELP line before " + line);
       Family family = new Family(type.group(1), type.group(2), new TreeSet<>());
       check(families.put(family.name, family) == null, line);
       current = family;

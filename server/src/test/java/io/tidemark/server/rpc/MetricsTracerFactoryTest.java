@@ -2,12 +2,13 @@ package io.tidemark.server.rpc;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import com.codahale.metrics.Counter;
 import com.codahale.metrics.MetricRegistry;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.WatchGrpc;
-import io.tidemark.server.metrics.MonotonicCounter;
+import io.tidemark.raftcore.metrics.LabeledMetric;
 import org.junit.jupiter.api.Test;
 
 final class MetricsTracerFactoryTest {
@@ -15,12 +16,8 @@ final class MetricsTracerFactoryTest {
   private final GrpcServerMetrics metrics = new GrpcServerMetrics(registry, false);
 
   private long handled(String code) {
-    return MonotonicCounter.getOrRegister(
-            registry,
-            "grpc_server_handled_total{grpc_code=\""
-                + code
-                + "\",grpc_method=\"Watch\",grpc_service=\"etcdserverpb.Watch\","
-                + "grpc_type=\"bidi_stream\"}")
+    return LabeledMetric.getOrRegister(registry, "grpc_server_handled_total", Counter::new)
+        .labels("etcdserverpb.Watch", "Watch", "bidi_stream", code)
         .getCount();
   }
 

@@ -1,11 +1,12 @@
 package io.tidemark.server.http.probes;
 
+import com.codahale.metrics.Counter;
 import com.codahale.metrics.Gauge;
 import com.codahale.metrics.MetricRegistry;
+import io.tidemark.raftcore.metrics.LabeledMetric;
 import io.tidemark.server.http.HttpRouter;
 import io.tidemark.server.http.ServerHttpRequest;
 import io.tidemark.server.http.ServerHttpResponse;
-import io.tidemark.server.metrics.MonotonicCounter;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -26,9 +27,10 @@ public final class HealthHandler {
   private static final String OK = "";
 
   private final HealthChecks healthChecks;
-  private final MetricRegistry registry;
-  private final MonotonicCounter successes;
-  private final MonotonicCounter failures;
+  private final LabeledMetric<LastResult> lastResults;
+  private final LabeledMetric<Counter> results;
+  private final Counter successes;
+  private final Counter failures;
 
   /** Checks by name, in the order in which the response lists them. */
   private final Map<String, Supplier<CompletionStage<String>>> livezChecks = new LinkedHashMap<>();
@@ -42,9 +44,14 @@ public final class HealthHandler {
    */
   public HealthHandler(HealthChecks healthChecks, MetricRegistry registry) {
     this.healthChecks = healthChecks;
-    this.registry = registry;
-    successes = MonotonicCounter.getOrRegister(registry, "etcd_server_health_success");
-    failures = MonotonicCounter.getOrRegister(registry, "etcd_server_health_failures");
+    lastResults =
+        LabeledMetric.getOrRegister(
+            registry, "etcd_server_healthcheck", LastResult::new, "type", "name");
+    results =
+        LabeledMetric.getOrRegister(
+            registry, "etcd_server_healthchecks_total", Counter::new, "type", "name", "status");
+    successes = registry.counter("etcd_server_health_success");
+    failures = registry.counter("etcd_server_health_failures");
     livezChecks.put("serializable_read", healthChecks::serializableRead);
     readyzChecks.put("data_corruption", this::checkDataCorruption);
     readyzChecks.put("serializable_read", healthChecks::serializableRead);
@@ -142,27 +149,14 @@ public final class HealthHandler {
 
   /** Registers the metrics of a check, so that they are exported as zero before its first run. */
   private void registerMetrics(String type, String name) {
-    registry.gauge(metricName("etcd_server_healthcheck", type, name, ""), LastResult::new);
-    resultCounter(type, name, true);
-    resultCounter(type, name, false);
+    lastResults.labels(type, name);
+    results.labels(type, name, "success");
+    results.labels(type, name, "error");
   }
 
   private void recordResult(String type, String name, boolean success) {
-    resultCounter(type, name, success).inc();
-    if (registry.getMetrics().get(metricName("etcd_server_healthcheck", type, name, ""))
-        instanceof LastResult last) {
-      last.success = success;
-    }
-  }
-
-  private MonotonicCounter resultCounter(String type, String name, boolean success) {
-    String status = ",status=\"" + (success ? "success" : "error") + "\"";
-    return MonotonicCounter.getOrRegister(
-        registry, metricName("etcd_server_healthchecks_total", type, name, status));
-  }
-
-  private static String metricName(String metric, String type, String name, String extraLabels) {
-    return metric + "{type=\"" + type + "\",name=\"" + name + "\"" + extraLabels + "}";
+    results.labels(type, name, success ? "success" : "error").inc();
+    lastResults.labels(type, name).success = success;
   }
 
   /**

@@ -1,0 +1,207 @@
+package io.tidemark.server.metrics;
+
+import com.codahale.metrics.Counter;
+import com.codahale.metrics.Gauge;
+import com.codahale.metrics.Metric;
+import com.codahale.metrics.MetricRegistry;
+import com.codahale.metrics.Snapshot;
+import com.codahale.metrics.Timer;
+import io.prometheus.metrics.expositionformats.PrometheusTextFormatWriter;
+import io.prometheus.metrics.model.snapshots.ClassicHistogramBuckets;
+import io.prometheus.metrics.model.snapshots.CounterSnapshot;
+import io.prometheus.metrics.model.snapshots.CounterSnapshot.CounterDataPointSnapshot;
+import io.prometheus.metrics.model.snapshots.Exemplars;
+import io.prometheus.metrics.model.snapshots.GaugeSnapshot;
+import io.prometheus.metrics.model.snapshots.GaugeSnapshot.GaugeDataPointSnapshot;
+import io.prometheus.metrics.model.snapshots.HistogramSnapshot;
+import io.prometheus.metrics.model.snapshots.HistogramSnapshot.HistogramDataPointSnapshot;
+import io.prometheus.metrics.model.snapshots.Labels;
+import io.prometheus.metrics.model.snapshots.MetricSnapshot;
+import io.prometheus.metrics.model.snapshots.MetricSnapshots;
+import io.prometheus.metrics.model.snapshots.Quantiles;
+import io.prometheus.metrics.model.snapshots.SummarySnapshot;
+import io.prometheus.metrics.model.snapshots.SummarySnapshot.SummaryDataPointSnapshot;
+import io.tidemark.raftcore.metrics.BucketHistogram;
+import io.tidemark.raftcore.metrics.LabeledMetric;
+import io.tidemark.raftcore.metrics.OperationHistograms;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.math.BigDecimal;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * Collects the samples of one scrape and writes them with the Prometheus client library. Each
+ * family gets its type and help text from {@code metrics.properties}. Labels are passed as
+ * alternating names and values. Not thread-safe.
+ */
+public final class Scrape {
+  /** The content type of {@link #toText}. */
+  public static final String CONTENT_TYPE = PrometheusTextFormatWriter.CONTENT_TYPE;
+
+  private static final double[] QUANTILES = {0.5, 0.9, 0.99};
+  private static final double NANOS_PER_SECOND = 1e9;
+
+  /** Matches a member ID, which Ratis puts into the names of its per-peer metrics. */
+  private static final Pattern RATIS_PEER = Pattern.compile("(?<=[._])([0-9a-f]{8,16})_");
+
+  /** Matches a finite bucket bound or sample value as {@link Double#toString} prints it. */
+  private static final Pattern DOUBLE =
+      Pattern.compile("(?m)(?<=[{,]le=\")[-\\d.E]+(?=\")|(?<= )-?\\d+\\.[-\\dE]+$");
+
+  /** A family that is missing from the file has no HELP line, which fails the tests. */
+  private static final MetricDescription UNDESCRIBED = new MetricDescription("gauge", "");
+
+  private final Map<String, MetricDescription> descriptions =
+      new HashMap<>(MetricDescription.BY_NAME);
+  private final Map<String, CounterSnapshot.Builder> counters = new HashMap<>();
+  private final Map<String, GaugeSnapshot.Builder> gauges = new HashMap<>();
+  private final Map<String, HistogramSnapshot.Builder> histograms = new HashMap<>();
+  private final Map<String, SummarySnapshot.Builder> summaries = new HashMap<>();
+  private final List<MetricSnapshot> collected = new ArrayList<>();
+
+  /** Adds a sample of a counter or a gauge. */
+  public void add(String name, double value, String... labels) {
+    addValue(name, value, Labels.of(labels));
+  }
+
+  /** Adds the current state of a counter, gauge, histogram or family of those. */
+  public void add(String name, Metric metric, String... labels) {
+    addMetric(name, metric, Labels.of(labels));
+  }
+
+  /**
+   * Adds one histogram for each combination of operation and success.
+   *
+   * @param label the name of the label that holds the operation
+   */
+  public void add(String name, String label, OperationHistograms operations, String... labels) {
+    for (boolean success : new boolean[] {true, false}) {
+      Labels common = Labels.of(labels).add("success", Boolean.toString(success));
+      operations.forEach(
+          success,
+          (operation, histogram) -> addMetric(name, histogram, common.add(label, operation)));
+    }
+  }
+
+  /** Adds every metric of a registry. */
+  public void addAll(MetricRegistry registry) {
+    registry
+        .getMetrics()
+        .forEach(
+            (name, metric) -> {
+              if (name.startsWith("ratis.")) {
+                addRatisMetric(name, metric);
+              } else {
+                add(name, metric);
+              }
+            });
+  }
+
+  /** Adds the families of the library's own collectors. */
+  void addAll(MetricSnapshots families) {
+    families.forEach(collected::add);
+  }
+
+  /** Ratis has no help texts, and creates its metrics at run time. */
+  private void addRatisMetric(String ratisName, Metric metric) {
+    Matcher peer = RATIS_PEER.matcher(ratisName);
+    Labels labels = peer.find() ? Labels.of("peer", peer.group(1)) : Labels.EMPTY;
+    String name = peer.replaceFirst("").replaceAll("\\W", "_");
+    String type = metric instanceof Counter ? "counter" : "gauge";
+    if (metric instanceof Timer) {
+      name += "_seconds";
+      type = "summary";
+    }
+    descriptions.put(
+        name, new MetricDescription(type, "Apache Ratis metric " + peer.replaceFirst("<peer>_")));
+    addMetric(name, metric, labels);
+  }
+
+  private void addMetric(String name, Metric metric, Labels labels) {
+    if (metric instanceof LabeledMetric<?> family) {
+      family.forEach(
+          (values, series) ->
+              addMetric(name, series, labels.merge(Labels.of(family.labelNames(), values))));
+    } else if (metric instanceof Counter counter) {
+      addValue(name, (double) counter.getCount(), labels);
+    } else if (metric instanceof Gauge<?> gauge && gauge.getValue() instanceof Number number) {
+      addValue(name, number.doubleValue(), labels);
+    } else if (metric instanceof BucketHistogram histogram) {
+      ClassicHistogramBuckets buckets =
+          ClassicHistogramBuckets.of(histogram.bounds(), histogram.counts());
+      histograms
+          .computeIfAbsent(name, unused -> HistogramSnapshot.builder())
+          .dataPoint(
+              new HistogramDataPointSnapshot(buckets, histogram.sum(), labels, Exemplars.EMPTY, 0));
+    } else if (metric instanceof Timer timer) {
+      Snapshot nanos = timer.getSnapshot();
+      Quantiles.Builder quantiles = Quantiles.builder();
+      for (double quantile : QUANTILES) {
+        quantiles.quantile(quantile, nanos.getValue(quantile) / NANOS_PER_SECOND);
+      }
+      // Dropwizard keeps no sum; NaN omits it.
+      summaries
+          .computeIfAbsent(name, unused -> SummarySnapshot.builder())
+          .dataPoint(
+              new SummaryDataPointSnapshot(
+                  timer.getCount(), Double.NaN, quantiles.build(), labels, Exemplars.EMPTY, 0));
+    }
+  }
+
+  private void addValue(String name, double value, Labels labels) {
+    if (describe(name).type().equals("counter")) {
+      counters
+          .computeIfAbsent(name, unused -> CounterSnapshot.builder())
+          .dataPoint(new CounterDataPointSnapshot(value, labels, null, 0));
+    } else {
+      gauges
+          .computeIfAbsent(name, unused -> GaugeSnapshot.builder())
+          .dataPoint(new GaugeDataPointSnapshot(value, labels, null));
+    }
+  }
+
+  private MetricDescription describe(String name) {
+    return descriptions.getOrDefault(name, UNDESCRIBED);
+  }
+
+  /** Returns all families in the Prometheus text format. */
+  public String toText() {
+    List<MetricSnapshot> families = new ArrayList<>(collected);
+    for (var builders : List.of(counters, gauges, histograms, summaries)) {
+      builders.forEach(
+          (name, builder) -> families.add(builder.name(name).help(describe(name).help()).build()));
+    }
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    try {
+      PrometheusTextFormatWriter.create().write(out, new MetricSnapshots(families));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    return withEtcdSpelling(out.toString(StandardCharsets.UTF_8));
+  }
+
+  /**
+   * Corrects two differences from etcd's output for which the library has no option. It appends
+   * {@code _total} to the name of every counter, which would rename {@code
+   * etcd_server_health_failures}, for example. It also prints 1 as {@code 1.0} and 0.0001 as {@code
+   * 1.0E-4}, which breaks scripts that match whole lines and queries that select a bucket by {@code
+   * le}.
+   */
+  private String withEtcdSpelling(String text) {
+    for (String name : counters.keySet()) {
+      if (name.startsWith("etcd_") && !name.endsWith("_total")) {
+        text = text.replace(name + "_total", name);
+      }
+    }
+    return DOUBLE
+        .matcher(text)
+        .replaceAll(number -> new BigDecimal(number.group()).stripTrailingZeros().toPlainString());
+  }
+}

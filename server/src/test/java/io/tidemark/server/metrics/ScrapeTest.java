@@ -1,0 +1,93 @@
+package io.tidemark.server.metrics;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import com.codahale.metrics.MetricRegistry;
+import io.tidemark.raftcore.metrics.BucketHistogram;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+
+class ScrapeTest {
+  private final Scrape scrape = new Scrape();
+
+  @Test
+  void groupsSamplesByFamilyAndKeepsEtcdsNamesAndNumbers() {
+    scrape.add("etcd_server_id", 1, "server_id", "1.0");
+    scrape.add("etcd_server_health_failures", 2.5);
+    scrape.add("etcd_mvcc_put_total", 12_345_678_901L);
+    scrape.add("etcd_server_id", -3, "server_id", "2");
+    assertEquals(
+        """
+        # HELP etcd_mvcc_put_total Put operations
+        # TYPE etcd_mvcc_put_total counter
+        etcd_mvcc_put_total 12345678901
+        # HELP etcd_server_health_failures Failed /health requests
+        # TYPE etcd_server_health_failures counter
+        etcd_server_health_failures 2.5
+        # HELP etcd_server_id 1, labeled with the member ID
+        # TYPE etcd_server_id gauge
+        etcd_server_id{server_id="1.0"} 1
+        etcd_server_id{server_id="2"} -3
+        """,
+        scrape.toText());
+  }
+
+  @Test
+  void sortsAndEscapesLabels() {
+    scrape.add("etcd_server_id", 1, "b", "a\\b\n,le=\"1.0\"} 2.0", "a", "");
+    PrometheusTextParser text = PrometheusTextParser.read(scrape.toText());
+    assertEquals(1, text.value("etcd_server_id{a=\"\",b=\"a\\\\b\\n,le=\\\"1.0\\\"} 2.0\"}"));
+  }
+
+  @Test
+  void histogramBucketsAreCumulativeAndSpelledAsInEtcd() {
+    String name = "etcd_server_range_duration_seconds";
+    BucketHistogram histogram = BucketHistogram.exponential(0.0001, 100, 3);
+    for (double value : new double[] {0.00005, 0.0001, 0.0011, 1, 9}) {
+      histogram.observe(value);
+    }
+    scrape.add(name, histogram, "op", "x");
+    PrometheusTextParser text = PrometheusTextParser.read(scrape.toText());
+    assertEquals(2, text.value(name + "_bucket{op=\"x\",le=\"0.0001\"}"));
+    assertEquals(3, text.value(name + "_bucket{op=\"x\",le=\"0.01\"}"));
+    assertEquals(4, text.value(name + "_bucket{op=\"x\",le=\"1\"}"));
+    assertEquals(5, text.value(name + "_bucket{op=\"x\",le=\"+Inf\"}"));
+    assertEquals(5, text.value(name + "_count{op=\"x\"}"));
+    assertEquals(10.00125, text.value(name + "_sum{op=\"x\"}"), 1e-9);
+  }
+
+  @Test
+  void memberIdsInRatisNamesBecomeALabel() {
+    MetricRegistry registry = new MetricRegistry();
+    registry.counter("ratis.log_appender.b3c7f5c85c4fd4e_retries").inc(2);
+    registry.counter("ratis.log_appender.c8e645bec30fb729_retries").inc(3);
+    registry.timer("ratis.log_worker.syncTime").update(2, TimeUnit.SECONDS);
+    assertEquals(
+        """
+        # HELP ratis_log_appender_retries_total Apache Ratis metric ratis.log_appender.<peer>_retries
+        # TYPE ratis_log_appender_retries_total counter
+        ratis_log_appender_retries_total{peer="b3c7f5c85c4fd4e"} 2
+        ratis_log_appender_retries_total{peer="c8e645bec30fb729"} 3
+        # HELP ratis_log_worker_syncTime_seconds Apache Ratis metric ratis.log_worker.syncTime
+        # TYPE ratis_log_worker_syncTime_seconds summary
+        ratis_log_worker_syncTime_seconds{quantile="0.5"} 2
+        ratis_log_worker_syncTime_seconds{quantile="0.9"} 2
+        ratis_log_worker_syncTime_seconds{quantile="0.99"} 2
+        ratis_log_worker_syncTime_seconds_count 1
+        """,
+        textOf(registry));
+  }
+
+  private String textOf(MetricRegistry registry) {
+    scrape.addAll(registry);
+    return scrape.toText();
+  }
+
+  @Test
+  void familyWithoutDescriptionIsExportedButFailsTheStrictParser() {
+    scrape.add("unknown", 1);
+    assertEquals("# TYPE unknown gauge\nunknown 1\n", scrape.toText());
+    assertThrows(AssertionError.class, () -> PrometheusTextParser.read(scrape.toText()));
+  }
+}
