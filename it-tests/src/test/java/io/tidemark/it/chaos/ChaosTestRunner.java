@@ -98,7 +98,7 @@ final class ChaosTestRunner {
 
     // Guard against a vacuous pass: every checker must have had input.
     assertTrue(result.acknowledged() >= (faults + 1) * WRITES_BETWEEN_FAULTS, result::summary);
-    assertTrue(result.watches() > 0 && result.holds() > 0, result::summary);
+    assertTrue(result.watches() > 0 && result.lockHolds() > 0, result::summary);
     double succeeded = (double) result.comparisonsSucceeded() / result.comparisons();
     assertEquals(0.5, succeeded, 0.1, "fraction of compare-and-swaps that succeeded");
     assertServed(runRecording, "multi-key transaction", kvRequest -> kvRequest.puts().size() > 1);

@@ -15,18 +15,18 @@ import java.util.List;
  *
  * @param seed the random seed of the run
  * @param faults faults that took effect
- * @param idle faults that had no effect
- * @param unready faults from which the cluster did not recover in time
+ * @param ineffectiveFaults faults that had no effect
+ * @param unrecoveredFaults faults from which the cluster did not recover in time
  * @param operations key-value operations invoked
  * @param acknowledged acknowledged writes among those operations
- * @param unknown operations with an indeterminate outcome
+ * @param indeterminate operations with an indeterminate outcome
  * @param comparisons conditional transactions that received a response
  * @param comparisonsSucceeded conditional transactions that succeeded
  * @param watches watch streams opened by the watch workload
- * @param holds lock acquisitions
+ * @param lockHolds lock acquisitions
  * @param leases short-lived leases
- * @param changes acknowledged membership changes
- * @param changesFailed failed membership requests
+ * @param memberChanges acknowledged membership changes
+ * @param memberChangesFailed failed membership requests
  * @param backups completed backups
  * @param backupsFailed backups that did not complete
  * @param revisions the final revision
@@ -35,18 +35,18 @@ import java.util.List;
 public record ChaosResult(
     long seed,
     int faults,
-    int idle,
-    int unready,
+    int ineffectiveFaults,
+    int unrecoveredFaults,
     int operations,
     long acknowledged,
-    long unknown,
+    long indeterminate,
     long comparisons,
     long comparisonsSucceeded,
     long watches,
-    int holds,
+    int lockHolds,
     int leases,
-    long changes,
-    long changesFailed,
+    long memberChanges,
+    long memberChangesFailed,
     long backups,
     long backupsFailed,
     long revisions,
@@ -96,7 +96,7 @@ public record ChaosResult(
    * from each in time.
    */
   public boolean passed() {
-    return violations == 0 && idle == 0 && unready == 0;
+    return violations == 0 && ineffectiveFaults == 0 && unrecoveredFaults == 0;
   }
 
   /** Returns a one-line summary that starts with {@code PASSED} or {@code FAILED}. */
@@ -109,18 +109,18 @@ public record ChaosResult(
         passed() ? "PASSED" : "FAILED",
         seed,
         faults,
-        idle,
-        unready,
+        ineffectiveFaults,
+        unrecoveredFaults,
         operations,
         acknowledged,
-        unknown,
+        indeterminate,
         comparisons,
         comparisonsSucceeded,
         watches,
-        holds,
+        lockHolds,
         leases,
-        changes,
-        changesFailed,
+        memberChanges,
+        memberChangesFailed,
         backups,
         backupsFailed,
         revisions,

@@ -28,18 +28,15 @@ public final class LeaseChecker {
 
   private final Map<String, Long> deletedAtNanos = new HashMap<>();
   private final List<FaultRecord> delayingFaults;
-  private final long endedNanos;
+  private final long endNanos;
   private final Duration maxExpiryDelay;
 
   private LeaseChecker(
-      MergedEventLog mergedLog,
-      List<FaultRecord> faults,
-      long endedNanos,
-      Duration maxExpiryDelay) {
+      MergedEventLog mergedLog, List<FaultRecord> faults, long endNanos, Duration maxExpiryDelay) {
     this.maxExpiryDelay = maxExpiryDelay;
     this.delayingFaults =
         faults.stream().filter(fault -> fault.scheduled().kind() != FaultKind.CLOCK_JUMP).toList();
-    this.endedNanos = endedNanos;
+    this.endNanos = endNanos;
     for (Event event : mergedLog.log().events()) {
       if (event.getType() == Event.EventType.DELETE) {
         Long seenNanos = mergedLog.firstSeenNanos().get(event.getKv().getModRevision());
@@ -55,8 +52,8 @@ public final class LeaseChecker {
       MergedEventLog mergedLog,
       List<LeaseLifetimeRecord> leases,
       List<FaultRecord> faults,
-      long endedNanos) {
-    return check(mergedLog, leases, faults, endedNanos, MAX_EXPIRY_DELAY);
+      long endNanos) {
+    return check(mergedLog, leases, faults, endNanos, MAX_EXPIRY_DELAY);
   }
 
   /**
@@ -66,9 +63,9 @@ public final class LeaseChecker {
       MergedEventLog mergedLog,
       List<LeaseLifetimeRecord> leases,
       List<FaultRecord> faults,
-      long endedNanos,
+      long endNanos,
       Duration maxExpiryDelay) {
-    LeaseChecker checker = new LeaseChecker(mergedLog, faults, endedNanos, maxExpiryDelay);
+    LeaseChecker checker = new LeaseChecker(mergedLog, faults, endNanos, maxExpiryDelay);
     List<Violation> violations = new ArrayList<>();
     leases.forEach(lease -> checker.checkLease(lease, violations));
     return violations;
@@ -76,7 +73,7 @@ public final class LeaseChecker {
 
   private void checkLease(LeaseLifetimeRecord lease, List<Violation> violations) {
     long ttl = Duration.ofSeconds(lease.ttlSeconds()).toNanos();
-    long deletedNanos = deletedAtNanos.getOrDefault(lease.key(), endedNanos);
+    long deletedNanos = deletedAtNanos.getOrDefault(lease.key(), endNanos);
     boolean expired = deletedAtNanos.containsKey(lease.key());
     if (expired && deletedNanos - lease.lastRenewalSentNanos() < ttl) {
       violations.add(
@@ -87,20 +84,20 @@ public final class LeaseChecker {
                   + Duration.ofNanos(deletedNanos - lease.lastRenewalSentNanos())
                   + " after its last acknowledged keep-alive was sent"));
     }
-    if (lease.deniedNanos() != 0 && lease.deniedNanos() - lease.lastRenewalSentNanos() < ttl) {
+    if (lease.notFoundNanos() != 0 && lease.notFoundNanos() - lease.lastRenewalSentNanos() < ttl) {
       violations.add(
           new Violation(
               Violation.Kind.LEASE_EARLY,
               lease
                   + " was reported as not found "
-                  + Duration.ofNanos(lease.deniedNanos() - lease.lastRenewalSentNanos())
+                  + Duration.ofNanos(lease.notFoundNanos() - lease.lastRenewalSentNanos())
                   + " after its last acknowledged keep-alive was sent"));
     }
-    long dueNanos = lease.lastTryNanos() + ttl;
+    long dueNanos = lease.lastAttemptNanos() + ttl;
     for (FaultRecord fault : delayingFaults) {
       long ready = fault.readyNanos() == 0 ? Long.MAX_VALUE / 2 : fault.readyNanos();
       if (fault.startNanos() <= dueNanos + maxExpiryDelay.toNanos()
-          && ready >= lease.lastTryNanos()) {
+          && ready >= lease.lastAttemptNanos()) {
         dueNanos = Math.max(dueNanos, ready + ttl);
       }
     }

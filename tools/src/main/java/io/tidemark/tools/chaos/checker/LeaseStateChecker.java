@@ -68,9 +68,9 @@ final class LeaseStateChecker {
    * after the latest possible expiry of {@code other}.
    */
   private static boolean outlives(MemberLeaseState one, MemberLeaseState other) {
-    Duration earliest = Duration.ofNanos(one.beganNanos()).plusSeconds(one.remainingTtlSeconds());
+    Duration earliest = Duration.ofNanos(one.startNanos()).plusSeconds(one.remainingTtlSeconds());
     Duration latest =
-        Duration.ofNanos(other.endedNanos()).plusSeconds(other.remainingTtlSeconds() + 1);
+        Duration.ofNanos(other.endNanos()).plusSeconds(other.remainingTtlSeconds() + 1);
     return earliest.minus(latest).compareTo(MAX_CLOCK_LAG) > 0;
   }
 

@@ -86,7 +86,7 @@ public final class LockChecker {
                     + releasedRevision));
       }
       Long deletionSeenNanos = mergedLog.firstSeenNanos().get(lifetime.get().deleted());
-      if (deletionSeenNanos != null && deletionSeenNanos - lockHoldRecord.endedNanos() < 0) {
+      if (deletionSeenNanos != null && deletionSeenNanos - lockHoldRecord.endNanos() < 0) {
         violations.add(
             violation(
                 lockHoldRecord

@@ -21,8 +21,8 @@ import java.util.stream.Stream;
  * @param grantedTtlSeconds the TTL that the lease was granted with
  * @param remainingTtlSeconds the remaining TTL, rounded down
  * @param keys the attached keys, sorted and separated by spaces
- * @param beganNanos the time just before the {@code LeaseTimeToLive} request
- * @param endedNanos the time just after its response
+ * @param startNanos the time just before the {@code LeaseTimeToLive} request
+ * @param endNanos the time just after its response
  */
 public record MemberLeaseState(
     int member,
@@ -30,8 +30,8 @@ public record MemberLeaseState(
     long grantedTtlSeconds,
     long remainingTtlSeconds,
     String keys,
-    long beganNanos,
-    long endedNanos) {
+    long startNanos,
+    long endNanos) {
   /** Reads all leases of a member. No client may modify leases concurrently. Blocks. */
   public static List<MemberLeaseState> of(int member, MemberClient client) {
     return ids(client).stream().map(id -> of(member, client, id)).toList();

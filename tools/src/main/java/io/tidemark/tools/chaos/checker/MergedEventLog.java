@@ -32,7 +32,7 @@ public record MergedEventLog(
     Map<Long, Long> firstSeenNanos = new HashMap<>();
     List<Violation> violations = new ArrayList<>();
     for (WatchRecording watchRecording : watchRecordings) {
-      if (watchRecording.purpose() == WatchRecording.Purpose.ACCOUNT) {
+      if (watchRecording.purpose() == WatchRecording.Purpose.EVENT_LOG) {
         byRevision(watchRecording, firstSeenNanos)
             .forEach(
                 (revision, received) -> {

@@ -289,7 +289,7 @@ public final class HistoryChecker {
       }
     } else if (kvOperation.result() instanceof KvResult.Rejected rejected) {
       if (rejected.is(EtcdError.COMPACTED)
-          && laterCompactions.noneMatch(c -> c.beganNanos() < kvOperation.endNanos())) {
+          && laterCompactions.noneMatch(c -> c.startNanos() < kvOperation.endNanos())) {
         report(WRONG_COMPACTION, kvOperation, read);
       } else if (rejected.is(EtcdError.FUTURE_REV)
           && !read.serializable()

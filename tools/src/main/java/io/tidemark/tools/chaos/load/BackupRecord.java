@@ -16,10 +16,10 @@ public record BackupRecord(
     long revision,
     long ceiling,
     String outcome,
-    long beganNanos,
-    long endedNanos) {
+    long startNanos,
+    long endNanos) {
   /** The download finished and the file's checksum is valid. */
-  public static final String COMPLETE = "whole";
+  public static final String COMPLETE = "complete";
 
   /** The download finished but the file is corrupt. */
   public static final String DAMAGED = "damaged";

@@ -21,9 +21,9 @@ public final class LeaderPoller implements AutoCloseable {
    *
    * @param member the index of the polled member
    * @param leader the leader's ID as reported by the member, or 0 if it has no leader
-   * @param own the ID of the polled member
+   * @param memberId the ID of the polled member
    */
-  public record Sample(long nanos, int member, long own, long leader, long term) {}
+  public record Sample(long nanos, int member, long memberId, long leader, long term) {}
 
   private final Queue<Sample> samples = new ConcurrentLinkedQueue<>();
   private final List<MemberClient> members;

@@ -7,9 +7,13 @@ package io.tidemark.tools.chaos.load;
  * @param key the attached key, which is deleted when the lease expires
  * @param ttlSeconds the granted TTL
  * @param lastRenewalSentNanos the time at which the last acknowledged keep-alive was sent
- * @param lastTryNanos the completion time of the last keep-alive attempt, acknowledged or not
- * @param deniedNanos the time at which a keep-alive reported the lease as not found, or 0 if none
+ * @param lastAttemptNanos the completion time of the last keep-alive attempt, acknowledged or not
+ * @param notFoundNanos the time at which a keep-alive reported the lease as not found, or 0 if none
  *     did
  */
 public record LeaseLifetimeRecord(
-    String key, long ttlSeconds, long lastRenewalSentNanos, long lastTryNanos, long deniedNanos) {}
+    String key,
+    long ttlSeconds,
+    long lastRenewalSentNanos,
+    long lastAttemptNanos,
+    long notFoundNanos) {}

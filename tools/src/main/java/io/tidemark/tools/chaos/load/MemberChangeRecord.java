@@ -4,13 +4,13 @@ package io.tidemark.tools.chaos.load;
  * One membership operation: a change, or a member list read after an acknowledged change. Times are
  * {@link System#nanoTime} values.
  *
- * @param what {@link #ADD}, {@link #REMOVE} or {@link #LIST}
+ * @param action {@link #ADD}, {@link #REMOVE} or {@link #LIST}
  * @param member the index of the member that received the request
  * @param learner the ID of the affected learner, or 0 if it is not yet known
  * @param outcome {@link #DONE}, {@link #WRONG}, or the gRPC error status
  */
 public record MemberChangeRecord(
-    String what, int member, long learner, String outcome, long beganNanos, long endedNanos) {
+    String action, int member, long learner, String outcome, long startNanos, long endNanos) {
   /** A {@code MemberAdd} of a learner. */
   public static final String ADD = "add";
 
@@ -33,7 +33,7 @@ public record MemberChangeRecord(
 
   /** Returns whether this is an acknowledged add or remove. */
   public boolean isAcknowledgedChange() {
-    return isSuccess() && !what.equals(LIST);
+    return isSuccess() && !action.equals(LIST);
   }
 
   /** Returns whether this is a member list that contradicts an acknowledged change. */

@@ -52,7 +52,7 @@ public final class EventLogRecorder implements AutoCloseable {
         RecordingWatchStream stream =
             RecordingWatchStream.open(
                 member,
-                WatchRecording.Purpose.ACCOUNT,
+                WatchRecording.Purpose.EVENT_LOG,
                 memberClient.channel(),
                 List.of(watchAllFrom(from)));
         current = stream;

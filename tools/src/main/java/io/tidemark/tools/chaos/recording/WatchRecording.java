@@ -33,7 +33,7 @@ public record WatchRecording(
   /** Why a stream was opened. */
   public enum Purpose {
     /** Opened by {@link EventLogRecorder} to record part of the event log. */
-    ACCOUNT,
+    EVENT_LOG,
     /** Opened by an ordinary workload client. */
     CLIENT
   }

@@ -180,7 +180,7 @@ public final class HtmlReport {
     }
     String style = "none";
     for (LeaderPoller.Sample other : runRecording.leaderSamples()) {
-      if (other.own() == first.leader()) {
+      if (other.memberId() == first.leader()) {
         style = "m" + other.member();
         break;
       }

@@ -15,8 +15,8 @@ public final class JsonReport {
   private JsonReport() {}
 
   /**
-   * Returns the JSON report. Its fields are {@code passed}, {@code verdict} (the summary counts),
-   * {@code costs} (milliseconds per fault kind) and {@code violations}.
+   * Returns the JSON report. Its fields are {@code passed}, {@code summary} (the counts), {@code
+   * faultImpact} (milliseconds per fault kind) and {@code violations}.
    *
    * @param chaosResult the summary counts, serialized by reflection
    */
@@ -24,10 +24,8 @@ public final class JsonReport {
       RunRecording runRecording, List<Violation> violations, boolean passed, Record chaosResult) {
     JsonObject result = new JsonObject();
     result.addProperty("passed", passed);
-    result.add("verdict", GSON.toJsonTree(chaosResult));
-    JsonArray costs = new JsonArray();
-    FaultStatistics.of(runRecording).forEach(row -> costs.add(GSON.toJsonTree(row)));
-    result.add("costs", costs);
+    result.add("summary", GSON.toJsonTree(chaosResult));
+    result.add("faultImpact", GSON.toJsonTree(FaultStatistics.of(runRecording)));
     JsonArray violationsJson = new JsonArray();
     for (Violation violation : violations) {
       JsonObject violationJson = new JsonObject();

@@ -121,7 +121,7 @@ final class Timeline {
     double[] lag = new double[bucketCount];
     for (WatchRecording watchRecording : runRecording.watchRecordings()) {
       if (watchRecording.member() == member
-          && watchRecording.purpose() == WatchRecording.Purpose.ACCOUNT) {
+          && watchRecording.purpose() == WatchRecording.Purpose.EVENT_LOG) {
         for (WatchRecording.TimedResponse timedResponse : watchRecording.timedResponses()) {
           int bucket = bucketOf(timedResponse.nanos());
           timedResponse.response().getEventsList().stream()

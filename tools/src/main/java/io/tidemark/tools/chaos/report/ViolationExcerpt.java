@@ -67,7 +67,8 @@ final class ViolationExcerpt {
                         oneLine(kvOperation.result()),
                         (kvOperation.endNanos() - kvOperation.startNanos()) / 1e6)));
     for (WatchRecording watchRecording : runRecording.watchRecordings()) {
-      if (watchRecording.purpose() == WatchRecording.Purpose.ACCOUNT && violation.revision() > 0) {
+      if (watchRecording.purpose() == WatchRecording.Purpose.EVENT_LOG
+          && violation.revision() > 0) {
         collect(watchRecording);
       }
     }

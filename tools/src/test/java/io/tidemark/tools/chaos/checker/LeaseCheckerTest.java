@@ -59,7 +59,7 @@ class LeaseCheckerTest {
         List.of(
             new WatchRecording(
                 0,
-                WatchRecording.Purpose.ACCOUNT,
+                WatchRecording.Purpose.EVENT_LOG,
                 List.of(WatchCreateRequest.getDefaultInstance()),
                 List.of(first, second),
                 "",

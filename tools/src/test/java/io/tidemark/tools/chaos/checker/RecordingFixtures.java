@@ -222,8 +222,8 @@ final class RecordingFixtures {
         nanos(20_000),
         operations,
         List.of(
-            watchRecording(0, WatchRecording.Purpose.ACCOUNT, first),
-            watchRecording(1, WatchRecording.Purpose.ACCOUNT, second),
+            watchRecording(0, WatchRecording.Purpose.EVENT_LOG, first),
+            watchRecording(1, WatchRecording.Purpose.EVENT_LOG, second),
             watchRecording(1, WatchRecording.Purpose.CLIENT, first)),
         List.of(new LockHoldRecord(1, "lock/contended/1", 4, nanos(42), nanos(48))),
         List.of(new LeaseLifetimeRecord("life/1", 3, nanos(100), nanos(200), 0)),
