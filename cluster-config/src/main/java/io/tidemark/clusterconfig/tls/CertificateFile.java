@@ -4,7 +4,6 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.math.BigInteger;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.cert.CRL;
@@ -15,17 +14,12 @@ import java.security.cert.X509CRL;
 import java.security.cert.X509CRLEntry;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
-import java.util.Base64;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.regex.Pattern;
 
 /** Reads certificates and certificate revocation lists (CRLs). Blocks on file I/O. */
-public final class CertificateFile {
-  private static final Pattern PEM_BLOCK =
-      Pattern.compile("-----BEGIN ((?:X509 )?CERTIFICATE)-----([^-]*)-----END \\1-----");
-
+final class CertificateFile {
   private CertificateFile() {}
 
   /**
@@ -34,7 +28,7 @@ public final class CertificateFile {
    *
    * @throws CertificateException if a certificate is malformed or the file contains none
    */
-  public static X509Certificate[] read(Path file) throws IOException, CertificateException {
+  static X509Certificate[] read(Path file) throws IOException, CertificateException {
     List<X509Certificate> certificates = new ArrayList<>();
     for (String block : pemBlocks(file)) {
       try {
@@ -52,14 +46,13 @@ public final class CertificateFile {
 
   /** Returns the Base64 body of each certificate in the file. */
   static List<String> pemBlocks(Path file) throws IOException {
-    String text = new String(TlsFile.read(file), StandardCharsets.ISO_8859_1);
-    return PEM_BLOCK.matcher(text).results().map(block -> block.group(2)).toList();
+    return TlsFile.pemBlocks(file, "(?:X509 )?CERTIFICATE");
   }
 
   static X509Certificate parse(String base64) throws CertificateException {
     return (X509Certificate)
         CertificateFactory.getInstance("X.509")
-            .generateCertificate(new ByteArrayInputStream(Base64.getMimeDecoder().decode(base64)));
+            .generateCertificate(new ByteArrayInputStream(TlsFile.decode(base64)));
   }
 
   /** Returns the serial numbers of all certificates revoked by the CRLs in the file. */

@@ -47,6 +47,7 @@ final class CertificateVerifier {
   }
 
   private static final String ANY_USAGE_OID = "2.5.29.37.0";
+  private static final String SUBJECT_ALT_NAME_OID = "2.5.29.17";
   private static final String NAME_CONSTRAINTS_OID = "2.5.29.30";
   private static final String POLICY_CONSTRAINTS_OID = "2.5.29.36";
   private static final int KEY_CERT_SIGN = 5;
@@ -201,11 +202,11 @@ final class CertificateVerifier {
 
   private static boolean isUnderstood(X509Certificate certificate, String oid) {
     return switch (oid) {
-      case GeneralName.SUBJECT_ALT_NAME_OID -> !GeneralName.subjectAltNames(certificate).isEmpty();
+      case SUBJECT_ALT_NAME_OID -> !CertificateName.subjectAltNames(certificate).isEmpty();
       case NAME_CONSTRAINTS_OID ->
           Stream.of(true, false)
-              .flatMap(permitted -> subtrees(certificate, permitted).stream())
-              .allMatch(GeneralName::isSupported);
+              .flatMap(permitted -> CertificateName.subtrees(certificate, permitted).stream())
+              .allMatch(CertificateName::isSupported);
       default -> UNDERSTOOD_EXTENSIONS.contains(oid);
     };
   }
@@ -225,29 +226,17 @@ final class CertificateVerifier {
     if (ca.getExtensionValue(NAME_CONSTRAINTS_OID) == null) {
       return;
     }
-    List<GeneralName> permitted = subtrees(ca, true);
-    List<GeneralName> excluded = subtrees(ca, false);
+    List<CertificateName> permitted = CertificateName.subtrees(ca, true);
+    List<CertificateName> excluded = CertificateName.subtrees(ca, false);
     for (X509Certificate certificate : path) {
-      for (GeneralName name : GeneralName.subjectAltNames(certificate)) {
-        List<GeneralName> applicable = permitted.stream().filter(name::hasSameType).toList();
+      for (CertificateName name : CertificateName.subjectAltNames(certificate)) {
+        List<CertificateName> applicable = permitted.stream().filter(name::hasSameType).toList();
         require(
             (applicable.isEmpty() || applicable.stream().anyMatch(name::isWithin))
                 && excluded.stream().filter(name::hasSameType).noneMatch(name::overlaps),
             "name \"" + name + "\" is outside the name constraints of its CA");
       }
     }
-  }
-
-  /**
-   * Returns the base names of the CA's permitted or excluded subtrees. NameConstraints is encoded
-   * as { [0] permitted, [1] excluded }, and the base is the first field of a subtree.
-   */
-  private static List<GeneralName> subtrees(X509Certificate ca, boolean permitted) {
-    return Der.extension(ca, NAME_CONSTRAINTS_OID).stream()
-        .filter(field -> (field.tag() == Der.FIELD_0) == permitted)
-        .flatMap(field -> field.children().stream())
-        .map(subtree -> new GeneralName(subtree.first()))
-        .toList();
   }
 
   /**

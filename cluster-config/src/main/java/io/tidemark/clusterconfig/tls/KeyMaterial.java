@@ -10,7 +10,7 @@ import java.security.cert.X509Certificate;
 record KeyMaterial(PrivateKey key, X509Certificate[] chain) {
   /** Reads the chain and the key, which may be in the same file. Blocks on file I/O. */
   static KeyMaterial read(Path certificate, Path key) throws IOException, GeneralSecurityException {
-    PrivateKey privateKey = PrivateKeyFile.read(key);
+    PrivateKey privateKey = KeyFile.readPrivate(key);
     X509Certificate[] chain = CertificateFile.read(certificate);
     // During rotation the two files are replaced one at a time, so a read may see a mismatched
     // pair.

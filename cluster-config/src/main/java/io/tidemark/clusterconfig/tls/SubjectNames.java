@@ -56,7 +56,7 @@ public final class SubjectNames {
    */
   static boolean matchesHost(X509Certificate certificate, String host) {
     try {
-      List<GeneralName> names = GeneralName.subjectAltNames(certificate);
+      List<CertificateName> names = CertificateName.subjectAltNames(certificate);
       if (!isIpLiteral(host)) {
         return names.stream().anyMatch(name -> name.matchesDnsName(host));
       }

@@ -1,10 +1,14 @@
 package io.tidemark.clusterconfig.tls;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.Base64;
+import java.util.List;
+import java.util.regex.Pattern;
 
 /**
  * Reads a certificate, key or CRL file with descriptive errors. The JDK's exception messages often
@@ -24,6 +28,22 @@ final class TlsFile {
     } catch (IOException e) {
       throw new IOException("cannot read " + file + ": " + describe(e), e);
     }
+  }
+
+  /**
+   * Returns the Base64 body of each PEM block whose label matches the regular expression. As in Go,
+   * a damaged block does not affect the others; Bouncy Castle's {@code PemReader} would fail on it.
+   */
+  static List<String> pemBlocks(Path file, String label) throws IOException {
+    return Pattern.compile("-----BEGIN (" + label + ")-----([^-]*)-----END \\1-----")
+        .matcher(new String(read(file), StandardCharsets.ISO_8859_1))
+        .results()
+        .map(block -> block.group(2))
+        .toList();
+  }
+
+  static byte[] decode(String pemBlock) {
+    return Base64.getMimeDecoder().decode(pemBlock);
   }
 
   static String describe(IOException failure) {

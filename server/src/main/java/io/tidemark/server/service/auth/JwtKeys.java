@@ -10,18 +10,15 @@ import com.nimbusds.jose.crypto.MACSigner;
 import com.nimbusds.jose.crypto.MACVerifier;
 import com.nimbusds.jose.crypto.RSASSASigner;
 import com.nimbusds.jose.crypto.RSASSAVerifier;
+import io.tidemark.clusterconfig.tls.KeyFile;
 import io.tidemark.clusterconfig.tls.KeyPairValidator;
-import io.tidemark.clusterconfig.tls.PrivateKeyFile;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
 import java.security.PrivateKey;
 import java.security.PublicKey;
-import java.security.cert.CertificateFactory;
 import java.security.interfaces.ECPrivateKey;
 import java.security.interfaces.ECPublicKey;
 import java.security.interfaces.EdECPrivateKey;
@@ -31,11 +28,6 @@ import java.security.interfaces.RSAPrivateKey;
 import java.security.interfaces.RSAPublicKey;
 import java.security.spec.InvalidKeySpecException;
 import java.security.spec.RSAPublicKeySpec;
-import java.security.spec.X509EncodedKeySpec;
-import java.util.Base64;
-import java.util.List;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,10 +37,6 @@ import org.jspecify.annotations.Nullable;
  * @param signer null if this member only verifies tokens
  */
 record JwtKeys(@Nullable JWSSigner signer, JWSVerifier verifier) {
-  private static final Pattern PUBLIC_KEY_PEM =
-      Pattern.compile("-----BEGIN PUBLIC KEY-----(.*?)-----END PUBLIC KEY-----", Pattern.DOTALL);
-  private static final List<String> ALGORITHMS = List.of("RSA", "EC", "EdDSA");
-
   static boolean isSupported(JWSAlgorithm algorithm) {
     return JWSAlgorithm.Family.HMAC_SHA.contains(algorithm)
         || JWSAlgorithm.Family.RSA.contains(algorithm)
@@ -79,7 +67,7 @@ record JwtKeys(@Nullable JWSSigner signer, JWSVerifier verifier) {
   private static JwtKeys fromKeyPair(JwtOptions options)
       throws IOException, GeneralSecurityException, JOSEException {
     Path file = options.privateKey();
-    PrivateKey privateKey = file == null ? null : PrivateKeyFile.read(file);
+    PrivateKey privateKey = file == null ? null : KeyFile.readPrivate(file);
     PublicKey publicKey = publicKey(options, privateKey);
     JWSAlgorithm algorithm = options.algorithm();
     if (publicKey instanceof RSAPublicKey rsa && JWSAlgorithm.Family.RSA.contains(algorithm)) {
@@ -120,35 +108,12 @@ record JwtKeys(@Nullable JWSSigner signer, JWSVerifier verifier) {
   private static PublicKey publicKey(JwtOptions options, @Nullable PrivateKey privateKey)
       throws IOException, GeneralSecurityException {
     if (options.publicKey() != null) {
-      return read(options.publicKey());
+      return KeyFile.readPublic(options.publicKey());
     }
     if (privateKey instanceof RSAPrivateCrtKey rsa) {
       return KeyFactory.getInstance("RSA")
           .generatePublic(new RSAPublicKeySpec(rsa.getModulus(), rsa.getPublicExponent()));
     }
     throw new InvalidKeySpecException("sign-method " + options.algorithm() + " requires pub-key");
-  }
-
-  private static PublicKey read(Path file) throws IOException, GeneralSecurityException {
-    String pem = Files.readString(file, StandardCharsets.ISO_8859_1);
-    if (pem.contains("-----BEGIN CERTIFICATE-----")) {
-      return CertificateFactory.getInstance("X.509")
-          .generateCertificate(new ByteArrayInputStream(pem.getBytes(StandardCharsets.ISO_8859_1)))
-          .getPublicKey();
-    }
-    Matcher block = PUBLIC_KEY_PEM.matcher(pem);
-    if (!block.find()) {
-      throw new InvalidKeySpecException("no public key in " + file);
-    }
-    X509EncodedKeySpec spec =
-        new X509EncodedKeySpec(Base64.getMimeDecoder().decode(block.group(1)));
-    for (String algorithm : ALGORITHMS) {
-      try {
-        return KeyFactory.getInstance(algorithm).generatePublic(spec);
-      } catch (InvalidKeySpecException notOfThisKind) {
-        // Try the next key algorithm.
-      }
-    }
-    throw new InvalidKeySpecException("unsupported public key type in " + file);
   }
 }

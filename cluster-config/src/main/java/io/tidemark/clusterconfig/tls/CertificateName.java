@@ -8,40 +8,73 @@ import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
+import java.util.function.Function;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.bouncycastle.asn1.ASN1IA5String;
+import org.bouncycastle.asn1.ASN1ObjectIdentifier;
+import org.bouncycastle.asn1.ASN1OctetString;
+import org.bouncycastle.asn1.x509.Extension;
+import org.bouncycastle.asn1.x509.GeneralName;
+import org.bouncycastle.asn1.x509.GeneralNames;
+import org.bouncycastle.asn1.x509.NameConstraints;
 
 /**
  * A subject alternative name or the base of a name constraint (RFC 5280, 4.2.1.6 and 4.2.1.10),
  * compared as Go's {@code crypto/x509} compares them. Methods throw {@link
  * IllegalArgumentException} for a name that is malformed. Immutable.
  */
-record GeneralName(Der value) {
-  static final String SUBJECT_ALT_NAME_OID = "2.5.29.17";
-
-  private static final int EMAIL = 0x81;
-  private static final int DNS_NAME = 0x82;
-  private static final int URI_NAME = 0x86;
-  private static final int IP_ADDRESS = 0x87;
+record CertificateName(GeneralName value) {
+  private static final int EMAIL = GeneralName.rfc822Name;
+  private static final int DNS_NAME = GeneralName.dNSName;
+  private static final int URI_NAME = GeneralName.uniformResourceIdentifier;
+  private static final int IP_ADDRESS = GeneralName.iPAddress;
 
   /** Returns the certificate's subject alternative names, skipping unsupported types. */
-  static List<GeneralName> subjectAltNames(X509Certificate certificate) {
-    return Der.extension(certificate, SUBJECT_ALT_NAME_OID).stream()
-        .map(GeneralName::new)
-        .filter(GeneralName::isSupported)
+  static List<CertificateName> subjectAltNames(X509Certificate certificate) {
+    return extension(certificate, Extension.subjectAlternativeName, GeneralNames::getInstance)
+        .stream()
+        .flatMap(names -> Stream.of(names.getNames()))
+        .map(CertificateName::new)
+        .filter(CertificateName::isSupported)
         .toList();
+  }
+
+  /** Returns the base names of the CA's permitted or excluded subtrees. */
+  static List<CertificateName> subtrees(X509Certificate ca, boolean permitted) {
+    return extension(ca, Extension.nameConstraints, NameConstraints::getInstance)
+        .map(
+            permitted
+                ? NameConstraints::getPermittedSubtrees
+                : NameConstraints::getExcludedSubtrees)
+        .stream()
+        .flatMap(Stream::of)
+        .map(subtree -> new CertificateName(subtree.getBase()))
+        .toList();
+  }
+
+  private static <T> Optional<T> extension(
+      X509Certificate certificate, ASN1ObjectIdentifier oid, Function<byte[], T> parser) {
+    try {
+      return Optional.ofNullable(certificate.getExtensionValue(oid.getId()))
+          .map(wrapped -> parser.apply(ASN1OctetString.getInstance(wrapped).getOctets()));
+    } catch (RuntimeException e) { // Bouncy Castle throws several kinds for malformed input.
+      throw new IllegalArgumentException("malformed extension " + oid, e);
+    }
   }
 
   /** Returns whether Go evaluates names of this type. For example, Go ignores directory names. */
   boolean isSupported() {
-    return List.of(EMAIL, DNS_NAME, URI_NAME, IP_ADDRESS).contains(value.tag());
+    return List.of(EMAIL, DNS_NAME, URI_NAME, IP_ADDRESS).contains(value.getTagNo());
   }
 
-  boolean hasSameType(GeneralName other) {
-    return value.tag() == other.value.tag();
+  boolean hasSameType(CertificateName other) {
+    return value.getTagNo() == other.value.getTagNo();
   }
 
   boolean matchesAddress(byte[] address) {
-    return value.tag() == IP_ADDRESS && Arrays.equals(value.content(), address);
+    return value.getTagNo() == IP_ADDRESS && Arrays.equals(address(), address);
   }
 
   /**
@@ -49,7 +82,7 @@ record GeneralName(Der value) {
    * label.
    */
   boolean matchesDnsName(String host) {
-    if (value.tag() != DNS_NAME) {
+    if (value.getTagNo() != DNS_NAME) {
       return false;
     }
     String pattern = text();
@@ -61,14 +94,14 @@ record GeneralName(Der value) {
   }
 
   /** Returns whether this name is in the subtree of a constraint of the same type. */
-  boolean isWithin(GeneralName subtree) {
-    if (value.tag() == IP_ADDRESS) {
-      return isInNetwork(value.content(), subtree.value.content());
+  boolean isWithin(CertificateName subtree) {
+    if (value.getTagNo() == IP_ADDRESS) {
+      return isInNetwork(address(), subtree.address());
     }
     String base = subtree.text();
     String domain = domain();
     int at = base.lastIndexOf('@');
-    if (value.tag() == EMAIL && at >= 0) {
+    if (value.getTagNo() == EMAIL && at >= 0) {
       return text().startsWith(base.substring(0, at + 1))
           && domain.equalsIgnoreCase(base.substring(at + 1));
     }
@@ -82,36 +115,41 @@ record GeneralName(Der value) {
    * Like {@link #isWithin}, but also returns true for a wildcard name that matches the subtree's
    * base.
    */
-  boolean overlaps(GeneralName subtree) {
+  boolean overlaps(CertificateName subtree) {
     return isWithin(subtree) || matchesDnsName(subtree.text());
   }
 
   @Override
   public String toString() {
-    if (value.tag() != IP_ADDRESS) {
+    if (value.getTagNo() != IP_ADDRESS) {
       return text();
     }
-    byte[] ip = value.content();
+    byte[] ip = address();
     return ip.length == 4
         ? (ip[0] & 0xff) + "." + (ip[1] & 0xff) + "." + (ip[2] & 0xff) + "." + (ip[3] & 0xff)
         : HexFormat.of().formatHex(ip);
   }
 
   private String text() {
-    return new String(value.content(), StandardCharsets.US_ASCII);
+    return new String(
+        ASN1IA5String.getInstance(value.getName()).getOctets(), StandardCharsets.US_ASCII);
+  }
+
+  private byte[] address() {
+    return ASN1OctetString.getInstance(value.getName()).getOctets();
   }
 
   /** Returns the lower-case domain part, to which name constraints apply. */
   private String domain() {
     String domain =
-        switch (value.tag()) {
+        switch (value.getTagNo()) {
           case EMAIL -> text().substring(text().lastIndexOf('@') + 1);
           case URI_NAME -> HostPort.of(URI.create(text())).host();
           default -> text();
         };
     // A name with an empty label, or a URI with an IP address, could bypass an excluded subtree.
     if (Arrays.asList(domain.split("\\.", -1)).contains("")
-        || (value.tag() == URI_NAME && SubjectNames.isIpLiteral(domain))) {
+        || (value.getTagNo() == URI_NAME && SubjectNames.isIpLiteral(domain))) {
       throw new IllegalArgumentException("name \"" + this + "\" cannot be matched to constraints");
     }
     return domain.toLowerCase(Locale.ROOT);
