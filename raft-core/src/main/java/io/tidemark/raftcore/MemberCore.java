@@ -74,9 +74,7 @@ final class MemberCore implements RaftEventListener {
   final LeaseClock leaseClock;
   final Lessor lessor;
   final KeepAliveBatcher keepAliveBatcher;
-  final LeaseMetrics leaseMetrics;
-  final WriteMetrics writeMetrics;
-  final PeerMetrics peerMetrics = new PeerMetrics();
+  final PeerMetrics peerMetrics;
   final ElectionLogger electionLogger;
   final StatusReporter statusReporter;
 
@@ -168,8 +166,10 @@ final class MemberCore implements RaftEventListener {
     UUID group = RatisNode.group(config.clusterId());
     String self = RatisNode.peerId(config.memberId());
     this.leaseClock = new LeaseClock(environment.leaseNanoClock(), replica.leases().clock());
-    this.leaseMetrics = new LeaseMetrics(registry);
-    this.writeMetrics = new WriteMetrics(registry);
+    LeaseMetrics leaseMetrics = new LeaseMetrics(registry);
+    this.peerMetrics = new PeerMetrics(registry, self);
+    registry.register("etcd_server_apply_duration_seconds", replica.applyDurations());
+    WriteMetrics writeMetrics = new WriteMetrics(registry);
     this.applyLatency = new ApplyLatencyRecorder(writeMetrics, config.slowApplyThreshold());
     ApplyDispatcher applyDispatcher =
         new ApplyDispatcher(

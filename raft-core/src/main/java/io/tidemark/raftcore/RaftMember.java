@@ -13,11 +13,8 @@ import io.tidemark.raftcore.config.RaftMemberConfig;
 import io.tidemark.raftcore.failpoint.Failpoint;
 import io.tidemark.raftcore.lease.KeepAliveResult;
 import io.tidemark.raftcore.lease.LeaseClock;
-import io.tidemark.raftcore.lease.LeaseMetrics;
-import io.tidemark.raftcore.metrics.OperationHistograms;
 import io.tidemark.raftcore.metrics.PeerMetrics;
 import io.tidemark.raftcore.metrics.TidemarkMetricRegistries;
-import io.tidemark.raftcore.metrics.WriteMetrics;
 import io.tidemark.raftcore.propose.ProposalResult;
 import io.tidemark.raftcore.propose.ProposerStats;
 import io.tidemark.raftcore.ratis.RatisNode;
@@ -187,14 +184,6 @@ public final class RaftMember implements AutoCloseable {
     return core.leaseClock.now();
   }
 
-  public LeaseMetrics leaseMetrics() {
-    return core.leaseMetrics;
-  }
-
-  public WriteMetrics writeMetrics() {
-    return core.writeMetrics;
-  }
-
   /** Returns statistics on the proposals that this member has accepted and not yet completed. */
   public ProposerStats proposerStats() {
     return core.proposer.stats();
@@ -230,11 +219,6 @@ public final class RaftMember implements AutoCloseable {
   /** Returns the counts of KV operations since this member started. */
   public KvCounters kvCounters() {
     return core.replica.counters();
-  }
-
-  /** Returns the apply latency histograms, keyed by etcd's operation names. */
-  public OperationHistograms applyDurations() {
-    return core.replica.applyDurations();
   }
 
   /** Returns the number of open read views. */

@@ -3,15 +3,14 @@ package io.tidemark.server;
 import io.tidemark.clusterconfig.TidemarkVersion;
 import io.tidemark.clusterconfig.types.MemberIds;
 import io.tidemark.raftcore.RaftStatus;
-import io.tidemark.raftcore.lease.LeaseMetrics;
 import io.tidemark.server.metrics.Scrape;
 import io.tidemark.server.request.Replica;
 import io.tidemark.watch.model.WatchStats;
 import java.util.function.BooleanSupplier;
 
 /**
- * Exports a member's status and its watch and lease statistics, under etcd's metric names where
- * they exist. Thread-safe.
+ * Exports a member's status and its watch statistics, under etcd's metric names where they exist.
+ * Thread-safe.
  */
 final class MemberGauges {
   private final Replica replica;
@@ -47,11 +46,6 @@ final class MemberGauges {
         "etcd_debugging_mvcc_slow_watcher_total", watchStats.unsynced() + watchStats.victims());
     scrape.add("etcd_debugging_mvcc_pending_events_total", watchStats.pendingEvents());
     scrape.add("etcd_debugging_mvcc_events_total", watchStats.events());
-    LeaseMetrics leases = replica.leaseMetrics();
-    scrape.add("etcd_debugging_lease_granted_total", leases.granted());
-    scrape.add("etcd_debugging_lease_revoked_total", leases.revoked());
-    scrape.add("etcd_debugging_lease_renewed_total", leases.renewed());
-    scrape.add("etcd_debugging_server_lease_expired_total", leases.expired());
     scrape.add("tidemark_leader_commit_index", status.leaderCommitIndex());
     scrape.add("tidemark_leader_commit_age_milliseconds", status.leaderCommitAge().toMillis());
     scrape.add("tidemark_watch_synced_watchers", watchStats.synced());

@@ -211,7 +211,9 @@ final class MemberWiring {
     AuthenticationManager.validate(MemberConfigMapper.authConfig(config));
     SlowCallLogger slowCallLogger =
         new SlowCallLogger(
-            config.limits().warningUnaryRequestDuration(), config.limits().warningApplyDuration());
+            config.limits().warningUnaryRequestDuration(),
+            config.limits().warningApplyDuration(),
+            metrics);
     MethodRegistry methodRegistry =
         new MethodRegistry(
             transportConfig.maxMessageBytes(),
@@ -264,7 +266,7 @@ final class MemberWiring {
         probeRouter,
         metrics,
         replica,
-        new RaftGauges(raft, slowCallLogger),
+        new RaftGauges(raft),
         new ReplicaHealthChecks(replica, requireLeader, readHandler, readExecutors));
     addClientRoutes(clientRouter, replica, requireLeader, methodRegistry, readExecutors);
     clientRouter.addGet(

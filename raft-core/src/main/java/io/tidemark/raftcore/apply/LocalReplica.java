@@ -12,6 +12,7 @@ import io.tidemark.mvcc.model.AppliedPosition;
 import io.tidemark.raftcore.concurrent.Futures;
 import io.tidemark.raftcore.lease.LeaseState;
 import io.tidemark.raftcore.metrics.BucketHistogram;
+import io.tidemark.raftcore.metrics.LabeledMetric;
 import io.tidemark.raftcore.metrics.OperationHistograms;
 import io.tidemark.raftcore.metrics.SnapshotMetrics;
 import io.tidemark.raftcore.snapshot.CheckpointSource;
@@ -52,9 +53,12 @@ public final class LocalReplica
   private final AuthStore authStore = new AuthStore();
   private final SnapshotMetrics metrics;
   private final KvCounters counters = new KvCounters();
-  private final OperationHistograms applyDurations =
-      new OperationHistograms(() -> BucketHistogram.exponential(0.0001, 2, 20));
-  private final CommandReporter reporter = new CommandReporter(applyDurations);
+  private final LabeledMetric<BucketHistogram> applyDurations =
+      new LabeledMetric<>(
+          () -> BucketHistogram.exponential(0.0001, 2, 20), "op", "success", "version");
+  private final CommandReporter reporter =
+      new CommandReporter(
+          new OperationHistograms((op, success) -> applyDurations.labels(op, success, "v3")));
   private volatile MvccStore store;
   private volatile KvStateMachine stateMachine;
 
@@ -112,7 +116,7 @@ public final class LocalReplica
   }
 
   /** Returns the apply latency histograms, keyed by etcd's operation names. */
-  public OperationHistograms applyDurations() {
+  public LabeledMetric<BucketHistogram> applyDurations() {
     return applyDurations;
   }
 

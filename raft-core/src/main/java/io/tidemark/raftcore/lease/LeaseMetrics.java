@@ -1,25 +1,29 @@
 package io.tidemark.raftcore.lease;
 
+import com.codahale.metrics.Counter;
 import com.codahale.metrics.MetricRegistry;
 import io.tidemark.raftcore.metrics.BucketHistogram;
 import io.tidemark.statemachine.lease.Lease;
 import io.tidemark.statemachine.lease.LeaseChanges;
 import io.tidemark.statemachine.lease.LeaseTable;
-import java.util.concurrent.atomic.LongAdder;
 
 /**
  * Counts the lease changes that this member has applied and the renewals that it has served as the
  * leader. Thread-safe.
  */
 public final class LeaseMetrics {
-  private final LongAdder granted = new LongAdder();
-  private final LongAdder revoked = new LongAdder();
-  private final LongAdder expired = new LongAdder();
-  private final LongAdder renewed = new LongAdder();
+  private final Counter granted;
+  private final Counter revoked;
+  private final Counter expired;
+  private final Counter renewed;
   private final BucketHistogram ttls = BucketHistogram.exponential(1, 2, 24);
 
-  /** Creates the counters and registers the histogram of granted TTLs, in seconds. */
+  /** Registers the metrics in the member's registry. */
   public LeaseMetrics(MetricRegistry registry) {
+    granted = registry.counter("etcd_debugging_lease_granted_total");
+    revoked = registry.counter("etcd_debugging_lease_revoked_total");
+    expired = registry.counter("etcd_debugging_server_lease_expired_total");
+    renewed = registry.counter("etcd_debugging_lease_renewed_total");
     registry.register("etcd_debugging_lease_ttl_total", ttls);
   }
 
@@ -29,9 +33,9 @@ public final class LeaseMetrics {
    * @param leases the lease table after the entry
    */
   public void record(LeaseChanges changes, LeaseTable leases) {
-    granted.add(changes.granted().size());
-    revoked.add(changes.revoked());
-    expired.add(changes.expired());
+    granted.inc(changes.granted().size());
+    revoked.inc(changes.revoked());
+    expired.inc(changes.expired());
     for (long id : changes.granted()) {
       Lease lease = leases.find(id);
       if (lease != null) {
@@ -42,26 +46,6 @@ public final class LeaseMetrics {
 
   /** Records renewals of existing leases that this member served as the leader. */
   void recordRenewals(int leases) {
-    renewed.add(leases);
-  }
-
-  /** Returns the number of leases granted since startup. */
-  public long granted() {
-    return granted.sum();
-  }
-
-  /** Returns the number of leases revoked since startup, including expired ones. */
-  public long revoked() {
-    return revoked.sum();
-  }
-
-  /** Returns the number of leases that expired since startup. */
-  public long expired() {
-    return expired.sum();
-  }
-
-  /** Returns the number of renewals that this member served as the leader since startup. */
-  public long renewed() {
-    return renewed.sum();
+    renewed.inc(leases);
   }
 }

@@ -1,5 +1,6 @@
 package io.tidemark.raftcore.metrics;
 
+import com.codahale.metrics.Counter;
 import com.codahale.metrics.Metric;
 import com.codahale.metrics.MetricRegistry;
 import java.util.List;
@@ -19,9 +20,10 @@ public final class LabeledMetric<M extends Metric> implements Metric {
   private final List<String> labelNames;
   private final Map<List<String>, M> series = new ConcurrentHashMap<>();
 
-  private LabeledMetric(Supplier<M> factory, List<String> labelNames) {
+  /** Creates a family without series, which the caller registers. */
+  public LabeledMetric(Supplier<M> factory, String... labelNames) {
     this.factory = factory;
-    this.labelNames = labelNames;
+    this.labelNames = List.of(labelNames);
   }
 
   /** Returns the family with the given name, registering it if it does not exist. */
@@ -30,7 +32,13 @@ public final class LabeledMetric<M extends Metric> implements Metric {
       MetricRegistry registry, String name, Supplier<M> factory, String... labelNames) {
     return registry.getMetrics().get(name) instanceof LabeledMetric<?> existing
         ? (LabeledMetric<M>) existing
-        : registry.register(name, new LabeledMetric<>(factory, List.of(labelNames)));
+        : registry.register(name, new LabeledMetric<>(factory, labelNames));
+  }
+
+  /** Returns the family of counters with the given name, registering it if it does not exist. */
+  public static LabeledMetric<Counter> counters(
+      MetricRegistry registry, String name, String... labelNames) {
+    return getOrRegister(registry, name, Counter::new, labelNames);
   }
 
   /**

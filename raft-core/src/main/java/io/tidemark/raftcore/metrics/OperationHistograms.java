@@ -2,22 +2,25 @@ package io.tidemark.raftcore.metrics;
 
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.BiConsumer;
-import java.util.function.Supplier;
+import java.util.function.BiFunction;
 
-/** Histograms of durations by operation and success, each created at its first use. Thread-safe. */
+/**
+ * Histograms of durations by operation and success. Caches the series of a {@link LabeledMetric},
+ * so that recording does not allocate. Thread-safe.
+ */
 public final class OperationHistograms {
-  private final Supplier<BucketHistogram> histogramFactory;
+  private final BiFunction<String, String, BucketHistogram> series;
   private final Map<String, BucketHistogram> succeeded = new ConcurrentHashMap<>();
   private final Map<String, BucketHistogram> failed = new ConcurrentHashMap<>();
 
   /**
    * Creates an empty set of histograms.
    *
-   * @param histogramFactory creates an empty histogram with bounds in seconds
+   * @param series returns the histogram, in seconds, for an operation and {@code "true"} or {@code
+   *     "false"}
    */
-  public OperationHistograms(Supplier<BucketHistogram> histogramFactory) {
-    this.histogramFactory = histogramFactory;
+  public OperationHistograms(BiFunction<String, String, BucketHistogram> series) {
+    this.series = series;
   }
 
   /**
@@ -30,12 +33,8 @@ public final class OperationHistograms {
     BucketHistogram histogram = histograms.get(operation);
     (histogram != null
             ? histogram
-            : histograms.computeIfAbsent(operation, unused -> histogramFactory.get()))
+            : histograms.computeIfAbsent(
+                operation, unused -> series.apply(operation, Boolean.toString(success))))
         .observe(nanos / 1e9);
-  }
-
-  /** Visits the histograms of the successful, or of the failed, operations. */
-  public void forEach(boolean success, BiConsumer<String, BucketHistogram> visitor) {
-    (success ? succeeded : failed).forEach(visitor);
   }
 }

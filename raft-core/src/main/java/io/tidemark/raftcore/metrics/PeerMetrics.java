@@ -1,11 +1,14 @@
 package io.tidemark.raftcore.metrics;
 
+import static io.tidemark.raftcore.metrics.LabeledMetric.counters;
+
+import com.codahale.metrics.Counter;
+import com.codahale.metrics.MetricRegistry;
 import io.tidemark.raftcore.config.FileDescriptorLimits;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.LongAdder;
 
 /**
  * Counts the message bytes and failures between this member and each peer since startup. Byte
@@ -19,7 +22,9 @@ public final class PeerMetrics {
   private static final int MAX_CONNECTIONS = 128;
 
   private final Map<String, Peer> peers = new ConcurrentHashMap<>();
-  private final LongAdder lateHeartbeats = new LongAdder();
+  private final MetricRegistry registry;
+  private final String localId;
+  private final Counter lateHeartbeats;
   private final BucketHistogram snapshotFsyncSeconds = BucketHistogram.exponential(0.001, 2, 14);
   private final BucketHistogram snapshotSaveSeconds = BucketHistogram.exponential(0.1, 2, 10);
 
@@ -27,30 +32,54 @@ public final class PeerMetrics {
       new ConnectionQuota(
           "peer", Math.min(MAX_CONNECTIONS, FileDescriptorLimits.ofProcess().peerConnections()));
 
+  /**
+   * Registers the metrics in the member's registry.
+   *
+   * @param localId this member's ID in hexadecimal
+   */
+  public PeerMetrics(MetricRegistry registry, String localId) {
+    this.registry = registry;
+    this.localId = localId;
+    lateHeartbeats = registry.counter("etcd_server_heartbeat_send_failures_total");
+    registry.register("etcd_snap_db_fsync_duration_seconds", snapshotFsyncSeconds);
+    registry.register("etcd_snap_db_save_total_duration_seconds", snapshotSaveSeconds);
+  }
+
   /** Returns the quota for inbound connections on the peer port. */
   public ConnectionQuota connectionQuota() {
     return connections;
   }
 
   /** The metrics of one peer. */
-  public static final class Peer {
-    private final LongAdder sent = new LongAdder();
-    private final LongAdder received = new LongAdder();
-    private final LongAdder sendFailures = new LongAdder();
-
-    private final LongAdder receiveFailures = new LongAdder();
-    private final LongAdder disconnects = new LongAdder();
+  public final class Peer {
+    private final Counter sent;
+    private final Counter received;
+    private final Counter sendFailures;
+    private final Counter receiveFailures;
+    private final Counter disconnects;
     private final AtomicBoolean active = new AtomicBoolean();
-    private final SnapshotTransferMetrics snapshotsSent = new SnapshotTransferMetrics();
-    private final SnapshotTransferMetrics snapshotsReceived = new SnapshotTransferMetrics();
+    private final SnapshotTransferMetrics snapshotsSent;
+    private final SnapshotTransferMetrics snapshotsReceived;
 
-    private Peer() {}
+    private Peer(String id) {
+      sent = counters(registry, "etcd_network_peer_sent_bytes_total", "To").labels(id);
+      sendFailures = counters(registry, "etcd_network_peer_sent_failures_total", "To").labels(id);
+      received = counters(registry, "etcd_network_peer_received_bytes_total", "From").labels(id);
+      receiveFailures =
+          counters(registry, "etcd_network_peer_received_failures_total", "From").labels(id);
+      disconnects =
+          counters(registry, "etcd_network_disconnected_peers_total", "Local", "Remote")
+              .labels(localId, id);
+      snapshotsSent = new SnapshotTransferMetrics(registry, "etcd_network_snapshot_send", "To", id);
+      snapshotsReceived =
+          new SnapshotTransferMetrics(registry, "etcd_network_snapshot_receive", "From", id);
+    }
 
     /** Records whether the peer is reachable, and returns whether that is a change. */
     public boolean setActive(boolean reachable) {
       boolean changed = active.getAndSet(reachable) != reachable;
       if (changed && !reachable) {
-        disconnects.increment();
+        disconnects.inc();
       }
       return changed;
     }
@@ -60,18 +89,9 @@ public final class PeerMetrics {
       return active.get();
     }
 
-    /** Returns how many times the peer became unreachable. */
-    public long disconnects() {
-      return disconnects.sum();
-    }
-
     /** Records that an inbound Raft RPC from the peer failed. */
     public void recordReceiveFailure() {
-      receiveFailures.increment();
-    }
-
-    public long receiveFailures() {
-      return receiveFailures.sum();
+      receiveFailures.inc();
     }
 
     public SnapshotTransferMetrics snapshotsSent() {
@@ -83,28 +103,20 @@ public final class PeerMetrics {
     }
 
     public void recordSent(long bytes) {
-      sent.add(bytes);
+      sent.inc(bytes);
     }
 
     public void recordReceived(long bytes) {
-      received.add(bytes);
+      received.inc(bytes);
     }
 
     /** Records that a request to the peer received no response. */
     public void recordSendFailure() {
-      sendFailures.increment();
-    }
-
-    public long sentBytes() {
-      return sent.sum();
+      sendFailures.inc();
     }
 
     public long receivedBytes() {
-      return received.sum();
-    }
-
-    public long sendFailures() {
-      return sendFailures.sum();
+      return received.getCount();
     }
   }
 
@@ -115,16 +127,12 @@ public final class PeerMetrics {
    */
   public Peer peer(String id) {
     Peer existing = peers.get(id);
-    return existing != null ? existing : peers.computeIfAbsent(id, key -> new Peer());
+    return existing != null ? existing : peers.computeIfAbsent(id, Peer::new);
   }
 
   /** Records that this leader sent a heartbeat more than two intervals after the previous one. */
   public void recordLateHeartbeat() {
-    lateHeartbeats.increment();
-  }
-
-  public long lateHeartbeats() {
-    return lateHeartbeats.sum();
+    lateHeartbeats.inc();
   }
 
   /** Returns the histogram of the time to fsync each chunk of a received snapshot. */

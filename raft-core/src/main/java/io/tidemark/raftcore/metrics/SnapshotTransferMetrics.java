@@ -1,19 +1,32 @@
 package io.tidemark.raftcore.metrics;
 
-import java.util.concurrent.atomic.AtomicLong;
+import com.codahale.metrics.Counter;
+import com.codahale.metrics.MetricRegistry;
 
 /** Metrics of the snapshots sent to, or received from, one peer. Thread-safe. */
 public final class SnapshotTransferMetrics {
-  private final AtomicLong inFlight = new AtomicLong();
-  private final AtomicLong successes = new AtomicLong();
-  private final AtomicLong failures = new AtomicLong();
-  private final BucketHistogram seconds = BucketHistogram.exponential(0.1, 2, 10);
+  private final Counter inFlight;
+  private final Counter successes;
+  private final Counter failures;
+  private final BucketHistogram seconds;
 
-  SnapshotTransferMetrics() {}
+  /** Registers the series of one peer in the families whose names start with {@code prefix}. */
+  SnapshotTransferMetrics(MetricRegistry registry, String prefix, String label, String peerId) {
+    inFlight = LabeledMetric.counters(registry, prefix + "_inflights_total", label).labels(peerId);
+    successes = LabeledMetric.counters(registry, prefix + "_success", label).labels(peerId);
+    failures = LabeledMetric.counters(registry, prefix + "_failures", label).labels(peerId);
+    seconds =
+        LabeledMetric.getOrRegister(
+                registry,
+                prefix + "_total_duration_seconds",
+                () -> BucketHistogram.exponential(0.1, 2, 10),
+                label)
+            .labels(peerId);
+  }
 
   /** Records the start of a transfer. Must be followed by {@link #recordFinished}. */
   public void recordStarted() {
-    inFlight.incrementAndGet();
+    inFlight.inc();
   }
 
   /**
@@ -24,23 +37,7 @@ public final class SnapshotTransferMetrics {
     if (success) {
       seconds.observe(nanos / 1e9);
     }
-    (success ? successes : failures).incrementAndGet();
-    inFlight.decrementAndGet();
-  }
-
-  public long inFlight() {
-    return inFlight.get();
-  }
-
-  public long successes() {
-    return successes.get();
-  }
-
-  public long failures() {
-    return failures.get();
-  }
-
-  public BucketHistogram seconds() {
-    return seconds;
+    (success ? successes : failures).inc();
+    inFlight.dec();
   }
 }

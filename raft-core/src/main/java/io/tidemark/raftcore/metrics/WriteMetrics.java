@@ -1,7 +1,7 @@
 package io.tidemark.raftcore.metrics;
 
+import com.codahale.metrics.Counter;
 import com.codahale.metrics.MetricRegistry;
-import java.util.concurrent.atomic.LongAdder;
 
 /**
  * Records the latency of each stage of the write path on one member. Observations are per entry,
@@ -22,10 +22,10 @@ public final class WriteMetrics {
 
   private final BucketHistogram reply = newLatencyHistogram();
   private final BucketHistogram commands = BucketHistogram.exponential(1, 2, 14);
-  private final LongAdder failed = new LongAdder();
-  private final LongAdder slowApplies = new LongAdder();
+  private final Counter failed;
+  private final Counter slowApplies;
 
-  /** Registers the histograms in the member's registry. */
+  /** Registers the metrics in the member's registry. */
   public WriteMetrics(MetricRegistry registry) {
     registry.register("tidemark_write_queue_seconds", queue);
     registry.register("tidemark_write_commit_seconds", commit);
@@ -33,6 +33,8 @@ public final class WriteMetrics {
     registry.register("etcd_disk_backend_commit_duration_seconds", backendCommit);
     registry.register("tidemark_write_reply_seconds", reply);
     registry.register("tidemark_write_entry_commands", commands);
+    failed = registry.counter("etcd_server_proposals_failed_total");
+    slowApplies = registry.counter("etcd_server_slow_apply_total");
   }
 
   /**
@@ -74,21 +76,11 @@ public final class WriteMetrics {
 
   /** Counts a proposal that ended without being applied locally. */
   public void recordFailedProposal() {
-    failed.increment();
+    failed.inc();
   }
 
   /** Counts an entry whose apply time exceeded the slow apply threshold. */
   public void recordSlowApply() {
-    slowApplies.increment();
-  }
-
-  /** Returns the number of proposals since startup that ended without being applied locally. */
-  public long failedProposals() {
-    return failed.sum();
-  }
-
-  /** Returns the number of entries since startup that exceeded the slow apply threshold. */
-  public long slowApplies() {
-    return slowApplies.sum();
+    slowApplies.inc();
   }
 }

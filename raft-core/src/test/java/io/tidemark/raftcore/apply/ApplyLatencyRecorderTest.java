@@ -26,7 +26,8 @@ class ApplyLatencyRecorderTest {
 
   private final Logger log = (Logger) LoggerFactory.getLogger(ApplyLatencyRecorder.class);
   private final ListAppender<ILoggingEvent> appender = new ListAppender<>();
-  private final WriteMetrics metrics = new WriteMetrics(new MetricRegistry());
+  private final MetricRegistry registry = new MetricRegistry();
+  private final WriteMetrics metrics = new WriteMetrics(registry);
   private final ApplyLatencyRecorder recorder =
       new ApplyLatencyRecorder(metrics, Duration.ofMillis(100));
   private final long now = System.nanoTime();
@@ -60,7 +61,7 @@ class ApplyLatencyRecorderTest {
   void logsNothingDuringStartup() {
     recordApplies(3, SLOW);
     assertEquals(List.of(), appender.list);
-    assertEquals(3, metrics.slowApplies());
+    assertEquals(3, registry.counter("etcd_server_slow_apply_total").getCount());
   }
 
   @Test
@@ -70,7 +71,7 @@ class ApplyLatencyRecorderTest {
     assertEquals(List.of(), appender.list, "applies at the threshold are not logged");
     recordApplies(3, SLOW);
     assertEquals(3, appender.list.size());
-    assertEquals(3, metrics.slowApplies());
+    assertEquals(3, registry.counter("etcd_server_slow_apply_total").getCount());
     for (ILoggingEvent line : appender.list) {
       assertEquals(Level.WARN, line.getLevel());
       assertEquals("apply request took too long", line.getFormattedMessage());

@@ -38,7 +38,8 @@ final class LessorHarness implements LeaderLog, LeaseExecutor, LeaseState, AutoC
 
   final Deque<SubmittedEntry> submitted = new ArrayDeque<>();
   final LeaseClock clock;
-  final LeaseMetrics metrics = new LeaseMetrics(new MetricRegistry());
+  final MetricRegistry registry = new MetricRegistry();
+  final LeaseMetrics metrics = new LeaseMetrics(registry);
   final Lessor lessor;
   final KvStateMachine stateMachine;
   private final MvccStore store;

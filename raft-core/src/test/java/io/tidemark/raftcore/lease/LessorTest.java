@@ -444,10 +444,11 @@ class LessorTest {
     harness().lessor.renew(new long[] {5, 6});
     harness().lessor.renew(new long[] {5});
     harness().advanceCommitting(5000);
-    assertEquals(1, harness().metrics.granted());
-    assertEquals(2, harness().metrics.renewed());
-    assertEquals(1, harness().metrics.expired());
-    assertEquals(1, harness().metrics.revoked());
+    assertEquals(1, harness().registry.counter("etcd_debugging_lease_granted_total").getCount());
+    assertEquals(2, harness().registry.counter("etcd_debugging_lease_renewed_total").getCount());
+    assertEquals(
+        1, harness().registry.counter("etcd_debugging_server_lease_expired_total").getCount());
+    assertEquals(1, harness().registry.counter("etcd_debugging_lease_revoked_total").getCount());
   }
 
   /** The renewal carries the follower's clock, which may be ahead of or behind the logged clock. */

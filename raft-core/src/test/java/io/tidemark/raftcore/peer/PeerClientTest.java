@@ -3,6 +3,7 @@ package io.tidemark.raftcore.peer;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.codahale.metrics.MetricRegistry;
 import io.tidemark.raftcore.metrics.PeerMetrics;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -31,7 +32,7 @@ class PeerClientTest {
               return channel;
             },
             new ReverseStreamRegistry(group, "1", peerId -> true, Duration.ofSeconds(1)),
-            new PeerMetrics());
+            new PeerMetrics(new MetricRegistry(), "1"));
 
     client.channel("2");
     closeWhileOpening.add(client);

@@ -2,6 +2,7 @@ package io.tidemark.raftcore.propose;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import com.codahale.metrics.MetricRegistry;
 import com.google.protobuf.ByteString;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.PutRequest;
@@ -138,7 +139,7 @@ class LargeProposalsTest {
                   "test",
                   sender -> false,
                   TestCluster.ELECTION_TIMEOUT),
-              new PeerMetrics())) {
+              new PeerMetrics(new MetricRegistry(), "1"))) {
         for (ByteString entry : invalid) {
           assertEquals(SubmitResult.REJECTED, peer.forward("a", entry, timeout).get());
         }

@@ -23,7 +23,6 @@ import io.prometheus.metrics.model.snapshots.SummarySnapshot;
 import io.prometheus.metrics.model.snapshots.SummarySnapshot.SummaryDataPointSnapshot;
 import io.tidemark.raftcore.metrics.BucketHistogram;
 import io.tidemark.raftcore.metrics.LabeledMetric;
-import io.tidemark.raftcore.metrics.OperationHistograms;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -38,8 +37,7 @@ import java.util.regex.Pattern;
 
 /**
  * Collects the samples of one scrape and writes them with the Prometheus client library. Each
- * family gets its type and help text from {@code metrics.properties}. Labels are passed as
- * alternating names and values. Not thread-safe.
+ * family gets its type and help text from {@code metrics.properties}. Not thread-safe.
  */
 public final class Scrape {
   /** The content type of {@link #toText}. */
@@ -66,28 +64,9 @@ public final class Scrape {
   private final Map<String, SummarySnapshot.Builder> summaries = new HashMap<>();
   private final List<MetricSnapshot> collected = new ArrayList<>();
 
-  /** Adds a sample of a counter or a gauge. */
+  /** Adds a sample of a counter or a gauge, with alternating label names and values. */
   public void add(String name, double value, String... labels) {
     addValue(name, value, Labels.of(labels));
-  }
-
-  /** Adds the current state of a counter, gauge, histogram or family of those. */
-  public void add(String name, Metric metric, String... labels) {
-    addMetric(name, metric, Labels.of(labels));
-  }
-
-  /**
-   * Adds one histogram for each combination of operation and success.
-   *
-   * @param label the name of the label that holds the operation
-   */
-  public void add(String name, String label, OperationHistograms operations, String... labels) {
-    for (boolean success : new boolean[] {true, false}) {
-      Labels common = Labels.of(labels).add("success", Boolean.toString(success));
-      operations.forEach(
-          success,
-          (operation, histogram) -> addMetric(name, histogram, common.add(label, operation)));
-    }
   }
 
   /** Adds every metric of a registry. */
@@ -99,7 +78,7 @@ public final class Scrape {
               if (name.startsWith("ratis.")) {
                 addRatisMetric(name, metric);
               } else {
-                add(name, metric);
+                addMetric(name, metric, Labels.EMPTY);
               }
             });
   }
@@ -127,8 +106,7 @@ public final class Scrape {
   private void addMetric(String name, Metric metric, Labels labels) {
     if (metric instanceof LabeledMetric<?> family) {
       family.forEach(
-          (values, series) ->
-              addMetric(name, series, labels.merge(Labels.of(family.labelNames(), values))));
+          (values, series) -> addMetric(name, series, Labels.of(family.labelNames(), values)));
     } else if (metric instanceof Counter counter) {
       addValue(name, (double) counter.getCount(), labels);
     } else if (metric instanceof Gauge<?> gauge && gauge.getValue() instanceof Number number) {

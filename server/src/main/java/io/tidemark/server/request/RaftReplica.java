@@ -7,7 +7,6 @@ import io.tidemark.mvcc.ReadView;
 import io.tidemark.raftcore.RaftMember;
 import io.tidemark.raftcore.RaftStatus;
 import io.tidemark.raftcore.lease.KeepAliveResult;
-import io.tidemark.raftcore.lease.LeaseMetrics;
 import io.tidemark.raftcore.propose.ProposalResult;
 import io.tidemark.raftcore.ratis.election.LeadershipTransferResult;
 import io.tidemark.raftcore.readindex.ReadBarrierResult;
@@ -72,11 +71,6 @@ public record RaftReplica(RaftMember member) implements Replica {
   @Override
   public KvCounters kvCounters() {
     return member.kvCounters();
-  }
-
-  @Override
-  public LeaseMetrics leaseMetrics() {
-    return member.leaseMetrics();
   }
 
   @Override

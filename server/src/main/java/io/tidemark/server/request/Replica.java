@@ -6,7 +6,6 @@ import io.tidemark.api.tidemarkpb.MemberView;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.raftcore.RaftStatus;
 import io.tidemark.raftcore.lease.KeepAliveResult;
-import io.tidemark.raftcore.lease.LeaseMetrics;
 import io.tidemark.raftcore.propose.ProposalResult;
 import io.tidemark.raftcore.ratis.election.LeadershipTransferResult;
 import io.tidemark.raftcore.readindex.ReadBarrierResult;
@@ -74,9 +73,6 @@ public interface Replica {
 
   /** Returns this member's view of the lease clock, in milliseconds. */
   long leaseClock();
-
-  /** Returns the metrics of the lease operations that this member has applied. */
-  LeaseMetrics leaseMetrics();
 
   /** Returns the counters of store operations since startup. Readers increment them too. */
   KvCounters kvCounters();

@@ -1,5 +1,7 @@
 package io.tidemark.server.rpc;
 
+import static io.tidemark.raftcore.metrics.LabeledMetric.counters;
+
 import com.codahale.metrics.Counter;
 import com.codahale.metrics.MetricRegistry;
 import io.grpc.Metadata;
@@ -86,7 +88,7 @@ public final class GrpcServerMetrics {
 
     ClientVersionMetrics(String version) {
       LabeledMetric<Counter> requests =
-          counters("etcd_server_client_requests_total", "type", "client_api_version");
+          counters(registry, "etcd_server_client_requests_total", "type", "client_api_version");
       unary = requests.labels("unary", version);
       stream = requests.labels("stream", version);
     }
@@ -106,12 +108,18 @@ public final class GrpcServerMetrics {
       String name = Objects.requireNonNull(method.getBareMethodName());
       String type = typeLabel(method.getType());
       String[] labels = {"grpc_service", "grpc_method", "grpc_type"};
-      started = counters("grpc_server_started_total", labels).labels(service, name, type);
-      received = counters("grpc_server_msg_received_total", labels).labels(service, name, type);
-      sent = counters("grpc_server_msg_sent_total", labels).labels(service, name, type);
+      started = counters(registry, "grpc_server_started_total", labels).labels(service, name, type);
+      received =
+          counters(registry, "grpc_server_msg_received_total", labels).labels(service, name, type);
+      sent = counters(registry, "grpc_server_msg_sent_total", labels).labels(service, name, type);
       LabeledMetric<Counter> byCode =
           counters(
-              "grpc_server_handled_total", "grpc_service", "grpc_method", "grpc_type", "grpc_code");
+              registry,
+              "grpc_server_handled_total",
+              "grpc_service",
+              "grpc_method",
+              "grpc_type",
+              "grpc_code");
       for (Status.Code code : Status.Code.values()) {
         handled.put(code, byCode.labels(service, name, type, codeLabel(code)));
       }
@@ -125,10 +133,6 @@ public final class GrpcServerMetrics {
                   .labels(service, name, type)
               : null;
     }
-  }
-
-  private LabeledMetric<Counter> counters(String name, String... labelNames) {
-    return LabeledMetric.getOrRegister(registry, name, Counter::new, labelNames);
   }
 
   private static String typeLabel(MethodDescriptor.MethodType type) {

@@ -1,36 +1,47 @@
 package io.tidemark.server.rpc;
 
+import com.codahale.metrics.Counter;
+import com.codahale.metrics.MetricRegistry;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.AuthGrpc;
 import io.tidemark.raftcore.metrics.BucketHistogram;
+import io.tidemark.raftcore.metrics.LabeledMetric;
 import io.tidemark.raftcore.metrics.OperationHistograms;
-import io.tidemark.server.metrics.Scrape;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.LongAdder;
 
 /**
  * Records etcd's metrics for unary requests, by request type, on the member that received the
  * request. Thread-safe.
  */
-public final class RequestMetrics {
+final class RequestMetrics {
   private static final String AUTH_METHOD_PREFIX = "etcdserverpb.Auth/";
   private static final String PROMOTE_METHOD = "etcdserverpb.Cluster/MemberPromote";
   private static final Map<String, String> TYPE_BY_METHOD = types();
 
-  private final OperationHistograms operationHistograms =
-      new OperationHistograms(() -> BucketHistogram.exponential(0.001, 2, 14));
-  private final LongAdder promotions = new LongAdder();
+  private final OperationHistograms operationHistograms;
+  private final Counter promotions;
 
-  /** Keyed by etcd error message or gRPC code, so the cardinality is bounded. */
-  private final Map<String, Long> failedPromotions = new ConcurrentHashMap<>();
+  /** Labeled with an etcd error message or a gRPC code, so the cardinality is bounded. */
+  private final LabeledMetric<Counter> failedPromotions;
 
-  RequestMetrics() {}
+  RequestMetrics(MetricRegistry registry) {
+    LabeledMetric<BucketHistogram> seconds =
+        LabeledMetric.getOrRegister(
+            registry,
+            "etcd_server_request_duration_seconds",
+            () -> BucketHistogram.exponential(0.001, 2, 14),
+            "type",
+            "success");
+    operationHistograms = new OperationHistograms(seconds::labels);
+    promotions = registry.counter("etcd_server_learner_promote_successes");
+    failedPromotions =
+        LabeledMetric.counters(registry, "etcd_server_learner_promote_failures", "Reason");
+  }
 
   private static Map<String, String> types() {
     Map<String, String> types = new HashMap<>();
@@ -52,9 +63,9 @@ public final class RequestMetrics {
     if (type != null) {
       operationHistograms.observe(type, status.isOk(), nanos);
     } else if (method.equals(PROMOTE_METHOD) && status.isOk()) {
-      promotions.increment();
+      promotions.inc();
     } else if (method.equals(PROMOTE_METHOD)) {
-      failedPromotions.merge(reason(status), 1L, Long::sum);
+      failedPromotions.labels(reason(status)).inc();
     }
   }
 
@@ -64,14 +75,5 @@ public final class RequestMetrics {
         .filter(message -> message.equals(status.getDescription()))
         .findAny()
         .orElse(status.getCode().name());
-  }
-
-  /** Adds the current samples to {@code out}. */
-  public void addTo(Scrape out) {
-    out.add("etcd_server_request_duration_seconds", "type", operationHistograms);
-    out.add("etcd_server_learner_promote_successes", (double) promotions.sum());
-    failedPromotions.forEach(
-        (reason, count) ->
-            out.add("etcd_server_learner_promote_failures", (double) count, "Reason", reason));
   }
 }

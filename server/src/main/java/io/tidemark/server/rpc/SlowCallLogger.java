@@ -1,5 +1,7 @@
 package io.tidemark.server.rpc;
 
+import com.codahale.metrics.Counter;
+import com.codahale.metrics.MetricRegistry;
 import com.google.protobuf.MessageLite;
 import io.grpc.Grpc;
 import io.grpc.Status;
@@ -7,7 +9,6 @@ import io.tidemark.clusterconfig.types.GoDuration;
 import io.tidemark.statemachine.request.RequestSummary;
 import java.time.Duration;
 import java.util.Set;
-import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -20,7 +21,8 @@ import org.slf4j.spi.LoggingEventBuilder;
 public final class SlowCallLogger {
   /** A logger that never logs. */
   public static final SlowCallLogger DISABLED =
-      new SlowCallLogger(Duration.ofNanos(Long.MAX_VALUE), Duration.ofNanos(Long.MAX_VALUE));
+      new SlowCallLogger(
+          Duration.ofNanos(Long.MAX_VALUE), Duration.ofNanos(Long.MAX_VALUE), new MetricRegistry());
 
   private static final Logger LOG = LoggerFactory.getLogger(SlowCallLogger.class);
 
@@ -30,8 +32,8 @@ public final class SlowCallLogger {
 
   private final long callThresholdNanos;
   private final long readThresholdNanos;
-  private final LongAdder slowReads = new LongAdder();
-  private final RequestMetrics requestMetrics = new RequestMetrics();
+  private final Counter slowApplies;
+  private final RequestMetrics requestMetrics;
 
   /**
    * Creates the logger.
@@ -39,25 +41,19 @@ public final class SlowCallLogger {
    * @param callThreshold unary calls that take longer than this are logged
    * @param readThreshold store reads that take longer than this are logged; excludes the call's
    *     other stages
+   * @param registry receives the metrics of all timed calls, slow or not
    */
-  public SlowCallLogger(Duration callThreshold, Duration readThreshold) {
+  public SlowCallLogger(Duration callThreshold, Duration readThreshold, MetricRegistry registry) {
     this.callThresholdNanos = callThreshold.toNanos();
     this.readThresholdNanos = readThreshold.toNanos();
+    // As in etcd, slow reads and slow entries share one counter.
+    this.slowApplies = registry.counter("etcd_server_slow_apply_total");
+    this.requestMetrics = new RequestMetrics(registry);
   }
 
   /** Returns whether calls of this method are timed. */
   static boolean isTimed(String method) {
     return !BLOCKING_METHODS.contains(method);
-  }
-
-  /** Returns the number of reads since startup that exceeded the read threshold. */
-  public long slowReads() {
-    return slowReads.sum();
-  }
-
-  /** Returns the metrics of all timed calls, slow or not. */
-  public RequestMetrics requestMetrics() {
-    return requestMetrics;
   }
 
   /** Records a completed call and logs it if it was slow. */
@@ -91,7 +87,7 @@ public final class SlowCallLogger {
     if (nanos <= readThresholdNanos) {
       return;
     }
-    slowReads.increment();
+    slowApplies.inc();
 
     warning(request)
         .addKeyValue("took", GoDuration.formatMillis(nanos))

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import com.codahale.metrics.MetricRegistry;
 import io.tidemark.raftcore.metrics.BucketHistogram;
+import io.tidemark.raftcore.metrics.LabeledMetric;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
@@ -43,12 +44,15 @@ class ScrapeTest {
   @Test
   void histogramBucketsAreCumulativeAndSpelledAsInEtcd() {
     String name = "etcd_server_range_duration_seconds";
-    BucketHistogram histogram = BucketHistogram.exponential(0.0001, 100, 3);
+    MetricRegistry registry = new MetricRegistry();
+    BucketHistogram histogram =
+        LabeledMetric.getOrRegister(
+                registry, name, () -> BucketHistogram.exponential(0.0001, 100, 3), "op")
+            .labels("x");
     for (double value : new double[] {0.00005, 0.0001, 0.0011, 1, 9}) {
       histogram.observe(value);
     }
-    scrape.add(name, histogram, "op", "x");
-    PrometheusTextParser text = PrometheusTextParser.read(scrape.toText());
+    PrometheusTextParser text = PrometheusTextParser.read(textOf(registry));
     assertEquals(2, text.value(name + "_bucket{op=\"x\",le=\"0.0001\"}"));
     assertEquals(3, text.value(name + "_bucket{op=\"x\",le=\"0.01\"}"));
     assertEquals(4, text.value(name + "_bucket{op=\"x\",le=\"1\"}"));

@@ -2,7 +2,6 @@ package io.tidemark.server.rpc;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import com.codahale.metrics.Counter;
 import com.codahale.metrics.MetricRegistry;
 import io.grpc.Metadata;
 import io.grpc.Status;
@@ -16,7 +15,7 @@ final class MetricsTracerFactoryTest {
   private final GrpcServerMetrics metrics = new GrpcServerMetrics(registry, false);
 
   private long handled(String code) {
-    return LabeledMetric.getOrRegister(registry, "grpc_server_handled_total", Counter::new)
+    return LabeledMetric.counters(registry, "grpc_server_handled_total")
         .labels("etcdserverpb.Watch", "Watch", "bidi_stream", code)
         .getCount();
   }

@@ -137,7 +137,8 @@ class SlowCallLoggerTest {
       AuthGrpc.newBlockingStub(server.channel)
           .userAdd(AuthUserAddRequest.newBuilder().setName("u").setPassword(SECRET).build());
       assertFalse(lines.next(callOf("etcdserverpb.Auth/UserAdd")).pairs.containsKey("request"));
-      assertTrue(server.member.raft().writeMetrics().slowApplies() >= 3);
+      // At least three entries, and the read.
+      assertTrue(server.member.metrics().counter("etcd_server_slow_apply_total").getCount() >= 4);
     }
   }
 

@@ -48,8 +48,8 @@ public final class HealthHandler {
         LabeledMetric.getOrRegister(
             registry, "etcd_server_healthcheck", LastResult::new, "type", "name");
     results =
-        LabeledMetric.getOrRegister(
-            registry, "etcd_server_healthchecks_total", Counter::new, "type", "name", "status");
+        LabeledMetric.counters(
+            registry, "etcd_server_healthchecks_total", "type", "name", "status");
     successes = registry.counter("etcd_server_health_success");
     failures = registry.counter("etcd_server_health_failures");
     livezChecks.put("serializable_read", healthChecks::serializableRead);
