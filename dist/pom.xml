@@ -51,6 +51,7 @@
             </manifest>
             <manifestEntries>
               <Enable-Native-Access>ALL-UNNAMED</Enable-Native-Access>
+              <Enable-Final-Field-Mutation>ALL-UNNAMED</Enable-Final-Field-Mutation>
             </manifestEntries>
           </archive>
         </configuration>
@@ -181,7 +182,8 @@
                         <exclude>META-INF/*.RSA</exclude>
                         <exclude>META-INF/MANIFEST.MF</exclude>
                         <exclude>META-INF/LICENSE*</exclude>
-                        <exclude>META-INF/maven/**</exclude>
+                        <!-- RatisVersion reads the pom.properties files. -->
+                        <exclude>META-INF/maven/**/pom.xml</exclude>
                         <exclude>module-info.class</exclude>
                         <exclude>META-INF/versions/*/module-info.class</exclude>
                       </excludes>
@@ -193,6 +195,7 @@
                         <Main-Class>io.tidemark.server.Main</Main-Class>
                         <Multi-Release>true</Multi-Release>
                         <Enable-Native-Access>ALL-UNNAMED</Enable-Native-Access>
+                        <Enable-Final-Field-Mutation>ALL-UNNAMED</Enable-Final-Field-Mutation>
                       </manifestEntries>
                     </transformer>
                     <transformer implementation="org.apache.maven.plugins.shade.resource.ServicesResourceTransformer" />

@@ -9,6 +9,7 @@ import io.tidemark.raftcore.FatalErrorHandler;
 import io.tidemark.raftcore.RaftMember;
 import io.tidemark.raftcore.RaftStatus;
 import io.tidemark.raftcore.ResourceCloser;
+import io.tidemark.raftcore.ratis.workaround.RatisVersion;
 import io.tidemark.server.request.ReadHandler;
 import io.tidemark.server.rpc.ReadinessGate;
 import io.tidemark.server.service.health.ServingState;
@@ -85,8 +86,10 @@ public final class Member implements AutoCloseable {
    *
    * @throws IOException if a port or the data directory cannot be opened, or discovery fails
    * @throws IllegalArgumentException if the configuration is invalid or unsupported
+   * @throws IllegalStateException if the class path has an unsupported version of Ratis
    */
   public static Member start(MemberConfig config, EmbeddingOptions options) throws IOException {
+    RatisVersion.check();
     TidemarkVersion version = TidemarkVersion.reported(System.getenv("ETCD_COMPAT_VERSION"));
     TerminationListener termination = new TerminationListener(options.fatalErrorHandler());
     Member member = new MemberWiring(config, version, options.environment()).start(termination);

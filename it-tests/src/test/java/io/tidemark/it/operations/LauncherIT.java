@@ -107,6 +107,40 @@ class LauncherIT {
   }
 
   @Test
+  void rejectsAnotherRatisVersionAndCreatesNoDataDir() throws IOException {
+    Path metadata = directory.resolve("classes/META-INF/maven/org.apache.ratis/ratis-server");
+    Files.writeString(Files.createDirectories(metadata).resolve("pom.properties"), "version=3.2.2");
+    Path data = directory.resolve("data");
+    Result result =
+        tidemark("--data-dir=" + data)
+            .env(Map.of("TIDEMARK_JVM_FLAGS", "-Xbootclasspath/a:" + directory.resolve("classes")))
+            .run(TIMEOUT);
+    assertEquals(1, result.exitCode(), result::describe);
+    assertTrue(
+        result
+            .err()
+            .contains(
+                "failed to start: unsupported version 3.2.2 of org.apache.ratis:ratis-server"),
+        result::describe);
+    assertFalse(Files.exists(data), "data directory");
+  }
+
+  @Test
+  void enablesFinalFieldMutationFromJdk26() throws IOException {
+    Path java = Files.createDirectory(directory.resolve("bin")).resolve("java");
+    assertTrue(Files.writeString(java, "#!/bin/sh\necho \"$@\"\n").toFile().setExecutable(true));
+    for (int feature : List.of(25, 26)) {
+      Files.writeString(directory.resolve("release"), "JAVA_VERSION=\"" + feature + "\"\n");
+      Result result =
+          installedLauncher().env(Map.of("TIDEMARK_JAVA_HOME", directory.toString())).run(TIMEOUT);
+      assertEquals(
+          feature == 26,
+          result.out().contains(" --enable-final-field-mutation=ALL-UNNAMED "),
+          result::describe);
+    }
+  }
+
+  @Test
   void usesAotCacheWhenRunThroughSymlinks() throws IOException {
     Path launcher = Product.installation().resolve("bin/tidemark");
     Files.createSymbolicLink(directory.resolve("absolute link"), launcher);

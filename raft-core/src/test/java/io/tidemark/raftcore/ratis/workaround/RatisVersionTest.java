@@ -1,0 +1,66 @@
+package io.tidemark.raftcore.ratis.workaround;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import java.io.IOException;
+import java.net.URL;
+import java.net.URLClassLoader;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class RatisVersionTest {
+  @TempDir Path directory;
+
+  /** Fails after an upgrade of Ratis; {@code docs/ratis.md} lists what to review. */
+  @Test
+  void acceptsTheVersionsOfTheBuild() throws IOException {
+    RatisVersion.check();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "ratis-server, 3.3.1, 3.3.0",
+    "ratis-grpc, 3.3.0-SNAPSHOT, 3.3.0",
+    "ratis-thirdparty-misc, 1.0.11, 1.1.0"
+  })
+  void rejectsOneJarOfAnotherVersion(String artifact, String found, String required)
+      throws IOException {
+    Path metadata = directory.resolve("META-INF/maven/org.apache.ratis/" + artifact);
+    Files.writeString(
+        Files.createDirectories(metadata).resolve("pom.properties"), "version=" + found);
+    try (URLClassLoader directoryFirst =
+        new URLClassLoader(new URL[] {directory.toUri().toURL()}, getClass().getClassLoader()) {
+          @Override
+          public URL getResource(String name) {
+            URL own = findResource(name);
+            return own != null ? own : super.getResource(name);
+          }
+        }) {
+      assertEquals(
+          "unsupported version "
+              + found
+              + " of org.apache.ratis:"
+              + artifact
+              + "; Tidemark depends on the internals of version "
+              + required
+              + ", so pin that version in your build",
+          assertThrows(IllegalStateException.class, () -> RatisVersion.check(directoryFirst))
+              .getMessage());
+    }
+  }
+
+  @Test
+  void rejectsAnUnknownVersion() {
+    assertEquals(
+        "cannot determine the version of org.apache.ratis:ratis-client; put version 3.3.0 on the class path, and keep META-INF/maven/org.apache.ratis/ratis-client/pom.properties if you repackage it",
+        assertThrows(
+                IllegalStateException.class,
+                () -> RatisVersion.check(ClassLoader.getPlatformClassLoader()))
+            .getMessage());
+  }
+}
