@@ -56,7 +56,7 @@ public record MemberConfig(
    * the {@code --initial-*} flags are then ignored. Blocks on disk I/O.
    */
   public boolean isInitialized() {
-    return Files.exists(dataDir.resolve("member").resolve("owner"));
+    return Files.exists(dataDir.resolve("member").resolve("identity"));
   }
 
   /** Returns a copy with another initial cluster, given as peer URLs by member name. */

@@ -222,7 +222,7 @@ public final class BulkLoader implements AutoCloseable {
 
   /**
    * Returns the mod revision if the version is below the compact revision, and so has no row in
-   * {@code rev}; otherwise 0.
+   * {@code events}; otherwise 0.
    */
   private long retainedRevision(@Nullable VersionedValue version) {
     return version == null || version.modRevision() >= state.compactRevision()

@@ -41,8 +41,8 @@ final class CorruptBlockTest {
   }
 
   /**
-   * Corrupts every SST file that contains the value, in {@code cur} and {@code rev}, and returns
-   * their number.
+   * Corrupts every SST file that contains the value, in {@code latest} and {@code events}, and
+   * returns their number.
    */
   private int corruptSstFiles() throws IOException {
     int files = 0;

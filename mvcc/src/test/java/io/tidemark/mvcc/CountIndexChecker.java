@@ -21,7 +21,7 @@ final class CountIndexChecker {
 
   private CountIndexChecker(MvccStore store) {
     StoreInspector.forEachRow(
-        store, ColumnFamily.LIVE, (key, value) -> keys.add(ByteString.copyFrom(key)));
+        store, ColumnFamily.KEYS, (key, value) -> keys.add(ByteString.copyFrom(key)));
     StoreInspector.forEachRow(
         store,
         ColumnFamily.COUNT,

@@ -232,11 +232,11 @@ class DeferredDeletionTest {
   private void assertSameRows(MvccStore store) {
     for (ColumnFamily family :
         List.of(
-            ColumnFamily.CUR,
-            ColumnFamily.HIST,
-            ColumnFamily.REV,
-            ColumnFamily.LIVE,
-            ColumnFamily.SYS)) {
+            ColumnFamily.LATEST,
+            ColumnFamily.HISTORY,
+            ColumnFamily.EVENTS,
+            ColumnFamily.KEYS,
+            ColumnFamily.SYSTEM)) {
       assertEquals(
           StoreInspector.hexRows(expected, family),
           StoreInspector.hexRows(store, family),

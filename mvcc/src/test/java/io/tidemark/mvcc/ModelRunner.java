@@ -131,7 +131,7 @@ public final class ModelRunner implements ModelStep.Visitor<Void>, AutoCloseable
   }
 
   /**
-   * Asserts that, after compaction has finished, {@code settled} lists exactly the retained
+   * Asserts that, after compaction has finished, {@code retained} lists exactly the retained
    * versions.
    */
   private static void checkRetainedVersions(MvccStore store) {
@@ -139,21 +139,21 @@ public final class ModelRunner implements ModelStep.Visitor<Void>, AutoCloseable
     HexFormat hex = HexFormat.of();
     StoreInspector.forEachRow(
         store,
-        ColumnFamily.CUR,
+        ColumnFamily.LATEST,
         (key, row) -> expected.add(hex.formatHex(row, 0, Long.BYTES) + hex.formatHex(key) + "="));
     StoreInspector.forEachRow(
         store,
-        ColumnFamily.HIST,
+        ColumnFamily.HISTORY,
         (key, row) -> {
           byte[] retained =
-              KeyCodec.settledKey(
-                  KeyCodec.histRevision(key), ByteString.copyFrom(KeyCodec.histUserKey(key)));
+              KeyCodec.retainedKey(
+                  KeyCodec.historyRevision(key), ByteString.copyFrom(KeyCodec.historyUserKey(key)));
           expected.add(hex.formatHex(retained) + "=");
         });
     String newer =
         hex.formatHex(KeyCodec.revisionLowerBound(Math.max(0, store.compactRevision()) + 1));
     expected.removeIf(row -> row.compareTo(newer) >= 0);
-    assertEquals(expected, new TreeSet<>(StoreInspector.hexRows(store, ColumnFamily.SETTLED)));
+    assertEquals(expected, new TreeSet<>(StoreInspector.hexRows(store, ColumnFamily.RETAINED)));
   }
 
   @Override

@@ -128,8 +128,8 @@ class MvccStoreTest {
         assertEquals(live, ModelRunner.replay(view, 0, true));
         assertEquals(0, view.count(KeyRange.ALL, 0));
       }
-      assertEquals(0, StoreInspector.rowCount(store, ColumnFamily.CUR));
-      assertEquals(0, StoreInspector.rowCount(store, ColumnFamily.HIST));
+      assertEquals(0, StoreInspector.rowCount(store, ColumnFamily.LATEST));
+      assertEquals(0, StoreInspector.rowCount(store, ColumnFamily.HISTORY));
     }
   }
 

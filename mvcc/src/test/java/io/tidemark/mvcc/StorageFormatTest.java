@@ -37,13 +37,13 @@ class StorageFormatTest {
   private static final String KEY_C_AT_3 = "63 0001 fffffffffffffffc";
   private static final String KEY_C_AT_3_ROW =
       "00000001 0000000000000003 0000000000000001 0000000000000000 0000000000000004";
-  private static final String REV_3_0 =
+  private static final String EVENT_3_0 =
       "02 0000000000000002 0000000000000002 0000000000000000 0000000000000002 00000035"
           + " 00000003 610062 74776f";
-  private static final String REV_3_1 =
+  private static final String EVENT_3_1 =
       "00 0000000000000003 0000000000000001 0000000000000000 0000000000000000 00000000"
           + " 00000001 63";
-  private static final String REV_4_0 =
+  private static final String EVENT_4_0 =
       "03 0000000000000000 0000000000000000 0000000000000000 0000000000000003 0000002f"
           + " 00000001 63";
 
@@ -55,15 +55,15 @@ class StorageFormatTest {
       fill(store);
       assertRows(
           store,
-          ColumnFamily.CUR,
+          ColumnFamily.LATEST,
           row(
               "610062",
               "0000000000000003 00000000 0000000000000002 0000000000000002 0000000000000000"
                   + " 74776f"));
-      assertRows(store, ColumnFamily.LIVE, row("610062", ""));
+      assertRows(store, ColumnFamily.KEYS, row("610062", ""));
       assertRows(
           store,
-          ColumnFamily.HIST,
+          ColumnFamily.HISTORY,
           row(
               "6100ff62 0001 fffffffffffffffd",
               "00000000 0000000000000002 0000000000000001 0000000000001234 0000000000000003"
@@ -71,15 +71,15 @@ class StorageFormatTest {
           row(KEY_C_AT_3, KEY_C_AT_3_ROW));
       assertRows(
           store,
-          ColumnFamily.REV,
+          ColumnFamily.EVENTS,
           row(
               "0000000000000002 00000000",
               "00 0000000000000002 0000000000000001 0000000000001234 0000000000000000 00000000"
                   + " 00000003 610062 6f6e65"),
-          row("0000000000000003 00000000", REV_3_0),
-          row("0000000000000003 00000001", REV_3_1),
-          row("0000000000000004 00000000", REV_4_0));
-      assertRows(store, ColumnFamily.SYS, row("02 6964", "78"));
+          row("0000000000000003 00000000", EVENT_3_0),
+          row("0000000000000003 00000001", EVENT_3_1),
+          row("0000000000000004 00000000", EVENT_4_0));
+      assertRows(store, ColumnFamily.SYSTEM, row("02 6964", "78"));
       assertRows(
           store,
           ColumnFamily.COUNT,
@@ -91,7 +91,7 @@ class StorageFormatTest {
       assertRows(
           store,
           ColumnFamily.META,
-          row(ascii("format"), "03"),
+          row(ascii("format"), "04"),
           row(
               ascii("state"),
               "0000000000000002 0000000000000008 0000000000000004 ffffffffffffffff"
@@ -115,30 +115,30 @@ class StorageFormatTest {
           row("01", "0000000000000001"),
           row("02", "0000000000000001 00000001"),
           row("10 0000000000000004 63", "0000000000000000 ff"));
-      assertRows(store, ColumnFamily.HIST, row(KEY_C_AT_3, KEY_C_AT_3_ROW));
+      assertRows(store, ColumnFamily.HISTORY, row(KEY_C_AT_3, KEY_C_AT_3_ROW));
       assertRows(
           store,
-          ColumnFamily.SETTLED,
+          ColumnFamily.RETAINED,
           row("0000000000000003 610062", ""),
           row("0000000000000003 63", ""));
       assertRows(
           store,
-          ColumnFamily.REV,
-          row("0000000000000003 00000000", REV_3_0),
-          row("0000000000000003 00000001", REV_3_1),
-          row("0000000000000004 00000000", REV_4_0));
+          ColumnFamily.EVENTS,
+          row("0000000000000003 00000000", EVENT_3_0),
+          row("0000000000000003 00000001", EVENT_3_1),
+          row("0000000000000004 00000000", EVENT_4_0));
       assertRows(
           store,
           ColumnFamily.META,
-          row(ascii("format"), "03"),
+          row(
+              ascii("compaction"),
+              "0000000000000003 0000000000000003 0000000000000004 00000000 000000000000006d"
+                  + " 0000000000000000 000000000000006e"),
+          row(ascii("format"), "04"),
           row(
               ascii("state"),
               "0000000000000003 0000000000000009 0000000000000004 0000000000000003"
-                  + " 000000000000016d"),
-          row(
-              ascii("sweep"),
-              "0000000000000003 0000000000000003 0000000000000004 00000000 000000000000006d"
-                  + " 0000000000000000 000000000000006e"));
+                  + " 000000000000016d"));
     }
   }
 
@@ -176,13 +176,13 @@ class StorageFormatTest {
       String rollupProgress = "0000000000000040 0000000000000000 0000000000000000 0000000000000000";
       assertTrue(
           StoreInspector.hexRows(store, ColumnFamily.META)
-              .contains(row(ascii("runs"), rollupProgress.replace(" ", ""))));
+              .contains(row(ascii("rollup_progress"), rollupProgress.replace(" ", ""))));
     }
   }
 
   /** The store has none of this format's column families, which a read-write open would add. */
   @ParameterizedTest
-  @ValueSource(strings = {"00", "01", "02", "05", "0401", "none"})
+  @ValueSource(strings = {"00", "01", "02", "03", "05", "0401", "none"})
   void rejectsOtherFormatsWithoutChangingAFile(String format) throws Exception {
     RocksDB.loadLibrary();
     try (Options options = new Options().setCreateIfMissing(true);
@@ -199,7 +199,7 @@ class StorageFormatTest {
         assertThrows(
             StorageException.class, () -> MvccStore.open(directory, MvccLimits.defaults()));
     assertEquals(
-        "the store in %s has format %s, and this build reads only format 03; use the build that wrote it"
+        "the store in %s has format %s, and this build reads only format 04; use the build that wrote it"
             .formatted(directory, format),
         failure.getMessage());
     assertEquals(before, files());

@@ -34,12 +34,13 @@ public final class StoreInspector {
   public static long accountedBytes(MvccStore store) {
     long[] sum = {0};
     for (ColumnFamily family :
-        List.of(ColumnFamily.CUR, ColumnFamily.LIVE, ColumnFamily.HIST, ColumnFamily.REV)) {
+        List.of(
+            ColumnFamily.LATEST, ColumnFamily.KEYS, ColumnFamily.HISTORY, ColumnFamily.EVENTS)) {
       forEachRow(store, family, (key, value) -> sum[0] += key.length + value.length);
     }
     forEachRow(
         store,
-        ColumnFamily.REV,
+        ColumnFamily.EVENTS,
         (key, value) -> sum[0] -= RevisionRow.decode(key, value).version().value().size());
     return sum[0];
   }

@@ -25,7 +25,7 @@ final class FailedStartTest {
   /** Each file is read by a different startup step; they are listed in startup order. */
   @ParameterizedTest
   @ValueSource(
-      strings = {"owner", "kv/CURRENT", "kv/store-1/CURRENT", "raft-meta", "incarnation", "log"})
+      strings = {"identity", "kv/CURRENT", "kv/store-1/CURRENT", "raft-meta", "incarnation", "log"})
   void failedStartReleasesAllResources(String damaged) throws Exception {
     try (TestCluster cluster = new TestCluster(directory, 1).startAll()) {
       long revision = cluster.putSync(0, "k", "1");

@@ -44,14 +44,14 @@ final class VersionCompatibilityTest {
       long revision = cluster.putSync(0, "k", "1");
       cluster.stop(0);
       Path store = liveStore(cluster.directoryOf(0));
-      put(store, FORMAT, new byte[] {4});
+      put(store, FORMAT, new byte[] {5});
       for (int attempt = 0; attempt < 2; attempt++) {
         RuntimeException rejected = assertThrows(RuntimeException.class, () -> cluster.start(0));
         assertTrue(
-            rejected.toString().contains("has format 04, and this build reads only format 03"),
+            rejected.toString().contains("has format 05, and this build reads only format 04"),
             rejected::toString);
       }
-      put(store, FORMAT, new byte[] {3});
+      put(store, FORMAT, new byte[] {4});
       cluster.start(0);
       TestCluster.await(
           "the earlier write to be recovered", () -> cluster.member(0).revision() == revision);
@@ -68,16 +68,16 @@ final class VersionCompatibilityTest {
       Path member = cluster.directoryOf(0).resolve("member");
       Path live = liveStore(cluster.directoryOf(0));
       Path snapshots = only(member.resolve("raft"), "74696465").resolve("sm");
-      Path received = snapshots.resolve("cp-9_9999");
+      Path received = snapshots.resolve("checkpoint-9_9999");
       copy(live, received);
       put(received, "state".getBytes(StandardCharsets.US_ASCII), state(9, 9999));
-      put(received, FORMAT, new byte[] {4});
+      put(received, FORMAT, new byte[] {5});
       RuntimeException rejected = assertThrows(RuntimeException.class, () -> cluster.start(0));
       assertTrue(
-          rejected.toString().contains("has format 04, and this build reads only format 03"),
+          rejected.toString().contains("has format 05, and this build reads only format 04"),
           rejected::toString);
       assertEquals(live, liveStore(cluster.directoryOf(0)));
-      put(received, FORMAT, new byte[] {3}); // simulates upgrading the binary
+      put(received, FORMAT, new byte[] {4}); // simulates upgrading the binary
       cluster.start(0);
       assertEquals("1", cluster.read(0, "k"));
       assertTrue(!live.equals(liveStore(cluster.directoryOf(0))));

@@ -18,7 +18,7 @@ import org.rocksdb.WriteOptions;
 /** Corrupts the store of a stopped member by writing to RocksDB directly. */
 final class StoreCorruptor {
   /** The column family with each key's latest version. The value is at the end of the row. */
-  private static final String CURRENT_COLUMN_FAMILY = "cur";
+  private static final String LATEST_COLUMN_FAMILY = "latest";
 
   private StoreCorruptor() {}
 
@@ -50,10 +50,10 @@ final class StoreCorruptor {
   private static int currentColumnFamilyIndex(List<ColumnFamilyDescriptor> columnFamilies) {
     for (int i = 0; i < columnFamilies.size(); i++) {
       if (new String(columnFamilies.get(i).getName(), StandardCharsets.US_ASCII)
-          .equals(CURRENT_COLUMN_FAMILY)) {
+          .equals(LATEST_COLUMN_FAMILY)) {
         return i;
       }
     }
-    throw new AssertionError("no column family " + CURRENT_COLUMN_FAMILY);
+    throw new AssertionError("no column family " + LATEST_COLUMN_FAMILY);
   }
 }

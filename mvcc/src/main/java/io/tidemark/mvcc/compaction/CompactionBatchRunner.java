@@ -17,9 +17,9 @@ import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Runs one batch of physical compaction: scans a bounded number of {@code rev} rows and deletes the
- * versions that they superseded. The last batch of a compaction also deletes the {@code rev} rows
- * below the target revision with one range deletion. The rows of the target revision are kept,
+ * Runs one batch of physical compaction: scans a bounded number of {@code events} rows and deletes
+ * the versions that they superseded. The last batch of a compaction also deletes the {@code events}
+ * rows below the target revision with one range deletion. The rows of the target revision are kept,
  * because a watch may start there.
  *
  * <p>As with etcd's {@code keyIndex.compact}, each key keeps the version that is visible at the
@@ -56,9 +56,9 @@ public final class CompactionBatchRunner {
     int rows = 0;
     long keyBytes = 0;
     CompactionState next;
-    byte[] end = KeyCodec.revKey(state.targetRevision() + 1, 0);
-    byte[] from = KeyCodec.revKey(state.nextMain(), state.nextSub());
-    try (RowIterator iterator = backend.newIterator(ColumnFamily.REV, null, from, end, false)) {
+    byte[] end = KeyCodec.eventKey(state.targetRevision() + 1, 0);
+    byte[] from = KeyCodec.eventKey(state.nextMain(), state.nextSub());
+    try (RowIterator iterator = backend.newIterator(ColumnFamily.EVENTS, null, from, end, false)) {
       for (;
           iterator.isValid() && rows < maxRows && keyBytes < MAX_KEY_BYTES;
           iterator.next(), rows++) {
@@ -86,11 +86,11 @@ public final class CompactionBatchRunner {
     superseded.forEach((key, revisions) -> deleteVersions(batch, key, revisions));
     removedVersions.addAndGet(versions);
     if (!next.isInProgress()) {
-      byte[] oldest = KeyCodec.revKey(0, 0);
+      byte[] oldest = KeyCodec.eventKey(0, 0);
       batch.deleteRange(
-          backend.columnFamilyId(ColumnFamily.REV),
+          backend.columnFamilyId(ColumnFamily.EVENTS),
           oldest,
-          KeyCodec.revKey(state.targetRevision(), 0));
+          KeyCodec.eventKey(state.targetRevision(), 0));
       deleteRollups(batch, state.targetRevision());
     }
     batch.put(backend.columnFamilyId(ColumnFamily.META), CompactionState.key(), next.encode());
@@ -100,7 +100,7 @@ public final class CompactionBatchRunner {
     return next;
   }
 
-  /** Returns the bytes deleted since the last call, including the values in {@code rev}. */
+  /** Returns the bytes deleted since the last call, including the values in {@code events}. */
   long getAndResetFreedBytes() {
     long freed = freedBytes;
     freedBytes = 0;
@@ -115,7 +115,7 @@ public final class CompactionBatchRunner {
   private static CompactionState nextState(
       CompactionState state, RowIterator iterator, long removed, long pendingDelete, long kept) {
     boolean more = iterator.isValid();
-    byte[] at = more ? iterator.key() : KeyCodec.revKey(state.targetRevision() + 1, 0);
+    byte[] at = more ? iterator.key() : KeyCodec.eventKey(state.targetRevision() + 1, 0);
     CompactionState updated =
         new CompactionState(
             state.finishedRevision(),
@@ -141,14 +141,15 @@ public final class CompactionBatchRunner {
   }
 
   private void deleteVersions(SerializedWriteBatch batch, ByteString key, List<Long> revisions) {
-    int hist = backend.columnFamilyId(ColumnFamily.HIST);
+    int history = backend.columnFamilyId(ColumnFamily.HISTORY);
     if (revisions.size() < RANGE_DELETE_THRESHOLD) {
-      revisions.forEach(main -> batch.singleDelete(hist, KeyCodec.histKey(key, main)));
+      revisions.forEach(main -> batch.singleDelete(history, KeyCodec.historyKey(key, main)));
       return;
     }
     // Versions sort newest first, so the range starts at the newest and ends just after the oldest.
     long oldest = revisions.get(0);
     long newest = revisions.get(revisions.size() - 1);
-    batch.deleteRange(hist, KeyCodec.histKey(key, newest), KeyCodec.histKey(key, oldest - 1));
+    batch.deleteRange(
+        history, KeyCodec.historyKey(key, newest), KeyCodec.historyKey(key, oldest - 1));
   }
 }

@@ -93,8 +93,8 @@ final class ManualCompactionScheduler implements AutoCloseable {
   private void compactColumnFamilies() {
     backend.flush();
     try {
-      backend.compactRange(ColumnFamily.REV, options);
-      backend.compactRange(ColumnFamily.HIST, options);
+      backend.compactRange(ColumnFamily.EVENTS, options);
+      backend.compactRange(ColumnFamily.HISTORY, options);
       backend.compactRange(ColumnFamily.COUNT, options);
     } catch (StorageException e) {
       // The usual cause is a disk too full to rewrite a file, which is harmless. After a more

@@ -11,9 +11,9 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 
 /**
- * Updates the {@code settled} column family, the index of versions that survive compaction, for one
- * compaction batch. It adds each put that the batch scans and removes the versions that those rows
- * superseded. A version that is added and superseded within the batch is never written.
+ * Updates the {@code retained} column family, the index of versions that survive compaction, for
+ * one compaction batch. It adds each put that the batch scans and removes the versions that those
+ * rows superseded. A version that is added and superseded within the batch is never written.
  */
 final class RetainedVersionsWriter {
   private final SerializedWriteBatch batch;
@@ -28,12 +28,12 @@ final class RetainedVersionsWriter {
 
   RetainedVersionsWriter(RocksDbBackend backend, SerializedWriteBatch batch, long firstRevision) {
     this.batch = batch;
-    this.columnFamilyId = backend.columnFamilyId(ColumnFamily.SETTLED);
+    this.columnFamilyId = backend.columnFamilyId(ColumnFamily.RETAINED);
     this.firstRevision = firstRevision;
   }
 
   /**
-   * Processes a {@code rev} row. Rows must be added in ascending order.
+   * Processes an {@code events} row. Rows must be added in ascending order.
    *
    * @param key the row's user key, retained until the batch ends
    */
@@ -51,12 +51,13 @@ final class RetainedVersionsWriter {
 
   private void remove(ByteString key, long main) {
     if (!added.remove(key, main) || main == firstRevision) {
-      batch.delete(columnFamilyId, KeyCodec.settledKey(main, key));
+      batch.delete(columnFamilyId, KeyCodec.retainedKey(main, key));
     }
   }
 
   /** Adds the surviving versions to the write batch. */
   void finish() {
-    added.forEach((key, main) -> batch.beginPut(columnFamilyId, KeyCodec.settledKey(main, key), 0));
+    added.forEach(
+        (key, main) -> batch.beginPut(columnFamilyId, KeyCodec.retainedKey(main, key), 0));
   }
 }

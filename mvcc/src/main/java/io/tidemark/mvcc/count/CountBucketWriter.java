@@ -157,12 +157,12 @@ public final class CountBucketWriter {
       CountSpan remainder = span;
       byte[] from = span.start.toByteArray();
       byte[] end = span.end == null ? null : span.end.toByteArray();
-      try (RowIterator live = backend.newIterator(ColumnFamily.LIVE, null, from, end, true)) {
-        for (int skipped = 0; remainder.keyCount >= 2L * half; live.next(), skipped++) {
+      try (RowIterator keyRows = backend.newIterator(ColumnFamily.KEYS, null, from, end, true)) {
+        for (int skipped = 0; remainder.keyCount >= 2L * half; keyRows.next(), skipped++) {
           if (skipped == half) {
             skipped = 0;
             CountSpan upper =
-                buckets.split(remainder, keyAt(live, 0), remainder.keyCount - half, 0);
+                buckets.split(remainder, keyAt(keyRows, 0), remainder.keyCount - half, 0);
             buckets.put(batch, remainder);
             parentGroup.bucketCount++;
             remainder = upper;

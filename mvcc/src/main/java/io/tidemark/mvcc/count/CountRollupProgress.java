@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * rollups that compaction made unnecessary. Immutable.
  */
 public final class CountRollupProgress {
-  private static final byte[] KEY = "runs".getBytes(StandardCharsets.US_ASCII);
+  private static final byte[] KEY = "rollup_progress".getBytes(StandardCharsets.US_ASCII);
 
   private final long[] builtUpTo;
 

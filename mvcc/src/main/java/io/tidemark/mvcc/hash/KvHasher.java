@@ -15,7 +15,7 @@ import java.util.zip.CRC32C;
  * history, it covers only the versions visible at the revision, which compaction does not affect.
  *
  * <p>Rows are hashed individually and the hashes are summed, so the result does not depend on
- * whether a version is stored in {@code cur} or in {@code hist}.
+ * whether a version is stored in {@code latest} or in {@code history}.
  *
  * <p>Not thread-safe.
  *
@@ -23,7 +23,7 @@ import java.util.zip.CRC32C;
  */
 public final class KvHasher implements AutoCloseable {
   private static final byte VERSION_ROW = 1;
-  private static final byte REV_ROW = 2;
+  private static final byte EVENT_ROW = 2;
 
   /** The hash of an empty store, the same as etcd's. Tools treat 0 as a missing hash. */
   private static final int EMPTY_HASH = 1_084_519_789;
@@ -48,7 +48,7 @@ public final class KvHasher implements AutoCloseable {
     this.reader = reader;
     this.revision = revision;
     this.withHistory = withHistory;
-    this.iterator = openIterator(ColumnFamily.CUR, new byte[0]);
+    this.iterator = openIterator(ColumnFamily.LATEST, new byte[0]);
   }
 
   /** Computes the hash, with history, in one call. */
@@ -100,13 +100,14 @@ public final class KvHasher implements AutoCloseable {
     switch (phase) {
       case NEWEST -> {
         phase = Phase.SUPERSEDED;
-        iterator = openIterator(ColumnFamily.HIST, new byte[0]);
+        iterator = openIterator(ColumnFamily.HISTORY, new byte[0]);
       }
       case SUPERSEDED -> {
         phase = withHistory ? Phase.HISTORY : Phase.DONE;
         if (withHistory) {
           iterator =
-              openIterator(ColumnFamily.REV, KeyCodec.revKey(Math.max(oldestRevision(), 0), 0));
+              openIterator(
+                  ColumnFamily.EVENTS, KeyCodec.eventKey(Math.max(oldestRevision(), 0), 0));
         }
       }
       case HISTORY, DONE -> phase = Phase.DONE;
@@ -114,7 +115,7 @@ public final class KvHasher implements AutoCloseable {
   }
 
   private boolean addNewest() {
-    VersionedValue version = VersionedValue.decodeCurRow(iterator.value());
+    VersionedValue version = VersionedValue.decodeLatestRow(iterator.value());
     if (version.modRevision() <= revision) {
       add(VERSION_ROW, iterator.key(), version);
     }
@@ -124,9 +125,9 @@ public final class KvHasher implements AutoCloseable {
   private boolean addSuperseded() {
     byte[] key = iterator.key();
     byte[] row = iterator.value();
-    long main = KeyCodec.histRevision(key);
+    long main = KeyCodec.historyRevision(key);
     if (main <= revision && VersionedValue.supersededAt(row) > oldestRevision()) {
-      add(VERSION_ROW, KeyCodec.histUserKey(key), VersionedValue.decodeHistRow(main, row));
+      add(VERSION_ROW, KeyCodec.historyUserKey(key), VersionedValue.decodeHistoryRow(main, row));
     }
     return true;
   }
@@ -137,7 +138,7 @@ public final class KvHasher implements AutoCloseable {
       return false;
     }
     RevisionRow row = RevisionRow.decode(key, iterator.value());
-    add(REV_ROW, row.key().toByteArray(), row.version());
+    add(EVENT_ROW, row.key().toByteArray(), row.version());
     return true;
   }
 

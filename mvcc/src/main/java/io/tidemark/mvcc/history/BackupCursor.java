@@ -38,7 +38,7 @@ public final class BackupCursor implements AutoCloseable {
     this.snapshot = snapshot;
     this.reader = reader;
     this.retained = new RetainedVersionsCursor(reader, throttle);
-    this.from = KeyCodec.revKey(Math.max(0, reader.state().compactRevision()), 0);
+    this.from = KeyCodec.eventKey(Math.max(0, reader.state().compactRevision()), 0);
   }
 
   /** Opens a cursor. The caller must hold a reference to {@code snapshot}. */
@@ -75,7 +75,7 @@ public final class BackupCursor implements AutoCloseable {
     RowIterator current = iterator;
     if (current == null) {
       current =
-          reader.backend().newIterator(ColumnFamily.REV, reader.snapshot(), from, null, false);
+          reader.backend().newIterator(ColumnFamily.EVENTS, reader.snapshot(), from, null, false);
       iterator = current;
       rows = 0;
       bytes = 0;

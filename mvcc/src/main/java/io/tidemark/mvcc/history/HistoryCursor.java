@@ -72,7 +72,7 @@ public final class HistoryCursor implements AutoCloseable {
   private final byte @Nullable [] spanEnd;
 
   /** The key of the iterator's current row. */
-  private final byte[] rowKey = new byte[KeyCodec.REV_KEY_BYTES];
+  private final byte[] rowKey = new byte[KeyCodec.EVENT_KEY_BYTES];
 
   /**
    * The first bytes of the current row's value. Most rows do not match and are never read in full.
@@ -111,10 +111,10 @@ public final class HistoryCursor implements AutoCloseable {
     if (!snapshot.retain()) {
       throw new IllegalStateException("the view is closed");
     }
-    byte[] start = KeyCodec.revKey(from, 0);
+    byte[] start = KeyCodec.eventKey(from, 0);
     // These rows are read once, so they must not evict hot blocks from the block cache.
     RowIterator iterator =
-        reader.backend().newIterator(ColumnFamily.REV, reader.snapshot(), start, null, false);
+        reader.backend().newIterator(ColumnFamily.EVENTS, reader.snapshot(), start, null, false);
     return new HistoryCursor(snapshot, reader, iterator, from, options);
   }
 
@@ -141,7 +141,7 @@ public final class HistoryCursor implements AutoCloseable {
       batch = toBatch(main);
     } else {
       batch = RevisionBatch.notLoaded(main, KeyRange.ALL);
-      iterator.seek(KeyCodec.revKey(position, 0));
+      iterator.seek(KeyCodec.eventKey(position, 0));
     }
     return true;
   }
@@ -151,7 +151,7 @@ public final class HistoryCursor implements AutoCloseable {
    * fit into {@link ScanOptions#maxBytes} but at least one. Not to be mixed with {@link #next()}.
    */
   public RevisionFragment readFragment(int fromSub) {
-    iterator.seek(KeyCodec.revKey(position, fromSub));
+    iterator.seek(KeyCodec.eventKey(position, fromSub));
     readKey();
     boolean last = readRows(position, true);
     return new RevisionFragment(toBatch(position), last ? 0 : KeyCodec.subRevision(rowKey));
@@ -257,13 +257,13 @@ public final class HistoryCursor implements AutoCloseable {
     List<byte[]> keys = new ArrayList<>();
     for (MatchedRow matched : rows) {
       if (matched.withPrevKv()) {
-        keys.add(KeyCodec.histKey(matched.row().key(), matched.row().prevRevision()));
+        keys.add(KeyCodec.historyKey(matched.row().key(), matched.row().prevRevision()));
       }
     }
     if (keys.isEmpty()) {
       return List.of();
     }
-    return reader.backend().multiGet(ColumnFamily.HIST, keys, reader.options());
+    return reader.backend().multiGet(ColumnFamily.HISTORY, keys, reader.options());
   }
 
   // The previous key-value of a change at the compact revision is compacted, even if it is still on
@@ -274,12 +274,12 @@ public final class HistoryCursor implements AutoCloseable {
         && options.filter().needsPrevKv(row.key(), row.version().tombstone());
   }
 
-  private static KeyValue decodePrevious(RevisionRow row, byte @Nullable [] hist) {
+  private static KeyValue decodePrevious(RevisionRow row, byte @Nullable [] history) {
     ByteString key = row.key();
-    if (hist == null) {
+    if (history == null) {
       throw new StorageException("missing superseded version at revision " + row.prevRevision());
     }
-    return VersionedValue.decodeHistRow(row.prevRevision(), hist).toKeyValue(key);
+    return VersionedValue.decodeHistoryRow(row.prevRevision(), history).toKeyValue(key);
   }
 
   @Override

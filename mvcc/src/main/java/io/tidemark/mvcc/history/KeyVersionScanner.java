@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Scans the retained versions of one key, newest first.
  *
- * <p>Each {@code hist} row records the revision that superseded it. If no newer version starts at
- * that revision, the key was deleted there.
+ * <p>Each {@code history} row records the revision that superseded it. If no newer version starts
+ * at that revision, the key was deleted there.
  */
 public final class KeyVersionScanner {
   private final StoreReader reader;
@@ -45,19 +45,19 @@ public final class KeyVersionScanner {
   }
 
   private void scan() {
-    byte[] row = reader.backend().get(ColumnFamily.CUR, key.toByteArray(), reader.options());
-    VersionedValue newest = row == null ? null : VersionedValue.decodeCurRow(row);
+    byte[] row = reader.backend().get(ColumnFamily.LATEST, key.toByteArray(), reader.options());
+    VersionedValue newest = row == null ? null : VersionedValue.decodeLatestRow(row);
     if (newest != null
         && newest.modRevision() < lastVisitedRevision
         && !emit(newest.modRevision(), newest)) {
       return;
     }
-    byte[] from = KeyCodec.histKey(key, lastVisitedRevision - 1);
-    byte[] end = KeyCodec.histUpperBound(from);
+    byte[] from = KeyCodec.historyKey(key, lastVisitedRevision - 1);
+    byte[] end = KeyCodec.historyUpperBound(from);
     try (RowIterator iterator =
-        reader.backend().newIterator(ColumnFamily.HIST, reader.snapshot(), from, end, true)) {
+        reader.backend().newIterator(ColumnFamily.HISTORY, reader.snapshot(), from, end, true)) {
       while (iterator.isValid()
-          && visitSuperseded(KeyCodec.histRevision(iterator.key()), iterator.value())) {
+          && visitSuperseded(KeyCodec.historyRevision(iterator.key()), iterator.value())) {
         iterator.next();
       }
     }
@@ -72,7 +72,7 @@ public final class KeyVersionScanner {
       return false;
     }
     // A version that was deleted in the revision that created it was never visible.
-    return main == superseded || emit(main, VersionedValue.decodeHistRow(main, row));
+    return main == superseded || emit(main, VersionedValue.decodeHistoryRow(main, row));
   }
 
   private boolean emit(long revision, @Nullable VersionedValue version) {

@@ -25,10 +25,10 @@ import org.rocksdb.ReadOptions;
  * Iterates in ascending revision order over the versions that are older than the compact revision
  * but still visible at it. Not thread-safe.
  *
- * <p>Candidates come from {@code settled} for the revisions that physical compaction has processed,
- * and from {@code rev} for the rest. Some candidates are no longer visible, which only their {@code
- * cur} or {@code hist} rows show. Those rows are fetched in small batches, so that the throttle
- * runs often.
+ * <p>Candidates come from {@code retained} for the revisions that physical compaction has
+ * processed, and from {@code events} for the rest. Some candidates are no longer visible, which
+ * only their {@code latest} or {@code history} rows show. Those rows are fetched in small batches,
+ * so that the throttle runs often.
  */
 final class RetainedVersionsCursor implements AutoCloseable {
   private static final int SCAN_BATCH_ROWS = 64;
@@ -101,7 +101,7 @@ final class RetainedVersionsCursor implements AutoCloseable {
     Set<VersionRef> found = new TreeSet<>(REF_ORDER);
     int rows = 0;
     try (RowIterator iterator =
-        openIterator(compacted ? ColumnFamily.SETTLED : ColumnFamily.REV, stop)) {
+        openIterator(compacted ? ColumnFamily.RETAINED : ColumnFamily.EVENTS, stop)) {
       for (; iterator.isValid(); iterator.next()) {
         byte[] row = iterator.key();
         long main = KeyCodec.mainRevision(row);
@@ -109,7 +109,7 @@ final class RetainedVersionsCursor implements AutoCloseable {
           return found;
         }
         if (compacted) {
-          found.add(new VersionRef(main, KeyCodec.settledUserKey(row)));
+          found.add(new VersionRef(main, KeyCodec.retainedUserKey(row)));
         } else {
           // One revision may hold millions of tombstones, and none of them is a retained version.
           byte[] value = iterator.value();
@@ -155,14 +155,14 @@ final class RetainedVersionsCursor implements AutoCloseable {
     List<StoredRecord> records = new ArrayList<>(taken.size());
     List<VersionRef> superseded = new ArrayList<>();
     List<byte[]> keys = taken.stream().map(ref -> ref.key().toByteArray()).toList();
-    List<byte @Nullable []> newest = reader.backend().multiGet(ColumnFamily.CUR, keys, options);
+    List<byte @Nullable []> newest = reader.backend().multiGet(ColumnFamily.LATEST, keys, options);
     int at = 0;
     for (VersionRef ref : taken) {
       byte[] row = newest.get(at++);
       if (row == null || BigEndian.getLong(row, 0) != ref.main()) {
         superseded.add(ref);
       } else {
-        records.add(toRecord(ref, VersionedValue.decodeCurRow(row)));
+        records.add(toRecord(ref, VersionedValue.decodeLatestRow(row)));
       }
     }
     fetchSuperseded(superseded, records);
@@ -175,13 +175,13 @@ final class RetainedVersionsCursor implements AutoCloseable {
       return;
     }
     List<byte[]> keys =
-        superseded.stream().map(ref -> KeyCodec.histKey(ref.key(), ref.main())).toList();
-    List<byte @Nullable []> rows = reader.backend().multiGet(ColumnFamily.HIST, keys, options);
+        superseded.stream().map(ref -> KeyCodec.historyKey(ref.key(), ref.main())).toList();
+    List<byte @Nullable []> rows = reader.backend().multiGet(ColumnFamily.HISTORY, keys, options);
     for (int i = 0; i < rows.size(); i++) {
       byte[] row = rows.get(i);
       if (row != null && VersionedValue.supersededAt(row) > end) {
         VersionRef ref = superseded.get(i);
-        records.add(toRecord(ref, VersionedValue.decodeHistRow(ref.main(), row)));
+        records.add(toRecord(ref, VersionedValue.decodeHistoryRow(ref.main(), row)));
       }
     }
   }

@@ -74,9 +74,9 @@ final class CurrentKeyCounter {
 
   private long countKeys(byte[] from, byte @Nullable [] end) {
     long keys = 0;
-    try (RowIterator live =
-        reader.backend().newIterator(ColumnFamily.LIVE, reader.snapshot(), from, end, true)) {
-      for (; live.isValid(); live.next()) {
+    try (RowIterator keyRows =
+        reader.backend().newIterator(ColumnFamily.KEYS, reader.snapshot(), from, end, true)) {
+      for (; keyRows.isValid(); keyRows.next()) {
         keys++;
       }
     }

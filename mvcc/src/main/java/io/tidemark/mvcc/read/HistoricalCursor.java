@@ -6,16 +6,16 @@ import io.tidemark.mvcc.schema.KeyCodec;
 import java.util.Arrays;
 
 /**
- * Iterates over the keys visible at a past revision. It merges the {@code cur} rows that are
- * unchanged since then with the {@code hist} rows that were superseded since then. No key is in
+ * Iterates over the keys visible at a past revision. It merges the {@code latest} rows that are
+ * unchanged since then with the {@code history} rows that were superseded since then. No key is in
  * both sets.
  */
 final class HistoricalCursor extends KeyValueCursor {
   private final RowIterator current;
   private final SupersededVersionIterator superseded;
   private final long revision;
-  private byte[] curKey = {};
-  private byte[] curRow = {};
+  private byte[] latestKey = {};
+  private byte[] latestRow = {};
   private byte[] supersededKey = {};
   private boolean started;
   private boolean hasCurrent;
@@ -37,23 +37,23 @@ final class HistoricalCursor extends KeyValueCursor {
     if (!hasCurrent && !hasSuperseded) {
       return false;
     }
-    if (hasCurrent && (!hasSuperseded || Arrays.compareUnsigned(curKey, supersededKey) < 0)) {
-      setFromCurRow(curKey, curRow);
+    if (hasCurrent && (!hasSuperseded || Arrays.compareUnsigned(latestKey, supersededKey) < 0)) {
+      setFromLatestRow(latestKey, latestRow);
       current.next();
       advanceCurrent();
       return true;
     }
-    setFromHistRow(
-        supersededKey, KeyCodec.histRevision(superseded.histKey()), superseded.histRow());
+    setFromHistoryRow(
+        supersededKey, KeyCodec.historyRevision(superseded.historyKey()), superseded.historyRow());
     advanceSuperseded();
     return true;
   }
 
   private void advanceCurrent() {
     while (current.isValid()) {
-      curRow = current.value();
-      if (BigEndian.getLong(curRow, 0) <= revision) {
-        curKey = current.key();
+      latestRow = current.value();
+      if (BigEndian.getLong(latestRow, 0) <= revision) {
+        latestKey = current.key();
         hasCurrent = true;
         return;
       }
@@ -65,7 +65,7 @@ final class HistoricalCursor extends KeyValueCursor {
   private void advanceSuperseded() {
     hasSuperseded = superseded.next();
     if (hasSuperseded) {
-      supersededKey = KeyCodec.histUserKey(superseded.histKey());
+      supersededKey = KeyCodec.historyUserKey(superseded.historyKey());
     }
   }
 

@@ -44,19 +44,19 @@ public abstract class KeyValueCursor implements AutoCloseable {
     return new VersionedValue(modRevision, sub, createRevision, version, lease, value, false);
   }
 
-  final void setFromCurRow(byte[] curKey, byte[] row) {
-    key = curKey;
+  final void setFromLatestRow(byte[] latestKey, byte[] row) {
+    key = latestKey;
     modRevision = BigEndian.getLong(row, 0);
     sub = BigEndian.getInt(row, 8);
     createRevision = BigEndian.getLong(row, 12);
     version = BigEndian.getLong(row, 20);
     lease = BigEndian.getLong(row, 28);
     buffer = row;
-    valueOffset = VersionedValue.CUR_HEADER_BYTES;
-    valueLength = row.length - VersionedValue.CUR_HEADER_BYTES;
+    valueOffset = VersionedValue.LATEST_HEADER_BYTES;
+    valueLength = row.length - VersionedValue.LATEST_HEADER_BYTES;
   }
 
-  final void setFromHistRow(byte[] userKey, long main, byte[] row) {
+  final void setFromHistoryRow(byte[] userKey, long main, byte[] row) {
     key = userKey;
     modRevision = main;
     sub = BigEndian.getInt(row, 0);
@@ -64,8 +64,8 @@ public abstract class KeyValueCursor implements AutoCloseable {
     version = BigEndian.getLong(row, 12);
     lease = BigEndian.getLong(row, 20);
     buffer = row;
-    valueOffset = VersionedValue.HIST_HEADER_BYTES;
-    valueLength = row.length - VersionedValue.HIST_HEADER_BYTES;
+    valueOffset = VersionedValue.HISTORY_HEADER_BYTES;
+    valueLength = row.length - VersionedValue.HISTORY_HEADER_BYTES;
   }
 
   public final void set(ByteString newKey, VersionedValue source) {

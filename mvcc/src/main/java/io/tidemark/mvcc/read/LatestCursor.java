@@ -2,7 +2,7 @@ package io.tidemark.mvcc.read;
 
 import io.tidemark.mvcc.rocksdb.RowIterator;
 
-/** Iterates over the latest version of each key by scanning {@code cur}. */
+/** Iterates over the latest version of each key by scanning {@code latest}. */
 final class LatestCursor extends KeyValueCursor {
   private final RowIterator iterator;
   private boolean started;
@@ -20,7 +20,7 @@ final class LatestCursor extends KeyValueCursor {
     if (!iterator.isValid()) {
       return false;
     }
-    setFromCurRow(iterator.key(), iterator.value());
+    setFromLatestRow(iterator.key(), iterator.value());
     return true;
   }
 

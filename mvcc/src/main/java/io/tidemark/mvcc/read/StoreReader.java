@@ -44,9 +44,9 @@ public record StoreReader(
 
   @Override
   public @Nullable VersionedValue find(ByteString key, long resolved) {
-    byte[] row = backend.get(ColumnFamily.CUR, key.toByteArray(), options);
+    byte[] row = backend.get(ColumnFamily.LATEST, key.toByteArray(), options);
     if (row != null) {
-      VersionedValue newest = VersionedValue.decodeCurRow(row);
+      VersionedValue newest = VersionedValue.decodeLatestRow(row);
       if (newest.modRevision() <= resolved) {
         return newest;
       }
@@ -55,16 +55,16 @@ public record StoreReader(
   }
 
   private @Nullable VersionedValue findSuperseded(ByteString key, long resolved) {
-    byte[] from = KeyCodec.histKey(key, resolved);
+    byte[] from = KeyCodec.historyKey(key, resolved);
     try (RowIterator iterator =
         backend.newIterator(
-            ColumnFamily.HIST, snapshot, from, KeyCodec.histUpperBound(from), true)) {
+            ColumnFamily.HISTORY, snapshot, from, KeyCodec.historyUpperBound(from), true)) {
       if (!iterator.isValid()) {
         return null;
       }
       byte[] row = iterator.value();
       return VersionedValue.supersededAt(row) > resolved
-          ? VersionedValue.decodeHistRow(KeyCodec.histRevision(iterator.key()), row)
+          ? VersionedValue.decodeHistoryRow(KeyCodec.historyRevision(iterator.key()), row)
           : null;
     }
   }
@@ -74,7 +74,7 @@ public record StoreReader(
     if (range.isSingle()) {
       return new SingleKeyCursor(range.key(), find(range.key(), resolved));
     }
-    RowIterator current = rangeIterator(ColumnFamily.CUR, range);
+    RowIterator current = rangeIterator(ColumnFamily.LATEST, range);
     return resolved >= state.revision()
         ? new LatestCursor(current)
         : new HistoricalCursor(current, supersededVersions(range, resolved), resolved);
@@ -102,14 +102,14 @@ public record StoreReader(
   }
 
   private SupersededVersionIterator supersededVersions(KeyRange range, long resolved) {
-    byte[] end = range.isUnbounded() ? null : KeyCodec.histPrefix(range.rangeEnd());
-    byte[] from = KeyCodec.histPrefix(range.key());
+    byte[] end = range.isUnbounded() ? null : KeyCodec.historyPrefix(range.rangeEnd());
+    byte[] from = KeyCodec.historyPrefix(range.key());
     return new SupersededVersionIterator(
-        backend.newIterator(ColumnFamily.HIST, snapshot, from, end, true), resolved);
+        backend.newIterator(ColumnFamily.HISTORY, snapshot, from, end, true), resolved);
   }
 
   public @Nullable ByteString tableGet(SystemTable table, ByteString key) {
-    byte[] value = backend.get(ColumnFamily.SYS, KeyCodec.tableKey(table, key), options);
+    byte[] value = backend.get(ColumnFamily.SYSTEM, KeyCodec.tableKey(table, key), options);
     return value == null ? null : UnsafeByteOperations.unsafeWrap(value);
   }
 
@@ -123,7 +123,8 @@ public record StoreReader(
       SystemTable table, ByteString prefix, BiPredicate<ByteString, ByteString> visitor) {
     byte[] from = KeyCodec.tableKey(table, prefix);
     byte[] end = KeyCodec.prefixEnd(from);
-    try (RowIterator iterator = backend.newIterator(ColumnFamily.SYS, snapshot, from, end, true)) {
+    try (RowIterator iterator =
+        backend.newIterator(ColumnFamily.SYSTEM, snapshot, from, end, true)) {
       for (; iterator.isValid(); iterator.next()) {
         ByteString key = KeyCodec.tableRowKey(UnsafeByteOperations.unsafeWrap(iterator.key()));
         if (!visitor.test(key, UnsafeByteOperations.unsafeWrap(iterator.value()))) {

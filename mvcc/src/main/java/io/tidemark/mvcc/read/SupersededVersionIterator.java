@@ -5,7 +5,7 @@ import io.tidemark.mvcc.schema.KeyCodec;
 import io.tidemark.mvcc.schema.VersionedValue;
 
 /**
- * Iterates over the superseded versions in {@code hist} that were visible at a revision, at most
+ * Iterates over the superseded versions in {@code history} that were visible at a revision, at most
  * one per key.
  *
  * <p>The rows of a key sort newest first. A hot key can have very many, so the iterator seeks after
@@ -33,7 +33,7 @@ final class SupersededVersionIterator implements AutoCloseable {
     }
     while (iterator.isValid()) {
       key = iterator.key();
-      if (KeyCodec.histRevision(key) > revision) {
+      if (KeyCodec.historyRevision(key) > revision) {
         skipToRevision(key);
         continue;
       }
@@ -47,11 +47,11 @@ final class SupersededVersionIterator implements AutoCloseable {
     return false;
   }
 
-  byte[] histKey() {
+  byte[] historyKey() {
     return key;
   }
 
-  byte[] histRow() {
+  byte[] historyRow() {
     return row;
   }
 
@@ -65,11 +65,11 @@ final class SupersededVersionIterator implements AutoCloseable {
         return;
       }
       byte[] at = iterator.key();
-      if (!KeyCodec.isSameUserKey(from, at) || KeyCodec.histRevision(at) <= revision) {
+      if (!KeyCodec.isSameUserKey(from, at) || KeyCodec.historyRevision(at) <= revision) {
         return;
       }
     }
-    iterator.seek(KeyCodec.histKeyWithRevision(from, revision));
+    iterator.seek(KeyCodec.historyKeyWithRevision(from, revision));
   }
 
   /** Advances to the first row of the next key. */
@@ -80,7 +80,7 @@ final class SupersededVersionIterator implements AutoCloseable {
         return;
       }
     }
-    iterator.seek(KeyCodec.histUpperBound(from));
+    iterator.seek(KeyCodec.historyUpperBound(from));
   }
 
   @Override

@@ -25,9 +25,9 @@ import org.rocksdb.RocksDB;
 /** Owns the native option objects of one RocksDB instance, and is closed with that instance. */
 final class RocksDbOptions implements AutoCloseable {
   private static final int BLOCK_BYTES = 16 * 1024;
-  private static final int LIVE_BLOCK_BYTES = 32 * 1024;
+  private static final int KEYS_BLOCK_BYTES = 32 * 1024;
   // A lookup through the data block hash index scans at most this many records.
-  private static final int CUR_BLOCK_RESTART_INTERVAL = 4;
+  private static final int LATEST_BLOCK_RESTART_INTERVAL = 4;
   private static final int BLOOM_BITS_PER_KEY = 10;
   // A fraction of the memtable size, which gives at least 40 bits per key at flush time.
   private static final double MEMTABLE_BLOOM_RATIO = 0.01;
@@ -35,8 +35,8 @@ final class RocksDbOptions implements AutoCloseable {
   // RocksDB must never stall the apply thread; the proposer applies backpressure instead.
   private static final int L0_FILES_UNLIMITED = 1_000;
   private static final int L0_COMPACTION_TRIGGER = 4;
-  // Keys in hist arrive in random order, so each L0 compaction rewrites the whole level below.
-  private static final int L0_COMPACTION_TRIGGER_HIST = 8;
+  // Keys in history arrive in random order, so each L0 compaction rewrites the whole level below.
+  private static final int L0_COMPACTION_TRIGGER_HISTORY = 8;
 
   private static final long UNLIMITED_RATE = 1L << 40;
   private static final long REFILL_MICROS = 20_000;
@@ -155,23 +155,25 @@ final class RocksDbOptions implements AutoCloseable {
     BlockBasedTableConfig tableConfig =
         new BlockBasedTableConfig()
             .setBlockCache(cache)
-            .setBlockSize(family == ColumnFamily.LIVE ? LIVE_BLOCK_BYTES : BLOCK_BYTES)
+            .setBlockSize(family == ColumnFamily.KEYS ? KEYS_BLOCK_BYTES : BLOCK_BYTES)
             .setCacheIndexAndFilterBlocks(true)
             .setCacheIndexAndFilterBlocksWithHighPriority(true)
             .setPinL0FilterAndIndexBlocksInCache(true)
             .setPinTopLevelIndexAndFilter(true)
             .setIndexType(IndexType.kTwoLevelIndexSearch)
             .setPartitionFilters(true);
-    if (family == ColumnFamily.CUR || family == ColumnFamily.HIST || family == ColumnFamily.SYS) {
+    if (family == ColumnFamily.LATEST
+        || family == ColumnFamily.HISTORY
+        || family == ColumnFamily.SYSTEM) {
       tableConfig.setFilterPolicy(bloom);
     }
-    if (family == ColumnFamily.CUR) {
+    if (family == ColumnFamily.LATEST) {
       tableConfig
           .setDataBlockIndexType(DataBlockIndexType.kDataBlockBinaryAndHash)
-          .setBlockRestartInterval(CUR_BLOCK_RESTART_INTERVAL);
+          .setBlockRestartInterval(LATEST_BLOCK_RESTART_INTERVAL);
     }
     ColumnFamilyOptions options = new ColumnFamilyOptions();
-    if (family == ColumnFamily.CUR) {
+    if (family == ColumnFamily.LATEST) {
       // Every overwrite looks up its key, which is usually in none of the memtables.
       options
           .setMemtablePrefixBloomSizeRatio(MEMTABLE_BLOOM_RATIO)
@@ -185,7 +187,7 @@ final class RocksDbOptions implements AutoCloseable {
         .setDisableAutoCompactions(!autoCompaction)
         .setLevelCompactionDynamicLevelBytes(true)
         .setLevel0FileNumCompactionTrigger(
-            family == ColumnFamily.HIST ? L0_COMPACTION_TRIGGER_HIST : L0_COMPACTION_TRIGGER)
+            family == ColumnFamily.HISTORY ? L0_COMPACTION_TRIGGER_HISTORY : L0_COMPACTION_TRIGGER)
         .setLevel0SlowdownWritesTrigger(L0_FILES_UNLIMITED)
         .setLevel0StopWritesTrigger(L0_FILES_UNLIMITED)
         .setSoftPendingCompactionBytesLimit(0)

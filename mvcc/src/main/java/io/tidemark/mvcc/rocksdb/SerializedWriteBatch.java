@@ -112,10 +112,10 @@ public final class SerializedWriteBatch {
     size += bytes.size();
   }
 
-  public void appendCurRow(VersionedValue version) {
-    ensureCapacity(version.curRowBytes());
-    version.encodeCurRow(buffer, size);
-    size += version.curRowBytes();
+  public void appendLatestRow(VersionedValue version) {
+    ensureCapacity(version.latestRowBytes());
+    version.encodeLatestRow(buffer, size);
+    size += version.latestRowBytes();
   }
 
   public boolean isEmpty() {

@@ -21,7 +21,7 @@ import org.rocksdb.RocksDBException;
  */
 public final class StoreMetadata {
   static final byte[] FORMAT_KEY = "format".getBytes(StandardCharsets.US_ASCII);
-  static final byte[] FORMAT_VERSION = {3};
+  static final byte[] FORMAT_VERSION = {4};
 
   private StoreMetadata() {}
 

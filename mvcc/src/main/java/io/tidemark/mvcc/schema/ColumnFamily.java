@@ -10,20 +10,20 @@ public enum ColumnFamily {
    */
   META("default"),
   /** Maps each key to its latest version. */
-  CUR("cur"),
+  LATEST("latest"),
   /** Maps an escaped key and inverted revision to a superseded version. */
-  HIST("hist"),
+  HISTORY("history"),
   /** Maps a revision and sub-revision to a put or tombstone. */
-  REV("rev"),
+  EVENTS("events"),
   /** The existing keys without their values, for fast counting. */
-  LIVE("live"),
+  KEYS("keys"),
   /**
-   * The revision and key of each version that survives compaction, whose {@code rev} row is or will
-   * be deleted.
+   * The revision and key of each version that survives compaction, whose {@code events} row is or
+   * will be deleted.
    */
-  SETTLED("settled"),
+  RETAINED("retained"),
   /** The system tables. */
-  SYS("sys"),
+  SYSTEM("system"),
   /** The count index: key counts by key range, and their changes by revision interval. */
   COUNT("count");
 

@@ -9,12 +9,12 @@ import java.nio.charset.StandardCharsets;
  * @param finishedRevision the compact revision of the last finished compaction
  * @param targetRevision the compact revision of the compaction in progress, or {@code
  *     finishedRevision} if there is none
- * @param nextMain the main revision of the next {@code rev} row to scan
+ * @param nextMain the main revision of the next {@code events} row to scan
  * @param nextSub the sub-revision of that row
  * @param removedBytes the total size of all rows deleted so far
- * @param pendingDeleteBytes the size of the {@code rev} rows that the last batch of this compaction
- *     will delete
- * @param targetRevisionBytes the size of the {@code rev} rows at the target revision, which the
+ * @param pendingDeleteBytes the size of the {@code events} rows that the last batch of this
+ *     compaction will delete
+ * @param targetRevisionBytes the size of the {@code events} rows at the target revision, which the
  *     next compaction deletes
  */
 public record CompactionState(
@@ -25,7 +25,7 @@ public record CompactionState(
     long removedBytes,
     long pendingDeleteBytes,
     long targetRevisionBytes) {
-  private static final byte[] KEY = "sweep".getBytes(StandardCharsets.US_ASCII);
+  private static final byte[] KEY = "compaction".getBytes(StandardCharsets.US_ASCII);
   private static final int BYTES = 52;
 
   public static final CompactionState INITIAL = new CompactionState(0, 0, 0, 0, 0, 0, 0);
@@ -62,7 +62,7 @@ public record CompactionState(
   }
 
   /**
-   * Returns the state of a bulk-loaded store, which has no {@code rev} rows below its compact
+   * Returns the state of a bulk-loaded store, which has no {@code events} rows below its compact
    * revision.
    */
   public static CompactionState forBulkLoad(long compactRevision) {

@@ -9,37 +9,37 @@ import java.util.Arrays;
  * Encodes and decodes the composite row keys. The keys sort by user key, so there is no in-memory
  * index like etcd's {@code treeIndex}.
  *
- * <p>A {@code hist} key is the user key with each 00 byte escaped as 00 FF, the terminator 00 01,
- * and the complement of the main revision, so that rows sort by user key and then newest first. A
- * {@code rev} key is the main revision and the sub-revision. A {@code settled} key is the main
- * revision and the user key. A {@code sys} key is the table code and the key.
+ * <p>A {@code history} key is the user key with each 00 byte escaped as 00 FF, the terminator 00
+ * 01, and the complement of the main revision, so that rows sort by user key and then newest first.
+ * An {@code events} key is the main revision and the sub-revision. A {@code retained} key is the
+ * main revision and the user key. A {@code system} key is the table code and the key.
  */
 public final class KeyCodec {
-  public static final int REV_KEY_BYTES = 12;
-  private static final int HIST_SUFFIX_BYTES = 10;
+  public static final int EVENT_KEY_BYTES = 12;
+  private static final int HISTORY_SUFFIX_BYTES = 10;
 
   private KeyCodec() {}
 
   /**
-   * Returns a {@code hist} key that sorts before all versions of {@code key} and after those of
+   * Returns a {@code history} key that sorts before all versions of {@code key} and after those of
    * every smaller key.
    */
-  public static byte[] histPrefix(ByteString key) {
+  public static byte[] historyPrefix(ByteString key) {
     byte[] out = new byte[escapedSize(key)];
     escape(key, out);
     return out;
   }
 
-  /** Returns the exclusive upper bound of the versions of the user key in {@code histKey}. */
-  public static byte[] histUpperBound(byte[] histKey) {
-    byte[] out = Arrays.copyOf(histKey, histKey.length - Long.BYTES);
+  /** Returns the exclusive upper bound of the versions of the user key in {@code historyKey}. */
+  public static byte[] historyUpperBound(byte[] historyKey) {
+    byte[] out = Arrays.copyOf(historyKey, historyKey.length - Long.BYTES);
     out[out.length - 1] = 2;
     return out;
   }
 
-  public static byte[] histKey(ByteString key, long main) {
+  public static byte[] historyKey(ByteString key, long main) {
     int escaped = escapedSize(key);
-    byte[] out = new byte[escaped + HIST_SUFFIX_BYTES];
+    byte[] out = new byte[escaped + HISTORY_SUFFIX_BYTES];
     escape(key, out);
     out[escaped] = 0;
     out[escaped + 1] = 1;
@@ -47,52 +47,52 @@ public final class KeyCodec {
     return out;
   }
 
-  /** Returns a copy of {@code histKey} with its revision replaced by {@code main}. */
-  public static byte[] histKeyWithRevision(byte[] histKey, long main) {
-    byte[] out = histKey.clone();
+  /** Returns a copy of {@code historyKey} with its revision replaced by {@code main}. */
+  public static byte[] historyKeyWithRevision(byte[] historyKey, long main) {
+    byte[] out = historyKey.clone();
     BigEndian.putLong(out, out.length - Long.BYTES, ~main);
     return out;
   }
 
-  static int histKeyBytes(ByteString key) {
-    return escapedSize(key) + HIST_SUFFIX_BYTES;
+  static int historyKeyBytes(ByteString key) {
+    return escapedSize(key) + HISTORY_SUFFIX_BYTES;
   }
 
-  public static long histRevision(byte[] histKey) {
-    return ~BigEndian.getLong(histKey, histKey.length - Long.BYTES);
+  public static long historyRevision(byte[] historyKey) {
+    return ~BigEndian.getLong(historyKey, historyKey.length - Long.BYTES);
   }
 
-  public static boolean isSameUserKey(byte[] histKey, byte[] other) {
-    return histKey.length == other.length
+  public static boolean isSameUserKey(byte[] historyKey, byte[] other) {
+    return historyKey.length == other.length
         && Arrays.equals(
-            histKey, 0, histKey.length - Long.BYTES, other, 0, other.length - Long.BYTES);
+            historyKey, 0, historyKey.length - Long.BYTES, other, 0, other.length - Long.BYTES);
   }
 
-  public static byte[] histUserKey(byte[] histKey) {
-    int end = histKey.length - HIST_SUFFIX_BYTES;
+  public static byte[] historyUserKey(byte[] historyKey) {
+    int end = historyKey.length - HISTORY_SUFFIX_BYTES;
     byte[] out = new byte[end];
     int length = 0;
     for (int i = 0; i < end; i++) {
-      out[length++] = histKey[i];
-      if (histKey[i] == 0) {
+      out[length++] = historyKey[i];
+      if (historyKey[i] == 0) {
         i++;
       }
     }
     return length == end ? out : Arrays.copyOf(out, length);
   }
 
-  public static byte[] revKey(long main, int sub) {
-    byte[] out = new byte[REV_KEY_BYTES];
+  public static byte[] eventKey(long main, int sub) {
+    byte[] out = new byte[EVENT_KEY_BYTES];
     BigEndian.putLong(out, 0, main);
     BigEndian.putInt(out, Long.BYTES, sub);
     return out;
   }
 
-  public static int subRevision(byte[] revKey) {
-    return BigEndian.getInt(revKey, Long.BYTES);
+  public static int subRevision(byte[] eventKey) {
+    return BigEndian.getInt(eventKey, Long.BYTES);
   }
 
-  public static byte[] settledKey(long main, ByteString key) {
+  public static byte[] retainedKey(long main, ByteString key) {
     byte[] out = new byte[Long.BYTES + key.size()];
     BigEndian.putLong(out, 0, main);
     key.copyTo(out, Long.BYTES);
@@ -100,20 +100,21 @@ public final class KeyCodec {
   }
 
   /**
-   * Returns the inclusive lower bound of the rows of revision {@code main}, in both {@code settled}
-   * and {@code rev}.
+   * Returns the inclusive lower bound of the rows of revision {@code main}, in both {@code
+   * retained} and {@code events}.
    */
   public static byte[] revisionLowerBound(long main) {
-    return settledKey(main, ByteString.EMPTY);
+    return retainedKey(main, ByteString.EMPTY);
   }
 
-  /** Returns the main revision of a {@code settled} or {@code rev} key. */
+  /** Returns the main revision of a {@code retained} or {@code events} key. */
   public static long mainRevision(byte[] key) {
     return BigEndian.getLong(key, 0);
   }
 
-  public static ByteString settledUserKey(byte[] settledKey) {
-    return UnsafeByteOperations.unsafeWrap(settledKey, Long.BYTES, settledKey.length - Long.BYTES);
+  public static ByteString retainedUserKey(byte[] retainedKey) {
+    return UnsafeByteOperations.unsafeWrap(
+        retainedKey, Long.BYTES, retainedKey.length - Long.BYTES);
   }
 
   public static byte[] tableKey(SystemTable table, ByteString key) {

@@ -5,14 +5,14 @@ import com.google.protobuf.UnsafeByteOperations;
 import java.util.Arrays;
 
 /**
- * A decoded {@code rev} row: one put or tombstone.
+ * A decoded {@code events} row: one put or tombstone.
  *
  * @param prevRevision the mod revision of the version visible at the previous revision, or 0 if
  *     there is none
- * @param prevRowBytes the size of that version's {@code hist} row, so that compaction can account
- *     for the row without reading it
- * @param supersedes whether this change moved that version to {@code hist}, which the first change
- *     of a key in a revision does
+ * @param prevRowBytes the size of that version's {@code history} row, so that compaction can
+ *     account for the row without reading it
+ * @param supersedes whether this change moved that version to {@code history}, which the first
+ *     change of a key in a revision does
  * @param bytes the row's contribution to the logical database size
  */
 public record RevisionRow(
@@ -82,7 +82,7 @@ public record RevisionRow(
 
   /** Returns a row's contribution to the logical database size, which excludes its value. */
   public static int accountedBytes(int keyBytes) {
-    return KeyCodec.REV_KEY_BYTES + HEADER_BYTES + keyBytes;
+    return KeyCodec.EVENT_KEY_BYTES + HEADER_BYTES + keyBytes;
   }
 
   /** Returns whether the event has a {@code prev_kv}. A put that creates the key has none. */

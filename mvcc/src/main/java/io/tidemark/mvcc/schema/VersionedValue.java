@@ -21,18 +21,18 @@ public record VersionedValue(
     int valueBytes,
     boolean tombstone) {
   /**
-   * The header of a {@code cur} row: mod revision (8 bytes), sub-revision (4), create revision (8),
-   * version (8) and lease (8).
+   * The header of a {@code latest} row: mod revision (8 bytes), sub-revision (4), create revision
+   * (8), version (8) and lease (8).
    */
-  public static final int CUR_HEADER_BYTES = 36;
+  public static final int LATEST_HEADER_BYTES = 36;
 
   /**
-   * The header of a {@code hist} row: sub-revision (4 bytes), create revision (8), version (8),
+   * The header of a {@code history} row: sub-revision (4 bytes), create revision (8), version (8),
    * lease (8) and superseding revision (8).
    */
-  public static final int HIST_HEADER_BYTES = 36;
+  public static final int HISTORY_HEADER_BYTES = 36;
 
-  static final int HIST_SUPERSEDED_OFFSET = 28;
+  static final int HISTORY_SUPERSEDED_OFFSET = 28;
 
   public VersionedValue(
       long modRevision,
@@ -59,48 +59,49 @@ public record VersionedValue(
     return new VersionedValue(modRevision, sub, 0, 0, 0, ByteString.EMPTY, true);
   }
 
-  public static VersionedValue decodeCurRow(byte[] row) {
+  public static VersionedValue decodeLatestRow(byte[] row) {
     return new VersionedValue(
         BigEndian.getLong(row, 0),
         BigEndian.getInt(row, 8),
         BigEndian.getLong(row, 12),
         BigEndian.getLong(row, 20),
         BigEndian.getLong(row, 28),
-        UnsafeByteOperations.unsafeWrap(row, CUR_HEADER_BYTES, row.length - CUR_HEADER_BYTES),
+        UnsafeByteOperations.unsafeWrap(row, LATEST_HEADER_BYTES, row.length - LATEST_HEADER_BYTES),
         false);
   }
 
-  /** Encodes this version as a {@code cur} row of {@link #curRowBytes} bytes. */
-  public void encodeCurRow(byte[] into, int offset) {
+  /** Encodes this version as a {@code latest} row of {@link #latestRowBytes} bytes. */
+  public void encodeLatestRow(byte[] into, int offset) {
     BigEndian.putLong(into, offset, modRevision);
     BigEndian.putInt(into, offset + 8, sub);
     BigEndian.putLong(into, offset + 12, createRevision);
     BigEndian.putLong(into, offset + 20, version);
     BigEndian.putLong(into, offset + 28, lease);
-    value.copyTo(into, offset + CUR_HEADER_BYTES);
+    value.copyTo(into, offset + LATEST_HEADER_BYTES);
   }
 
-  public static VersionedValue decodeHistRow(long main, byte[] row) {
+  public static VersionedValue decodeHistoryRow(long main, byte[] row) {
     return new VersionedValue(
         main,
         BigEndian.getInt(row, 0),
         BigEndian.getLong(row, 4),
         BigEndian.getLong(row, 12),
         BigEndian.getLong(row, 20),
-        UnsafeByteOperations.unsafeWrap(row, HIST_HEADER_BYTES, row.length - HIST_HEADER_BYTES),
+        UnsafeByteOperations.unsafeWrap(
+            row, HISTORY_HEADER_BYTES, row.length - HISTORY_HEADER_BYTES),
         false);
   }
 
-  public static long supersededAt(byte[] histRow) {
-    return BigEndian.getLong(histRow, HIST_SUPERSEDED_OFFSET);
+  public static long supersededAt(byte[] historyRow) {
+    return BigEndian.getLong(historyRow, HISTORY_SUPERSEDED_OFFSET);
   }
 
-  public int curRowBytes() {
-    return CUR_HEADER_BYTES + valueBytes;
+  public int latestRowBytes() {
+    return LATEST_HEADER_BYTES + valueBytes;
   }
 
-  public int histRowBytes(ByteString key) {
-    return KeyCodec.histKeyBytes(key) + HIST_HEADER_BYTES + valueBytes;
+  public int historyRowBytes(ByteString key) {
+    return KeyCodec.historyKeyBytes(key) + HISTORY_HEADER_BYTES + valueBytes;
   }
 
   /**

@@ -95,11 +95,11 @@ public final class DeferredDeletionRunner {
         }
         ByteString key = UnsafeByteOperations.unsafeWrap(rows.key());
         key = byLease ? LeaseAttachments.attachedKey(KeyCodec.tableRowKey(key)) : key;
-        byte[] row = byLease ? backend.get(ColumnFamily.CUR, key.toByteArray()) : rows.value();
+        byte[] row = byLease ? backend.get(ColumnFamily.LATEST, key.toByteArray()) : rows.value();
         if (row == null) {
           throw new StorageException("a key that is attached to a lease is missing");
         }
-        VersionedValue old = VersionedValue.decodeCurRow(row);
+        VersionedValue old = VersionedValue.decodeLatestRow(row);
         if (old.modRevision() == revision) {
           continue; // The transaction put this key after its deletion.
         }
@@ -132,11 +132,11 @@ public final class DeferredDeletionRunner {
     long lease = deletion.lease();
     if (lease == 0) {
       return backend.newIterator(
-          ColumnFamily.CUR, null, deletion.from().toByteArray(), null, false);
+          ColumnFamily.LATEST, null, deletion.from().toByteArray(), null, false);
     }
     byte[] end = KeyCodec.prefixEnd(attachmentRow(lease, ByteString.EMPTY));
     return backend.newIterator(
-        ColumnFamily.SYS, null, attachmentRow(lease, deletion.from()), end, false);
+        ColumnFamily.SYSTEM, null, attachmentRow(lease, deletion.from()), end, false);
   }
 
   private static byte[] attachmentRow(long lease, ByteString key) {

@@ -91,13 +91,13 @@ public final class KeyOverlay implements RevisionReader {
         from += PREFETCH_BATCH_SIZE) {
       int end = Math.min(from + PREFETCH_BATCH_SIZE, stored.size());
       List<byte @Nullable []> rows =
-          base.backend().multiGet(ColumnFamily.CUR, stored.subList(from, end));
+          base.backend().multiGet(ColumnFamily.LATEST, stored.subList(from, end));
       for (int i = from; i < end; i++) {
         byte[] row = rows.get(i - from);
         cache.put(
             missing.get(i),
             new VersionChain(
-                applyCacheLimit(row == null ? null : VersionedValue.decodeCurRow(row))));
+                applyCacheLimit(row == null ? null : VersionedValue.decodeLatestRow(row))));
       }
     }
   }

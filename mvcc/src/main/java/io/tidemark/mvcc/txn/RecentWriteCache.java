@@ -10,9 +10,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Caches the {@code cur} rows of recently written keys, so that overwriting one needs no read,
+ * Caches the {@code latest} rows of recently written keys, so that overwriting one needs no read,
  * which would cost as much as the write. Confined to the apply thread, the only writer of {@code
- * cur}.
+ * latest}.
  *
  * <p>Rows are stored in a ring of large byte arrays and indexed by a set-associative table of
  * primitives, because each young GC would have to copy per-row objects. A row is updated in place
@@ -76,7 +76,7 @@ public final class RecentWriteCache {
     byte[] chunk = chunks[chunkOf(positions[slot])];
     int offset = offsetOf(positions[slot]);
     int row = offset + KEY_OFFSET + key.size();
-    return VersionedValue.decodeCurRow(
+    return VersionedValue.decodeLatestRow(
         Arrays.copyOfRange(chunk, row, row + BigEndian.getInt(chunk, offset + ROW_LENGTH_OFFSET)));
   }
 
@@ -93,12 +93,12 @@ public final class RecentWriteCache {
       }
       positions[slot] = NONE;
     }
-    if (newest == null || KEY_OFFSET + key.size() + newest.curRowBytes() > chunkBytes) {
+    if (newest == null || KEY_OFFSET + key.size() + newest.latestRowBytes() > chunkBytes) {
       return;
     }
     slot = oldestSlot(key);
     hashes[slot] = key.hashCode();
-    positions[slot] = append(key, newest.curRowBytes());
+    positions[slot] = append(key, newest.latestRowBytes());
     overwrite(positions[slot], key, newest);
   }
 
@@ -106,11 +106,11 @@ public final class RecentWriteCache {
   private boolean overwrite(long position, ByteString key, VersionedValue version) {
     byte[] chunk = chunks[chunkOf(position)];
     int offset = offsetOf(position);
-    if (version.curRowBytes() > BigEndian.getInt(chunk, offset)) {
+    if (version.latestRowBytes() > BigEndian.getInt(chunk, offset)) {
       return false;
     }
-    BigEndian.putInt(chunk, offset + ROW_LENGTH_OFFSET, version.curRowBytes());
-    version.encodeCurRow(chunk, offset + KEY_OFFSET + key.size());
+    BigEndian.putInt(chunk, offset + ROW_LENGTH_OFFSET, version.latestRowBytes());
+    version.encodeLatestRow(chunk, offset + KEY_OFFSET + key.size());
     return true;
   }
 

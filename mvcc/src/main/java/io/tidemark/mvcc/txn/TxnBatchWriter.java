@@ -27,11 +27,11 @@ public final class TxnBatchWriter {
 
   private final RocksDbBackend backend;
   private final SerializedWriteBatch batch;
-  private final int curId;
-  private final int histId;
-  private final int revId;
-  private final int liveId;
-  private final int settledId;
+  private final int latestId;
+  private final int historyId;
+  private final int eventsId;
+  private final int keysId;
+  private final int retainedId;
   private final int countId;
   private @Nullable OffHeapWriteBatch offHeapBatch;
   private long addedBytes;
@@ -46,17 +46,18 @@ public final class TxnBatchWriter {
     this.backend = backend;
     this.batch = batch;
     batch.clear();
-    this.curId = backend.columnFamilyId(ColumnFamily.CUR);
-    this.histId = backend.columnFamilyId(ColumnFamily.HIST);
-    this.revId = backend.columnFamilyId(ColumnFamily.REV);
-    this.liveId = backend.columnFamilyId(ColumnFamily.LIVE);
-    this.settledId = backend.columnFamilyId(ColumnFamily.SETTLED);
+    this.latestId = backend.columnFamilyId(ColumnFamily.LATEST);
+    this.historyId = backend.columnFamilyId(ColumnFamily.HISTORY);
+    this.eventsId = backend.columnFamilyId(ColumnFamily.EVENTS);
+    this.keysId = backend.columnFamilyId(ColumnFamily.KEYS);
+    this.retainedId = backend.columnFamilyId(ColumnFamily.RETAINED);
     this.countId = backend.columnFamilyId(ColumnFamily.COUNT);
   }
 
   /**
-   * Returns the net change in logical database size so far. Values in {@code rev} are excluded,
-   * because they are also in {@code cur} or {@code hist} and must count toward the quota only once.
+   * Returns the net change in logical database size so far. Values in {@code events} are excluded,
+   * because they are also in {@code latest} or {@code history} and must count toward the quota only
+   * once.
    */
   public long addedBytes() {
     return addedBytes;
@@ -81,9 +82,9 @@ public final class TxnBatchWriter {
           version.modRevision(), event.key(), event.previous() != null, !version.tombstone());
       VersionedValue previous = event.previous();
       if (previous != null && event.supersedes()) {
-        putHistRow(event.key(), previous, event.version().modRevision());
+        putHistoryRow(event.key(), previous, event.version().modRevision());
       }
-      putRevRow(event);
+      putEventRow(event);
       spillIfFull();
     }
     deltas.finish();
@@ -99,8 +100,8 @@ public final class TxnBatchWriter {
     for (WriteEvent event : deletions) {
       long revision = event.version().modRevision();
       counts.add(revision, event.key().toByteArray(), -1);
-      putHistRow(event.key(), Objects.requireNonNull(event.previous()), revision);
-      putRevRow(event);
+      putHistoryRow(event.key(), Objects.requireNonNull(event.previous()), revision);
+      putEventRow(event);
     }
     counts.finish();
   }
@@ -115,13 +116,13 @@ public final class TxnBatchWriter {
       }
       if (newest != null) {
         addedBytes += latestVersionBytes(key, newest);
-        putCurRow(key, newest);
+        putLatestRow(key, newest);
         if (base == null) {
-          batch.beginPut(liveId, key, 0);
+          batch.beginPut(keysId, key, 0);
         }
       } else if (base != null) {
-        batch.delete(curId, key);
-        batch.delete(liveId, key);
+        batch.delete(latestId, key);
+        batch.delete(keysId, key);
       }
       spillIfFull();
     }
@@ -138,15 +139,15 @@ public final class TxnBatchWriter {
   }
 
   /**
-   * Records in {@code settled} that the version at {@code main} is retained although it has no
-   * {@code rev} row.
+   * Records in {@code retained} that the version at {@code main} is retained although it has no
+   * {@code events} row.
    */
   public void putRetained(ByteString key, long main) {
-    batch.beginPut(settledId, KeyCodec.settledKey(main, key), 0);
+    batch.beginPut(retainedId, KeyCodec.retainedKey(main, key), 0);
   }
 
   public void deleteRetained(ByteString key, long main) {
-    batch.delete(settledId, KeyCodec.settledKey(main, key));
+    batch.delete(retainedId, KeyCodec.retainedKey(main, key));
   }
 
   /** Writes the row of a deferred deletion, or removes it if no keys are left. */
@@ -164,12 +165,12 @@ public final class TxnBatchWriter {
   }
 
   public void tablePut(byte[] tableKey, ByteString value) {
-    batch.beginPut(backend.columnFamilyId(ColumnFamily.SYS), tableKey, value.size());
+    batch.beginPut(backend.columnFamilyId(ColumnFamily.SYSTEM), tableKey, value.size());
     batch.append(value);
   }
 
   public void tableDelete(byte[] tableKey) {
-    batch.delete(backend.columnFamilyId(ColumnFamily.SYS), tableKey);
+    batch.delete(backend.columnFamilyId(ColumnFamily.SYSTEM), tableKey);
   }
 
   /** Writes all rows and the new state atomically, and returns the batch size in bytes. */
@@ -203,48 +204,48 @@ public final class TxnBatchWriter {
     batch.clear();
   }
 
-  private void putCurRow(ByteString key, VersionedValue newest) {
-    batch.beginPut(curId, key, newest.curRowBytes());
-    batch.appendCurRow(newest);
+  private void putLatestRow(ByteString key, VersionedValue newest) {
+    batch.beginPut(latestId, key, newest.latestRowBytes());
+    batch.appendLatestRow(newest);
   }
 
-  private void putHistRow(ByteString key, VersionedValue previous, long supersededAt) {
+  private void putHistoryRow(ByteString key, VersionedValue previous, long supersededAt) {
     batch.beginPut(
-        histId,
-        KeyCodec.histKey(key, previous.modRevision()),
-        VersionedValue.HIST_HEADER_BYTES + previous.valueBytes());
+        historyId,
+        KeyCodec.historyKey(key, previous.modRevision()),
+        VersionedValue.HISTORY_HEADER_BYTES + previous.valueBytes());
     batch.append(previous.sub());
     batch.append(previous.createRevision());
     batch.append(previous.version());
     batch.append(previous.lease());
     batch.append(supersededAt);
     batch.append(previous.isValueLoaded() ? previous.value() : readStoredValue(key));
-    addedBytes += previous.histRowBytes(key);
+    addedBytes += previous.historyRowBytes(key);
   }
 
   /** Reads the value of the key's committed version. */
   private ByteString readStoredValue(ByteString key) {
-    byte[] row = backend.get(ColumnFamily.CUR, key.toByteArray());
+    byte[] row = backend.get(ColumnFamily.LATEST, key.toByteArray());
     if (row == null) {
       throw new StorageException("the version that the transaction supersedes is missing");
     }
-    return VersionedValue.decodeCurRow(row).value();
+    return VersionedValue.decodeLatestRow(row).value();
   }
 
-  private void putRevRow(WriteEvent event) {
+  private void putEventRow(WriteEvent event) {
     VersionedValue version = event.version();
     VersionedValue previous = event.previous();
     int flags =
         (version.tombstone() ? RevisionRow.TOMBSTONE : 0)
             | (event.supersedes() ? RevisionRow.SUPERSEDES : 0);
     int bytes = RevisionRow.HEADER_BYTES + event.key().size() + version.value().size();
-    batch.beginPut(revId, KeyCodec.revKey(version.modRevision(), version.sub()), bytes);
+    batch.beginPut(eventsId, KeyCodec.eventKey(version.modRevision(), version.sub()), bytes);
     batch.append((byte) flags);
     batch.append(version.createRevision());
     batch.append(version.version());
     batch.append(version.lease());
     batch.append(previous == null ? 0L : previous.modRevision());
-    batch.append(previous == null ? 0 : previous.histRowBytes(event.key()));
+    batch.append(previous == null ? 0 : previous.historyRowBytes(event.key()));
     batch.append(event.key().size());
     batch.append(event.key());
     batch.append(version.value());
@@ -252,6 +253,6 @@ public final class TxnBatchWriter {
   }
 
   private static long latestVersionBytes(ByteString key, VersionedValue version) {
-    return 2L * key.size() + version.curRowBytes();
+    return 2L * key.size() + version.latestRowBytes();
   }
 }

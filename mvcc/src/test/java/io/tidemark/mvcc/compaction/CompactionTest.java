@@ -69,7 +69,7 @@ class CompactionTest {
       assertEquals(5, store.revision());
       compact(store, 5, 5);
       store.physicalCompaction(5).get(60, TimeUnit.SECONDS);
-      assertEquals(1, StoreInspector.rowCount(store, ColumnFamily.REV));
+      assertEquals(1, StoreInspector.rowCount(store, ColumnFamily.EVENTS));
     }
     try (MvccStore store = open()) {
       assertEquals(5, store.revision());
@@ -99,7 +99,7 @@ class CompactionTest {
   }
 
   /**
-   * The first batch writes a {@code settled} row for "a"; the second scans the key's last put in
+   * The first batch writes a {@code retained} row for "a"; the second scans the key's last put in
    * that revision and the put that supersedes it.
    */
   @Test
@@ -118,7 +118,7 @@ class CompactionTest {
       store.physicalCompaction(3).get(60, TimeUnit.SECONDS);
       assertEquals(
           List.of("000000000000000262=", "000000000000000263=", "000000000000000361="),
-          StoreInspector.hexRows(store, ColumnFamily.SETTLED));
+          StoreInspector.hexRows(store, ColumnFamily.RETAINED));
     }
   }
 
@@ -147,7 +147,7 @@ class CompactionTest {
       assertTrue(store.resumedCompaction());
       store.physicalCompaction(4).get(60, TimeUnit.SECONDS);
       assertEquals(List.of(true), List.copyOf(batches));
-      assertEquals(1, StoreInspector.rowCount(store, ColumnFamily.REV));
+      assertEquals(1, StoreInspector.rowCount(store, ColumnFamily.EVENTS));
     }
   }
 
@@ -221,15 +221,15 @@ class CompactionTest {
         }
         txn.commit();
       }
-      assertEquals(499, StoreInspector.rowCount(store, ColumnFamily.HIST));
+      assertEquals(499, StoreInspector.rowCount(store, ColumnFamily.HISTORY));
       try (ReadView view = store.view()) {
         assertEquals("v250", valueAt(view, hot, 254));
         assertEquals(3, view.count(KeyRange.ALL, 254));
       }
       compact(store, 4, 400);
       store.physicalCompaction(400).get(60, TimeUnit.SECONDS);
-      assertEquals(103, StoreInspector.rowCount(store, ColumnFamily.HIST));
-      assertEquals(104, StoreInspector.rowCount(store, ColumnFamily.REV));
+      assertEquals(103, StoreInspector.rowCount(store, ColumnFamily.HISTORY));
+      assertEquals(104, StoreInspector.rowCount(store, ColumnFamily.EVENTS));
       assertEquals(StoreInspector.accountedBytes(store), store.logicalBytes() - 16 * 1024);
       try (ReadView view = store.view()) {
         assertEquals("v396", valueAt(view, hot, 400));
@@ -277,7 +277,7 @@ class CompactionTest {
       }
       compact(store, 201, 201);
       store.physicalCompaction(201).get(60, TimeUnit.SECONDS);
-      assertEquals(200, StoreInspector.rowCount(store, ColumnFamily.SETTLED));
+      assertEquals(200, StoreInspector.rowCount(store, ColumnFamily.RETAINED));
       try (WriteTxn txn = store.begin(1, 202)) {
         assertEquals(200, txn.deleteRange(KeyRange.ALL, kv -> {}));
         txn.finishCommand();
@@ -285,13 +285,13 @@ class CompactionTest {
       }
       compact(store, 203, 202);
       store.physicalCompaction(202).get(60, TimeUnit.SECONDS);
-      assertEquals(0, StoreInspector.rowCount(store, ColumnFamily.SETTLED));
-      assertEquals(0, StoreInspector.rowCount(store, ColumnFamily.HIST));
+      assertEquals(0, StoreInspector.rowCount(store, ColumnFamily.RETAINED));
+      assertEquals(0, StoreInspector.rowCount(store, ColumnFamily.HISTORY));
     }
   }
 
   /**
-   * Creating a key supersedes nothing, but its {@code rev} row holds a second copy of the value.
+   * Creating a key supersedes nothing, but its {@code events} row holds a second copy of the value.
    */
   @Test
   @Timeout(30)

@@ -15,35 +15,35 @@ import net.jqwik.api.constraints.LongRange;
 
 class KeyCodecTest {
   @Property(tries = 2000, seed = "1")
-  void histKeysSortByUserKeyThenNewestFirst(
+  void historyKeysSortByUserKeyThenNewestFirst(
       @ForAll("keys") byte[] a,
       @ForAll("keys") byte[] b,
       @ForAll @LongRange(min = 1) long mainA,
       @ForAll @LongRange(min = 1) long mainB) {
-    byte[] rowA = KeyCodec.histKey(ByteString.copyFrom(a), mainA);
-    byte[] rowB = KeyCodec.histKey(ByteString.copyFrom(b), mainB);
+    byte[] rowA = KeyCodec.historyKey(ByteString.copyFrom(a), mainA);
+    byte[] rowB = KeyCodec.historyKey(ByteString.copyFrom(b), mainB);
     int keys = Integer.signum(Arrays.compareUnsigned(a, b));
     int expected = keys != 0 ? keys : Long.compare(mainB, mainA);
     assertEquals(expected, Integer.signum(Arrays.compareUnsigned(rowA, rowB)));
     assertEquals(keys == 0, KeyCodec.isSameUserKey(rowA, rowB));
-    assertEquals(rowA.length, KeyCodec.histKeyBytes(ByteString.copyFrom(a)));
+    assertEquals(rowA.length, KeyCodec.historyKeyBytes(ByteString.copyFrom(a)));
   }
 
   @Property(tries = 2000, seed = "1")
   void boundsEncloseAKeysRows(
       @ForAll("keys") byte[] a, @ForAll("keys") byte[] b, @ForAll @LongRange(min = 1) long main) {
     ByteString key = ByteString.copyFrom(a);
-    byte[] row = KeyCodec.histKey(key, main);
-    assertArrayEquals(a, KeyCodec.histUserKey(row));
-    assertEquals(main, KeyCodec.histRevision(row));
-    assertTrue(Arrays.compareUnsigned(KeyCodec.histPrefix(key), row) < 0);
-    assertTrue(Arrays.compareUnsigned(KeyCodec.histUpperBound(row), row) > 0);
-    byte[] other = KeyCodec.histKey(ByteString.copyFrom(b), main);
+    byte[] row = KeyCodec.historyKey(key, main);
+    assertArrayEquals(a, KeyCodec.historyUserKey(row));
+    assertEquals(main, KeyCodec.historyRevision(row));
+    assertTrue(Arrays.compareUnsigned(KeyCodec.historyPrefix(key), row) < 0);
+    assertTrue(Arrays.compareUnsigned(KeyCodec.historyUpperBound(row), row) > 0);
+    byte[] other = KeyCodec.historyKey(ByteString.copyFrom(b), main);
     if (Arrays.compareUnsigned(b, a) > 0) {
-      assertTrue(Arrays.compareUnsigned(KeyCodec.histUpperBound(row), other) < 0);
+      assertTrue(Arrays.compareUnsigned(KeyCodec.historyUpperBound(row), other) < 0);
     }
     boolean atLeast = Arrays.compareUnsigned(b, a) >= 0;
-    assertEquals(atLeast, Arrays.compareUnsigned(other, KeyCodec.histPrefix(key)) > 0);
+    assertEquals(atLeast, Arrays.compareUnsigned(other, KeyCodec.historyPrefix(key)) > 0);
   }
 
   @Provide

@@ -11,7 +11,7 @@ import java.util.List;
  * cannot derive them from its flags, and needs them until it has applied the first log entry.
  */
 public final class InitialClusterFile {
-  private static final String FILE_NAME = "founders";
+  private static final String FILE_NAME = "initial-cluster";
   private static final String VERSION = "1";
 
   private InitialClusterFile() {}

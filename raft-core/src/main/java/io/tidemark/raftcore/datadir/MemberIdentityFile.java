@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class MemberIdentityFile {
   private static final Logger LOG = LoggerFactory.getLogger(MemberIdentityFile.class);
-  private static final String FILE = "owner";
+  private static final String FILE = "identity";
   private static final String VERSION = "1";
 
   private MemberIdentityFile() {}

@@ -29,7 +29,7 @@ import java.util.stream.Collectors;
  * toward the quorum for entries that it no longer has.
  */
 public final class StorageOpener {
-  static final String LOG_CREATED_MARKER = "log-begun";
+  static final String LOG_CREATED_MARKER = "log-created";
   private static final String RAFT_META_FILE = "raft-meta";
 
   private StorageOpener() {}

@@ -18,14 +18,14 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Lists, copies and deletes snapshots on disk. A snapshot is a directory {@code cp-<term>_<index>}
- * that contains a RocksDB checkpoint.
+ * Lists, copies and deletes snapshots on disk. A snapshot is a directory {@code
+ * checkpoint-<term>_<index>} that contains a RocksDB checkpoint.
  *
  * <p>The MD5 files that Ratis writes next to received files are not part of a snapshot. Methods
  * block on disk I/O.
  */
 public final class SnapshotFiles {
-  private static final Pattern NAME = Pattern.compile("cp-(\\d+)_(\\d+)");
+  private static final Pattern NAME = Pattern.compile("checkpoint-(\\d+)_(\\d+)");
   private static final String MD5_SUFFIX = ".md5";
 
   private SnapshotFiles() {}
@@ -34,7 +34,7 @@ public final class SnapshotFiles {
   record SnapshotDir(Path directory, AppliedPosition position) {}
 
   static String name(AppliedPosition position) {
-    return "cp-" + position.term() + "_" + position.index();
+    return "checkpoint-" + position.term() + "_" + position.index();
   }
 
   /** Returns the snapshots in a directory, newest first. */

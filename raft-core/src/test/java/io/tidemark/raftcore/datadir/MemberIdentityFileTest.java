@@ -81,7 +81,7 @@ class MemberIdentityFileTest {
     int port = FreePorts.take();
     RaftMemberConfig own = config(0xC1, 0xA1, port);
     runOnce(own);
-    assertEquals("1 a1 c1\n", Files.readString(directory.resolve("member/owner")));
+    assertEquals("1 a1 c1\n", Files.readString(directory.resolve("member/identity")));
     assertEquals(
         "rwx------",
         PosixFilePermissions.toString(Files.getPosixFilePermissions(directory.resolve("member"))));
@@ -118,7 +118,7 @@ class MemberIdentityFileTest {
   @Test
   void rejectsNewerFormat() throws Exception {
     Files.createDirectories(directory.resolve("member"));
-    Files.writeString(directory.resolve("member/owner"), "2 x\n");
+    Files.writeString(directory.resolve("member/identity"), "2 x\n");
     RaftMemberConfig own = config(0xC1, 0xA1, FreePorts.take());
     String message = startFailureMessage(own);
     assertTrue(

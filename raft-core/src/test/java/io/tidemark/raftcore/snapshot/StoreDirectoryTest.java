@@ -22,7 +22,7 @@ class StoreDirectoryTest {
   @BeforeEach
   void receiveEntrySeven() throws IOException {
     snapshots = directory.resolve("sm");
-    received = Files.createDirectories(snapshots).resolve("cp-1_7");
+    received = Files.createDirectories(snapshots).resolve("checkpoint-1_7");
     try (MvccStore leader = MvccStore.open(directory.resolve("leader"), MvccLimits.defaults())) {
       leader.advance(1, 7);
       assertEquals(new AppliedPosition(1, 7), leader.checkpoint(received));

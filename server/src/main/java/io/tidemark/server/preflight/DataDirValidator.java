@@ -30,10 +30,10 @@ public final class DataDirValidator {
 
   /**
    * The entries that an interrupted first start can leave in {@code member} before it writes {@code
-   * owner}.
+   * identity}.
    */
-  private static final Set<String> FILES_BEFORE_OWNER =
-      Set.of("founders", "founders.new", "owner.new", "lost+found");
+  private static final Set<String> FILES_BEFORE_IDENTITY =
+      Set.of("initial-cluster", "initial-cluster.new", "identity.new", "lost+found");
 
   private DataDirValidator() {}
 
@@ -76,7 +76,7 @@ public final class DataDirValidator {
       throw invalidDataDir(
           dataDir, "was written by an etcd v2 proxy or by etcd 0.4", "Use an empty one.");
     }
-    if (Files.exists(dataDir.resolve("owner")) && Files.isDirectory(dataDir.resolve("kv"))) {
+    if (Files.exists(dataDir.resolve("identity")) && Files.isDirectory(dataDir.resolve("kv"))) {
       throw invalidDataDir(
           dataDir, "is the member directory of a Tidemark member", "Set --data-dir to its parent.");
     }
@@ -89,7 +89,7 @@ public final class DataDirValidator {
     List<String> unknown = new ArrayList<>();
     for (Path entry : listEntries(member)) {
       String name = entry.getFileName().toString();
-      if (!FILES_BEFORE_OWNER.contains(name)
+      if (!FILES_BEFORE_IDENTITY.contains(name)
           && !(Files.isDirectory(entry) && listEntries(entry).isEmpty())) {
         unknown.add(name);
       }
@@ -97,8 +97,8 @@ public final class DataDirValidator {
     if (!unknown.isEmpty()) {
       throw invalidDataDir(
           dataDir,
-          "has no file member/owner, but member holds " + unknown,
-          "If it is a Tidemark member's, put that file back; otherwise use another --data-dir.");
+          "has no file member/identity, but member holds " + unknown,
+          "If it is a Tidemark member's, put that file back; if it was written by another program or a development build, use another --data-dir.");
     }
   }
 

@@ -32,10 +32,11 @@ final class DataDirValidatorTest {
     "wal/0-0.wal, has no v3 backend",
     "proxy/cluster, etcd v2 proxy",
     "conf log, etcd 0.4",
-    "member/owner member/snap/db, both etcd and Tidemark",
-    "owner kv/CURRENT, Set --data-dir to its parent",
+    "member/identity member/snap/db, both etcd and Tidemark",
+    "identity kv/CURRENT, Set --data-dir to its parent",
     "member.restoring/kv/CURRENT, unfinished restore",
-    "member/kv/CURRENT member/founders, member holds [kv]",
+    "member/kv/CURRENT member/initial-cluster, member holds [kv]",
+    "member/owner member/founders member/kv/CURRENT, 'member holds [founders, kv, owner]'",
     "member/other, member holds [other]"
   })
   void foreignStateIsRejectedAndUnchanged(String files, String cause) throws Exception {
@@ -64,7 +65,7 @@ final class DataDirValidatorTest {
 
   @Test
   void leftoversOfAnInterruptedFirstStartAreNoState() throws Exception {
-    create("member/founders", "member/owner.new", "lost+found/1", "notes.txt");
+    create("member/initial-cluster", "member/identity.new", "lost+found/1", "notes.txt");
     Files.createDirectories(data.resolve("member/raft"));
     SingleMemberCluster.start(data).close();
   }

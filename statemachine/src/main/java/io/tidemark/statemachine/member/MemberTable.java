@@ -23,7 +23,7 @@ public final class MemberTable {
   public static final ByteString CLUSTER_ID_KEY = ByteString.copyFromUtf8("cluster_id");
 
   /** The META key of the initial members, which are stored as a {@code MemberListResponse}. */
-  public static final ByteString INITIAL_MEMBERS_KEY = ByteString.copyFromUtf8("founders");
+  public static final ByteString INITIAL_MEMBERS_KEY = ByteString.copyFromUtf8("initial_cluster");
 
   private MemberTable() {}
 

@@ -44,7 +44,7 @@ class SnapshotReceiverTest {
   @Test
   void dropsChunksAfterFailedFsync() throws IOException {
     ServerCall.Listener<InstallSnapshotRequestProto> call = call();
-    Path tempDir = Files.createDirectories(groupDir.resolve("tmp/snapshot-id/cp-1_2"));
+    Path tempDir = Files.createDirectories(groupDir.resolve("tmp/snapshot-id/checkpoint-1_2"));
     Files.writeString(tempDir.resolve("a"), "a");
     Files.createDirectory(tempDir.resolve("b")); // a directory makes the fsync fail
     call.onMessage(chunkOf("a"));
@@ -67,7 +67,7 @@ class SnapshotReceiverTest {
     List<Runnable> fsyncs = new ArrayList<>();
     fsyncExecutor = fsyncs::add;
     ServerCall.Listener<InstallSnapshotRequestProto> call = call();
-    Path tempDir = Files.createDirectories(groupDir.resolve("tmp/snapshot-id/cp-1_2"));
+    Path tempDir = Files.createDirectories(groupDir.resolve("tmp/snapshot-id/checkpoint-1_2"));
     Files.writeString(tempDir.resolve("a"), "a");
     for (int n = 1; n <= 3; n++) {
       call.onMessage(chunkOf("a"));
@@ -93,11 +93,11 @@ class SnapshotReceiverTest {
 
   @Test
   void deletesAbandonedTransferWhenNextBegins() throws IOException {
-    Path old = Files.createDirectories(groupDir.resolve("tmp/snapshot-old/cp-1_1"));
+    Path old = Files.createDirectories(groupDir.resolve("tmp/snapshot-old/checkpoint-1_1"));
     Files.writeString(old.resolve("a"), "a");
     call().onMessage(chunkOf("a"));
     assertTrue(Files.exists(old), "a rejected chunk must not start a transfer");
-    Path tempDir = Files.createDirectories(groupDir.resolve("tmp/snapshot-id/cp-1_2"));
+    Path tempDir = Files.createDirectories(groupDir.resolve("tmp/snapshot-id/checkpoint-1_2"));
     Files.writeString(tempDir.resolve("a"), "a");
     call().onMessage(chunkOf("a"));
     assertFalse(Files.exists(groupDir.resolve("tmp/snapshot-old")));
@@ -143,7 +143,8 @@ class SnapshotReceiverTest {
   }
 
   private static InstallSnapshotRequestProto chunkOf(String file) {
-    FileChunkProto chunk = FileChunkProto.newBuilder().setFilename("sm/cp-1_2/" + file).build();
+    FileChunkProto chunk =
+        FileChunkProto.newBuilder().setFilename("sm/checkpoint-1_2/" + file).build();
     return InstallSnapshotRequestProto.newBuilder()
         .setSnapshotChunk(SnapshotChunkProto.newBuilder().setRequestId("id").addFileChunks(chunk))
         .build();

@@ -94,7 +94,7 @@ final class FailedCompactionTest {
                 handles);
         FlushOptions flush = new FlushOptions()) {
       for (ColumnFamilyHandle handle : handles) {
-        if (new String(handle.getName(), StandardCharsets.US_ASCII).equals("rev")) {
+        if (new String(handle.getName(), StandardCharsets.US_ASCII).equals("events")) {
           try (RocksIterator rows = db.newIterator(handle)) {
             rows.seekToFirst();
             db.put(handle, rows.key(), new byte[1]);
