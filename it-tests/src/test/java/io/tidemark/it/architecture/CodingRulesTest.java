@@ -3,6 +3,7 @@ package io.tidemark.it.architecture;
 import static com.tngtech.archunit.core.domain.JavaAccess.Predicates.target;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.assignableTo;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
 import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.name;
 import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.nameMatching;
 import static com.tngtech.archunit.core.domain.properties.HasOwner.Predicates.With.owner;
@@ -45,7 +46,7 @@ final class CodingRulesTest {
   static final ArchRule ONLY_MAIN_EXITS_THE_JVM =
       noClasses()
           .that()
-          .resideOutsideOfPackages("io.tidemark.ctl..", "io.tidemark.it..")
+          .resideOutsideOfPackages("io.tidemark.ctl..", "io.tidemark.tools..")
           .and()
           .doNotHaveFullyQualifiedName("io.tidemark.server.Main")
           .should()
@@ -109,6 +110,20 @@ final class CodingRulesTest {
               target(nameMatching("(?i).*leaderlease.*"))
                   .and(target(owner(resideInAPackage(RATIS)))))
           .because("a partitioned leader keeps its lease and serves stale reads");
+
+  @ArchTest
+  static final ArchRule RATIS_INTERNALS_ARE_REACHED_ONLY_BY_WORKAROUNDS =
+      noClasses()
+          .that()
+          .resideInAPackage("io.tidemark.raftcore..")
+          .and()
+          .resideOutsideOfPackage("io.tidemark.raftcore.ratis.workaround")
+          .should()
+          .dependOnClassesThat(
+              resideInAnyPackage("java.lang.reflect", "sun.misc")
+                  .or(name("java.lang.invoke.MethodHandles"))
+                  .or(nameMatching(".*\\.grpc\\.InternalConfigurator.*")))
+          .because("an upgrade of Ratis must find all access to its internals in one package");
 
   private static ArchCondition<JavaClass> resideInANullMarkedPackage() {
     return new ArchCondition<>("reside in a package whose package-info is @NullMarked") {

@@ -3,6 +3,7 @@ package io.tidemark.raftcore.ratis.config;
 import io.tidemark.clusterconfig.types.HostPort;
 import io.tidemark.raftcore.config.RaftLimits;
 import io.tidemark.raftcore.config.RaftMemberConfig;
+import io.tidemark.raftcore.ratis.rpc.TermFenceInterceptor;
 import java.io.File;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -72,6 +73,7 @@ public final class RatisProperties {
     configureReplication(p, config);
     configureSnapshots(p);
     configureTransport(p, config);
+    TermFenceInterceptor.checkProperties(p);
     return p;
   }
 
@@ -106,7 +108,7 @@ public final class RatisProperties {
   private static void configureLog(RaftProperties p, RaftMemberConfig config) {
     RaftLimits limits = config.limits();
     RaftServerConfigKeys.Log.setLogMetadataEnabled(p, false);
-    RaftServerConfigKeys.Log.setAppendEntriesComposeEnabled(p, false);
+    RaftServerConfigKeys.Log.setAppendEntriesComposeEnabled(p, false); // required for safety
     RaftServerConfigKeys.Log.setForceSyncNum(p, 1024);
     RaftServerConfigKeys.Log.setSegmentSizeMax(p, size(limits.segmentBytes()));
     RaftServerConfigKeys.Log.setPreallocatedSize(p, size(limits.preallocatedBytes()));

@@ -1,8 +1,7 @@
 package io.tidemark.raftcore.ratis.replication;
 
 import io.tidemark.raftcore.metrics.PeerMetrics;
-import io.tidemark.raftcore.ratis.workaround.RatisReflection;
-import org.apache.ratis.grpc.metrics.GrpcServerMetrics;
+import io.tidemark.raftcore.ratis.workaround.RatisGrpcInternals;
 import org.apache.ratis.metrics.LongCounter;
 import org.apache.ratis.metrics.RatisMetricRegistry;
 import org.apache.ratis.metrics.Timekeeper;
@@ -16,9 +15,7 @@ record AppendEntriesMetrics(
     LongCounter commitNotifications) {
   static AppendEntriesMetrics of(LogAppender appender, PeerMetrics peerMetrics) {
     String follower = appender.getFollowerId().toString();
-    // Use the appender's own registry, which Ratis removes when the appender stops.
-    RatisMetricRegistry registry =
-        ((GrpcServerMetrics) RatisReflection.getField(appender, "grpcServerMetrics")).getRegistry();
+    RatisMetricRegistry registry = RatisGrpcInternals.metricRegistry(appender);
     return new AppendEntriesMetrics(
         peerMetrics.peer(follower),
         registry.timer(follower + "_latency"),

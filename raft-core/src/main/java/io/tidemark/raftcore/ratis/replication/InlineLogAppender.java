@@ -6,7 +6,8 @@ import io.tidemark.raftcore.ratis.snapshot.SnapshotRetryPolicy;
 import io.tidemark.raftcore.ratis.snapshot.SnapshotSender;
 import io.tidemark.raftcore.ratis.workaround.FollowerProgressFix;
 import io.tidemark.raftcore.ratis.workaround.InlineCommitAdvancer;
-import io.tidemark.raftcore.ratis.workaround.RatisReflection;
+import io.tidemark.raftcore.ratis.workaround.RatisGrpcInternals;
+import io.tidemark.raftcore.ratis.workaround.RatisGrpcInternals.ProtocolClient;
 import io.tidemark.raftcore.ratis.workaround.StickySignal;
 import io.tidemark.raftcore.snapshot.SnapshotPins;
 import java.io.IOException;
@@ -18,7 +19,6 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.apache.ratis.grpc.server.GrpcLogAppender;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
-import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc.RaftServerProtocolServiceStub;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.leader.FollowerInfo;
 import org.apache.ratis.server.leader.LeaderState;
@@ -114,13 +114,13 @@ public final class InlineLogAppender extends GrpcLogAppender {
     }
   }
 
-  private Object client() throws IOException {
-    return getServerRpc().getProxies().getProxy(getFollowerId());
+  private ProtocolClient client() throws IOException {
+    return RatisGrpcInternals.client(getServer().getRaftServer(), getFollowerId());
   }
 
   private void connect(ReplicationStream newStream) throws IOException {
-    Object client = client();
-    PeerReconnector.RESET_CONNECT_BACKOFF.invoke(client);
+    ProtocolClient client = client();
+    client.resetConnectBackoff();
     newStream.open(client);
     stream = newStream;
     nextProbeNanos = System.nanoTime();
@@ -204,7 +204,7 @@ public final class InlineLogAppender extends GrpcLogAppender {
     try {
       SnapshotSender sender =
           new SnapshotSender(CHUNK_TIMEOUT, this::isRunning, this::onChunkReply);
-      var stub = (RaftServerProtocolServiceStub) RatisReflection.getField(client(), "asyncStub");
+      var stub = client().asyncStub();
       sender.send(
           newInstallSnapshotRequests(UUID.randomUUID().toString(), snapshot),
           stub.installSnapshot(sender));

@@ -1,11 +1,9 @@
 package io.tidemark.raftcore.ratis.replication;
 
-import io.tidemark.raftcore.ratis.workaround.RatisReflection;
+import io.tidemark.raftcore.ratis.workaround.RatisGrpcInternals;
 import java.io.IOException;
-import org.apache.ratis.grpc.server.GrpcServicesImpl;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
-import org.apache.ratis.util.PeerProxyMap;
 
 /**
  * Resets the gRPC connection backoff to the other voters while there is no leader.
@@ -15,23 +13,19 @@ import org.apache.ratis.util.PeerProxyMap;
  * leader until a backoff expired. This class resets it on Ratis's client for each voter.
  */
 public final class PeerReconnector {
-  /** Resets the connection backoff of Ratis's client for one peer. */
-  static final RatisReflection RESET_CONNECT_BACKOFF =
-      RatisReflection.method("grpc.server.GrpcServerProtocolClient", "resetConnectBackoff");
-
   private final DivisionLeadership leadership;
-  private final PeerProxyMap<?> proxies;
+  private final RaftServer server;
 
   public PeerReconnector(RaftServer server, DivisionLeadership leadership) {
     this.leadership = leadership;
-    this.proxies = ((GrpcServicesImpl) server.getServerRpc()).getProxies();
+    this.server = server;
   }
 
   /** Immediately retries the connections whose last attempt failed. Does not block. */
   public void reconnect() {
     for (String voter : leadership.otherVoters()) {
       try {
-        RESET_CONNECT_BACKOFF.invoke(proxies.getProxy(RaftPeerId.valueOf(voter)));
+        RatisGrpcInternals.client(server, RaftPeerId.valueOf(voter)).resetConnectBackoff();
       } catch (IOException e) {
         return;
       }

@@ -2,7 +2,7 @@ package io.tidemark.raftcore.ratis.replication;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.tidemark.raftcore.ratis.workaround.CommitNotificationInterceptor;
-import io.tidemark.raftcore.ratis.workaround.RatisReflection;
+import io.tidemark.raftcore.ratis.workaround.RatisGrpcInternals.ProtocolClient;
 import java.io.EOFException;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -32,13 +32,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Compare etcd-raft's {@code sendAppend}, {@code MsgApp} and {@code MsgAppResp}.
  */
 final class ReplicationStream implements StreamObserver<AppendEntriesReplyProto> {
-  private static final RatisReflection APPEND_ENTRIES =
-      RatisReflection.method(
-          "grpc.server.GrpcServerProtocolClient",
-          "appendEntries",
-          StreamObserver.class,
-          boolean.class);
-
   /** The number of heartbeats in flight at which further ReadIndex heartbeats are dropped. */
   private static final int MAX_READ_INDEX_HEARTBEATS = 2;
 
@@ -93,14 +86,8 @@ final class ReplicationStream implements StreamObserver<AppendEntriesReplyProto>
   }
 
   /** Opens the streams on Ratis's client for the follower. Does not wait for a connection. */
-  @SuppressWarnings("unchecked")
-  synchronized void open(Object client) {
-    streams =
-        new Streams(
-            (CallStreamObserver<AppendEntriesRequestProto>)
-                APPEND_ENTRIES.invoke(client, this, false),
-            (CallStreamObserver<AppendEntriesRequestProto>)
-                APPEND_ENTRIES.invoke(client, this, true));
+  synchronized void open(ProtocolClient client) {
+    streams = new Streams(client.appendEntries(this, false), client.appendEntries(this, true));
   }
 
   synchronized boolean isOpen() {

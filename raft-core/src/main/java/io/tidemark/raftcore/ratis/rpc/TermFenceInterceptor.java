@@ -3,9 +3,11 @@ package io.tidemark.raftcore.ratis.rpc;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
+import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
+import org.apache.ratis.server.RaftServerConfigKeys;
 import org.apache.ratis.thirdparty.io.grpc.Metadata;
 import org.apache.ratis.thirdparty.io.grpc.ServerCall;
 import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
@@ -50,6 +52,21 @@ public final class TermFenceInterceptor implements ServerInterceptor {
   /** Sets the source of this member's current term. */
   public void attach(LongSupplier termSupplier) {
     this.currentTerm = termSupplier;
+  }
+
+  /**
+   * Checks that Ratis appends entries on the thread that delivers the request. With {@code
+   * append-entries.compose.enabled}, it appends them on its own pool, after the request has left
+   * the fence.
+   *
+   * @throws IllegalArgumentException if that property is enabled
+   */
+  public static void checkProperties(RaftProperties properties) {
+    if (RaftServerConfigKeys.Log.appendEntriesComposeEnabled(properties)) {
+      throw new IllegalArgumentException(
+          RaftServerConfigKeys.Log.APPEND_ENTRIES_COMPOSE_ENABLED_KEY
+              + " must be false, or a delayed append can overwrite committed entries");
+    }
   }
 
   @Override

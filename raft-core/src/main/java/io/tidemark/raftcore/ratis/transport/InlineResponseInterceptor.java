@@ -1,20 +1,15 @@
 package io.tidemark.raftcore.ratis.transport;
 
 import io.tidemark.raftcore.ratis.election.VoteLogInterceptor;
+import io.tidemark.raftcore.ratis.workaround.GrpcChannelConfigurator;
 import io.tidemark.raftcore.ratis.workaround.TcpUserTimeout;
-import java.util.List;
 import java.util.concurrent.Executor;
 import org.apache.ratis.thirdparty.io.grpc.CallOptions;
 import org.apache.ratis.thirdparty.io.grpc.Channel;
 import org.apache.ratis.thirdparty.io.grpc.ClientCall;
 import org.apache.ratis.thirdparty.io.grpc.ClientInterceptor;
-import org.apache.ratis.thirdparty.io.grpc.InternalConfigurator;
-import org.apache.ratis.thirdparty.io.grpc.InternalConfiguratorRegistry;
-import org.apache.ratis.thirdparty.io.grpc.ManagedChannelBuilder;
 import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor;
 import org.apache.ratis.thirdparty.io.netty.util.concurrent.FastThreadLocalThread;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Handles responses on the critical path of writes and reads inline, on the event loop, to avoid
@@ -24,13 +19,8 @@ import org.slf4j.LoggerFactory;
  * <p>Callbacks that gRPC raises on the calling thread, such as a connection failure, go to a pool
  * instead. Ratis's appender does not expect a stream to fail while it is being opened, and would
  * wait on the dead stream forever.
- *
- * <p>Ratis builds its channels itself and has no setting for this, so the interceptor is installed
- * globally, for all channels of Ratis's shaded gRPC in this JVM.
  */
 final class InlineResponseInterceptor implements ClientInterceptor, Executor {
-  private static final Logger LOG = LoggerFactory.getLogger(InlineResponseInterceptor.class);
-
   private final Executor pool = InlineCallExecutorSupplier.newCachedPool("tidemark-peer-replies");
 
   /**
@@ -39,23 +29,12 @@ final class InlineResponseInterceptor implements ClientInterceptor, Executor {
    */
   static void install() {
     InlineResponseInterceptor interceptor = new InlineResponseInterceptor();
-    InternalConfigurator configurator =
-        new InternalConfigurator() {
-          @Override
-          public void configureChannelBuilder(ManagedChannelBuilder<?> builder) {
-            builder.intercept(interceptor, new VoteLogInterceptor());
-            TcpUserTimeout.configure(builder);
-            UnixSocketRedirectInterceptor.install(builder);
-          }
-        };
-    try {
-      InternalConfiguratorRegistry.setConfigurators(List.of(configurator));
-    } catch (IllegalStateException e) {
-      LOG.atInfo()
-          .addKeyValue("error", e.toString())
-          .log(
-              "gRPC channel configurators are already set; peer responses are handled on a separate thread");
-    }
+    GrpcChannelConfigurator.install(
+        builder -> {
+          builder.intercept(interceptor, new VoteLogInterceptor());
+          TcpUserTimeout.configure(builder);
+          UnixSocketRedirectInterceptor.install(builder);
+        });
   }
 
   @Override

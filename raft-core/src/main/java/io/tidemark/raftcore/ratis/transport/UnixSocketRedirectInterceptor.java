@@ -1,6 +1,6 @@
 package io.tidemark.raftcore.ratis.transport;
 
-import io.tidemark.raftcore.ratis.workaround.TcpUserTimeout;
+import io.tidemark.raftcore.ratis.workaround.GrpcChannelConfigurator;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.apache.ratis.thirdparty.io.grpc.CallOptions;
@@ -52,7 +52,7 @@ final class UnixSocketRedirectInterceptor implements ClientInterceptor {
   static void install(ManagedChannelBuilder<?> builder) {
     if (Epoll.isAvailable()) {
       UnixSocketRedirectInterceptor redirect =
-          new UnixSocketRedirectInterceptor(TcpUserTimeout.unwrapNettyBuilder(builder));
+          new UnixSocketRedirectInterceptor(GrpcChannelConfigurator.nettyBuilder(builder));
       builder.setNameResolverArg(REDIRECT, redirect).intercept(redirect);
     }
   }

@@ -10,10 +10,10 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Gives reflective access to private methods and fields of Ratis and its shaded gRPC. An instance
- * represents one method. The Ratis version is pinned; with another version, a missing method or
- * field causes an {@link IllegalStateException}. Thread-safe.
+ * represents one method. {@link RatisVersion} ensures that the methods and fields exist.
+ * Thread-safe.
  */
-public final class RatisReflection {
+final class RatisReflection {
   private static final Logger LOG = LoggerFactory.getLogger(RatisReflection.class);
 
   private final Method method;
@@ -27,7 +27,7 @@ public final class RatisReflection {
    *
    * @param owner the name of the declaring class, relative to {@code org.apache.ratis}
    */
-  public static RatisReflection method(String owner, String name, Class<?>... parameters) {
+  static RatisReflection method(String owner, String name, Class<?>... parameters) {
     try {
       Method method =
           Class.forName("org.apache.ratis." + owner).getDeclaredMethod(name, parameters);
@@ -39,7 +39,7 @@ public final class RatisReflection {
   }
 
   /** Invokes the method. Unchecked exceptions propagate unwrapped. */
-  public Object invoke(Object target, Object... arguments) {
+  Object invoke(Object target, Object... arguments) {
     try {
       return method.invoke(target, arguments);
     } catch (InvocationTargetException e) {
@@ -53,7 +53,7 @@ public final class RatisReflection {
   }
 
   /** Returns the value of a field of {@code target}. */
-  public static Object getField(Object target, String name) {
+  static Object getField(Object target, String name) {
     return fieldGetter(target, name).get();
   }
 

@@ -2,7 +2,6 @@ package io.tidemark.raftcore.ratis.workaround;
 
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.thirdparty.io.grpc.ManagedChannelBuilder;
-import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
 import org.apache.ratis.thirdparty.io.netty.channel.epoll.Epoll;
 import org.apache.ratis.thirdparty.io.netty.channel.epoll.EpollChannelOption;
 
@@ -30,18 +29,8 @@ public final class TcpUserTimeout {
    */
   public static void configure(ManagedChannelBuilder<?> builder) {
     if (Epoll.isAvailable()) {
-      unwrapNettyBuilder(builder).withOption(EpollChannelOption.TCP_USER_TIMEOUT, TIMEOUT_MILLIS);
+      GrpcChannelConfigurator.nettyBuilder(builder)
+          .withOption(EpollChannelOption.TCP_USER_TIMEOUT, TIMEOUT_MILLIS);
     }
-  }
-
-  /**
-   * Returns the Netty builder behind the builder that gRPC passes to channel configurators. Uses
-   * reflection on the pinned gRPC version, because Ratis builds its channels itself and gRPC has no
-   * API for this.
-   */
-  public static NettyChannelBuilder unwrapNettyBuilder(ManagedChannelBuilder<?> builder) {
-    Object transportFactoryBuilder =
-        RatisReflection.getField(builder, "clientTransportFactoryBuilder");
-    return (NettyChannelBuilder) RatisReflection.getField(transportFactoryBuilder, "this$0");
   }
 }
