@@ -1,11 +1,13 @@
 package io.tidemark.ctl.output;
 
+import com.google.gson.stream.JsonWriter;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.EnumValueDescriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Descriptors.OneofDescriptor;
 import com.google.protobuf.Message;
-import java.util.Base64;
+import io.tidemark.api.json.JsonText;
+import java.io.IOException;
 import java.util.List;
 import java.util.Locale;
 
@@ -18,53 +20,54 @@ public final class GoJsonEncoder {
   private GoJsonEncoder() {}
 
   public static String encode(Message message) {
-    StringBuilder json = new StringBuilder();
-    append(json, message);
-    return json.toString();
+    return encode(json -> write(json, message));
   }
 
-  private static void append(StringBuilder json, Message message) {
-    json.append('{');
-    String separator = "";
+  /**
+   * Returns the text of a value. Like Go's encoder, escapes the characters that are special in
+   * HTML.
+   */
+  public static String encode(JsonText.Content value) {
+    // They occur only inside strings. Gson's HTML-safe mode would also escape = and ', unlike Go.
+    return JsonText.of(value)
+        .replace("<", "\\u003c")
+        .replace(">", "\\u003e")
+        .replace("&", "\\u0026");
+  }
+
+  static void write(JsonWriter json, Message message) throws IOException {
+    writeFields(json.beginObject(), message);
+    json.endObject();
+  }
+
+  /** Writes the fields of a message into an open object, as Go does for an embedded struct. */
+  static void writeFields(JsonWriter json, Message message) throws IOException {
     for (FieldDescriptor field : message.getDescriptorForType().getFields()) {
       if (field.getContainingOneof() != null || isZero(message, field)) {
         continue;
       }
-      json.append(separator);
-      appendName(json, field.getName());
+      json.name(field.getName());
       if (field.isRepeated()) {
-        appendList(json, field, (List<?>) message.getField(field));
+        json.beginArray();
+        for (Object value : (List<?>) message.getField(field)) {
+          writeValue(json, field, value);
+        }
+        json.endArray();
       } else {
-        appendValue(json, field, message.getField(field));
+        writeValue(json, field, message.getField(field));
       }
-      separator = ",";
     }
     for (OneofDescriptor oneof : message.getDescriptorForType().getOneofs()) {
       FieldDescriptor field = message.getOneofFieldDescriptor(oneof);
-      json.append(separator);
-      appendName(json, toCamelCase(oneof.getName()));
+      json.name(toCamelCase(oneof.getName()));
       if (field == null) {
-        json.append("null");
+        json.nullValue();
       } else {
-        json.append('{');
-        appendName(json, toCamelCase(field.getName()));
-        appendValue(json, field, message.getField(field));
-        json.append('}');
+        json.beginObject().name(toCamelCase(field.getName()));
+        writeValue(json, field, message.getField(field));
+        json.endObject();
       }
-      separator = ",";
     }
-    json.append('}');
-  }
-
-  private static void appendList(StringBuilder json, FieldDescriptor field, List<?> values) {
-    json.append('[');
-    String separator = "";
-    for (Object value : values) {
-      json.append(separator);
-      appendValue(json, field, value);
-      separator = ",";
-    }
-    json.append(']');
   }
 
   private static boolean isZero(Message message, FieldDescriptor field) {
@@ -74,51 +77,17 @@ public final class GoJsonEncoder {
     return !message.hasField(field);
   }
 
-  private static void appendValue(StringBuilder json, FieldDescriptor field, Object value) {
+  private static void writeValue(JsonWriter json, FieldDescriptor field, Object value)
+      throws IOException {
     switch (field.getType()) {
-      case MESSAGE -> append(json, (Message) value);
-      case BYTES ->
-          quote(json, Base64.getEncoder().encodeToString(((ByteString) value).toByteArray()));
-      case STRING -> quote(json, (String) value);
-      case ENUM -> json.append(((EnumValueDescriptor) value).getNumber());
-      case UINT64, FIXED64 -> json.append(Long.toUnsignedString((Long) value));
-      case UINT32, FIXED32 -> json.append(Integer.toUnsignedString((Integer) value));
-      default -> json.append(value);
+      case MESSAGE -> write(json, (Message) value);
+      case BYTES -> json.value(JsonText.base64((ByteString) value));
+      case STRING -> json.value((String) value);
+      case ENUM -> json.value(((EnumValueDescriptor) value).getNumber());
+      case UINT64, FIXED64 -> json.jsonValue(Long.toUnsignedString((Long) value));
+      case UINT32, FIXED32 -> json.value(Integer.toUnsignedLong((Integer) value));
+      default -> json.jsonValue(value.toString());
     }
-  }
-
-  private static void appendName(StringBuilder json, String name) {
-    quote(json, name);
-    json.append(':');
-  }
-
-  /** Appends a JSON string. Like Go's encoder, escapes the characters that are special in HTML. */
-  static void quote(StringBuilder json, String text) {
-    json.append('"');
-    for (int i = 0; i < text.length(); i++) {
-      char c = text.charAt(i);
-      switch (c) {
-        case '"' -> json.append("\\\"");
-        case '\\' -> json.append("\\\\");
-        case '\n' -> json.append("\\n");
-        case '\r' -> json.append("\\r");
-        case '\t' -> json.append("\\t");
-        default -> {
-          if (c < ' ' || c == '<' || c == '>' || c == '&' || c == '\u2028' || c == '\u2029') {
-            json.append(String.format(Locale.ROOT, "\\u%04x", (int) c));
-          } else {
-            json.append(c);
-          }
-        }
-      }
-    }
-    json.append('"');
-  }
-
-  public static String quote(String text) {
-    StringBuilder json = new StringBuilder();
-    quote(json, text);
-    return json.toString();
   }
 
   private static String toCamelCase(String name) {

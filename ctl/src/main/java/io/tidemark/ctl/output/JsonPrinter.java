@@ -1,5 +1,6 @@
 package io.tidemark.ctl.output;
 
+import com.google.gson.stream.JsonWriter;
 import com.google.protobuf.Message;
 import io.tidemark.api.etcdserverpb.AuthRoleGetResponse;
 import io.tidemark.api.etcdserverpb.AuthStatusResponse;
@@ -12,12 +13,13 @@ import io.tidemark.api.etcdserverpb.RangeResponse;
 import io.tidemark.api.etcdserverpb.ResponseHeader;
 import io.tidemark.api.etcdserverpb.TxnResponse;
 import io.tidemark.api.etcdserverpb.WatchResponse;
+import io.tidemark.api.json.JsonText;
 import io.tidemark.api.mvccpb.Event;
 import io.tidemark.backup.SnapshotFileReader.FileStatus;
 import io.tidemark.ctl.cli.GoFormat;
+import java.io.IOException;
 import java.io.PrintStream;
 import java.util.List;
-import java.util.stream.Collectors;
 
 /** The {@code json} output format: one line per response, compatible with etcdctl's JSON. */
 public final class JsonPrinter implements Printer {
@@ -54,29 +56,24 @@ public final class JsonPrinter implements Printer {
 
   @Override
   public void watch(WatchResponse response) {
-    String events =
-        response.getEventsCount() == 0
-            ? "null"
-            : response.getEventsList().stream()
-                .map(JsonPrinter::toJson)
-                .collect(Collectors.joining(",", "[", "]"));
     printLine(
-        "{\"Header\":"
-            + GoJsonEncoder.encode(response.getHeader())
-            + ",\"Events\":"
-            + events
-            + ",\"CompactRevision\":"
-            + response.getCompactRevision()
-            + ",\"Canceled\":"
-            + response.getCanceled()
-            + ",\"Created\":"
-            + response.getCreated()
-            + "}");
+        json -> {
+          GoJsonEncoder.write(json.beginObject().name("Header"), response.getHeader());
+          json.name("Events");
+          if (response.getEventsCount() == 0) {
+            json.nullValue();
+          } else {
+            json.beginArray();
+            for (Event event : response.getEventsList()) {
+              GoJsonEncoder.write(json, event);
+            }
+            json.endArray();
+          }
+          json.name("CompactRevision").value(response.getCompactRevision());
+          json.name("Canceled").value(response.getCanceled());
+          json.name("Created").value(response.getCreated()).endObject();
+        });
     out.flush();
-  }
-
-  private static String toJson(Event event) {
-    return GoJsonEncoder.encode(event);
   }
 
   @Override
@@ -92,46 +89,47 @@ public final class JsonPrinter implements Printer {
   @Override
   public void endpointStatus(List<EndpointStatus> endpoints) {
     printLine(
-        endpoints.stream().map(JsonPrinter::status).collect(Collectors.joining(",", "[", "]")));
+        json -> {
+          json.beginArray();
+          for (EndpointStatus endpoint : endpoints) {
+            writeStatus(json, endpoint);
+          }
+          json.endArray();
+        });
   }
 
-  private static String status(EndpointStatus endpoint) {
+  private static void writeStatus(JsonWriter json, EndpointStatus endpoint) throws IOException {
+    json.beginObject().name("Endpoint").value(endpoint.endpoint());
+    GoJsonEncoder.write(json.name("Status"), endpoint.status());
     EndpointStatus.Lag lag = endpoint.lag();
-    return "{\"Endpoint\":"
-        + GoJsonEncoder.quote(endpoint.endpoint())
-        + ",\"Status\":"
-        + GoJsonEncoder.encode(endpoint.status())
-        + (lag == null
-            ? ""
-            : ",\"Lag\":{\"appliedRevision\":"
-                + lag.appliedRevision()
-                + ",\"dispatchedRevision\":"
-                + lag.dispatchedRevision()
-                + ",\"leaderCommit\":"
-                + lag.leaderCommit()
-                + ",\"entries\":"
-                + lag.entries()
-                + ",\"ageMillis\":"
-                + lag.ageMillis()
-                + "}")
-        + "}";
+    if (lag != null) {
+      json.name("Lag").beginObject();
+      json.name("appliedRevision").value(lag.appliedRevision());
+      json.name("dispatchedRevision").value(lag.dispatchedRevision());
+      json.name("leaderCommit").value(lag.leaderCommit());
+      json.name("entries").value(lag.entries());
+      json.name("ageMillis").value(lag.ageMillis());
+      json.endObject();
+    }
+    json.endObject();
   }
 
   @Override
   public void endpointHealth(List<EndpointHealth> endpoints) {
     printLine(
-        endpoints.stream().map(JsonPrinter::health).collect(Collectors.joining(",", "[", "]")));
-  }
-
-  private static String health(EndpointHealth health) {
-    return "{\"endpoint\":"
-        + GoJsonEncoder.quote(health.endpoint())
-        + ",\"health\":"
-        + health.isHealthy()
-        + ",\"took\":"
-        + GoJsonEncoder.quote(GoFormat.formatDuration(health.took()))
-        + (health.isHealthy() ? "" : ",\"error\":" + GoJsonEncoder.quote(health.error()))
-        + "}";
+        json -> {
+          json.beginArray();
+          for (EndpointHealth health : endpoints) {
+            json.beginObject().name("endpoint").value(health.endpoint());
+            json.name("health").value(health.isHealthy());
+            json.name("took").value(GoFormat.formatDuration(health.took()));
+            if (!health.isHealthy()) {
+              json.name("error").value(health.error());
+            }
+            json.endObject();
+          }
+          json.endArray();
+        });
   }
 
   @Override
@@ -162,21 +160,21 @@ public final class JsonPrinter implements Printer {
   @Override
   public void snapshotStatus(FileStatus status) {
     printLine(
-        "{\"hash\":%d,\"revision\":%d,\"totalKey\":%d,\"totalSize\":%d,\"version\":%s}"
-            .formatted(
-                status.hash(),
-                status.revision(),
-                status.totalKeys(),
-                status.totalSize(),
-                GoFormat.quote(status.version())));
+        json -> {
+          json.beginObject().name("hash").value(status.hash());
+          json.name("revision").value(status.revision());
+          json.name("totalKey").value(status.totalKeys());
+          json.name("totalSize").value(status.totalSize());
+          json.name("version").value(status.version()).endObject();
+        });
   }
 
   private void printLine(Message message) {
-    printLine(GoJsonEncoder.encode(message));
+    printLine(json -> GoJsonEncoder.write(json, message));
   }
 
-  private void printLine(String text) {
-    out.print(text);
+  private void printLine(JsonText.Content value) {
+    out.print(GoJsonEncoder.encode(value));
     out.print('\n');
   }
 }

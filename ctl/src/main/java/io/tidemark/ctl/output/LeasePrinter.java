@@ -8,9 +8,9 @@ import io.tidemark.api.etcdserverpb.LeaseRevokeResponse;
 import io.tidemark.api.etcdserverpb.LeaseStatus;
 import io.tidemark.api.etcdserverpb.LeaseTimeToLiveResponse;
 import io.tidemark.api.etcdserverpb.ResponseHeader;
+import io.tidemark.api.json.JsonText;
 import io.tidemark.ctl.cli.GoFormat;
 import java.io.PrintStream;
-import java.util.Base64;
 import java.util.stream.Collectors;
 
 /** Prints lease responses in one output format. Confined to the main thread. */
@@ -94,7 +94,10 @@ public interface LeasePrinter {
     public void grant(LeaseGrantResponse response) {
       printLine(
           response.getHeader(),
-          "\"ID\":" + response.getID() + ",\"TTL\":" + response.getTTL() + ",\"Error\":\"\"");
+          json -> {
+            json.name("ID").value(response.getID()).name("TTL").value(response.getTTL());
+            json.name("Error").value("");
+          });
     }
 
     @Override
@@ -104,43 +107,50 @@ public interface LeasePrinter {
 
     @Override
     public void timeToLive(LeaseTimeToLiveResponse response, boolean withKeys) {
-      String keys =
-          response.getKeysCount() == 0
-              ? "null"
-              : response.getKeysList().stream()
-                  .map(key -> Base64.getEncoder().encodeToString(key.toByteArray()))
-                  .map(GoJsonEncoder::quote)
-                  .collect(Collectors.joining(",", "[", "]"));
       printLine(
           response.getHeader(),
-          "\"id\":"
-              + response.getID()
-              + ",\"ttl\":"
-              + response.getTTL()
-              + ",\"granted-ttl\":"
-              + response.getGrantedTTL()
-              + ",\"keys\":"
-              + keys);
+          json -> {
+            json.name("id").value(response.getID());
+            json.name("ttl").value(response.getTTL());
+            json.name("granted-ttl").value(response.getGrantedTTL());
+            json.name("keys");
+            if (response.getKeysCount() == 0) {
+              json.nullValue();
+            } else {
+              JsonText.writeStrings(
+                  json, response.getKeysList().stream().map(JsonText::base64).toList());
+            }
+          });
     }
 
     @Override
     public void leases(LeaseLeasesResponse response) {
       printLine(
           response.getHeader(),
-          response.getLeasesList().stream()
-              .map(lease -> "{\"id\":" + lease.getID() + "}")
-              .collect(Collectors.joining(",", "\"leases\":[", "]")));
+          json -> {
+            json.name("leases").beginArray();
+            for (LeaseStatus lease : response.getLeasesList()) {
+              json.beginObject().name("id").value(lease.getID()).endObject();
+            }
+            json.endArray();
+          });
     }
 
     @Override
     public void keepAlive(LeaseKeepAliveResponse response) {
       printLine(
-          response.getHeader(), "\"ID\":" + response.getID() + ",\"TTL\":" + response.getTTL());
+          response.getHeader(),
+          json -> json.name("ID").value(response.getID()).name("TTL").value(response.getTTL()));
     }
 
-    private void printLine(ResponseHeader header, String fields) {
-      String json = GoJsonEncoder.encode(header);
-      out.print(json.substring(0, json.length() - 1) + "," + fields + "}\n");
+    private void printLine(ResponseHeader header, JsonText.Content fields) {
+      String line =
+          JsonText.object(
+              json -> {
+                GoJsonEncoder.writeFields(json, header);
+                fields.writeTo(json);
+              });
+      out.print(line + "\n");
       out.flush();
     }
   }

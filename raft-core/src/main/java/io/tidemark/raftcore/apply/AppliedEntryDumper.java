@@ -1,6 +1,8 @@
 package io.tidemark.raftcore.apply;
 
+import com.google.gson.stream.JsonWriter;
 import com.google.protobuf.ByteString;
+import io.tidemark.api.json.JsonText;
 import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.mvcc.model.Change;
 import io.tidemark.mvcc.model.RevisionBatch;
@@ -12,9 +14,6 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.util.Base64;
-import java.util.List;
-import java.util.StringJoiner;
 
 /**
  * Records every applied entry as a line of JSON for external checkers, before any other listener
@@ -51,27 +50,27 @@ public final class AppliedEntryDumper implements ApplyListener {
 
   @Override
   public void onApplied(AppliedEntry entry, long index, ByteString bytes, long startNanos) {
-    write(index, entryJson(entry));
+    write(index, json -> writeEntry(json, entry));
     delegate.onApplied(entry, index, bytes, startNanos);
   }
 
   @Override
   public void onAdvanced(long index) {
-    write(index, "");
+    write(index, json -> {});
     delegate.onAdvanced(index);
   }
 
   @Override
   public void onRestored(long index) {
-    write(index, ",\"restored\":true");
+    write(index, json -> json.name("restored").value(true));
     delegate.onRestored(index);
   }
 
-  private void write(long index, String fields) {
+  private void write(long index, JsonText.Content fields) {
     try {
       Files.writeString(
           file,
-          "{\"index\":" + index + fields + "}\n",
+          JsonText.object(json -> fields.writeTo(json.name("index").value(index))) + "\n",
           StandardOpenOption.CREATE,
           StandardOpenOption.APPEND);
     } catch (IOException e) {
@@ -79,64 +78,39 @@ public final class AppliedEntryDumper implements ApplyListener {
     }
   }
 
-  private static String entryJson(AppliedEntry entry) {
+  private static void writeEntry(JsonWriter json, AppliedEntry entry) throws IOException {
     BatchId id = entry.id();
-    StringJoiner outcomes = new StringJoiner(",", ",\"outcomes\":[", "]");
-    for (CommandResult commandResult : entry.results()) {
-      outcomes.add(commandResult.accept(new ResultFormatter()));
+    json.name("batch").value(id.memberId() + "." + id.incarnation() + "." + id.sequence());
+    if (entry.compactRevision() != 0) {
+      json.name("compacted").value(entry.compactRevision());
     }
-    StringJoiner revisions = new StringJoiner(",", ",\"revisions\":[", "]");
+    json.name("outcomes").beginArray();
+    for (CommandResult result : entry.results()) {
+      json.value(
+          result instanceof CommandResult.Rejected rejected ? rejected.error().message() : "OK");
+    }
+    json.endArray().name("revisions").beginArray();
     for (RevisionBatch batch : entry.batches()) {
-      revisions.add("{\"revision\":" + batch.revision() + eventsJson(batch.changes()) + "}");
+      json.beginObject().name("revision").value(batch.revision()).name("events").beginArray();
+      for (Change change : batch.changes()) {
+        writeEvent(json, change);
+      }
+      json.endArray().endObject();
     }
-    return ",\"batch\":"
-        + quoted(id.memberId() + "." + id.incarnation() + "." + id.sequence())
-        + (entry.compactRevision() == 0 ? "" : ",\"compacted\":" + entry.compactRevision())
-        + outcomes
-        + revisions;
+    json.endArray();
   }
 
-  private static String eventsJson(List<Change> changes) {
-    StringJoiner events = new StringJoiner(",", ",\"events\":[", "]");
-    for (Change change : changes) {
-      KeyValue kv = change.current();
-      events.add(
-          change.deletion()
-              ? "{\"type\":\"DELETE\",\"key\":" + quoted(kv.getKey()) + "}"
-              : "{\"type\":\"PUT\",\"key\":"
-                  + quoted(kv.getKey())
-                  + ",\"value\":"
-                  + quoted(kv.getValue())
-                  + ",\"createRevision\":"
-                  + kv.getCreateRevision()
-                  + ",\"version\":"
-                  + kv.getVersion()
-                  + ",\"lease\":"
-                  // Quoted as in protobuf's JSON mapping: a JSON number may not hold all 64 bits.
-                  + quoted(Long.toString(kv.getLease()))
-                  + "}");
+  private static void writeEvent(JsonWriter json, Change change) throws IOException {
+    KeyValue kv = change.current();
+    json.beginObject().name("type").value(change.deletion() ? "DELETE" : "PUT");
+    json.name("key").value(JsonText.base64(kv.getKey()));
+    if (!change.deletion()) {
+      json.name("value").value(JsonText.base64(kv.getValue()));
+      json.name("createRevision").value(kv.getCreateRevision());
+      json.name("version").value(kv.getVersion());
+      // A string, as in protobuf's JSON mapping: a JSON number may not hold all 64 bits.
+      json.name("lease").value(Long.toString(kv.getLease()));
     }
-    return events.toString();
-  }
-
-  private static String quoted(ByteString bytes) {
-    return quoted(Base64.getEncoder().encodeToString(bytes.toByteArray()));
-  }
-
-  /** Quotes without escaping, which numbers, Base64 and the error messages do not need. */
-  private static String quoted(String text) {
-    return "\"" + text + "\"";
-  }
-
-  private static final class ResultFormatter implements CommandResult.Visitor<String> {
-    @Override
-    public String success(CommandResult.Success success) {
-      return quoted("OK");
-    }
-
-    @Override
-    public String rejected(CommandResult.Rejected rejected) {
-      return quoted(rejected.error().message());
-    }
+    json.endObject();
   }
 }

@@ -4,6 +4,9 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.IThrowableProxy;
 import ch.qos.logback.classic.spi.ThrowableProxyUtil;
 import ch.qos.logback.core.encoder.EncoderBase;
+import com.google.gson.stream.JsonWriter;
+import io.tidemark.api.json.JsonText;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
@@ -33,27 +36,28 @@ final class JsonLogEncoder extends EncoderBase<ILoggingEvent> {
 
   @Override
   public byte[] encode(ILoggingEvent event) {
-    StringBuilder line = new StringBuilder(160);
-    line.append('{');
-    appendField(line, "level", event.getLevel().toString().toLowerCase(Locale.ROOT));
-    appendField(line, "ts", TIMESTAMP_FORMAT.format(event.getInstant()));
-    appendField(line, "caller", caller(event.getLoggerName()));
-    appendField(line, "msg", event.getFormattedMessage());
+    return (JsonText.object(json -> writeFields(json, event)) + "\n")
+        .getBytes(StandardCharsets.UTF_8);
+  }
+
+  private static void writeFields(JsonWriter json, ILoggingEvent event) throws IOException {
+    json.name("level").value(event.getLevel().toString().toLowerCase(Locale.ROOT));
+    json.name("ts").value(TIMESTAMP_FORMAT.format(event.getInstant()));
+    json.name("caller").value(caller(event.getLoggerName()));
+    json.name("msg").value(String.valueOf(event.getFormattedMessage()));
     if (event.getKeyValuePairs() != null) {
       for (KeyValuePair pair : event.getKeyValuePairs()) {
-        appendField(line, pair.key, pair.value);
+        writeValue(json.name(pair.key), pair.value);
       }
     }
     if (event.getThrowableProxy() != null) {
       IThrowableProxy thrown = event.getThrowableProxy();
       if (event.getKeyValuePairs() == null
           || event.getKeyValuePairs().stream().noneMatch(pair -> pair.key.equals("error"))) {
-        appendField(line, "error", thrown.getClassName() + ": " + thrown.getMessage());
+        json.name("error").value(thrown.getClassName() + ": " + thrown.getMessage());
       }
-      appendField(line, "stacktrace", ThrowableProxyUtil.asString(thrown));
+      json.name("stacktrace").value(ThrowableProxyUtil.asString(thrown));
     }
-    line.append("}\n");
-    return line.toString().getBytes(StandardCharsets.UTF_8);
   }
 
   /**
@@ -66,51 +70,18 @@ final class JsonLogEncoder extends EncoderBase<ILoggingEvent> {
     return logger.substring(parent + 1).replace('.', '/');
   }
 
-  private static void appendField(StringBuilder line, String name, @Nullable Object value) {
-    if (line.length() > 1) {
-      line.append(',');
-    }
-    appendQuoted(line, name);
-    line.append(':');
-    appendValue(line, value);
-  }
-
   /** Integers, booleans and collections keep their JSON types, as in etcd's log. */
-  private static void appendValue(StringBuilder line, @Nullable Object value) {
+  private static void writeValue(JsonWriter json, @Nullable Object value) throws IOException {
     if (value instanceof Long || value instanceof Integer || value instanceof Boolean) {
-      line.append(value);
+      json.jsonValue(value.toString());
     } else if (value instanceof Collection<?> items) {
-      line.append('[');
-      String separator = "";
+      json.beginArray();
       for (Object item : items) {
-        appendValue(line.append(separator), item);
-        separator = ",";
+        writeValue(json, item);
       }
-      line.append(']');
+      json.endArray();
     } else {
-      appendQuoted(line, String.valueOf(value));
+      json.value(String.valueOf(value));
     }
-  }
-
-  private static void appendQuoted(StringBuilder line, String text) {
-    line.append('"');
-    for (int i = 0; i < text.length(); i++) {
-      char c = text.charAt(i);
-      switch (c) {
-        case '"' -> line.append("\\\"");
-        case '\\' -> line.append("\\\\");
-        case '\n' -> line.append("\\n");
-        case '\r' -> line.append("\\r");
-        case '\t' -> line.append("\\t");
-        default -> {
-          if (c < ' ') {
-            line.append(String.format(Locale.ROOT, "\\u%04x", (int) c));
-          } else {
-            line.append(c);
-          }
-        }
-      }
-    }
-    line.append('"');
   }
 }

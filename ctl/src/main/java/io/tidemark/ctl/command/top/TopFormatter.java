@@ -1,8 +1,11 @@
 package io.tidemark.ctl.command.top;
 
+import com.google.gson.stream.JsonWriter;
+import io.tidemark.api.json.JsonText;
 import io.tidemark.ctl.cli.GoFormat;
 import io.tidemark.ctl.output.GoJsonEncoder;
 import io.tidemark.ctl.output.TextTable;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -100,37 +103,38 @@ final class TopFormatter {
 
   /** Returns one JSON object; unknown values are null. */
   static String toJson(List<TopRow> rows) {
-    StringBuilder json = new StringBuilder("{\"members\":[");
-    String separator = "";
-    for (TopRow row : rows) {
-      json.append(separator);
-      append(json, row);
-      separator = ",";
-    }
-    return json.append("]}").toString();
+    return GoJsonEncoder.encode(
+        json -> {
+          json.beginObject().name("members").beginArray();
+          for (TopRow row : rows) {
+            write(json, row);
+          }
+          json.endArray().endObject();
+        });
   }
 
-  private static void append(StringBuilder json, TopRow row) {
-    json.append("{\"endpoint\":").append(GoJsonEncoder.quote(row.endpoint()));
-    json.append(",\"id\":").append(GoJsonEncoder.quote(row.id()));
-    json.append(",\"role\":").append(GoJsonEncoder.quote(row.role()));
-    json.append(",\"term\":").append(row.term());
-    json.append(",\"revision\":").append(row.revision());
-    json.append(",\"lag_entries\":").append(row.lag());
-    json.append(",\"lag_age_millis\":").append(row.lagMillis());
-    json.append(",\"db_size\":").append(row.dbSize());
-    json.append(",\"writes_per_second\":").append(row.writesPerSecond());
-    json.append(",\"reads_per_second\":").append(row.readsPerSecond());
-    json.append(",\"events_per_second\":").append(row.eventsPerSecond());
-    json.append(",\"fsync_millis\":").append(row.fsyncMillis());
-    json.append(",\"commit_millis\":").append(row.commitMillis());
-    json.append(",\"pending\":").append(row.pendingProposals());
-    json.append(",\"watchers\":{\"streams\":").append(row.watchStreams());
-    json.append(",\"synced\":").append(row.synced());
-    json.append(",\"unsynced\":").append(row.unsynced());
-    json.append(",\"victims\":").append(row.victims());
-    json.append("},\"errors\":[");
-    json.append(String.join(",", row.errors().stream().map(GoJsonEncoder::quote).toList()));
-    json.append("]}");
+  private static void write(JsonWriter json, TopRow row) throws IOException {
+    json.beginObject();
+    json.name("endpoint").value(row.endpoint());
+    json.name("id").value(row.id());
+    json.name("role").value(row.role());
+    json.name("term").value(row.term());
+    json.name("revision").value(row.revision());
+    json.name("lag_entries").value(row.lag());
+    json.name("lag_age_millis").value(row.lagMillis());
+    json.name("db_size").value(row.dbSize());
+    json.name("writes_per_second").value(row.writesPerSecond());
+    json.name("reads_per_second").value(row.readsPerSecond());
+    json.name("events_per_second").value(row.eventsPerSecond());
+    json.name("fsync_millis").value(row.fsyncMillis());
+    json.name("commit_millis").value(row.commitMillis());
+    json.name("pending").value(row.pendingProposals());
+    json.name("watchers").beginObject();
+    json.name("streams").value(row.watchStreams());
+    json.name("synced").value(row.synced());
+    json.name("unsynced").value(row.unsynced());
+    json.name("victims").value(row.victims());
+    JsonText.writeStrings(json.endObject().name("errors"), row.errors());
+    json.endObject();
   }
 }

@@ -1,6 +1,7 @@
 package io.tidemark.server.http.gateway;
 
 import io.grpc.Status;
+import io.tidemark.api.json.JsonText;
 import io.tidemark.server.http.ServerHttpResponse;
 
 /**
@@ -15,16 +16,14 @@ final class JsonErrors {
    * started.
    */
   static ServerHttpResponse unaryError(Status status) {
-    String text = JsonMessageCodec.quote(description(status));
     return ServerHttpResponse.json(
         httpStatus(status.getCode()),
-        "{\"error\":"
-            + text
-            + ",\"code\":"
-            + status.getCode().value()
-            + ",\"message\":"
-            + text
-            + "}");
+        JsonText.object(
+            json -> {
+              json.name("error").value(description(status));
+              json.name("code").value(status.getCode().value());
+              json.name("message").value(description(status));
+            }));
   }
 
   /** Returns the response for a streaming call that failed before its first message. */
@@ -34,16 +33,15 @@ final class JsonErrors {
 
   /** Returns the final line of a failed stream. */
   static String streamErrorLine(Status status) {
-    int code = status.getCode().value();
-    return "{\"error\":{\"grpc_code\":"
-        + code
-        + ",\"http_code\":"
-        + httpStatus(status.getCode())
-        + ",\"code\":"
-        + code
-        + ",\"message\":"
-        + JsonMessageCodec.quote(description(status))
-        + "}}\n";
+    return JsonText.object(
+            json -> {
+              json.name("error").beginObject();
+              json.name("grpc_code").value(status.getCode().value());
+              json.name("http_code").value(httpStatus(status.getCode()));
+              json.name("code").value(status.getCode().value());
+              json.name("message").value(description(status)).endObject();
+            })
+        + "\n";
   }
 
   /** Maps a gRPC status code to an HTTP status. */

@@ -1,6 +1,5 @@
 package io.tidemark.server.http.gateway;
 
-import com.google.gson.JsonPrimitive;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
@@ -23,11 +22,6 @@ final class JsonMessageCodec {
   private static final JsonFormat.Parser PARSER = JsonFormat.parser().ignoringUnknownFields();
 
   private JsonMessageCodec() {}
-
-  /** Returns the text as a JSON string literal. */
-  static String quote(String text) {
-    return new JsonPrimitive(text).toString();
-  }
 
   /** Encodes a message as JSON, between an ASCII prefix and suffix. */
   static ByteString encode(String prefix, Message message, String suffix) {

@@ -3,6 +3,7 @@ package io.tidemark.server.http.probes;
 import com.codahale.metrics.Counter;
 import com.codahale.metrics.Gauge;
 import com.codahale.metrics.MetricRegistry;
+import io.tidemark.api.json.JsonText;
 import io.tidemark.raftcore.metrics.LabeledMetric;
 import io.tidemark.server.http.HttpRouter;
 import io.tidemark.server.http.ServerHttpRequest;
@@ -93,14 +94,20 @@ public final class HealthHandler {
     return (serializable ? healthChecks.serializableRead() : healthChecks.linearizableRead())
         .thenApply(
             error ->
-                error.isEmpty()
-                    ? ServerHttpResponse.json(200, "{\"health\":\"true\",\"reason\":\"\"}")
-                    : unhealthy("RANGE ERROR:" + error));
+                error.isEmpty() ? healthResponse(true, "") : unhealthy("RANGE ERROR:" + error));
   }
 
   private static ServerHttpResponse unhealthy(String reason) {
     LOG.atWarn().addKeyValue("reason", reason).addKeyValue("status-code", 503).log("/health error");
-    return ServerHttpResponse.json(503, "{\"health\":\"false\",\"reason\":\"" + reason + "\"}");
+    return healthResponse(false, reason);
+  }
+
+  private static ServerHttpResponse healthResponse(boolean healthy, String reason) {
+    return ServerHttpResponse.json(
+        healthy ? 200 : 503,
+        JsonText.object(
+            json ->
+                json.name("health").value(String.valueOf(healthy)).name("reason").value(reason)));
   }
 
   private CompletionStage<String> checkDataCorruption() {

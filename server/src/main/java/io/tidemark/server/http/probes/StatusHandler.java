@@ -1,11 +1,13 @@
 package io.tidemark.server.http.probes;
 
+import com.google.gson.stream.JsonWriter;
+import io.tidemark.api.json.JsonText;
 import io.tidemark.raftcore.RaftStatus;
 import io.tidemark.server.http.HttpHandler;
 import io.tidemark.server.http.ServerHttpRequest;
 import io.tidemark.server.http.ServerHttpResponse;
 import io.tidemark.server.rpc.ReadinessGate;
-import java.util.Locale;
+import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
@@ -40,24 +42,19 @@ public final class StatusHandler implements HttpHandler {
       return CompletableFuture.completedFuture(
           ServerHttpResponse.text(503, ReadinessGate.NOT_READY + "\n"));
     }
-    RaftStatus now = status.get();
     return CompletableFuture.completedFuture(
-        ServerHttpResponse.json(
-            200,
-            String.format(
-                Locale.ROOT,
-                "{\"memberId\":\"%x\",\"leaderId\":\"%x\",\"term\":\"%d\",\"commitIndex\":\"%d\","
-                    + "\"appliedIndex\":\"%d\",\"appliedRevision\":\"%d\","
-                    + "\"dispatchedRevision\":\"%d\",\"leaderCommitHeard\":\"%d\","
-                    + "\"leaderCommitAgeMillis\":\"%d\"}",
-                now.memberId(),
-                now.leaderId(),
-                now.term(),
-                now.commitIndex(),
-                now.appliedIndex(),
-                now.appliedRevision(),
-                now.dispatchedRevision(),
-                now.leaderCommitIndex(),
-                now.leaderCommitAge().toMillis())));
+        ServerHttpResponse.json(200, JsonText.object(json -> writeFields(json, status.get()))));
+  }
+
+  private static void writeFields(JsonWriter json, RaftStatus now) throws IOException {
+    json.name("memberId").value(Long.toHexString(now.memberId()));
+    json.name("leaderId").value(Long.toHexString(now.leaderId()));
+    json.name("term").value(Long.toString(now.term()));
+    json.name("commitIndex").value(Long.toString(now.commitIndex()));
+    json.name("appliedIndex").value(Long.toString(now.appliedIndex()));
+    json.name("appliedRevision").value(Long.toString(now.appliedRevision()));
+    json.name("dispatchedRevision").value(Long.toString(now.dispatchedRevision()));
+    json.name("leaderCommitHeard").value(Long.toString(now.leaderCommitIndex()));
+    json.name("leaderCommitAgeMillis").value(Long.toString(now.leaderCommitAge().toMillis()));
   }
 }

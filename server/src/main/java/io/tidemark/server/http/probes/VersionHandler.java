@@ -1,5 +1,6 @@
 package io.tidemark.server.http.probes;
 
+import io.tidemark.api.json.JsonText;
 import io.tidemark.server.http.HttpHandler;
 import io.tidemark.server.http.ServerHttpRequest;
 import io.tidemark.server.http.ServerHttpResponse;
@@ -31,13 +32,13 @@ public final class VersionHandler implements HttpHandler {
   public CompletionStage<ServerHttpResponse> handle(ServerHttpRequest request) {
     boolean known = wasDecided || decided.getAsBoolean();
     wasDecided = known;
-    return CompletableFuture.completedFuture(
-        ServerHttpResponse.json(
-            200,
-            "{\"etcdserver\":\"%s\",\"etcdcluster\":\"%s\",\"storage\":\"%s\"}"
-                .formatted(
-                    serverVersion,
-                    known ? clusterVersion : "not_decided",
-                    known ? clusterVersion : "unknown")));
+    String body =
+        JsonText.object(
+            json -> {
+              json.name("etcdserver").value(serverVersion);
+              json.name("etcdcluster").value(known ? clusterVersion : "not_decided");
+              json.name("storage").value(known ? clusterVersion : "unknown");
+            });
+    return CompletableFuture.completedFuture(ServerHttpResponse.json(200, body));
   }
 }

@@ -108,6 +108,14 @@ final class HealthHandlerTest {
   }
 
   @Test
+  void reasonIsEscaped() {
+    linearizableReadError = "cannot open \"a\\b\"\n";
+    assertEquals(
+        "503 {\"health\":\"false\",\"reason\":\"RANGE ERROR:cannot open \\\"a\\\\b\\\"\\n\"}",
+        get("/health"));
+  }
+
+  @Test
   void alarmsTakePrecedence() {
     alarms = List.of("NOSPACE", "CORRUPT");
     leader = false;

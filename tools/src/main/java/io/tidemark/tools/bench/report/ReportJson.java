@@ -1,9 +1,11 @@
 package io.tidemark.tools.bench.report;
 
+import com.google.gson.stream.JsonWriter;
+import io.tidemark.api.json.JsonText;
+import java.io.IOException;
 import java.math.BigDecimal;
 import java.math.RoundingMode;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 
 /** Encodes maps, lists, strings, numbers and booleans as single-line JSON, in iteration order. */
@@ -11,9 +13,7 @@ public final class ReportJson {
   private ReportJson() {}
 
   public static String encode(Object value) {
-    StringBuilder out = new StringBuilder(1024);
-    write(out, value);
-    return out.toString();
+    return JsonText.of(json -> write(json, value));
   }
 
   /** Rounds half up and strips trailing zeros. NaN and infinity become 0. */
@@ -28,56 +28,25 @@ public final class ReportJson {
     return rounded.scale() < 0 ? rounded.setScale(0) : rounded;
   }
 
-  private static void write(StringBuilder out, Object value) {
+  private static void write(JsonWriter json, Object value) throws IOException {
     if (value instanceof Map<?, ?> map) {
-      writeMap(out, map);
-    } else if (value instanceof List<?> list) {
-      writeList(out, list);
-    } else if (value instanceof BigDecimal decimal) {
-      out.append(decimal.toPlainString());
-    } else if (value instanceof Number || value instanceof Boolean) {
-      out.append(value);
-    } else {
-      writeString(out, value.toString());
-    }
-  }
-
-  private static void writeMap(StringBuilder out, Map<?, ?> map) {
-    out.append('{');
-    String separator = "";
-    for (Map.Entry<?, ?> entry : map.entrySet()) {
-      out.append(separator);
-      writeString(out, entry.getKey().toString());
-      out.append(':');
-      write(out, entry.getValue());
-      separator = ",";
-    }
-    out.append('}');
-  }
-
-  private static void writeList(StringBuilder out, List<?> list) {
-    out.append('[');
-    String separator = "";
-    for (Object element : list) {
-      out.append(separator);
-      write(out, element);
-      separator = ",";
-    }
-    out.append(']');
-  }
-
-  private static void writeString(StringBuilder out, String text) {
-    out.append('"');
-    for (int i = 0; i < text.length(); i++) {
-      char c = text.charAt(i);
-      if (c == '"' || c == '\\') {
-        out.append('\\').append(c);
-      } else if (c < 0x20) {
-        out.append(String.format(Locale.ROOT, "\\u%04x", (int) c));
-      } else {
-        out.append(c);
+      json.beginObject();
+      for (Map.Entry<?, ?> entry : map.entrySet()) {
+        write(json.name(entry.getKey().toString()), entry.getValue());
       }
+      json.endObject();
+    } else if (value instanceof List<?> list) {
+      json.beginArray();
+      for (Object element : list) {
+        write(json, element);
+      }
+      json.endArray();
+    } else if (value instanceof BigDecimal decimal) {
+      json.jsonValue(decimal.toPlainString());
+    } else if (value instanceof Number || value instanceof Boolean) {
+      json.jsonValue(value.toString());
+    } else {
+      json.value(value.toString());
     }
-    out.append('"');
   }
 }

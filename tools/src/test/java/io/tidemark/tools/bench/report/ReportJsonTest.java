@@ -19,7 +19,7 @@ final class ReportJsonTest {
 
   @Test
   void escapesSpecialCharacters() {
-    assertEquals("\"q\\\" b\\\\ n\\u000a é\"", ReportJson.encode("q\" b\\ n\n é"));
+    assertEquals("\"q\\\" b\\\\ n\\n é\"", ReportJson.encode("q\" b\\ n\n é"));
   }
 
   @Test
