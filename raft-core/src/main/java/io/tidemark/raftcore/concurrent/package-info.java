@@ -1,6 +1,6 @@
 /**
- * Utilities for asynchronous work whose result no caller waits for. Depends on no other Tidemark
- * package.
+ * Utilities for asynchronous work: chains of futures, and the batching of requests to the leader.
+ * Depends on no other package of this module.
  */
 @NullMarked
 package io.tidemark.raftcore.concurrent;

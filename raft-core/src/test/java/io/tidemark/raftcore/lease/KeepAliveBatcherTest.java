@@ -102,6 +102,16 @@ class KeepAliveBatcherTest {
   }
 
   @Test
+  void retriesAfterEmptyResponse() {
+    CompletableFuture<KeepAliveResult> keepAlive = batcher.keepAlive(7);
+    responses.get(0).complete(new long[0]);
+    assertEquals(List.of(1), sizes());
+    batcher.tick();
+    respond(1);
+    assertEquals(renewed(7), keepAlive.join());
+  }
+
+  @Test
   void resendsInFlightRequestsToNewLeader() {
     List<CompletableFuture<KeepAliveResult>> all = request(1, 4);
     batcher.onLeaderEvent();

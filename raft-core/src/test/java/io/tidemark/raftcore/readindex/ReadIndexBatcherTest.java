@@ -3,6 +3,7 @@ package io.tidemark.raftcore.readindex;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
+import io.tidemark.api.errors.EtcdError;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -105,5 +106,31 @@ class ReadIndexBatcherTest {
     requests.get(1).complete(4L);
     assertEquals(new ReadBarrierResult.Passed(4), first.join());
     assertEquals(new ReadBarrierResult.Passed(4), second.join());
+  }
+
+  @Test
+  void resendsRequestInFlightToNewLeader() {
+    CompletableFuture<ReadBarrierResult> first = batcher.readBarrier();
+    CompletableFuture<ReadBarrierResult> second = batcher.readBarrier();
+    batcher.onLeaderEvent();
+    assertEquals(2, requests.size());
+    requests.get(0).complete(3L);
+    assertEquals(new ReadBarrierResult.Passed(3), first.join());
+    assertFalse(second.isDone(), "the first request was sent before the read arrived");
+    requests.get(1).complete(4L);
+    assertEquals(new ReadBarrierResult.Passed(4), second.join());
+    assertEquals(2, requests.size());
+  }
+
+  @Test
+  void timesOutWhileWaitingForItsIndexToBeApplied() {
+    CompletableFuture<ReadBarrierResult> barrier = batcher.readBarrier();
+    requests.get(0).complete(5L);
+    tickAfter(59_999);
+    assertFalse(barrier.isDone());
+    tickAfter(1);
+    assertEquals(new ReadBarrierResult.Failed(EtcdError.TIMEOUT), barrier.join());
+    assertEquals(1, batcher.failedReads());
+    assertEquals(1, requests.size());
   }
 }
