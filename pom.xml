@@ -68,6 +68,8 @@
     <grpc.version>1.85.1</grpc.version>
     <!-- The version protobuf-java-util is built against. -->
     <gson.version>2.8.9</gson.version>
+    <!-- The version gRPC is built against. -->
+    <guava.version>33.6.0-jre</guava.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <jetcd.version>0.8.7</jetcd.version>
     <jmh.version>1.37</jmh.version>
@@ -201,6 +203,11 @@
         <groupId>com.google.code.gson</groupId>
         <artifactId>gson</artifactId>
         <version>${gson.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.google.guava</groupId>
+        <artifactId>guava</artifactId>
+        <version>${guava.version}</version>
       </dependency>
       <dependency>
         <groupId>info.picocli</groupId>

@@ -5,6 +5,7 @@ import io.tidemark.mvcc.model.CompactedException;
 import io.tidemark.mvcc.model.FutureRevisionException;
 import io.tidemark.mvcc.model.KeyComparator;
 import io.tidemark.mvcc.model.KeyRange;
+import io.tidemark.mvcc.model.KeyRangeSet;
 import io.tidemark.mvcc.read.KeyValueCursor;
 import io.tidemark.mvcc.read.RevisionReader;
 import io.tidemark.mvcc.read.SingleKeyCursor;

@@ -11,6 +11,7 @@ import io.tidemark.api.etcdserverpb.AuthRoleRevokePermissionRequest;
 import io.tidemark.api.etcdserverpb.AuthUserAddRequest;
 import io.tidemark.api.etcdserverpb.AuthUserChangePasswordRequest;
 import io.tidemark.mvcc.WriteTxn;
+import io.tidemark.mvcc.model.KeyRange;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
@@ -228,7 +229,7 @@ public final class AuthApplier implements AuthChange.Visitor<Optional<EtcdError>
     Permission requested = request.getPerm();
     boolean isValidRange =
         !requested.getKey().isEmpty()
-            && !PermissionRanges.Interval.of(requested.getKey(), requested.getRangeEnd()).isEmpty();
+            && !new KeyRange(requested.getKey(), requested.getRangeEnd()).isEmpty();
     if (!isValidRange) {
       return Optional.of(EtcdError.INVALID_AUTH_MGMT);
     }

@@ -3,40 +3,39 @@ package io.tidemark.statemachine.auth;
 import com.google.protobuf.ByteString;
 import io.tidemark.api.authpb.Permission;
 import io.tidemark.api.authpb.Role;
-import java.util.ArrayList;
-import java.util.List;
+import io.tidemark.mvcc.model.KeyRange;
+import io.tidemark.mvcc.model.KeyRangeSet;
 
 /**
- * The union of the read and write permissions of a user's roles. Immutable. Compare etcd's {@code
- * rangePermCache}.
+ * The union of the read and write permissions of a user's roles. The sets are not modified after
+ * {@link #of} returns. Compare etcd's {@code rangePermCache} and {@code checkKeyInterval}.
  */
-record UserPermissions(PermissionRanges read, PermissionRanges write) {
+record UserPermissions(KeyRangeSet read, KeyRangeSet write) {
   static UserPermissions of(Iterable<Role> roles) {
-    List<PermissionRanges.Interval> read = new ArrayList<>();
-    List<PermissionRanges.Interval> write = new ArrayList<>();
+    KeyRangeSet read = new KeyRangeSet();
+    KeyRangeSet write = new KeyRangeSet();
     for (Role role : roles) {
       for (Permission permission : role.getKeyPermissionList()) {
-        PermissionRanges.Interval interval =
-            PermissionRanges.Interval.of(permission.getKey(), permission.getRangeEnd());
+        KeyRange range = new KeyRange(permission.getKey(), permission.getRangeEnd());
         switch (permission.getPermType()) {
-          case READ -> read.add(interval);
-          case WRITE -> write.add(interval);
+          case READ -> read.add(range);
+          case WRITE -> write.add(range);
           case READWRITE -> {
-            read.add(interval);
-            write.add(interval);
+            read.add(range);
+            write.add(range);
           }
           case UNRECOGNIZED -> {} // allows nothing, as in etcd
         }
       }
     }
-    return new UserPermissions(PermissionRanges.of(read), PermissionRanges.of(write));
+    return new UserPermissions(read, write);
   }
 
   boolean canRead(ByteString key, ByteString rangeEnd) {
-    return read.covers(key, rangeEnd);
+    return read.encloses(new KeyRange(key, rangeEnd));
   }
 
   boolean canWrite(ByteString key, ByteString rangeEnd) {
-    return write.covers(key, rangeEnd);
+    return write.encloses(new KeyRange(key, rangeEnd));
   }
 }

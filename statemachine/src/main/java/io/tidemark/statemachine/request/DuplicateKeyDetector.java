@@ -5,6 +5,8 @@ import io.tidemark.api.etcdserverpb.DeleteRangeRequest;
 import io.tidemark.api.etcdserverpb.RequestOp;
 import io.tidemark.api.etcdserverpb.TxnRequest;
 import io.tidemark.mvcc.model.KeyComparator;
+import io.tidemark.mvcc.model.KeyRange;
+import io.tidemark.mvcc.model.KeyRangeSet;
 import java.util.List;
 import java.util.TreeSet;
 
@@ -29,7 +31,7 @@ final class DuplicateKeyDetector {
   /** The keys that one branch puts and deletes, including its nested transactions. */
   private static final class Branch {
     private final TreeSet<ByteString> puts = new TreeSet<>(KeyComparator::compare);
-    private final IntervalSet deletes = new IntervalSet();
+    private final KeyRangeSet deletes = new KeyRangeSet();
 
     /** Adds the operations to this branch and returns true if a key is written twice. */
     boolean addAndCheckConflict(List<RequestOp> operations) {
@@ -59,11 +61,9 @@ final class DuplicateKeyDetector {
      * which makes the interval empty, so an open-ended delete may overlap a put.
      */
     private void addDelete(DeleteRangeRequest request) {
-      ByteString key = request.getKey();
-      if (request.getRangeEnd().isEmpty()) {
-        deletes.addSingle(key);
-      } else {
-        deletes.add(key, request.getRangeEnd());
+      KeyRange range = new KeyRange(request.getKey(), request.getRangeEnd());
+      if (!range.isUnbounded()) {
+        deletes.add(range);
       }
     }
 

@@ -1,4 +1,4 @@
-package io.tidemark.statemachine.auth;
+package io.tidemark.mvcc.model;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
@@ -10,7 +10,7 @@ import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
 import net.jqwik.api.constraints.Size;
 
-final class PermissionRangesProperties {
+final class KeyRangeSetProperties {
   private static final ByteString OPEN = bytes(0);
 
   /**
@@ -56,17 +56,17 @@ final class PermissionRangesProperties {
   }
 
   @Property(tries = 1000, seed = "1")
-  void coversARangeExactlyWhenEveryKeyOfItIsInSomePermission(
+  void enclosesAndComplementMatchTheAddedKeys(
       @ForAll @Size(max = 8) List<@IntRange(min = 118, max = 136) Integer> begins,
       @ForAll @Size(value = 8) List<@IntRange(min = -2, max = 9) Integer> lengths,
       @ForAll @IntRange(min = 118, max = 136) int begin,
       @ForAll @IntRange(min = 0, max = 9) int length) {
-    List<PermissionRanges.Interval> intervals = new ArrayList<>();
+    KeyRangeSet set = new KeyRangeSet();
     List<ByteString> covered = new ArrayList<>();
     for (int i = 0; i < begins.size(); i++) {
       ByteString key = bytes(begins.get(i));
       ByteString end = end(begins.get(i), lengths.get(i));
-      intervals.add(PermissionRanges.Interval.of(key, end));
+      set.add(new KeyRange(key, end));
       UNIVERSE.stream().filter(candidate -> contains(key, end, candidate)).forEach(covered::add);
     }
     ByteString key = bytes(begin);
@@ -75,16 +75,48 @@ final class PermissionRangesProperties {
         UNIVERSE.stream()
             .filter(candidate -> contains(key, end, candidate))
             .allMatch(covered::contains);
-    assertEquals(expected, PermissionRanges.of(intervals).covers(key, end));
+    assertEquals(expected, set.encloses(new KeyRange(key, end)));
+    List<KeyRange> gaps = set.complementIn(new KeyRange(key, end));
+    assertEquals(
+        UNIVERSE.stream()
+            .filter(each -> contains(key, end, each) && !covered.contains(each))
+            .toList(),
+        gaps.stream().flatMap(gap -> UNIVERSE.stream().filter(gap::contains)).toList());
   }
 
   @Property(tries = 200, seed = "1")
   void emptyRangeIsCheckedAsItsStartKey(
       @ForAll @IntRange(min = 118, max = 136) int begin,
       @ForAll @IntRange(min = -8, max = 0) int length) {
-    PermissionRanges permissionRanges =
-        PermissionRanges.of(List.of(PermissionRanges.Interval.of(bytes(120), bytes(130))));
+    KeyRangeSet set = new KeyRangeSet();
+    set.add(new KeyRange(bytes(120), bytes(130)));
     assertEquals(
-        begin >= 120 && begin < 130, permissionRanges.covers(bytes(begin), bytes(begin + length)));
+        begin >= 120 && begin < 130,
+        set.encloses(new KeyRange(bytes(begin), bytes(begin + length))));
+  }
+
+  /** Uses keys around 127, where signed and unsigned byte order differ. */
+  @Property(tries = 500, seed = "1")
+  void holdsExactlyWhatWasAdded(
+      @ForAll @Size(max = 12) List<@IntRange(min = 118, max = 138) Integer> begins,
+      @ForAll @Size(value = 12) List<@IntRange(min = -3, max = 6) Integer> lengths) {
+    KeyRangeSet set = new KeyRangeSet();
+    boolean[] expected = new boolean[256];
+    for (int i = 0; i < begins.size(); i++) {
+      int begin = begins.get(i);
+      int end = begin + lengths.get(i);
+      if (begin % 5 == 0) {
+        set.add(KeyRange.single(bytes(begin)));
+        expected[begin] = true;
+        continue;
+      }
+      set.add(new KeyRange(bytes(begin), bytes(end)));
+      for (int value = begin; value < end; value++) {
+        expected[value] = true;
+      }
+    }
+    for (int value = 0; value < 256; value++) {
+      assertEquals(expected[value], set.contains(bytes(value)), "key " + value);
+    }
   }
 }

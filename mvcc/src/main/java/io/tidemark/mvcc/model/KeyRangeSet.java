@@ -1,0 +1,75 @@
+package io.tidemark.mvcc.model;
+
+import com.google.common.collect.Range;
+import com.google.common.collect.RangeSet;
+import com.google.common.collect.TreeRangeSet;
+import com.google.protobuf.ByteString;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * A union of key ranges. A lookup takes O(log n) time for n ranges, and an addition amortized O(log
+ * n). Not thread-safe, but any number of threads may read a set that is no longer modified.
+ */
+public final class KeyRangeSet {
+  /** No valid key is below this one, and as a range end it would mean "unbounded". */
+  private static final Key LOWEST_KEY = new Key(ByteString.copyFrom(new byte[] {0}));
+
+  private final RangeSet<Key> ranges = TreeRangeSet.create();
+
+  private record Key(ByteString bytes) implements Comparable<Key> {
+    @Override
+    public int compareTo(Key other) {
+      return KeyComparator.compare(bytes, other.bytes);
+    }
+  }
+
+  /** Adds a range, which may be empty. */
+  public void add(KeyRange range) {
+    if (!range.isEmpty()) {
+      ranges.add(toRange(range));
+    }
+  }
+
+  public void addAll(KeyRangeSet other) {
+    ranges.addAll(other.ranges);
+  }
+
+  public boolean contains(ByteString key) {
+    return ranges.contains(new Key(key));
+  }
+
+  /**
+   * Returns whether the set contains every key of {@code range}. An empty range is checked as its
+   * start key, so that a permission check reveals nothing to a client without permission.
+   */
+  public boolean encloses(KeyRange range) {
+    return range.isSingle() || range.isEmpty()
+        ? contains(range.key())
+        : ranges.encloses(toRange(range));
+  }
+
+  /** Returns the parts of {@code range} that are not in this set, in ascending order. */
+  public List<KeyRange> complementIn(KeyRange range) {
+    List<KeyRange> gaps = new ArrayList<>(1);
+    if (range.isEmpty()) {
+      return gaps;
+    }
+    for (Range<Key> gap : ranges.complement().subRangeSet(toRange(range)).asRanges()) {
+      ByteString start = gap.lowerEndpoint().bytes();
+      if (!gap.hasUpperBound()) {
+        gaps.add(KeyRange.from(start));
+      } else if (gap.upperEndpoint().compareTo(LOWEST_KEY) > 0) {
+        gaps.add(new KeyRange(start, gap.upperEndpoint().bytes()));
+      }
+    }
+    return gaps;
+  }
+
+  private static Range<Key> toRange(KeyRange range) {
+    Key start = new Key(range.key());
+    return range.isUnbounded()
+        ? Range.atLeast(start)
+        : Range.closedOpen(start, new Key(range.exclusiveEnd()));
+  }
+}
