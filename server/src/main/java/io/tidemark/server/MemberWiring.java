@@ -34,7 +34,7 @@ import io.tidemark.server.request.RaftReplica;
 import io.tidemark.server.request.ReadExecutors;
 import io.tidemark.server.request.ReadHandler;
 import io.tidemark.server.request.Replica;
-import io.tidemark.server.request.RequireLeaderCheck;
+import io.tidemark.server.request.RequireLeaderFilter;
 import io.tidemark.server.request.ResponseHeaders;
 import io.tidemark.server.request.WriteHandler;
 import io.tidemark.server.rpc.GrpcServerMetrics;
@@ -93,6 +93,9 @@ final class MemberWiring {
 
   /** Set before the first connection is accepted. */
   private volatile BooleanSupplier isLearner = () -> false;
+
+  /** Set with {@link #isLearner}. Also true during a leadership transfer. */
+  private volatile BooleanSupplier hasLeader = () -> false;
 
   // Read by the metrics endpoint.
   private volatile @Nullable TransportServer transport;
@@ -217,7 +220,8 @@ final class MemberWiring {
     MethodRegistry methodRegistry =
         new MethodRegistry(
             transportConfig.maxMessageBytes(),
-            new LearnerCallFilter(() -> isLearner.getAsBoolean()),
+            new LearnerCallFilter(() -> isLearner.getAsBoolean())
+                .andThen(new RequireLeaderFilter(() -> hasLeader.getAsBoolean())),
             new GrpcServerMetrics(metrics, config.http().extensiveMetrics()),
             slowCallLogger,
             readiness);
@@ -240,8 +244,8 @@ final class MemberWiring {
     AuthenticationManager authManager =
         AuthenticationManager.open(config.name(), MemberConfigMapper.authConfig(config), replica);
     closer.add("authentication manager", authManager);
-    RequireLeaderCheck requireLeader = new RequireLeaderCheck(raft::hasLeaderOrTransferInProgress);
-    Authorizer authorizer = new Authorizer(requireLeader, authManager.authenticator(), replica);
+    hasLeader = raft::hasLeaderOrTransferInProgress;
+    Authorizer authorizer = new Authorizer(authManager.authenticator(), replica);
     ReadHandler readHandler =
         new ReadHandler(
             replica, authorizer, readExecutors.scans(), readExecutors.oversizeReads(), metrics);
@@ -267,8 +271,8 @@ final class MemberWiring {
         metrics,
         replica,
         new RaftGauges(raft),
-        new ReplicaHealthChecks(replica, requireLeader, readHandler, readExecutors));
-    addClientRoutes(clientRouter, replica, requireLeader, methodRegistry, readExecutors);
+        new ReplicaHealthChecks(replica, hasLeader, readHandler, readExecutors));
+    addClientRoutes(clientRouter, replica, methodRegistry, readExecutors);
     clientRouter.addGet(
         "/debug/vars", new DebugVarsHandler(StartupLog.effectiveFlags(config), raft));
     server.startAccepting();
@@ -337,8 +341,7 @@ final class MemberWiring {
             maxRequestBytes)
         .register(methodRegistry);
     LeaderLossMonitor leaderLossMonitor =
-        new LeaderLossMonitor(
-            config.name(), authorizer.requireLeader(), raftConfig.electionTimeout());
+        new LeaderLossMonitor(config.name(), hasLeader, raftConfig.electionTimeout());
     closer.add("leader loss monitor", leaderLossMonitor);
     WatchService watch =
         new WatchService(
@@ -474,7 +477,6 @@ final class MemberWiring {
   private void addClientRoutes(
       HttpRouter router,
       Replica replica,
-      RequireLeaderCheck requireLeader,
       MethodRegistry methodRegistry,
       ReadExecutors readExecutors) {
     if (config.http().gateway()) {
@@ -488,9 +490,7 @@ final class MemberWiring {
       LOG.atInfo().addKeyValue("path", "/debug/pprof").log("pprof is enabled");
     }
     router
-        .addGet(
-            "/version",
-            new VersionHandler(version.server(), version.cluster(), requireLeader::hasLeader))
+        .addGet("/version", new VersionHandler(version.server(), version.cluster(), hasLeader))
         .addGet("/tidemark/status", new StatusHandler(replica::status, readiness::isOpen));
   }
 

@@ -8,17 +8,17 @@ import io.tidemark.server.http.probes.HealthChecks;
 import io.tidemark.server.request.ReadExecutors;
 import io.tidemark.server.request.ReadHandler;
 import io.tidemark.server.request.Replica;
-import io.tidemark.server.request.RequireLeaderCheck;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.function.BooleanSupplier;
 
 /** Implements the health checks by performing real reads on the local replica. */
 record ReplicaHealthChecks(
     Replica replica,
-    RequireLeaderCheck requireLeader,
+    BooleanSupplier leaderKnown,
     ReadHandler readHandler,
     ReadExecutors readExecutors)
     implements HealthChecks {
@@ -26,7 +26,7 @@ record ReplicaHealthChecks(
 
   @Override
   public boolean hasLeader() {
-    return requireLeader.hasLeader();
+    return leaderKnown.getAsBoolean();
   }
 
   @Override

@@ -22,22 +22,14 @@ import java.util.function.Consumer;
  * method blocks.
  */
 public final class Authorizer {
-  private final RequireLeaderCheck requireLeaderCheck;
   private final AuthStore authStore;
   private final Authenticator authenticator;
   private final Replica replica;
 
-  public Authorizer(
-      RequireLeaderCheck requireLeaderCheck, Authenticator authenticator, Replica replica) {
-    this.requireLeaderCheck = requireLeaderCheck;
+  public Authorizer(Authenticator authenticator, Replica replica) {
     this.authStore = replica.authStore();
     this.authenticator = authenticator;
     this.replica = replica;
-  }
-
-  /** Returns the require-leader check, which runs before authorization. */
-  public RequireLeaderCheck requireLeader() {
-    return requireLeaderCheck;
   }
 
   /** Returns the current users and roles. */

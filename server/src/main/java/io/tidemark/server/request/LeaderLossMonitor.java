@@ -10,6 +10,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -24,16 +25,15 @@ public final class LeaderLossMonitor implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(LeaderLossMonitor.class);
   private static final int MAX_MISSED_CHECKS = 3;
 
-  private final RequireLeaderCheck requireLeader;
+  private final BooleanSupplier hasLeader;
   private final Set<TerminableStream> streams = ConcurrentHashMap.newKeySet();
   private final ScheduledThreadPoolExecutor scheduler;
 
   /** Confined to the scheduler thread. */
   private int missedChecks;
 
-  public LeaderLossMonitor(
-      String member, RequireLeaderCheck requireLeader, Duration electionTimeout) {
-    this.requireLeader = requireLeader;
+  public LeaderLossMonitor(String member, BooleanSupplier hasLeader, Duration electionTimeout) {
+    this.hasLeader = hasLeader;
     this.scheduler =
         new ScheduledThreadPoolExecutor(
             1, DaemonThreads.factory("tidemark-" + member + "-leader-check"));
@@ -50,7 +50,7 @@ public final class LeaderLossMonitor implements AutoCloseable {
 
   /** Starts monitoring a stream if its metadata requires a leader. */
   public void register(TerminableStream terminableStream, Metadata headers) {
-    if (RequireLeaderCheck.requiresLeader(headers)) {
+    if (RequireLeaderFilter.requiresLeader(headers)) {
       streams.add(terminableStream);
     }
   }
@@ -66,7 +66,7 @@ public final class LeaderLossMonitor implements AutoCloseable {
   }
 
   private void check() {
-    missedChecks = requireLeader.hasLeader() ? 0 : missedChecks + 1;
+    missedChecks = hasLeader.getAsBoolean() ? 0 : missedChecks + 1;
     if (missedChecks >= MAX_MISSED_CHECKS) {
       Status noLeader = RpcStatus.of(EtcdError.NO_LEADER);
       for (TerminableStream terminableStream : streams) {

@@ -1,6 +1,7 @@
 package io.tidemark.server.request;
 
 import com.google.protobuf.MessageLite;
+import io.grpc.Metadata;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.MaintenanceGrpc;
 import io.tidemark.api.etcdserverpb.RangeRequest;
@@ -30,7 +31,7 @@ public record LearnerCallFilter(BooleanSupplier isLearner) implements CallFilter
           ConsoleGrpc.getHistoryMethod().getFullMethodName());
 
   @Override
-  public @Nullable EtcdError check(String method, @Nullable MessageLite request) {
+  public @Nullable EtcdError check(String method, Metadata headers, @Nullable MessageLite request) {
     if (!isLearner.getAsBoolean() || LEARNER_METHODS.contains(method)) {
       return null;
     }

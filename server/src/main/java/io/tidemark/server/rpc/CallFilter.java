@@ -1,6 +1,7 @@
 package io.tidemark.server.rpc;
 
 import com.google.protobuf.MessageLite;
+import io.grpc.Metadata;
 import io.tidemark.api.errors.EtcdError;
 import org.jspecify.annotations.Nullable;
 
@@ -8,13 +9,22 @@ import org.jspecify.annotations.Nullable;
 @FunctionalInterface
 public interface CallFilter {
   /** Accepts every call. */
-  CallFilter ALLOW_ALL = (method, request) -> null;
+  CallFilter ALLOW_ALL = (method, headers, request) -> null;
 
   /**
    * Returns the reason to reject a call, or null to accept it.
    *
    * @param method the full gRPC method name
+   * @param headers the metadata of the call
    * @param request the request of a unary call; null for a stream
    */
-  @Nullable EtcdError check(String method, @Nullable MessageLite request);
+  @Nullable EtcdError check(String method, Metadata headers, @Nullable MessageLite request);
+
+  /** Returns a filter that passes the calls that this one accepts on to {@code next}. */
+  default CallFilter andThen(CallFilter next) {
+    return (method, headers, request) -> {
+      EtcdError rejection = check(method, headers, request);
+      return rejection != null ? rejection : next.check(method, headers, request);
+    };
+  }
 }

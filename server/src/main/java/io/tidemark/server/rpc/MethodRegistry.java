@@ -75,7 +75,7 @@ public final class MethodRegistry extends HandlerRegistry {
     String name = method.getFullMethodName();
     RequestHandler<ReqT> filtered =
         (request, responder) -> {
-          EtcdError rejection = callFilter.check(name, request);
+          EtcdError rejection = callFilter.check(name, responder.headers(), request);
           if (rejection != null) {
             responder.fail(rejection);
           } else {
@@ -93,7 +93,7 @@ public final class MethodRegistry extends HandlerRegistry {
     return addRaw(
         method,
         (call, headers) -> {
-          EtcdError rejection = callFilter.check(name, null);
+          EtcdError rejection = callFilter.check(name, headers, null);
           if (rejection == null) {
             return handler.startCall(call, headers);
           }

@@ -14,14 +14,18 @@ import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
 import io.tidemark.api.errors.EtcdError;
+import io.tidemark.api.etcdserverpb.ClusterGrpc;
 import io.tidemark.api.etcdserverpb.KVGrpc;
 import io.tidemark.api.etcdserverpb.MaintenanceGrpc;
+import io.tidemark.api.etcdserverpb.MemberAddRequest;
 import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.api.etcdserverpb.StatusRequest;
 import io.tidemark.api.etcdserverpb.StatusResponse;
 import io.tidemark.api.etcdserverpb.WatchGrpc;
 import io.tidemark.api.etcdserverpb.WatchResponse;
+import io.tidemark.api.healthpb.HealthCheckRequest;
+import io.tidemark.api.healthpb.HealthGrpc;
 import io.tidemark.clusterconfig.MemberConfig;
 import io.tidemark.server.Member;
 import io.tidemark.server.testing.SingleMemberCluster;
@@ -109,6 +113,42 @@ final class NoLeaderTest {
                   }
                 });
     assertNoLeader(end.get(10, TimeUnit.SECONDS));
+  }
+
+  @Test
+  void requireLeaderAppliesToEveryServiceAndPrecedesValidation() {
+    assertNoLeader(
+        assertThrows(
+                StatusRuntimeException.class,
+                () ->
+                    HealthGrpc.newBlockingStub(requiringLeader)
+                        .check(HealthCheckRequest.getDefaultInstance()))
+            .getStatus());
+    MemberAddRequest invalid = MemberAddRequest.newBuilder().addPeerURLs("not a URL").build();
+    assertNoLeader(
+        assertThrows(
+                StatusRuntimeException.class,
+                () -> ClusterGrpc.newBlockingStub(requiringLeader).memberAdd(invalid))
+            .getStatus());
+  }
+
+  @Test
+  void requireLeaderAppliesToTheGateway() throws Exception {
+    HttpRequest request =
+        HttpRequest.newBuilder(
+                URI.create("http://127.0.0.1:" + member.clientPorts().get(0) + "/v3/kv/put"))
+            .header("Grpc-Metadata-hasleader", "true")
+            .POST(HttpRequest.BodyPublishers.ofString("{\"key\":\"aw==\"}"))
+            .build();
+    HttpResponse<String> response =
+        HttpClient.newBuilder()
+            .version(HttpClient.Version.HTTP_1_1)
+            .build()
+            .send(request, HttpResponse.BodyHandlers.ofString());
+    assertEquals(503, response.statusCode());
+    assertEquals(
+        "{\"error\":\"etcdserver: no leader\",\"code\":14,\"message\":\"etcdserver: no leader\"}",
+        response.body());
   }
 
   /** The write's outcome is unknown, so it must time out instead of being reported as failed. */

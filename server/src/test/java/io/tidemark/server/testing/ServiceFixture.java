@@ -16,7 +16,6 @@ import io.tidemark.server.request.RaftReplica;
 import io.tidemark.server.request.ReadExecutors;
 import io.tidemark.server.request.ReadHandler;
 import io.tidemark.server.request.Replica;
-import io.tidemark.server.request.RequireLeaderCheck;
 import io.tidemark.server.request.ResponseHeaders;
 import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.service.concurrency.ConcurrencyServices;
@@ -96,11 +95,9 @@ public final class ServiceFixture implements AutoCloseable {
                     throw e.getCause();
                   }
                 });
-    authorizer =
-        new Authorizer(new RequireLeaderCheck(() -> true), new AnonymousAuthenticator(), replica);
+    authorizer = new Authorizer(new AnonymousAuthenticator(), replica);
     backendQuota = new BackendQuota(replica, -1, 2);
-    leaderLossMonitor =
-        new LeaderLossMonitor("direct", authorizer.requireLeader(), Duration.ofHours(1));
+    leaderLossMonitor = new LeaderLossMonitor("direct", () -> true, Duration.ofHours(1));
   }
 
   private <T> CompletableFuture<T> defer(CompletableFuture<T> result) {

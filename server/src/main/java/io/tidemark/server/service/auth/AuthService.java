@@ -149,11 +149,8 @@ public final class AuthService {
   }
 
   private <ReqT> RequestHandler<ReqT> changeHandler(Function<ReqT, AuthChange> change) {
-    return (request, responder) -> {
-      if (!rejectIfNoLeader(responder)) {
+    return (request, responder) ->
         writeHandler.propose(new Command.Auth(change.apply(request)), responder);
-      }
-    };
   }
 
   private void userAdd(AuthUserAddRequest request, Responder responder) {
@@ -197,9 +194,6 @@ public final class AuthService {
    */
   private void proposeWithPasswordHash(
       String password, Responder responder, Function<String, AuthChange> change) {
-    if (rejectIfNoLeader(responder)) {
-      return;
-    }
     authorizer.authorizeWriteThen(
         responder,
         RequiredPermission.ADMIN,
@@ -313,9 +307,6 @@ public final class AuthService {
 
   /** Runs a linearizable query against the same auth state that authorized it. */
   private void query(Responder responder, RequiredPermission required, AuthQuery query) {
-    if (rejectIfNoLeader(responder)) {
-      return;
-    }
     readHandler.afterReadBarrier(
         true,
         readExecutors.shortReads(),
@@ -328,14 +319,6 @@ public final class AuthService {
             query.respond(authorization.state(), readHandler.revision());
           }
         });
-  }
-
-  private boolean rejectIfNoLeader(Responder responder) {
-    EtcdError rejection = authorizer.requireLeader().check(responder.headers());
-    if (rejection != null) {
-      responder.fail(rejection);
-    }
-    return rejection != null;
   }
 
   private static CompositeMessage serialize(MessageLite message) {

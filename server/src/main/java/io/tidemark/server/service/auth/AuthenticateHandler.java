@@ -40,11 +40,6 @@ final class AuthenticateHandler {
   }
 
   void authenticate(AuthenticateRequest request, Responder responder) {
-    EtcdError rejection = authorizer.requireLeader().check(responder.headers());
-    if (rejection != null) {
-      responder.fail(rejection);
-      return;
-    }
     Executor pool = passwordHasher.executor();
     readHandler.afterReadBarrier(
         true, pool, responder, () -> checkPassword(pool, request, responder));

@@ -92,11 +92,6 @@ public final class ClusterService {
   }
 
   private void memberList(MemberListRequest request, Responder responder) {
-    EtcdError rejection = authorizer.requireLeader().check(responder.headers());
-    if (rejection != null) {
-      responder.fail(rejection);
-      return;
-    }
     readHandler.read(
         request.getLinearizable(),
         readExecutors.shortReads(),
@@ -135,11 +130,6 @@ public final class ClusterService {
 
   /** Checks for the root role before the leader validates the change. */
   private void changeMembers(MemberChange change, Responder responder) {
-    EtcdError rejection = authorizer.requireLeader().check(responder.headers());
-    if (rejection != null) {
-      responder.fail(rejection);
-      return;
-    }
     authorizer.authorizeThen(
         responder,
         RequiredPermission.ADMIN,

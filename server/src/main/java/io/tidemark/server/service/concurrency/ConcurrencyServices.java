@@ -6,7 +6,6 @@ import io.tidemark.server.request.LeaderLossMonitor;
 import io.tidemark.server.request.ReadExecutors;
 import io.tidemark.server.request.ReadHandler;
 import io.tidemark.server.request.Replica;
-import io.tidemark.server.request.RequireLeaderCheck;
 import io.tidemark.server.request.ResponseHeaders;
 import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.service.lease.LeaseGrantFactory;
@@ -35,10 +34,8 @@ public final class ConcurrencyServices implements AutoCloseable {
     LocalKvClient client =
         new LocalKvClient(
             dependencies, new WaiterExecutor(dependencies.readExecutors.reservedScans()), null);
-    RequireLeaderCheck requireLeader = dependencies.authorizer.requireLeader();
-    this.lock = new LockService(requireLeader, client, responseHeaders, waiters);
-    this.election =
-        new ElectionService(requireLeader, leaderLossMonitor, client, responseHeaders, waiters);
+    this.lock = new LockService(client, responseHeaders, waiters);
+    this.election = new ElectionService(leaderLossMonitor, client, responseHeaders, waiters);
   }
 
   public void register(MethodRegistry methodRegistry) {

@@ -16,7 +16,6 @@ import io.tidemark.api.v3electionpb.ProclaimResponse;
 import io.tidemark.api.v3electionpb.ResignRequest;
 import io.tidemark.api.v3electionpb.ResignResponse;
 import io.tidemark.server.request.LeaderLossMonitor;
-import io.tidemark.server.request.RequireLeaderCheck;
 import io.tidemark.server.request.ResponseHeaders;
 import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.rpc.MethodRegistry;
@@ -29,19 +28,16 @@ final class ElectionService {
   private static final String NO_LEADER = "election: no leader";
   private static final String MISSING_LEADER_KEY = "\"leader\" field must be provided";
 
-  private final RequireLeaderCheck requireLeader;
   private final LeaderLossMonitor leaderLossMonitor;
   private final LocalKvClient client;
   private final ResponseHeaders responseHeaders;
   private final WaiterRegistry waiters;
 
   ElectionService(
-      RequireLeaderCheck requireLeader,
       LeaderLossMonitor leaderLossMonitor,
       LocalKvClient client,
       ResponseHeaders responseHeaders,
       WaiterRegistry waiters) {
-    this.requireLeader = requireLeader;
     this.leaderLossMonitor = leaderLossMonitor;
     this.client = client;
     this.responseHeaders = responseHeaders;
@@ -58,30 +54,22 @@ final class ElectionService {
   }
 
   private void campaign(CampaignRequest request, Responder responder) {
-    if (!LockService.rejectIfNoLeader(requireLeader, responder)) {
-      waiters.start(
-          new CampaignCall(client.forCall(responder), responseHeaders, request, responder));
-    }
+    waiters.start(new CampaignCall(client.forCall(responder), responseHeaders, request, responder));
   }
 
   private void observe(LeaderRequest request, Responder responder) {
-    if (!LockService.rejectIfNoLeader(requireLeader, responder)) {
-      ObserveCall call =
-          new ObserveCall(
-              client.forCall(responder),
-              responseHeaders,
-              request.getName(),
-              responder,
-              leaderLossMonitor);
-      leaderLossMonitor.register(call, responder.headers());
-      call.start();
-    }
+    ObserveCall call =
+        new ObserveCall(
+            client.forCall(responder),
+            responseHeaders,
+            request.getName(),
+            responder,
+            leaderLossMonitor);
+    leaderLossMonitor.register(call, responder.headers());
+    call.start();
   }
 
   private void leader(LeaderRequest request, Responder responder) {
-    if (LockService.rejectIfNoLeader(requireLeader, responder)) {
-      return;
-    }
     respond(
         responder,
         client
@@ -101,9 +89,6 @@ final class ElectionService {
   }
 
   private void proclaim(ProclaimRequest request, Responder responder) {
-    if (LockService.rejectIfNoLeader(requireLeader, responder)) {
-      return;
-    }
     if (!request.hasLeader()) {
       CallRejectedException.report(responder, new CallRejectedException(MISSING_LEADER_KEY));
       return;
@@ -145,9 +130,6 @@ final class ElectionService {
   }
 
   private void resign(ResignRequest request, Responder responder) {
-    if (LockService.rejectIfNoLeader(requireLeader, responder)) {
-      return;
-    }
     if (!request.hasLeader()) {
       CallRejectedException.report(responder, new CallRejectedException(MISSING_LEADER_KEY));
       return;

@@ -1,11 +1,9 @@
 package io.tidemark.server.service.concurrency;
 
-import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.v3lockpb.LockGrpc;
 import io.tidemark.api.v3lockpb.LockRequest;
 import io.tidemark.api.v3lockpb.UnlockRequest;
 import io.tidemark.api.v3lockpb.UnlockResponse;
-import io.tidemark.server.request.RequireLeaderCheck;
 import io.tidemark.server.request.ResponseHeaders;
 import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.rpc.MethodRegistry;
@@ -13,17 +11,11 @@ import io.tidemark.server.rpc.Responder;
 
 /** Implements {@code v3lockpb.Lock}. */
 final class LockService {
-  private final RequireLeaderCheck requireLeader;
   private final LocalKvClient client;
   private final ResponseHeaders responseHeaders;
   private final WaiterRegistry waiters;
 
-  LockService(
-      RequireLeaderCheck requireLeader,
-      LocalKvClient client,
-      ResponseHeaders responseHeaders,
-      WaiterRegistry waiters) {
-    this.requireLeader = requireLeader;
+  LockService(LocalKvClient client, ResponseHeaders responseHeaders, WaiterRegistry waiters) {
     this.client = client;
     this.responseHeaders = responseHeaders;
     this.waiters = waiters;
@@ -36,15 +28,10 @@ final class LockService {
   }
 
   private void lock(LockRequest request, Responder responder) {
-    if (!rejectIfNoLeader(requireLeader, responder)) {
-      waiters.start(new LockCall(client.forCall(responder), responseHeaders, request, responder));
-    }
+    waiters.start(new LockCall(client.forCall(responder), responseHeaders, request, responder));
   }
 
   private void unlock(UnlockRequest request, Responder responder) {
-    if (rejectIfNoLeader(requireLeader, responder)) {
-      return;
-    }
     var unused =
         client
             .forCall(responder)
@@ -62,13 +49,5 @@ final class LockService {
                   CallRejectedException.report(responder, failure);
                   return null;
                 });
-  }
-
-  static boolean rejectIfNoLeader(RequireLeaderCheck requireLeader, Responder responder) {
-    EtcdError rejection = requireLeader.check(responder.headers());
-    if (rejection != null) {
-      responder.fail(rejection);
-    }
-    return rejection != null;
   }
 }

@@ -28,8 +28,8 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Implements {@code etcdserverpb.KV}. Each call passes the require-leader check and request
- * validation, and is then either read from the store or proposed to Raft.
+ * Implements {@code etcdserverpb.KV}. Each call passes the quota check, if it can add data, and
+ * then request validation, and is then either read from the store or proposed to Raft.
  */
 public final class KvService {
   /** Ranges with a higher limit than this run on the scan executor. */
@@ -82,7 +82,7 @@ public final class KvService {
   }
 
   private void range(RangeRequest request, Responder responder) {
-    if (rejectIfNoLeaderOrInvalid(responder, validator.validateRange(request))) {
+    if (failIfError(responder, validator.validateRange(request))) {
       return;
     }
     readHandler.read(
@@ -103,7 +103,7 @@ public final class KvService {
   }
 
   private void rangeStream(RangeRequest request, Responder responder) {
-    if (rejectIfNoLeaderOrInvalid(responder, validator.validateRange(request))) {
+    if (failIfError(responder, validator.validateRange(request))) {
       return;
     }
     String unsupported = validator.unsupportedStreamReason(request);
@@ -125,20 +125,20 @@ public final class KvService {
   }
 
   private void put(PutRequest request, Responder responder) {
-    if (checkLeaderAndQuota(responder, BackendQuota.cost(request))
+    if (quota.checkAvailable(BackendQuota.cost(request), responder::fail)
         && !failIfError(responder, validator.validatePut(request))) {
       writeHandler.propose(new Command.Put(request), responder);
     }
   }
 
   private void deleteRange(DeleteRangeRequest request, Responder responder) {
-    if (!rejectIfNoLeaderOrInvalid(responder, validator.validateDeleteRange(request))) {
+    if (!failIfError(responder, validator.validateDeleteRange(request))) {
       writeHandler.propose(new Command.DeleteRange(request), responder);
     }
   }
 
   private void txn(TxnRequest request, Responder responder) {
-    if (!checkLeaderAndQuota(responder, BackendQuota.cost(request))
+    if (!quota.checkAvailable(BackendQuota.cost(request), responder::fail)
         || failIfError(responder, validator.validateTxn(request))) {
       return;
     }
@@ -156,9 +156,6 @@ public final class KvService {
   }
 
   private void compact(CompactionRequest request, Responder responder) {
-    if (rejectIfNoLeaderOrInvalid(responder, null)) {
-      return;
-    }
     // Compact requires the root role, which is checked before the request is validated.
     authorizer.authorizeThen(
         responder,
@@ -173,24 +170,6 @@ public final class KvService {
             writeHandler.propose(new Command.Compact(request), responder);
           }
         });
-  }
-
-  /**
-   * Fails the call if either check failed. "No leader" takes precedence over a validation error.
-   */
-  private boolean rejectIfNoLeaderOrInvalid(
-      Responder responder, @Nullable EtcdError validationError) {
-    EtcdError noLeader = authorizer.requireLeader().check(responder.headers());
-    return failIfError(responder, noLeader != null ? noLeader : validationError);
-  }
-
-  /**
-   * Returns whether the require-leader and quota checks pass, and fails the call otherwise. Both
-   * take precedence over validation errors.
-   */
-  private boolean checkLeaderAndQuota(Responder responder, long cost) {
-    return !rejectIfNoLeaderOrInvalid(responder, null)
-        && quota.checkAvailable(cost, responder::fail);
   }
 
   private static boolean failIfError(Responder responder, @Nullable EtcdError rejection) {

@@ -105,29 +105,24 @@ public final class LeaseService implements AutoCloseable {
 
   /** As in etcd, the maximum TTL is checked on apply, after the alarms. */
   private void grant(LeaseGrantRequest request, Responder responder) {
-    if (!rejectIfNoLeader(responder)
-        && quota.checkAvailable(BackendQuota.LEASE_COST, responder::fail)) {
+    if (quota.checkAvailable(BackendQuota.LEASE_COST, responder::fail)) {
       writeHandler.propose(grantFactory.create(request), responder);
     }
   }
 
   private void revoke(LeaseRevokeRequest request, Responder responder) {
-    if (!rejectIfNoLeader(responder)) {
-      writeHandler.propose(new Command.LeaseRevoke(request), responder);
-    }
+    writeHandler.propose(new Command.LeaseRevoke(request), responder);
   }
 
   private void timeToLive(LeaseTimeToLiveRequest request, Responder responder) {
-    if (!rejectIfNoLeader(responder)) {
-      readHandler.read(
-          true,
-          request.getKeys() ? readExecutors.scans() : readExecutors.shortReads(),
-          request.getKeys()
-              ? permissionChecker -> permissionChecker.checkLeaseRead(request.getID())
-              : RequiredPermission.AUTHENTICATED,
-          responder,
-          view -> timeToLive(view, request));
-    }
+    readHandler.read(
+        true,
+        request.getKeys() ? readExecutors.scans() : readExecutors.shortReads(),
+        request.getKeys()
+            ? permissionChecker -> permissionChecker.checkLeaseRead(request.getID())
+            : RequiredPermission.AUTHENTICATED,
+        responder,
+        view -> timeToLive(view, request));
   }
 
   private CompositeMessage timeToLive(ReadView view, LeaseTimeToLiveRequest request) {
@@ -149,10 +144,8 @@ public final class LeaseService implements AutoCloseable {
   }
 
   private void leases(LeaseLeasesRequest request, Responder responder) {
-    if (!rejectIfNoLeader(responder)) {
-      readHandler.read(
-          false, readExecutors.scans(), PermissionChecker::checkLeaseList, responder, this::leases);
-    }
+    readHandler.read(
+        false, readExecutors.scans(), PermissionChecker::checkLeaseList, responder, this::leases);
   }
 
   private CompositeMessage leases(ReadView view) {
@@ -174,11 +167,6 @@ public final class LeaseService implements AutoCloseable {
       MethodRegistry methodRegistry,
       ServerCall<RawRequest, CompositeMessage> call,
       Metadata metadata) {
-    EtcdError rejection = authorizer.requireLeader().check(metadata);
-    if (rejection != null) {
-      call.close(RpcStatus.of(rejection), new Metadata());
-      return new ServerCall.Listener<>() {};
-    }
     KeepAliveCall stream =
         new KeepAliveCall(
             call,
@@ -203,14 +191,6 @@ public final class LeaseService implements AutoCloseable {
   private void unregister(KeepAliveCall stream) {
     openStreams.remove(stream);
     leaderLossMonitor.unregister(stream);
-  }
-
-  private boolean rejectIfNoLeader(Responder responder) {
-    EtcdError rejection = authorizer.requireLeader().check(responder.headers());
-    if (rejection != null) {
-      responder.fail(rejection);
-    }
-    return rejection != null;
   }
 
   private static CompositeMessage serialize(MessageLite message) {

@@ -63,11 +63,6 @@ public final class DowngradeRpcHandler {
   }
 
   private void downgrade(DowngradeRequest request, Responder responder) {
-    EtcdError rejection = authorizer.requireLeader().check(responder.headers());
-    if (rejection != null) {
-      responder.fail(rejection);
-      return;
-    }
     authorizer.authorizeThen(
         responder, RequiredPermission.ADMIN, authorization -> dispatch(request, responder));
   }

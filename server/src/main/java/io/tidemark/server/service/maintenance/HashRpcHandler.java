@@ -100,11 +100,6 @@ public final class HashRpcHandler implements AutoCloseable {
       Function<ReadView, KvHashCursor> openCursor,
       BucketHistogram seconds,
       BiFunction<ResponseHeader, KvHash, MessageLite> toResponse) {
-    EtcdError rejection = authorizer.requireLeader().check(responder.headers());
-    if (rejection != null) {
-      responder.fail(rejection);
-      return;
-    }
     authorizer.authorizeThen(
         responder,
         RequiredPermission.ADMIN,

@@ -125,12 +125,7 @@ public final class MaintenanceService {
 
   private void authorizeThen(
       Responder responder, RequiredPermission required, Consumer<Responder> handler) {
-    EtcdError rejection = authorizer.requireLeader().check(responder.headers());
-    if (rejection != null) {
-      responder.fail(rejection);
-    } else {
-      authorizer.authorizeThen(responder, required, authorization -> handler.accept(responder));
-    }
+    authorizer.authorizeThen(responder, required, authorization -> handler.accept(responder));
   }
 
   private void status(Responder responder) {

@@ -65,11 +65,6 @@ public final class SnapshotRpcHandler implements AutoCloseable {
   }
 
   private void snapshot(Responder responder) {
-    EtcdError rejection = authorizer.requireLeader().check(responder.headers());
-    if (rejection != null) {
-      responder.fail(rejection);
-      return;
-    }
     authorizer.authorizeThen(
         responder, RequiredPermission.ADMIN, authorization -> startSnapshot(responder));
   }

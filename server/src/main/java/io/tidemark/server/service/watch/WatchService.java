@@ -80,11 +80,6 @@ public final class WatchService implements AutoCloseable {
 
   private ServerCall.Listener<RawRequest> start(
       ServerCall<RawRequest, CompositeMessage> call, Metadata headers) {
-    EtcdError rejection = authorizer.requireLeader().check(headers);
-    if (rejection != null) {
-      call.close(RpcStatus.of(rejection), new Metadata());
-      return new ServerCall.Listener<>() {};
-    }
     ScheduledExecutorService eventLoop = CallAttributes.eventLoop(call.getAttributes());
     WatchCall watch = new WatchCall(call, headers, this, eventLoop, schedulerFor(eventLoop));
     openCalls.add(watch);

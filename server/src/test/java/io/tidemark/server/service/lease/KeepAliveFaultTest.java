@@ -53,8 +53,7 @@ final class KeepAliveFaultTest {
     Duration second = Duration.ofSeconds(1);
     try (SingleMemberCluster server = SingleMemberCluster.start(data, "--bcrypt-cost=4");
         ServiceFixture services = new ServiceFixture(server.member);
-        LeaderLossMonitor leaderLossMonitor =
-            new LeaderLossMonitor("direct", services.authorizer.requireLeader(), second);
+        LeaderLossMonitor leaderLossMonitor = new LeaderLossMonitor("direct", () -> true, second);
         LeaseService leases =
             new LeaseService(
                 new LeaseService.Dependencies(

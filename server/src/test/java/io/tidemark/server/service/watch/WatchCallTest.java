@@ -24,7 +24,6 @@ import io.tidemark.server.request.Authenticator;
 import io.tidemark.server.request.Authorizer;
 import io.tidemark.server.request.LeaderLossMonitor;
 import io.tidemark.server.request.Replica;
-import io.tidemark.server.request.RequireLeaderCheck;
 import io.tidemark.server.request.ResponseHeaders;
 import io.tidemark.server.rpc.CallAttributes;
 import io.tidemark.server.rpc.CompositeMessage;
@@ -104,9 +103,8 @@ final class WatchCallTest {
 
   private final StubHistorySource history = new StubHistorySource();
   private final WatchableStore store = new WatchableStore("calls", history, WatchLimits.defaults());
-  private final RequireLeaderCheck requireLeaderCheck = new RequireLeaderCheck(() -> true);
   private final LeaderLossMonitor leaderLossMonitor =
-      new LeaderLossMonitor("calls", requireLeaderCheck, Duration.ofHours(1));
+      new LeaderLossMonitor("calls", () -> true, Duration.ofHours(1));
   private final SteppedEventLoop loop = new SteppedEventLoop();
   private final SteppedServerCall.Buffers buffers = new SteppedServerCall.Buffers();
   private final List<SteppedServerCall> calls = new ArrayList<>();
@@ -128,7 +126,7 @@ final class WatchCallTest {
                       default -> throw new AssertionError(method);
                     });
     MethodRegistry methodRegistry = new MethodRegistry(MIB);
-    Authorizer authorizer = new Authorizer(requireLeaderCheck, new UnusedAuthenticator(), replica);
+    Authorizer authorizer = new Authorizer(new UnusedAuthenticator(), replica);
     service =
         new WatchService(
             replica, authorizer, leaderLossMonitor, methodRegistry, HEADERS, MAX_BUFFER_BYTES);

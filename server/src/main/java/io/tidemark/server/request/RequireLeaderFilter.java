@@ -1,34 +1,29 @@
 package io.tidemark.server.request;
 
+import com.google.protobuf.MessageLite;
 import io.grpc.Metadata;
 import io.tidemark.api.errors.EtcdError;
+import io.tidemark.server.rpc.CallFilter;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Rejects calls with {@code hasleader} metadata while this member has no leader. Thread-safe.
+ * Rejects calls with {@code hasleader} metadata while this member has no leader. As in etcd's
+ * interceptors, this applies to every RPC and precedes its other checks. {@link LeaderLossMonitor}
+ * ends the streams that are already open.
  *
  * <p>The leaderless gap during a leadership transfer is ignored. Clients of a stopping leader
  * reopen their streams on other members at exactly that time, and etcd's client closes a watch
  * permanently when it is rejected with "no leader".
+ *
+ * @param hasLeader whether this member has a leader, or a leadership transfer is in progress
  */
-public final class RequireLeaderCheck {
+public record RequireLeaderFilter(BooleanSupplier hasLeader) implements CallFilter {
   private static final Metadata.Key<String> HAS_LEADER =
       Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER);
 
-  private final BooleanSupplier hasLeader;
-
-  public RequireLeaderCheck(BooleanSupplier hasLeader) {
-    this.hasLeader = hasLeader;
-  }
-
-  /** Returns whether this member has a leader, or a leadership transfer is in progress. */
-  public boolean hasLeader() {
-    return hasLeader.getAsBoolean();
-  }
-
-  /** Returns the reason to reject the call, or null if it may proceed. */
-  public @Nullable EtcdError check(Metadata headers) {
+  @Override
+  public @Nullable EtcdError check(String method, Metadata headers, @Nullable MessageLite request) {
     return requiresLeader(headers) && !hasLeader.getAsBoolean() ? EtcdError.NO_LEADER : null;
   }
 
@@ -36,7 +31,7 @@ public final class RequireLeaderCheck {
    * Returns whether the client wants to fail fast when this member has no leader ({@code
    * clientv3.WithRequireLeader}).
    */
-  public static boolean requiresLeader(Metadata headers) {
+  static boolean requiresLeader(Metadata headers) {
     return "true".equals(headers.get(HAS_LEADER));
   }
 }
