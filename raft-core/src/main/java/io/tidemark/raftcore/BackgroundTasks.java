@@ -12,6 +12,7 @@ import io.tidemark.raftcore.config.RaftMemberConfig;
 import io.tidemark.raftcore.corruption.BackgroundHasher;
 import io.tidemark.raftcore.corruption.CorruptionChecker;
 import io.tidemark.raftcore.corruption.HashCheckContext;
+import io.tidemark.raftcore.failpoint.Failpoint;
 import io.tidemark.raftcore.membership.LearnerAutoPromoter;
 import io.tidemark.raftcore.peer.PeerClient;
 import io.tidemark.raftcore.propose.ProposalResult;
@@ -27,9 +28,9 @@ import java.util.function.Consumer;
 
 /**
  * Runs a member's periodic maintenance: auto-compaction, KV hashing, the corruption check and
- * automatic learner promotion. Thread-safe.
+ * automatic learner promotion. Also runs maintenance on request. Thread-safe.
  */
-final class BackgroundTasks implements AutoCloseable {
+public final class BackgroundTasks {
   private static final long PROMOTION_CHECK_MILLIS = 1_000;
   private static final long RPC_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -79,7 +80,7 @@ final class BackgroundTasks implements AutoCloseable {
 
   private CompletableFuture<Boolean> propose(MemberChange change) {
     return proposer
-        .propose(new Command.ChangeMembers(change).encode())
+        .propose(new Command.ChangeMembers(change))
         .thenApply(result -> result instanceof ProposalResult.Applied);
   }
 
@@ -101,14 +102,33 @@ final class BackgroundTasks implements AutoCloseable {
     return CompletableFuture.supplyAsync(() -> hasher.getOrStart(request), executors.completion);
   }
 
-  CompletableFuture<List<Long>> findHashMismatches() {
+  /**
+   * Returns a future that completes once all compacted history has been physically removed from the
+   * local store, and fails if that removal fails. Blocks neither the caller nor reads and writes.
+   */
+  public CompletableFuture<Void> defragment() {
+    return CompletableFuture.runAsync(
+            () -> {
+              Failpoint.BEFORE_DEFRAG.hit();
+              Failpoint.DEFRAG_FAIL.hitOrFail();
+            },
+            executors.background)
+        .thenCompose(unused -> replica.physicalCompaction(replica.compactRevision()));
+  }
+
+  /**
+   * Compares this member's KV hash with those of the peers that can currently be compared. Takes as
+   * long as hashing the whole store.
+   *
+   * @return a future with the IDs of the members whose hash differs, completed on a member thread
+   */
+  public CompletableFuture<List<Long>> findHashMismatches() {
     return CompletableFuture.supplyAsync(
             () -> CorruptionChecker.findMismatches(hashCheckContext), executors.timer)
         .thenCompose(mismatches -> mismatches);
   }
 
-  @Override
-  public void close() {
+  void close() {
     hasher.close();
   }
 
@@ -147,7 +167,7 @@ final class BackgroundTasks implements AutoCloseable {
       AlarmMember alarm =
           AlarmMember.newBuilder().setMemberID(member).setAlarm(AlarmType.CORRUPT).build();
       if (!replica.alarms().all().contains(alarm)) {
-        var unused = proposer.propose(new Command.RaiseAlarm(alarm).encode());
+        var unused = proposer.propose(new Command.RaiseAlarm(alarm));
       }
     }
 

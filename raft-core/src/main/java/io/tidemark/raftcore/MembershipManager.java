@@ -20,6 +20,7 @@ import io.tidemark.raftcore.membership.ReplicationGroup;
 import io.tidemark.raftcore.membership.SelfRemovalMonitor;
 import io.tidemark.raftcore.peer.PeerClient;
 import io.tidemark.raftcore.ratis.RatisNode;
+import io.tidemark.raftcore.ratis.election.LeadershipTransferResult;
 import io.tidemark.raftcore.ratis.transport.PeerAddressBook;
 import io.tidemark.raftcore.readindex.AppliedIndexTracker;
 import io.tidemark.raftcore.readindex.NotLeaderException;
@@ -30,6 +31,7 @@ import io.tidemark.statemachine.member.MemberChange;
 import io.tidemark.statemachine.member.MemberTable;
 import java.io.IOException;
 import java.net.URI;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -43,7 +45,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The table is loaded on the apply thread. All other methods may be called from any thread.
  */
-final class MembershipManager {
+final class MembershipManager implements ClusterAdmin {
   private static final long TICK_MILLIS = 100;
   private static final long RPC_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -176,8 +178,8 @@ final class MembershipManager {
         .toList();
   }
 
-  /** Returns the last applied member list, which is empty until the table has been loaded. */
-  List<Member> members() {
+  @Override
+  public List<Member> members() {
     return members;
   }
 
@@ -193,7 +195,8 @@ final class MembershipManager {
    * Returns whether this member is a learner according to the member table, or according to Ratis
    * until the table lists it.
    */
-  boolean isLearner() {
+  @Override
+  public boolean isLearner() {
     Boolean fromTable = learner;
     return fromTable == null ? node.isLearner() : fromTable;
   }
@@ -206,11 +209,8 @@ final class MembershipManager {
     return removalMonitor.onGroupClosed();
   }
 
-  /**
-   * Has the leader validate a membership change before it is proposed, retrying for up to half the
-   * request timeout. The future holds the rejection, if any, and never completes exceptionally.
-   */
-  CompletableFuture<Optional<EtcdError>> validateViaLeader(MemberChange change) {
+  @Override
+  public CompletableFuture<Optional<EtcdError>> validateMemberChange(MemberChange change) {
     CompletableFuture<Optional<EtcdError>> result = new CompletableFuture<>();
     validateViaLeader(change, System.nanoTime() + config.requestTimeout().toNanos() / 2, result);
     return result;
@@ -285,12 +285,20 @@ final class MembershipManager {
         new BatchId(0, 0, 0), List.of(new Command.ChangeMembers(change).encode()));
   }
 
-  /**
-   * Waits for an applied change to take effect in the Raft configuration. The future completes with
-   * false after the request timeout.
-   */
-  CompletableFuture<Boolean> awaitCommitted(MemberChange change) {
+  @Override
+  public CompletableFuture<Boolean> awaitMemberChange(MemberChange change) {
     return confChangeWaiter.await(change, System.nanoTime() + config.requestTimeout().toNanos());
+  }
+
+  @Override
+  public CompletableFuture<LeadershipTransferResult> transferLeadership(long targetId) {
+    return transferLeadership(targetId, config.requestTimeout());
+  }
+
+  @Override
+  public CompletableFuture<LeadershipTransferResult> transferLeadership(
+      long targetId, Duration timeout) {
+    return node.leadershipTransfers().transferLeadership(RatisNode.peerId(targetId), timeout);
   }
 
   /**

@@ -14,6 +14,7 @@ import io.tidemark.watch.SlowWatcherInfo;
 import io.tidemark.watch.WatchableStore;
 import io.tidemark.watch.model.WatchStats;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -21,7 +22,7 @@ import java.util.concurrent.TimeUnit;
 /**
  * Reports the status of this member and fetches the status of the others by peer RPC. Thread-safe.
  */
-final class StatusReporter {
+public final class StatusReporter {
   private static final long RPC_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /** Far longer than a running watch dispatcher needs. A stopped dispatcher never responds. */
@@ -55,7 +56,8 @@ final class StatusReporter {
     this.completionExecutor = completionExecutor;
   }
 
-  RaftStatus status() {
+  /** Returns this member's local Raft and store status. */
+  public RaftStatus status() {
     String leader = node.leader();
     LeaderCommitTracker.Observation leaderCommit = node.leaderCommitTracker().observe();
     return new RaftStatus(
@@ -71,6 +73,52 @@ final class StatusReporter {
         watchableStore.notifiedRevision(),
         replica.logicalBytes(),
         replica.logicalBytesInUse());
+  }
+
+  /** Returns this member's current Raft term. */
+  public long term() {
+    return node.term();
+  }
+
+  /** Returns whether this member currently has a known leader. */
+  public boolean hasLeader() {
+    return node.leader() != null;
+  }
+
+  /**
+   * Returns whether this member has a known leader or a leadership transfer is in progress.
+   *
+   * <p>The time since the last leader contact distinguishes a transfer from a leader failure: after
+   * a failure, no member campaigns until an election timeout has passed. Does not block.
+   */
+  public boolean hasLeaderOrTransferInProgress() {
+    return hasLeader()
+        || (node.leaderCommitTracker().observedWithin(config.electionTimeout())
+            && !node.leadershipTransfers().lostQuorumInCurrentTerm());
+  }
+
+  /** Returns whether this member is a candidate or pre-candidate. */
+  public boolean isCampaigning() {
+    return node.isCandidate();
+  }
+
+  /**
+   * Returns the match index of each follower by hexadecimal member ID, or an empty map if this
+   * member is not the leader.
+   */
+  public Map<String, Long> matchIndexes() {
+    return node.matchIndexes();
+  }
+
+  /**
+   * Waits for the fsync of the Raft log that is in progress, if any. Does not block.
+   *
+   * @return false after the request timeout; never completes exceptionally
+   */
+  public CompletableFuture<Boolean> logFlushed() {
+    return node.logFlushed()
+        .thenApply(flushed -> true)
+        .completeOnTimeout(false, config.requestTimeout().toMillis(), TimeUnit.MILLISECONDS);
   }
 
   /**
@@ -134,7 +182,7 @@ final class StatusReporter {
    * Returns the status of every member, in member table order. A member that does not respond
    * within one second is listed without statistics. The future never completes exceptionally.
    */
-  CompletableFuture<List<MemberView>> clusterStatus() {
+  public CompletableFuture<List<MemberView>> clusterStatus() {
     List<CompletableFuture<MemberView>> views =
         membership.members().stream().map(this::memberView).toList();
     return CompletableFuture.allOf(views.toArray(CompletableFuture<?>[]::new))

@@ -26,12 +26,13 @@ class BackgroundTasksTest {
     try (TestCluster cluster = new TestCluster(directory, 3, oneSecondRetention).startAll()) {
       int leader = cluster.awaitLeader(-1);
       awaitCompaction(cluster, leader, 0);
-      long before = cluster.member(leader).compactRevision();
+      long before = cluster.member(leader).store().compactRevision();
       int next = (leader + 1) % 3;
       assertEquals(
           LeadershipTransferResult.DONE,
           cluster
               .member(leader)
+              .admin()
               .transferLeadership(cluster.member(next).status().memberId())
               .get());
       awaitCompaction(cluster, next, before);
@@ -48,11 +49,11 @@ class BackgroundTasksTest {
     try (TestCluster cluster = new TestCluster(directory, 3, frequentChecks).startAll()) {
       int leader = cluster.awaitLeader(-1);
       for (int i = 0; i < 5; i++) {
-        awaitCompaction(cluster, i % 3, cluster.member(leader).compactRevision());
-        assertEquals(List.of(), cluster.member(i % 3).findHashMismatches().get());
+        awaitCompaction(cluster, i % 3, cluster.member(leader).store().compactRevision());
+        assertEquals(List.of(), cluster.member(i % 3).backgroundTasks().findHashMismatches().get());
       }
       for (int i = 0; i < 3; i++) {
-        assertEquals(ActiveAlarms.NONE, cluster.member(i).alarms());
+        assertEquals(ActiveAlarms.NONE, cluster.member(i).store().alarms());
       }
       assertEquals(List.of(), List.copyOf(cluster.fatalErrors));
     }
@@ -62,10 +63,11 @@ class BackgroundTasksTest {
   private static void awaitCompaction(TestCluster cluster, int writer, long beyond)
       throws Exception {
     for (int i = 0; i < 3; i++) {
-      while (cluster.member(i).compactRevision() <= Math.max(1, beyond)) {
+      while (cluster.member(i).store().compactRevision() <= Math.max(1, beyond)) {
         cluster.putSync(writer, "k", "v");
       }
-      assertTrue(cluster.member(i).compactRevision() < cluster.member(writer).revision());
+      assertTrue(
+          cluster.member(i).store().compactRevision() < cluster.member(writer).store().revision());
     }
   }
 }

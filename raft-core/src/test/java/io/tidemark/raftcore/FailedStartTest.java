@@ -42,7 +42,8 @@ final class FailedStartTest {
       Files.write(file, intact);
       cluster.start(0);
       TestCluster.await(
-          "the earlier write to be recovered", () -> cluster.member(0).revision() == revision);
+          "the earlier write to be recovered",
+          () -> cluster.member(0).store().revision() == revision);
       assertEquals(revision + 1, cluster.putSync(0, "k", "2"));
       assertEquals(List.of(), List.copyOf(cluster.fatalErrors));
     }

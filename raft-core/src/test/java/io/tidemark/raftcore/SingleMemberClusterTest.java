@@ -24,7 +24,7 @@ class SingleMemberClusterTest {
       cluster.startAll();
       assertEquals("1", cluster.read(0, "a"));
       assertEquals(3, cluster.putSync(0, "a", "2"));
-      assertTrue(cluster.member(0).dbSize() > 0);
+      assertTrue(cluster.member(0).store().logicalBytes() > 0);
       assertEquals(List.of(), List.copyOf(cluster.fatalErrors));
     }
   }

@@ -56,7 +56,7 @@ class ThreeMemberClusterTest {
       }
       assertEquals(3000, revisions.size());
       assertInstanceOf(ReadBarrierResult.Passed.class, cluster.readBarrier(0));
-      assertEquals(3001, cluster.member(0).revision());
+      assertEquals(3001, cluster.member(0).store().revision());
       long applied = cluster.committedIndex(0);
       assertTrue(applied < 1500, "expected commands to be batched; entries: " + applied);
     }
@@ -87,14 +87,14 @@ class ThreeMemberClusterTest {
       int dead = (leader + 1) % 3;
       long deadId = cluster.member(dead).status().memberId();
       cluster.abort(dead);
-      var unused = cluster.member(leader).transferLeadership(deadId);
+      var unused = cluster.member(leader).admin().transferLeadership(deadId);
       long begin = System.nanoTime();
       assertEquals(2, cluster.putSync(leader, "meanwhile", "x"));
       Duration took = Duration.ofNanos(System.nanoTime() - begin);
       assertTrue(took.toSeconds() < 7, "the write waited for the full transfer timeout: " + took);
       TestCluster.await(
           "the transfer to be rejected immediately",
-          () -> cluster.member(leader).transferLeadership(deadId).isDone());
+          () -> cluster.member(leader).admin().transferLeadership(deadId).isDone());
       assertEquals(LeadershipTransferResult.TIMED_OUT, transfer(cluster, leader, deadId));
     }
   }
@@ -111,7 +111,7 @@ class ThreeMemberClusterTest {
       cluster.abort(dead);
       CompletableFuture<LeadershipTransferResult> move;
       do {
-        move = cluster.member(leader).transferLeadership(deadId, Duration.ofMillis(10));
+        move = cluster.member(leader).admin().transferLeadership(deadId, Duration.ofMillis(10));
       } while (!move.isDone()
           && move.get(20, TimeUnit.SECONDS) == LeadershipTransferResult.TIMED_OUT);
       assertEquals(LeadershipTransferResult.TIMED_OUT, move.get());
@@ -121,7 +121,7 @@ class ThreeMemberClusterTest {
 
   private static LeadershipTransferResult transfer(TestCluster cluster, int member, long target)
       throws Exception {
-    return cluster.member(member).transferLeadership(target).get(20, TimeUnit.SECONDS);
+    return cluster.member(member).admin().transferLeadership(target).get(20, TimeUnit.SECONDS);
   }
 
   @Test
@@ -165,11 +165,13 @@ class ThreeMemberClusterTest {
       TestCluster.await(
           "the leader commit age to grow",
           () -> cluster.member(follower).status().leaderCommitAge().toMillis() > 1500);
-      TestCluster.await("the leader to be lost", () -> !cluster.member(follower).hasLeader());
+      TestCluster.await(
+          "the leader to be lost", () -> !cluster.member(follower).statusReporter().hasLeader());
       assertEquals(0, cluster.member(follower).status().leaderId());
       cluster.heal();
       TestCluster.await(
-          "the follower to find a leader again", () -> cluster.member(follower).hasLeader());
+          "the follower to find a leader again",
+          () -> cluster.member(follower).statusReporter().hasLeader());
     }
   }
 

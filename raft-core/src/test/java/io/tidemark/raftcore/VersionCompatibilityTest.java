@@ -54,7 +54,8 @@ final class VersionCompatibilityTest {
       put(store, FORMAT, new byte[] {4});
       cluster.start(0);
       TestCluster.await(
-          "the earlier write to be recovered", () -> cluster.member(0).revision() == revision);
+          "the earlier write to be recovered",
+          () -> cluster.member(0).store().revision() == revision);
       assertEquals(revision + 1, cluster.putSync(0, "k", "2"));
     }
   }
@@ -100,7 +101,7 @@ final class VersionCompatibilityTest {
           fatalError.contains("applying entry ")
               && fatalError.contains("entry format version 2, this build reads 1"),
           fatalError);
-      assertEquals(revision, cluster.member(0).revision());
+      assertEquals(revision, cluster.member(0).store().revision());
       ProposalResult rejected = cluster.put(0, "k", ByteString.EMPTY).get(20, TimeUnit.SECONDS);
       assertTrue(!(rejected instanceof ProposalResult.Applied), rejected::toString);
       cluster.stop(0);

@@ -146,7 +146,7 @@ public final class Member implements AutoCloseable {
 
   /** Returns the highest Raft term that this member has seen. */
   public long term() {
-    return raft.term();
+    return raft.statusReporter().term();
   }
 
   public MetricRegistry metrics() {
@@ -213,7 +213,7 @@ public final class Member implements AutoCloseable {
       CompletableFuture<Optional<EtcdError>> barrier = readHandler.readBarrier();
       while (!raft.awaitReady(NOT_READY_LOG_INTERVAL)) {
         logNotReady(
-            raft.hasLeader()
+            raft.statusReporter().hasLeader()
                 ? "catching up with the leader"
                 : "no leader; a majority of the members must be running and reachable");
       }

@@ -2,9 +2,9 @@ package io.tidemark.server;
 
 import io.tidemark.clusterconfig.TidemarkVersion;
 import io.tidemark.clusterconfig.types.MemberIds;
+import io.tidemark.raftcore.RaftMember;
 import io.tidemark.raftcore.RaftStatus;
 import io.tidemark.server.metrics.Scrape;
-import io.tidemark.server.request.Replica;
 import io.tidemark.watch.model.WatchStats;
 import java.util.function.BooleanSupplier;
 
@@ -13,21 +13,21 @@ import java.util.function.BooleanSupplier;
  * Thread-safe.
  */
 final class MemberGauges {
-  private final Replica replica;
+  private final RaftMember raft;
   private final TidemarkVersion version;
   private final long quotaBytes;
   private final BooleanSupplier ready;
 
-  MemberGauges(Replica replica, TidemarkVersion version, long quotaBytes, BooleanSupplier ready) {
-    this.replica = replica;
+  MemberGauges(RaftMember raft, TidemarkVersion version, long quotaBytes, BooleanSupplier ready) {
+    this.raft = raft;
     this.version = version;
     this.quotaBytes = quotaBytes;
     this.ready = ready;
   }
 
   void addTo(Scrape scrape) {
-    RaftStatus status = replica.status();
-    WatchStats watchStats = replica.watchableStore().stats();
+    RaftStatus status = raft.status();
+    WatchStats watchStats = raft.watchableStore().stats();
     scrape.add("etcd_server_has_leader", status.leaderId() == 0 ? 0 : 1);
     scrape.add("etcd_server_is_leader", status.leaderId() == status.memberId() ? 1 : 0);
     scrape.add("etcd_server_is_learner", status.isLearner() ? 1 : 0);
@@ -63,8 +63,8 @@ final class MemberGauges {
     // reported before a restart.
     if (ready.getAsBoolean()) {
       scrape.add("etcd_debugging_mvcc_current_revision", status.appliedRevision());
-      scrape.add("etcd_debugging_mvcc_compact_revision", replica.compactRevision());
-      scrape.add("etcd_debugging_auth_revision", replica.authStore().state().revision());
+      scrape.add("etcd_debugging_mvcc_compact_revision", raft.store().compactRevision());
+      scrape.add("etcd_debugging_auth_revision", raft.store().authStore().state().revision());
       scrape.add("tidemark_applied_revision", status.appliedRevision());
       scrape.add("tidemark_watch_dispatched_revision", status.dispatchedRevision());
     }

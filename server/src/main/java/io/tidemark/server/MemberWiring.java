@@ -9,6 +9,7 @@ import io.tidemark.clusterconfig.model.BootstrapConfig;
 import io.tidemark.clusterconfig.types.Urls;
 import io.tidemark.raftcore.RaftMember;
 import io.tidemark.raftcore.ResourceCloser;
+import io.tidemark.raftcore.apply.LocalStore;
 import io.tidemark.raftcore.bootstrap.ClusterBootstrap;
 import io.tidemark.raftcore.bootstrap.ForceNewCluster;
 import io.tidemark.raftcore.config.MemberEnvironment;
@@ -30,10 +31,8 @@ import io.tidemark.server.request.Authorizer;
 import io.tidemark.server.request.BackendQuota;
 import io.tidemark.server.request.LeaderLossMonitor;
 import io.tidemark.server.request.LearnerCallFilter;
-import io.tidemark.server.request.RaftReplica;
 import io.tidemark.server.request.ReadExecutors;
 import io.tidemark.server.request.ReadHandler;
-import io.tidemark.server.request.Replica;
 import io.tidemark.server.request.RequireLeaderFilter;
 import io.tidemark.server.request.ResponseHeaders;
 import io.tidemark.server.request.WriteHandler;
@@ -239,23 +238,30 @@ final class MemberWiring {
     if (config.corruption().initialCheck()) {
       runInitialCorruptCheck(raft);
     }
-    Replica replica = new RaftReplica(raft);
-    isLearner = replica::isLearner;
+    LocalStore store = raft.store();
+    isLearner = raft.admin()::isLearner;
     AuthenticationManager authManager =
-        AuthenticationManager.open(config.name(), MemberConfigMapper.authConfig(config), replica);
+        AuthenticationManager.open(
+            config.name(),
+            MemberConfigMapper.authConfig(config),
+            store.authStore(),
+            raft.statusReporter());
     closer.add("authentication manager", authManager);
-    hasLeader = raft::hasLeaderOrTransferInProgress;
-    Authorizer authorizer = new Authorizer(authManager.authenticator(), replica);
+    hasLeader = raft.statusReporter()::hasLeaderOrTransferInProgress;
+    Authorizer authorizer =
+        new Authorizer(authManager.authenticator(), store.authStore(), raft.reads());
     ReadHandler readHandler =
         new ReadHandler(
-            replica, authorizer, readExecutors.scans(), readExecutors.oversizeReads(), metrics);
+            store, authorizer, readExecutors.scans(), readExecutors.oversizeReads(), metrics);
     ResponseHeaders responseHeaders =
-        new ResponseHeaders(raftConfig.clusterId(), raftConfig.memberId(), raft::term);
-    WriteHandler writeHandler = new WriteHandler(replica, authorizer, responseHeaders);
+        new ResponseHeaders(
+            raftConfig.clusterId(), raftConfig.memberId(), raft.statusReporter()::term);
+    WriteHandler writeHandler =
+        new WriteHandler(raft.proposals(), raft.admin(), store, authorizer, responseHeaders);
     registerServices(
         methodRegistry,
         raftConfig,
-        replica,
+        raft,
         authorizer,
         readHandler,
         writeHandler,
@@ -269,10 +275,11 @@ final class MemberWiring {
     addProbeRoutes(
         probeRouter,
         metrics,
-        replica,
+        raft,
         new RaftGauges(raft),
-        new ReplicaHealthChecks(replica, hasLeader, readHandler, readExecutors));
-    addClientRoutes(clientRouter, replica, methodRegistry, readExecutors);
+        new ReplicaHealthChecks(
+            store, raft.statusReporter(), hasLeader, readHandler, readExecutors));
+    addClientRoutes(clientRouter, raft, methodRegistry, readExecutors);
     clientRouter.addGet(
         "/debug/vars", new DebugVarsHandler(StartupLog.effectiveFlags(config), raft));
     server.startAccepting();
@@ -300,7 +307,7 @@ final class MemberWiring {
    */
   private static void runInitialCorruptCheck(RaftMember raft) throws IOException {
     try {
-      List<Long> differing = raft.findHashMismatches().get();
+      List<Long> differing = raft.backgroundTasks().findHashMismatches().get();
       if (!differing.isEmpty()) {
         throw new IOException(
             "found data inconsistency with peers: "
@@ -317,7 +324,7 @@ final class MemberWiring {
   private void registerServices(
       MethodRegistry methodRegistry,
       RaftMemberConfig raftConfig,
-      Replica replica,
+      RaftMember raft,
       Authorizer authorizer,
       ReadHandler readHandler,
       WriteHandler writeHandler,
@@ -328,7 +335,11 @@ final class MemberWiring {
     AdmissionValidator validator =
         new AdmissionValidator(new RequestLimits(config.limits().maxTxnOps(), maxRequestBytes));
     BackendQuota quota =
-        new BackendQuota(replica, config.limits().quotaBackendBytes(), raftConfig.memberId());
+        new BackendQuota(
+            raft.store(),
+            raft.proposals(),
+            config.limits().quotaBackendBytes(),
+            raftConfig.memberId());
     new KvService(
             authorizer,
             quota,
@@ -337,7 +348,7 @@ final class MemberWiring {
             writeHandler,
             readExecutors,
             responseHeaders,
-            replica.kvCounters(),
+            raft.store().counters(),
             maxRequestBytes)
         .register(methodRegistry);
     LeaderLossMonitor leaderLossMonitor =
@@ -345,7 +356,7 @@ final class MemberWiring {
     closer.add("leader loss monitor", leaderLossMonitor);
     WatchService watch =
         new WatchService(
-            replica,
+            raft.watchableStore(),
             authorizer,
             leaderLossMonitor,
             methodRegistry,
@@ -359,7 +370,9 @@ final class MemberWiring {
             new LeaseService.Dependencies(
                 authorizer,
                 leaderLossMonitor,
-                replica,
+                raft.store(),
+                raft.keepAlives(),
+                raft::leaseClock,
                 readHandler,
                 writeHandler,
                 readExecutors,
@@ -371,7 +384,14 @@ final class MemberWiring {
     ConcurrencyServices concurrency =
         new ConcurrencyServices(
             new ConcurrencyServices.Dependencies(
-                authorizer, quota, validator, replica, readHandler, readExecutors, grants),
+                authorizer,
+                quota,
+                validator,
+                raft.proposals(),
+                raft.watchableStore(),
+                readHandler,
+                readExecutors,
+                grants),
             leaderLossMonitor,
             responseHeaders);
     closer.add("lock and election services", concurrency);
@@ -388,12 +408,16 @@ final class MemberWiring {
         new MaintenanceService.ServerInfo(
             version.server(), version.cluster(), config.limits().quotaBackendBytes());
     new MaintenanceService(
-            authorizer,
-            replica,
-            readHandler,
-            writeHandler,
-            readExecutors,
-            responseHeaders,
+            new MaintenanceService.Dependencies(
+                authorizer,
+                raft.store(),
+                raft.statusReporter(),
+                raft.admin(),
+                raft.backgroundTasks(),
+                readHandler,
+                writeHandler,
+                readExecutors,
+                responseHeaders),
             serverInfo,
             metrics)
         .register(methodRegistry);
@@ -401,12 +425,14 @@ final class MemberWiring {
         new HashRpcHandler(config.name(), authorizer, readHandler, responseHeaders, metrics);
     closer.add("hash handler", hashHandler);
     hashHandler.register(methodRegistry);
-    new ConsoleService(authorizer, replica, readHandler, readExecutors, responseHeaders)
+    new ConsoleService(
+            authorizer, raft.statusReporter(), readHandler, readExecutors, responseHeaders)
         .register(methodRegistry);
-    new DowngradeRpcHandler(authorizer, replica, writeHandler, responseHeaders, version.cluster())
+    new DowngradeRpcHandler(
+            authorizer, raft.store(), writeHandler, responseHeaders, version.cluster())
         .register(methodRegistry);
     SnapshotRpcHandler snapshotHandler =
-        new SnapshotRpcHandler(config.name(), authorizer, replica, version.cluster(), metrics);
+        new SnapshotRpcHandler(config.name(), authorizer, raft.store(), version.cluster(), metrics);
     closer.add("snapshot handler", snapshotHandler);
     snapshotHandler.register(methodRegistry);
   }
@@ -428,12 +454,12 @@ final class MemberWiring {
   private void addProbeRoutes(
       HttpRouter router,
       MetricRegistry metrics,
-      Replica replica,
+      RaftMember raft,
       RaftGauges raftGauges,
       ReplicaHealthChecks healthChecks) {
     new HealthHandler(healthChecks, metrics).register(router);
     MemberGauges gauges =
-        new MemberGauges(replica, version, config.limits().quotaBackendBytes(), readiness::isOpen);
+        new MemberGauges(raft, version, config.limits().quotaBackendBytes(), readiness::isOpen);
     Consumer<Scrape> collector =
         scrape -> {
           gauges.addTo(scrape);
@@ -476,7 +502,7 @@ final class MemberWiring {
 
   private void addClientRoutes(
       HttpRouter router,
-      Replica replica,
+      RaftMember raft,
       MethodRegistry methodRegistry,
       ReadExecutors readExecutors) {
     if (config.http().gateway()) {
@@ -491,7 +517,7 @@ final class MemberWiring {
     }
     router
         .addGet("/version", new VersionHandler(version.server(), version.cluster(), hasLeader))
-        .addGet("/tidemark/status", new StatusHandler(replica::status, readiness::isOpen));
+        .addGet("/tidemark/status", new StatusHandler(raft::status, readiness::isOpen));
   }
 
   private void closeTransport() {

@@ -43,14 +43,14 @@ final class RaftGauges {
    * Adds the MVCC metrics. Blocks on disk I/O: counting the keys reads one row per group of keys.
    */
   private void addStore(Scrape scrape) {
-    KvCounters counters = raft.kvCounters();
+    KvCounters counters = raft.store().counters();
     scrape.add("etcd_mvcc_range_total", (double) counters.ranges());
     scrape.add("etcd_mvcc_put_total", (double) counters.puts());
     scrape.add("etcd_mvcc_delete_total", (double) counters.deletes());
     scrape.add("etcd_mvcc_txn_total", (double) counters.txns());
     scrape.add("etcd_debugging_mvcc_total_put_size_in_bytes", (double) counters.putBytes());
-    scrape.add("etcd_mvcc_db_open_read_transactions", (double) raft.openViews());
-    try (ReadView view = raft.view()) {
+    scrape.add("etcd_mvcc_db_open_read_transactions", (double) raft.store().openViews());
+    try (ReadView view = raft.store().view()) {
       scrape.add("etcd_debugging_mvcc_keys_total", (double) view.count(KeyRange.ALL, 0));
     }
   }
@@ -65,7 +65,7 @@ final class RaftGauges {
     String self = MemberIds.hex(raft.status().memberId());
     Map<String, Integer> known = new TreeMap<>(Map.of(self, 0));
     traffic.peerIds().forEach(id -> known.put(id, 0));
-    raft.members().forEach(member -> known.put(MemberIds.hex(member.getID()), 1));
+    raft.admin().members().forEach(member -> known.put(MemberIds.hex(member.getID()), 1));
     known.forEach(
         (id, value) -> scrape.add("etcd_network_known_peers", value, "Local", self, "Remote", id));
 
@@ -80,7 +80,7 @@ final class RaftGauges {
    * member has not raised.
    */
   private void addAlarms(Scrape scrape) {
-    List<AlarmMember> raised = raft.alarms().all();
+    List<AlarmMember> raised = raft.store().alarms().all();
     for (AlarmType type : new AlarmType[] {AlarmType.NOSPACE, AlarmType.CORRUPT}) {
       AlarmMember localAlarm =
           AlarmMember.newBuilder().setMemberID(raft.status().memberId()).setAlarm(type).build();

@@ -4,10 +4,11 @@ import com.google.protobuf.ByteString;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.AlarmType;
 import io.tidemark.mvcc.ReadView;
+import io.tidemark.raftcore.StatusReporter;
+import io.tidemark.raftcore.apply.LocalStore;
 import io.tidemark.server.http.probes.HealthChecks;
 import io.tidemark.server.request.ReadExecutors;
 import io.tidemark.server.request.ReadHandler;
-import io.tidemark.server.request.Replica;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -17,7 +18,8 @@ import java.util.function.BooleanSupplier;
 
 /** Implements the health checks by performing real reads on the local replica. */
 record ReplicaHealthChecks(
-    Replica replica,
+    LocalStore store,
+    StatusReporter statusReporter,
     BooleanSupplier leaderKnown,
     ReadHandler readHandler,
     ReadExecutors readExecutors)
@@ -31,7 +33,7 @@ record ReplicaHealthChecks(
 
   @Override
   public List<String> alarms() {
-    return replica.alarms().all().stream()
+    return store.alarms().all().stream()
         .map(
             alarm ->
                 alarm.getAlarm() == AlarmType.UNRECOGNIZED ? "UNKNOWN" : alarm.getAlarm().name())
@@ -40,7 +42,7 @@ record ReplicaHealthChecks(
 
   @Override
   public boolean isVoter() {
-    return !replica.status().isLearner();
+    return !statusReporter.status().isLearner();
   }
 
   @Override
@@ -59,7 +61,7 @@ record ReplicaHealthChecks(
     return readHandler
         .readBarrier()
         .thenCombine(
-            replica.logFlushed(),
+            statusReporter.logFlushed(),
             (failure, flushed) -> flushed ? failure : Optional.of(EtcdError.TIMEOUT))
         .thenCompose(
             failure ->
@@ -69,7 +71,7 @@ record ReplicaHealthChecks(
   }
 
   private String read() {
-    try (ReadView view = replica.view()) {
+    try (ReadView view = store.view()) {
       view.get(PROBE_KEY, 0);
       return "";
     } catch (RuntimeException e) {

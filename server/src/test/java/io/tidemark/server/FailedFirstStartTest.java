@@ -78,7 +78,7 @@ final class FailedFirstStartTest {
           SingleMemberCluster b = SingleMemberCluster.launch(configs.get(1))) {
         for (SingleMemberCluster server : List.of(a, b)) {
           server.member.ready().get(60, TimeUnit.SECONDS);
-          assertEquals(2, server.member.raft().members().size());
+          assertEquals(2, server.member.raft().admin().members().size());
         }
       }
     }

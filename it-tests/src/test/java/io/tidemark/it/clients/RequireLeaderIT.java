@@ -53,7 +53,8 @@ class RequireLeaderIT {
       TidemarkMember first = cluster.awaitLeader();
       TidemarkMember second = cluster.member((first.index() + 1) % 3);
       assertStreamsSurvive(
-          cluster.members(), () -> first.server().raft().transferLeadership(second.id()).join());
+          cluster.members(),
+          () -> first.server().raft().admin().transferLeadership(second.id()).join());
       assertStreamsSurvive(others(cluster, second), second::stop);
     }
   }
@@ -68,7 +69,10 @@ class RequireLeaderIT {
       MemberClient client = connect(member);
       WatchProbe watch = openWatch(client);
       cluster.isolate(member);
-      Await.until("the loss of the leader", TIMEOUT, () -> !member.server().raft().hasLeader());
+      Await.until(
+          "the loss of the leader",
+          TIMEOUT,
+          () -> !member.server().raft().statusReporter().hasLeader());
       assertNoLeader(client.watch().awaitEnd(TIMEOUT));
       assertFalse(watch.hasEnded(), "open streams must survive for three election timeouts");
       assertNoLeader(watch.awaitEnd(TIMEOUT));

@@ -28,10 +28,10 @@ import io.tidemark.statemachine.command.CommandResult;
 import io.tidemark.statemachine.kv.KvCounters;
 import io.tidemark.statemachine.lease.LeaseTable;
 import io.tidemark.statemachine.member.InitialCluster;
-import io.tidemark.watch.history.HistorySource;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -44,8 +44,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Compare etcd's {@code applyAll} and {@code applySnapshot}.
  */
-public final class LocalReplica
-    implements HistorySource, CheckpointSource, LeaseState, AutoCloseable {
+public final class LocalReplica implements LocalStore, CheckpointSource, LeaseState, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(LocalReplica.class);
 
   private final StoreDirectory storeDirectory;
@@ -108,9 +107,7 @@ public final class LocalReplica
         .log(message);
   }
 
-  /**
-   * Returns the counts of KV operations since startup. Installing a snapshot does not reset them.
-   */
+  @Override
   public KvCounters counters() {
     return counters;
   }
@@ -163,7 +160,7 @@ public final class LocalReplica
     logAlarmChanges(alarmsBefore);
   }
 
-  /** Returns the auth store. The instance stays the same when a snapshot is installed. */
+  @Override
   public AuthStore authStore() {
     return authStore;
   }
@@ -178,12 +175,12 @@ public final class LocalReplica
     }
   }
 
-  /** Returns the active alarms as of the last applied entry. */
+  @Override
   public ActiveAlarms alarms() {
     return stateMachine.alarms();
   }
 
-  /** Returns the downgrade status as of the last applied entry. */
+  @Override
   public DowngradeInfo downgradeInfo() {
     return stateMachine.downgradeInfo();
   }
@@ -223,12 +220,12 @@ public final class LocalReplica
     return store.compactRevision();
   }
 
-  /** Returns the allocated size of the store in bytes. */
+  @Override
   public long logicalBytes() {
     return store.logicalBytes();
   }
 
-  /** Returns how many of the allocated bytes are in use. */
+  @Override
   public long logicalBytesInUse() {
     return store.logicalBytesInUse();
   }
@@ -236,6 +233,16 @@ public final class LocalReplica
   /** Returns the store's off-heap memory usage in bytes. */
   public long memoryBytes() {
     return store.memoryBytes();
+  }
+
+  @Override
+  public long openViews() {
+    return store.openViews();
+  }
+
+  @Override
+  public CompletableFuture<Void> physicalCompaction(long revision) {
+    return store.physicalCompaction(revision);
   }
 
   @Override

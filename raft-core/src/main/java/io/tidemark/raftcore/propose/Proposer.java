@@ -43,7 +43,7 @@ import org.slf4j.LoggerFactory;
  * requests" (backpressure). Thread-safe; {@link #propose} does not block. Futures complete in apply
  * order on each executor, which is either the caller's or the completion executor.
  */
-public final class Proposer {
+public final class Proposer implements Proposals {
   private static final Logger LOG = LoggerFactory.getLogger(Proposer.class);
 
   private final long memberId;
@@ -125,15 +125,12 @@ public final class Proposer {
     thread.start();
   }
 
-  /** Proposes an encoded command. The future never completes exceptionally. */
+  @Override
   public CompletableFuture<ProposalResult> propose(ByteString encoded) {
     return propose(encoded, completionExecutor);
   }
 
-  /**
-   * Like {@link #propose(ByteString)}, but if the command is applied, the future completes on
-   * {@code callbackExecutor}.
-   */
+  @Override
   public CompletableFuture<ProposalResult> propose(ByteString encoded, Executor callbackExecutor) {
     lock.lock();
     try {

@@ -20,7 +20,8 @@ import java.util.function.LongSupplier;
  * Thread-safe; never blocks.
  */
 public final class ReadIndexBatcher
-    extends LeaderRequestBatcher<ReadBarrierResult, Waiter<ReadBarrierResult>> {
+    extends LeaderRequestBatcher<ReadBarrierResult, Waiter<ReadBarrierResult>>
+    implements LinearizableReads {
   /**
    * Another request is sent after this long without a response, like etcd's {@code
    * readIndexRetryTime}.
@@ -60,7 +61,7 @@ public final class ReadIndexBatcher
     this.appliedIndex = appliedIndex;
   }
 
-  /** Requests a read barrier. The future never completes exceptionally. */
+  @Override
   public CompletableFuture<ReadBarrierResult> readBarrier() {
     return submit(new Waiter<>());
   }

@@ -57,7 +57,7 @@ final class ForceNewClusterTest {
 
       RaftMember survivor = cluster.forceNewCluster(0);
       assertTrue(survivor.awaitReady(READY));
-      assertEquals(revision, survivor.revision());
+      assertEquals(revision, survivor.store().revision());
       assertEquals(last, cluster.read(0, "k0"));
       long self = cluster.initialMembers().get(0).id();
       assertEquals(List.of(self), ids(survivor));
@@ -133,8 +133,10 @@ final class ForceNewClusterTest {
             true,
             1);
     RaftMember first = cluster.member(0);
-    assertEquals(Optional.empty(), first.validateMemberChange(add).get(20, TimeUnit.SECONDS));
-    var unused = first.propose(new Command.ChangeMembers(add)).get(20, TimeUnit.SECONDS);
+    assertEquals(
+        Optional.empty(), first.admin().validateMemberChange(add).get(20, TimeUnit.SECONDS));
+    var unused =
+        first.proposals().propose(new Command.ChangeMembers(add)).get(20, TimeUnit.SECONDS);
     RaftMember second = cluster.join(newMember, cluster.initialMembers().subList(0, 1));
     assertTrue(second.awaitReady(READY));
     assertEquals(revision + 1, cluster.putSync(3, "k0", "two"));
@@ -165,7 +167,7 @@ final class ForceNewClusterTest {
       assertTrue(cluster.forceNewCluster(1).awaitReady(READY));
       assertEquals("1", cluster.read(1, "k"));
       assertEquals(++revision, cluster.putSync(1, "k", "2"));
-      try (ReadView view = cluster.member(1).view()) {
+      try (ReadView view = cluster.member(1).store().view()) {
         assertEquals(List.of(), MemberTable.initialMembers(view));
         assertTrue(MemberTable.isRemoved(view, cluster.initialMembers().get(0).id()));
         assertTrue(MemberTable.isRemoved(view, cluster.initialMembers().get(2).id()));

@@ -153,8 +153,8 @@ final class DamagedFileTest {
     }
     try {
       assertTrue(member.awaitReady(Duration.ofSeconds(30)), () -> damaged + ": " + fatalErrors);
-      assertEquals(writes + 1, member.revision(), damaged::toString);
-      try (ReadView view = member.view()) {
+      assertEquals(writes + 1, member.store().revision(), damaged::toString);
+      try (ReadView view = member.store().view()) {
         for (int i = 0; i < writes; i++) {
           assertEquals(VALUE, requireNonNull(view.get(key(i), 0)).getValue());
         }
@@ -215,7 +215,8 @@ final class DamagedFileTest {
       PutRequest put = PutRequest.newBuilder().setKey(key(i)).setValue(VALUE).build();
       assertEquals(
           i + 2,
-          TestCluster.revision(member.propose(new Command.Put(put)).get(30, TimeUnit.SECONDS)));
+          TestCluster.revision(
+              member.proposals().propose(new Command.Put(put)).get(30, TimeUnit.SECONDS)));
     }
     return first + WRITES_PER_RUN;
   }

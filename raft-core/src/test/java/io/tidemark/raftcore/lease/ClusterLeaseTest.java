@@ -40,6 +40,7 @@ class ClusterLeaseTest {
     ProposalResult result =
         cluster
             .member(i)
+            .proposals()
             .propose(
                 new Command.LeaseGrant(
                     LeaseGrantRequest.newBuilder().setID(id).setTTL(ttl).build()))
@@ -51,11 +52,12 @@ class ClusterLeaseTest {
       throws Exception {
     PutRequest put =
         PutRequest.newBuilder().setKey(ByteString.copyFromUtf8(key)).setLease(lease).build();
-    TestCluster.revision(cluster.member(i).propose(new Command.Put(put)).get(20, TimeUnit.SECONDS));
+    TestCluster.revision(
+        cluster.member(i).proposals().propose(new Command.Put(put)).get(20, TimeUnit.SECONDS));
   }
 
   private static boolean leaseExists(TestCluster cluster, int i, long id) {
-    try (ReadView view = cluster.member(i).view()) {
+    try (ReadView view = cluster.member(i).store().view()) {
       return LeaseReader.find(view, id) != null;
     }
   }
@@ -71,7 +73,7 @@ class ClusterLeaseTest {
       List<CompletableFuture<KeepAliveResult>> renewals = new ArrayList<>();
       for (int round = 0; round < 10; round++) {
         for (long id = 1; id <= 301; id++) {
-          renewals.add(cluster.member((int) (id % 3)).keepAlive(id));
+          renewals.add(cluster.member((int) (id % 3)).keepAlives().keepAlive(id));
         }
       }
       for (int n = 0; n < renewals.size(); n++) {
@@ -98,7 +100,7 @@ class ClusterLeaseTest {
           Stream.generate(() -> cluster.put(follower, "k", value)).limit(3_000).toList();
       assertEquals(
           new KeepAliveResult.Renewed(60),
-          cluster.member(follower).keepAlive(7).get(20, TimeUnit.SECONDS));
+          cluster.member(follower).keepAlives().keepAlive(7).get(20, TimeUnit.SECONDS));
       assertFalse(puts.get(puts.size() - 1).isDone());
     }
   }
@@ -118,11 +120,11 @@ class ClusterLeaseTest {
       assertTrue(livedMillis >= 2_900, "the lease expired after " + livedMillis + " ms");
       for (RaftMember member : cluster.runningMembers()) {
         cluster.awaitRevision(next, 3);
-        TestCluster.await("the key to be deleted", () -> member.revision() == 3);
+        TestCluster.await("the key to be deleted", () -> member.store().revision() == 3);
       }
       assertEquals(
           new KeepAliveResult.Renewed(0),
-          cluster.member(next).keepAlive(7).get(20, TimeUnit.SECONDS));
+          cluster.member(next).keepAlives().keepAlive(7).get(20, TimeUnit.SECONDS));
     }
   }
 
@@ -136,7 +138,7 @@ class ClusterLeaseTest {
       cluster.start(0);
       assertEquals(
           new KeepAliveResult.Renewed(3600),
-          cluster.member(0).keepAlive(7).get(20, TimeUnit.SECONDS));
+          cluster.member(0).keepAlives().keepAlive(7).get(20, TimeUnit.SECONDS));
       assertTrue(cluster.member(0).leaseClock() >= clock);
     }
   }
@@ -163,7 +165,10 @@ class ClusterLeaseTest {
           "the snapshot to be installed",
           () -> cluster.counter(follower, "tidemark_snapshot_installs_total") == 1);
       var moved =
-          cluster.member(leader).transferLeadership(cluster.initialMembers().get(follower).id());
+          cluster
+              .member(leader)
+              .admin()
+              .transferLeadership(cluster.initialMembers().get(follower).id());
       assertEquals(follower, cluster.awaitLeader(leader), moved::toString);
 
       long left = millisLeft(cluster, follower, 7, cluster.member(follower).leaseClock());
@@ -178,7 +183,7 @@ class ClusterLeaseTest {
   }
 
   private static long millisLeft(TestCluster cluster, int i, long id, long clock) {
-    try (ReadView view = cluster.member(i).view()) {
+    try (ReadView view = cluster.member(i).store().view()) {
       return Objects.requireNonNull(LeaseReader.find(view, id)).remainingMillis(clock);
     }
   }
@@ -195,15 +200,16 @@ class ClusterLeaseTest {
         RaftMember renewing = cluster.member(id / 3 % 3);
         grant(cluster, revoking, id, 60);
         putLeased(cluster, revoking, "k", id);
-        CompletableFuture<KeepAliveResult> before = renewing.keepAlive(id);
+        CompletableFuture<KeepAliveResult> before = renewing.keepAlives().keepAlive(id);
         CompletableFuture<ProposalResult> revoked =
             cluster
                 .member(revoking)
+                .proposals()
                 .propose(
                     new Command.LeaseRevoke(LeaseRevokeRequest.newBuilder().setID(id).build()));
-        CompletableFuture<KeepAliveResult> concurrent = renewing.keepAlive(id);
+        CompletableFuture<KeepAliveResult> concurrent = renewing.keepAlives().keepAlive(id);
         assertInstanceOf(ProposalResult.Applied.class, revoked.get(20, TimeUnit.SECONDS));
-        CompletableFuture<KeepAliveResult> after = renewing.keepAlive(id);
+        CompletableFuture<KeepAliveResult> after = renewing.keepAlives().keepAlive(id);
         for (CompletableFuture<KeepAliveResult> racing : List.of(before, concurrent)) {
           KeepAliveResult result = racing.get(20, TimeUnit.SECONDS);
           long ttl = assertInstanceOf(KeepAliveResult.Renewed.class, result).ttlSeconds();
@@ -213,14 +219,14 @@ class ClusterLeaseTest {
         for (int i = 0; i < 3; i++) {
           cluster.committedIndex(i);
           assertFalse(leaseExists(cluster, i, id));
-          assertEquals(1 + 2L * id, cluster.member(i).revision());
+          assertEquals(1 + 2L * id, cluster.member(i).store().revision());
         }
       }
     }
   }
 
   private static long clock(TestCluster cluster, int i) {
-    try (ReadView view = cluster.member(i).view()) {
+    try (ReadView view = cluster.member(i).store().view()) {
       return LeaseReader.clock(view);
     }
   }
@@ -231,7 +237,8 @@ class ClusterLeaseTest {
       grant(cluster, 0, 7, 3600);
       cluster.stop(1);
       cluster.stop(2);
-      KeepAliveResult result = cluster.member(0).keepAlive(7).get(20, TimeUnit.SECONDS);
+      KeepAliveResult result =
+          cluster.member(0).keepAlives().keepAlive(7).get(20, TimeUnit.SECONDS);
       KeepAliveResult.Failed failed = assertInstanceOf(KeepAliveResult.Failed.class, result);
       assertTrue(
           List.of(EtcdError.NO_LEADER, EtcdError.TIMEOUT).contains(failed.error()),

@@ -42,15 +42,21 @@ public final class ClusterMembershipTest {
   public static void applyChange(RaftMember member, MemberChange change) throws Exception {
     TestCluster.await(
         "a healthy cluster",
-        () -> !member.validateMemberChange(change).join().equals(Optional.of(EtcdError.UNHEALTHY)));
-    assertEquals(Optional.empty(), member.validateMemberChange(change).get(20, TimeUnit.SECONDS));
+        () ->
+            !member
+                .admin()
+                .validateMemberChange(change)
+                .join()
+                .equals(Optional.of(EtcdError.UNHEALTHY)));
+    assertEquals(
+        Optional.empty(), member.admin().validateMemberChange(change).get(20, TimeUnit.SECONDS));
     ProposalResult result =
-        member.propose(new Command.ChangeMembers(change)).get(20, TimeUnit.SECONDS);
+        member.proposals().propose(new Command.ChangeMembers(change)).get(20, TimeUnit.SECONDS);
     assertTrue(
         result instanceof ProposalResult.Applied applied
             && applied.commandResult() instanceof CommandResult.Success,
         () -> change + ": " + result);
-    assertTrue(member.awaitMemberChange(change).get(20, TimeUnit.SECONDS));
+    assertTrue(member.admin().awaitMemberChange(change).get(20, TimeUnit.SECONDS));
   }
 
   public static MemberChange add(PeerInfo member, boolean learner) {
@@ -105,9 +111,9 @@ public final class ClusterMembershipTest {
   private static Optional<EtcdError> validateAfter(
       RaftMember leader, MemberChange committed, MemberChange next) throws Exception {
     try (DelayedApply late = new DelayedApply()) {
-      var unused = leader.propose(new Command.ChangeMembers(committed));
+      var unused = leader.proposals().propose(new Command.ChangeMembers(committed));
       TestCluster.await("the change to be committed", late::wasHit);
-      return leader.validateMemberChange(next).get(20, TimeUnit.SECONDS);
+      return leader.admin().validateMemberChange(next).get(20, TimeUnit.SECONDS);
     }
   }
 
@@ -127,12 +133,13 @@ public final class ClusterMembershipTest {
       applyChange(b, add(newC, true));
       RaftMember c = cluster.join(newC, with(cluster.initialMembers(), newB));
       assertTrue(c.awaitReady(READY));
-      assertTrue(c.isLearner());
+      assertTrue(c.admin().isLearner());
       MemberChange promote = new MemberChange.Promote(C, true);
       TestCluster.await(
-          "the learner to catch up", () -> a.validateMemberChange(promote).join().isEmpty());
+          "the learner to catch up",
+          () -> a.admin().validateMemberChange(promote).join().isEmpty());
       applyChange(c, promote);
-      assertFalse(c.isLearner());
+      assertFalse(c.admin().isLearner());
       cluster.putSync(2, "k", "3");
 
       long initialMember = cluster.initialMembers().get(0).id();
@@ -165,7 +172,7 @@ public final class ClusterMembershipTest {
       applyChange(cluster.member(0), add(newMember, true));
       RaftMember b = cluster.join(newMember, cluster.initialMembers());
       assertTrue(b.awaitReady(READY));
-      TestCluster.await("the learner to be promoted", () -> !b.isLearner());
+      TestCluster.await("the learner to be promoted", () -> !b.admin().isLearner());
       cluster.putSync(1, "k", "2");
       assertEquals("2", cluster.read(0, "k"));
       assertEquals(List.of(), List.copyOf(cluster.fatalErrors));
@@ -184,7 +191,11 @@ public final class ClusterMembershipTest {
           new MemberChange.Remove(cluster.initialMembers().get(1).id(), true);
       TestCluster.await(
           "the stopped member to count as inactive",
-          () -> a.validateMemberChange(healthy).join().equals(Optional.of(EtcdError.UNHEALTHY)));
+          () ->
+              a.admin()
+                  .validateMemberChange(healthy)
+                  .join()
+                  .equals(Optional.of(EtcdError.UNHEALTHY)));
       applyChange(a, new MemberChange.Remove(dead, true));
       PeerInfo newMember = cluster.allocateMember(B);
       List<PeerInfo> survivors = cluster.initialMembers().subList(0, 2);

@@ -30,14 +30,15 @@ final class LearnerPromotionTest {
     applyChange(cluster.member(0), addUnchecked(newMember, true));
     RaftMember member = cluster.join(newMember, cluster.initialMembers());
     assertTrue(member.awaitReady(READY));
-    assertTrue(member.isLearner());
+    assertTrue(member.admin().isLearner());
     return member;
   }
 
   private static void promote(RaftMember member, long id) throws Exception {
     MemberChange promote = new MemberChange.Promote(id, true);
     TestCluster.await(
-        "the learner to catch up", () -> member.validateMemberChange(promote).join().isEmpty());
+        "the learner to catch up",
+        () -> member.admin().validateMemberChange(promote).join().isEmpty());
     applyChange(member, promote);
   }
 
@@ -108,7 +109,7 @@ final class LearnerPromotionTest {
       assertTrue(c.awaitReady(READY));
       assertEquals(revision + 1, cluster.putSync(2, "k", "2"));
       cluster.awaitRevision(1, revision + 1);
-      assertTrue(b.isLearner());
+      assertTrue(b.admin().isLearner());
       assertEquals(List.of(), List.copyOf(cluster.fatalErrors));
     }
   }

@@ -98,11 +98,12 @@ class LargeProposalsTest {
       int leader = cluster.awaitLeader(-1);
       long term = cluster.member(leader).status().term();
       for (int member : List.of(leader, (leader + 1) % 3)) {
-        TestCluster.revision(cluster.member(member).propose(put(value)).get(30, TimeUnit.SECONDS));
+        TestCluster.revision(
+            cluster.member(member).proposals().propose(put(value)).get(30, TimeUnit.SECONDS));
         long last = cluster.committedIndex(leader);
         assertEquals(
             new ProposalResult.NotStarted(EtcdError.REQUEST_TOO_LARGE),
-            cluster.member(member).propose(put(value + 1)).get(30, TimeUnit.SECONDS));
+            cluster.member(member).proposals().propose(put(value + 1)).get(30, TimeUnit.SECONDS));
         assertEquals(last, cluster.committedIndex(leader));
       }
       assertEquals(term, cluster.member(leader).status().term());
@@ -156,7 +157,8 @@ class LargeProposalsTest {
     try (TestCluster cluster = new TestCluster(directory, 1).startAll()) {
       RaftMember member = cluster.member(0);
       long before =
-          TestCluster.revision(member.propose(put(MAX_REQUEST_BYTES)).get(30, TimeUnit.SECONDS));
+          TestCluster.revision(
+              member.proposals().propose(put(MAX_REQUEST_BYTES)).get(30, TimeUnit.SECONDS));
       ByteString key = ByteString.copyFromUtf8("k");
       Command readAndWrite =
           new Command.Txn(
@@ -169,7 +171,7 @@ class LargeProposalsTest {
                   .build());
       List<CompletableFuture<Long>> revisions = new ArrayList<>();
       for (int n = 0; n < 64; n++) {
-        revisions.add(member.propose(readAndWrite).thenApply(TestCluster::revision));
+        revisions.add(member.proposals().propose(readAndWrite).thenApply(TestCluster::revision));
       }
       assertEquals(
           LongStream.rangeClosed(before + 1, before + 64).boxed().toList(),

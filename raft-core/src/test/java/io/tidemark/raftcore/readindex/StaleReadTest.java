@@ -29,7 +29,7 @@ class StaleReadTest {
       cluster.isolate(oldLeader);
       List<CompletableFuture<ReadBarrierResult>> barriers = new ArrayList<>();
       for (int n = 0; n < 20; n++) {
-        barriers.add(cluster.member(oldLeader).readBarrier());
+        barriers.add(cluster.member(oldLeader).reads().readBarrier());
         if (underWrites) {
           var unused = cluster.put(oldLeader, "noise", ByteString.copyFromUtf8("n" + n));
         }
@@ -37,7 +37,7 @@ class StaleReadTest {
       int newLeader = cluster.awaitLeader(oldLeader);
       cluster.putSync(newLeader, "k", "v2");
       for (int n = 0; n < 20; n++) {
-        barriers.add(cluster.member(oldLeader).readBarrier());
+        barriers.add(cluster.member(oldLeader).reads().readBarrier());
       }
       TestCluster.await(
           "the old leader to step down",

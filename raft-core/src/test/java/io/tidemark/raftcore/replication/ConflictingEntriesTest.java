@@ -129,7 +129,7 @@ final class ConflictingEntriesTest {
       }
 
       cluster.start(stale);
-      cluster.awaitRevision(stale, cluster.member(next).revision());
+      cluster.awaitRevision(stale, cluster.member(next).store().revision());
       cluster.awaitRevision(next, cluster.putSync(stale, "after", "a"));
 
       assertEquals(1, cluster.counter(stale, "tidemark_snapshot_installs_total"));

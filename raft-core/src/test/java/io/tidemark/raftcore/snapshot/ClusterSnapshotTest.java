@@ -82,7 +82,7 @@ public class ClusterSnapshotTest {
       int follower = (leader + 1) % 3;
       cluster.putSync(leader, "early", "e");
       cluster.stop(follower);
-      var added = cluster.member(leader).propose(ADD_USER).get(20, TimeUnit.SECONDS);
+      var added = cluster.member(leader).proposals().propose(ADD_USER).get(20, TimeUnit.SECONDS);
       ByteString value = ByteString.copyFrom(new byte[4 << 10]);
       long last = 0;
       for (int n = 0; n < 120; n++) {
@@ -95,7 +95,7 @@ public class ClusterSnapshotTest {
       cluster.awaitRevision(follower, revision);
       assertEquals("store-2", liveStore(cluster, follower), "the store was replaced");
       assertEquals("e", cluster.read(follower, "early"));
-      AuthState users = cluster.member(follower).authStore().state();
+      AuthState users = cluster.member(follower).store().authStore().state();
       assertEquals(List.of("ann"), users.userNames(), "users are restored from the snapshot");
       assertEquals(2, users.revision());
       assertEquals(revision + 1, cluster.putSync(follower, "after", "a"));
@@ -180,15 +180,16 @@ public class ClusterSnapshotTest {
       writeCheckpoints(cluster, leader, 2);
       TestCluster.await(
           "the two newest snapshots and the pinned one", () -> snapshotCount(cluster, leader) == 3);
-      long written = cluster.member(leader).revision();
+      long written = cluster.member(leader).store().revision();
       CompletableFuture<Boolean> stale =
           cluster
               .member(follower)
+              .reads()
               .readBarrier()
               .thenApply(
                   result ->
                       result instanceof ReadBarrierResult.Passed
-                          && cluster.member(follower).revision() < written);
+                          && cluster.member(follower).store().revision() < written);
       resume.countDown();
       assertFalse(
           stale.get(60, TimeUnit.SECONDS), "a stale read passed during the snapshot install");

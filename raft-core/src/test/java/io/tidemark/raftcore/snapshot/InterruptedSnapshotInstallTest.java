@@ -77,7 +77,7 @@ class InterruptedSnapshotInstallTest {
       Path newest = newestSnapshot(cluster.directoryOf(leader));
       copy(newest, snapshot.resolve(newest.getFileName()));
 
-      long revision = cluster.member(leader).revision();
+      long revision = cluster.member(leader).store().revision();
       for (Step step : Step.values()) {
         delete(dataDir);
         copy(behind, dataDir);

@@ -218,7 +218,7 @@ public final class TestCluster implements AutoCloseable {
   }
 
   public static List<Member> memberTable(RaftMember member) {
-    try (ReadView view = member.view()) {
+    try (ReadView view = member.store().view()) {
       return MemberTable.members(view);
     }
   }
@@ -359,7 +359,7 @@ public final class TestCluster implements AutoCloseable {
   public CompletableFuture<ProposalResult> put(int i, String key, ByteString value) {
     PutRequest request =
         PutRequest.newBuilder().setKey(ByteString.copyFromUtf8(key)).setValue(value).build();
-    return member(i).propose(new Command.Put(request));
+    return member(i).proposals().propose(new Command.Put(request));
   }
 
   /** Puts a key and returns the revision. Fails the test if the put is not applied. */
@@ -380,7 +380,7 @@ public final class TestCluster implements AutoCloseable {
   }
 
   public ReadBarrierResult readBarrier(int i) throws Exception {
-    return member(i).readBarrier().get(20, TimeUnit.SECONDS);
+    return member(i).reads().readBarrier().get(20, TimeUnit.SECONDS);
   }
 
   /**
@@ -400,7 +400,7 @@ public final class TestCluster implements AutoCloseable {
   }
 
   public @Nullable String readSerializable(int i, String key) {
-    try (ReadView view = member(i).view()) {
+    try (ReadView view = member(i).store().view()) {
       KeyValue kv = view.get(ByteString.copyFromUtf8(key), 0);
       return kv == null ? null : kv.getValue().toStringUtf8();
     }
@@ -411,14 +411,14 @@ public final class TestCluster implements AutoCloseable {
    * progressed.
    */
   public KvHash kvHash(int i) {
-    try (ReadView view = member(i).view()) {
+    try (ReadView view = member(i).store().view()) {
       KvHash hash = view.hash(0);
       return new KvHash(hash.revision(), hash.compactRevision(), 0, hash.hash());
     }
   }
 
   public void awaitRevision(int i, long revision) {
-    await("revision " + revision, () -> member(i).revision() >= revision);
+    await("revision " + revision, () -> member(i).store().revision() >= revision);
   }
 
   /**

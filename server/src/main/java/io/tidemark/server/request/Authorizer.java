@@ -3,6 +3,7 @@ package io.tidemark.server.request;
 import io.grpc.Attributes;
 import io.grpc.Metadata;
 import io.tidemark.api.errors.EtcdError;
+import io.tidemark.raftcore.readindex.LinearizableReads;
 import io.tidemark.raftcore.readindex.ReadBarrierResult;
 import io.tidemark.server.rpc.Responder;
 import io.tidemark.statemachine.auth.AuthInfo;
@@ -24,12 +25,12 @@ import java.util.function.Consumer;
 public final class Authorizer {
   private final AuthStore authStore;
   private final Authenticator authenticator;
-  private final Replica replica;
+  private final LinearizableReads reads;
 
-  public Authorizer(Authenticator authenticator, Replica replica) {
-    this.authStore = replica.authStore();
+  public Authorizer(Authenticator authenticator, AuthStore authStore, LinearizableReads reads) {
+    this.authStore = authStore;
     this.authenticator = authenticator;
-    this.replica = replica;
+    this.reads = reads;
   }
 
   /** Returns the current users and roles. */
@@ -151,7 +152,7 @@ public final class Authorizer {
    *     error if the barrier fails
    */
   public CompletableFuture<Optional<EtcdError>> readBarrier() {
-    return replica.readBarrier().thenApply(result -> result.accept(TO_ERROR));
+    return reads.readBarrier().thenApply(result -> result.accept(TO_ERROR));
   }
 
   private static final ReadBarrierResult.Visitor<Optional<EtcdError>> TO_ERROR =

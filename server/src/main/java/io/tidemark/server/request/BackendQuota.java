@@ -6,7 +6,9 @@ import io.tidemark.api.etcdserverpb.AlarmType;
 import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.etcdserverpb.RequestOp;
 import io.tidemark.api.etcdserverpb.TxnRequest;
+import io.tidemark.raftcore.apply.LocalStore;
 import io.tidemark.raftcore.concurrent.Futures;
+import io.tidemark.raftcore.propose.Proposals;
 import io.tidemark.statemachine.command.Command;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -31,7 +33,8 @@ public final class BackendQuota {
 
   private static final long KV_OVERHEAD_BYTES = 256;
 
-  private final Replica replica;
+  private final LocalStore store;
+  private final Proposals proposals;
   private final long quotaBytes;
   private final AlarmMember alarm;
   private final AtomicBoolean raisingAlarm = new AtomicBoolean();
@@ -42,8 +45,9 @@ public final class BackendQuota {
    * @param quotaBytes the maximum size of the store; negative for no limit
    * @param memberId the member ID to put in the NOSPACE alarm
    */
-  public BackendQuota(Replica replica, long quotaBytes, long memberId) {
-    this.replica = replica;
+  public BackendQuota(LocalStore store, Proposals proposals, long quotaBytes, long memberId) {
+    this.store = store;
+    this.proposals = proposals;
     this.quotaBytes = quotaBytes;
     this.alarm = AlarmMember.newBuilder().setMemberID(memberId).setAlarm(AlarmType.NOSPACE).build();
   }
@@ -56,19 +60,19 @@ public final class BackendQuota {
    *     alarm, called after that proposal completes
    */
   public boolean checkAvailable(long cost, Consumer<EtcdError> onRejected) {
-    if (cost == 0 || quotaBytes < 0 || replica.dbSize() + cost < quotaBytes) {
+    if (cost == 0 || quotaBytes < 0 || store.logicalBytes() + cost < quotaBytes) {
       return true;
     }
-    if (replica.alarms().all().contains(alarm) || !raisingAlarm.compareAndSet(false, true)) {
+    if (store.alarms().all().contains(alarm) || !raisingAlarm.compareAndSet(false, true)) {
       onRejected.accept(EtcdError.NO_SPACE);
       return false;
     }
     LOG.atWarn()
         .addKeyValue("quota-size-bytes", quotaBytes)
-        .addKeyValue("db-size-bytes", replica.dbSize())
+        .addKeyValue("db-size-bytes", store.logicalBytes())
         .log("message exceeded backend quota; raising alarm");
     Futures.whenComplete(
-        replica.propose(new Command.RaiseAlarm(alarm)),
+        proposals.propose(new Command.RaiseAlarm(alarm)),
         (result, failure) -> {
           raisingAlarm.set(false);
           onRejected.accept(EtcdError.NO_SPACE);

@@ -7,6 +7,7 @@ import io.tidemark.api.errors.EtcdError;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.model.ResponseTooLargeException;
 import io.tidemark.mvcc.model.RevisionException;
+import io.tidemark.raftcore.apply.LocalStore;
 import io.tidemark.server.rpc.CallStage;
 import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.rpc.Responder;
@@ -36,7 +37,7 @@ public final class ReadHandler {
 
   private static final long MAX_OVERSIZE_RESPONSE_BYTES = Runtime.getRuntime().maxMemory() / 4;
 
-  private final Replica replica;
+  private final LocalStore store;
   private final Authorizer authorizer;
   private final Executor scanExecutor;
   private final Executor oversizeExecutor;
@@ -49,12 +50,12 @@ public final class ReadHandler {
    * @param oversizeExecutor a single thread for responses so large that two may not fit in the heap
    */
   public ReadHandler(
-      Replica replica,
+      LocalStore store,
       Authorizer authorizer,
       Executor scanExecutor,
       Executor oversizeExecutor,
       MetricRegistry metrics) {
-    this.replica = replica;
+    this.store = store;
     this.authorizer = authorizer;
     this.scanExecutor = scanExecutor;
     this.oversizeExecutor = oversizeExecutor;
@@ -133,7 +134,7 @@ public final class ReadHandler {
     long startNanos = System.nanoTime();
     do {
       AuthState before = authorizer.authState();
-      ReadView view = replica.view();
+      ReadView view = store.view();
       AuthorizationResult authorization =
           authorizer.authorize(callHeaders, attributes, required, LeaseReader.keyLookup(view));
       // The permissions and the data must come from the same applied state; otherwise retry.
@@ -154,12 +155,12 @@ public final class ReadHandler {
 
   /** Returns this member's latest applied revision. */
   public long revision() {
-    return replica.status().appliedRevision();
+    return store.revision();
   }
 
   /** Returns this member's compact revision. */
   public long compactRevision() {
-    return replica.compactRevision();
+    return store.compactRevision();
   }
 
   private void readAndSend(

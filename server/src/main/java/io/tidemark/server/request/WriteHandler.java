@@ -3,7 +3,10 @@ package io.tidemark.server.request;
 import com.google.protobuf.ByteString;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.CompactionRequest;
+import io.tidemark.raftcore.ClusterAdmin;
+import io.tidemark.raftcore.apply.LocalStore;
 import io.tidemark.raftcore.propose.ProposalResult;
+import io.tidemark.raftcore.propose.Proposals;
 import io.tidemark.server.rpc.CallAttributes;
 import io.tidemark.server.rpc.CallStage;
 import io.tidemark.server.rpc.Responder;
@@ -19,12 +22,21 @@ import java.util.function.UnaryOperator;
  * processInternalRaftRequestOnce}.
  */
 public final class WriteHandler {
-  private final Replica replica;
+  private final Proposals proposals;
+  private final ClusterAdmin admin;
+  private final LocalStore store;
   private final Authorizer authorizer;
   private final ResponseHeaders responseHeaders;
 
-  public WriteHandler(Replica replica, Authorizer authorizer, ResponseHeaders responseHeaders) {
-    this.replica = replica;
+  public WriteHandler(
+      Proposals proposals,
+      ClusterAdmin admin,
+      LocalStore store,
+      Authorizer authorizer,
+      ResponseHeaders responseHeaders) {
+    this.proposals = proposals;
+    this.admin = admin;
+    this.store = store;
     this.authorizer = authorizer;
     this.responseHeaders = responseHeaders;
   }
@@ -59,7 +71,7 @@ public final class WriteHandler {
         responder,
         response ->
             responder.failOnException(
-                replica
+                store
                     .physicalCompaction(request.getRevision())
                     .thenRun(() -> responder.sendAndClose(responseHeaders.withHeader(response)))));
   }
@@ -70,7 +82,7 @@ public final class WriteHandler {
    */
   public void changeMembers(MemberChange change, Responder responder) {
     responder.failOnException(
-        replica
+        admin
             .validateMemberChange(change)
             .thenAccept(
                 rejection ->
@@ -85,7 +97,7 @@ public final class WriteHandler {
 
   private void respondWhenEffective(MemberChange change, ByteString response, Responder responder) {
     responder.failOnException(
-        replica
+        admin
             .awaitMemberChange(change)
             .thenAccept(
                 effective -> {
@@ -140,8 +152,8 @@ public final class WriteHandler {
     }
     responder.enterStage(CallStage.LOG);
     responder.failOnException(
-        replica
-            .propose(command, CallAttributes.eventLoop(responder.attributes()))
+        proposals
+            .propose(command.encode(), CallAttributes.eventLoop(responder.attributes()))
             .thenAccept(
                 result -> result.accept(new ResultHandler(responder, onSuccess, onRejected))));
   }

@@ -60,7 +60,7 @@ final class NoLeaderTest {
       other.ready().get();
       other.abort();
     }
-    while (member.raft().hasLeader()) {
+    while (member.raft().statusReporter().hasLeader()) {
       LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(10));
     }
     channel =

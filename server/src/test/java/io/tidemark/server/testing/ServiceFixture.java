@@ -6,17 +6,19 @@ import io.grpc.Attributes;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.tidemark.mvcc.ReadView;
+import io.tidemark.raftcore.RaftMember;
+import io.tidemark.raftcore.apply.LocalStore;
+import io.tidemark.raftcore.propose.Proposals;
 import io.tidemark.server.Member;
 import io.tidemark.server.request.AuthenticationResult;
 import io.tidemark.server.request.Authenticator;
 import io.tidemark.server.request.Authorizer;
 import io.tidemark.server.request.BackendQuota;
 import io.tidemark.server.request.LeaderLossMonitor;
-import io.tidemark.server.request.RaftReplica;
 import io.tidemark.server.request.ReadExecutors;
 import io.tidemark.server.request.ReadHandler;
-import io.tidemark.server.request.Replica;
 import io.tidemark.server.request.ResponseHeaders;
+import io.tidemark.server.request.WriteHandler;
 import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.service.concurrency.ConcurrencyServices;
 import io.tidemark.server.service.lease.LeaseGrantFactory;
@@ -58,7 +60,7 @@ public final class ServiceFixture implements AutoCloseable {
   /** The response account of the calls' connection; null unless a test sets it. */
   public ByteSemaphore.@Nullable Account responses;
 
-  public final Replica replica;
+  public final LocalStore store;
   public final Authorizer authorizer;
   public final BackendQuota backendQuota;
 
@@ -70,34 +72,40 @@ public final class ServiceFixture implements AutoCloseable {
 
   public final BlockingQueue<Runnable> deferredResults = new LinkedBlockingQueue<>();
 
+  private final RaftMember raft;
+  private final Proposals proposals;
   private final LeaderLossMonitor leaderLossMonitor;
 
   public ServiceFixture(Member member) {
-    Replica delegate = new RaftReplica(member.raft());
-    replica =
-        (Replica)
-            Proxy.newProxyInstance(
-                Replica.class.getClassLoader(),
-                new Class<?>[] {Replica.class},
-                (proxy, method, arguments) -> {
-                  if (storeClosed && method.getName().equals("view")) {
-                    throw new IllegalStateException("the store is closed");
-                  }
-                  try {
-                    Object result = method.invoke(delegate, arguments);
-                    if (result instanceof ReadView view) {
-                      views.add(view);
-                    }
-                    return deferProposalResults && method.getName().equals("propose")
-                        ? defer((CompletableFuture<?>) result)
-                        : result;
-                  } catch (InvocationTargetException e) {
-                    throw e.getCause();
-                  }
-                });
-    authorizer = new Authorizer(new AnonymousAuthenticator(), replica);
-    backendQuota = new BackendQuota(replica, -1, 2);
+    raft = member.raft();
+    store = intercept(LocalStore.class, raft.store());
+    proposals = intercept(Proposals.class, raft.proposals());
+    authorizer = new Authorizer(new AnonymousAuthenticator(), store.authStore(), raft.reads());
+    backendQuota = new BackendQuota(store, proposals, -1, 2);
     leaderLossMonitor = new LeaderLossMonitor("direct", () -> true, Duration.ofHours(1));
+  }
+
+  private <T> T intercept(Class<T> port, T delegate) {
+    return port.cast(
+        Proxy.newProxyInstance(
+            port.getClassLoader(),
+            new Class<?>[] {port},
+            (proxy, method, arguments) -> {
+              if (storeClosed && method.getName().equals("view")) {
+                throw new IllegalStateException("the store is closed");
+              }
+              try {
+                Object result = method.invoke(delegate, arguments);
+                if (result instanceof ReadView view) {
+                  views.add(view);
+                }
+                return deferProposalResults && method.getName().equals("propose")
+                    ? defer((CompletableFuture<?>) result)
+                    : result;
+              } catch (InvocationTargetException e) {
+                throw e.getCause();
+              }
+            }));
   }
 
   private <T> CompletableFuture<T> defer(CompletableFuture<T> result) {
@@ -114,7 +122,8 @@ public final class ServiceFixture implements AutoCloseable {
                 authorizer,
                 backendQuota,
                 validator,
-                replica,
+                proposals,
+                raft.watchableStore(),
                 newReadHandler(readExecutors.scans()),
                 readExecutors,
                 grants),
@@ -123,8 +132,12 @@ public final class ServiceFixture implements AutoCloseable {
         .register(methodRegistry);
   }
 
+  public WriteHandler newWriteHandler() {
+    return new WriteHandler(proposals, raft.admin(), store, authorizer, responseHeaders);
+  }
+
   public ReadHandler newReadHandler(Executor scans) {
-    return new ReadHandler(replica, authorizer, scans, scans, new MetricRegistry());
+    return new ReadHandler(store, authorizer, scans, scans, new MetricRegistry());
   }
 
   public FakeServerCall call(MethodDescriptor<?, ?> method, MessageLite request) {

@@ -13,7 +13,6 @@ import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.model.RevisionException;
 import io.tidemark.server.request.ReadHandler;
 import io.tidemark.server.request.RequiredPermission;
-import io.tidemark.server.request.WriteHandler;
 import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.service.kv.KvService;
 import io.tidemark.server.testing.FakeServerCall;
@@ -151,10 +150,10 @@ final class UnreadResponsesTest {
             services.backendQuota,
             services.validator,
             services.newReadHandler(services.readExecutors.scans()),
-            new WriteHandler(services.replica, services.authorizer, services.responseHeaders),
+            services.newWriteHandler(),
             services.readExecutors,
             services.responseHeaders,
-            services.replica.kvCounters(),
+            services.store.counters(),
             chunkBytes)
         .register(services.methodRegistry);
   }

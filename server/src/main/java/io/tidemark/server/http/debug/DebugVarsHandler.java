@@ -89,7 +89,8 @@ public final class DebugVarsHandler implements HttpHandler {
   private JsonObject raftStatus() {
     RaftStatus status = raft.status();
     JsonObject progress = new JsonObject();
-    raft.matchIndexes()
+    raft.statusReporter()
+        .matchIndexes()
         .forEach(
             (id, match) -> {
               JsonObject follower = new JsonObject();
@@ -105,7 +106,7 @@ public final class DebugVarsHandler implements HttpHandler {
         "raftState",
         status.leaderId() == status.memberId()
             ? "StateLeader"
-            : raft.isCampaigning() ? "StateCandidate" : "StateFollower");
+            : raft.statusReporter().isCampaigning() ? "StateCandidate" : "StateFollower");
     json.addProperty("applied", status.appliedIndex());
     json.add("progress", progress);
     return json;

@@ -1,11 +1,12 @@
 package io.tidemark.server.service.auth;
 
 import io.tidemark.api.errors.EtcdError;
+import io.tidemark.raftcore.StatusReporter;
 import io.tidemark.server.request.Authenticator;
-import io.tidemark.server.request.Replica;
 import io.tidemark.server.request.ResponseHeaders;
 import io.tidemark.server.request.WriteHandler;
 import io.tidemark.statemachine.auth.AuthChange;
+import io.tidemark.statemachine.auth.AuthStore;
 import io.tidemark.statemachine.command.Command;
 import java.io.IOException;
 import java.security.SecureRandom;
@@ -24,7 +25,7 @@ public final class AuthenticationManager implements AutoCloseable {
   private final PasswordHasher passwordHasher;
   private final Authenticator authenticator;
   private final @Nullable JwtTokenProvider jwt;
-  private final Replica replica;
+  private final StatusReporter statusReporter;
   private final SecureRandom random = new SecureRandom();
 
   /**
@@ -41,14 +42,17 @@ public final class AuthenticationManager implements AutoCloseable {
       PasswordHasher passwordHasher,
       Authenticator authenticator,
       @Nullable JwtTokenProvider jwt,
-      Replica replica) {
+      StatusReporter statusReporter) {
     this.passwordHasher = passwordHasher;
     this.authenticator = authenticator;
     this.jwt = jwt;
-    this.replica = replica;
+    this.statusReporter = statusReporter;
   }
 
-  /** Validates the configuration without a replica. Throws the same exceptions as {@link #open}. */
+  /**
+   * Validates the configuration before the store is open. Throws the same exceptions as {@link
+   * #open}.
+   */
   public static void validate(Config config) throws IOException {
     if (JwtTokenProvider.isSelected(config.token())) {
       var unused = JwtTokenProvider.open(config.token());
@@ -61,7 +65,8 @@ public final class AuthenticationManager implements AutoCloseable {
    * @throws IOException if a key file cannot be read or its key is unusable
    * @throws IllegalArgumentException if the token options are invalid
    */
-  public static AuthenticationManager open(String member, Config config, Replica replica)
+  public static AuthenticationManager open(
+      String member, Config config, AuthStore authStore, StatusReporter statusReporter)
       throws IOException {
     JwtTokenProvider jwt =
         JwtTokenProvider.isSelected(config.token()) ? JwtTokenProvider.open(config.token()) : null;
@@ -69,8 +74,8 @@ public final class AuthenticationManager implements AutoCloseable {
     if (jwt == null) {
       SimpleTokenProvider simple =
           new SimpleTokenProvider(
-              config.tokenTtl(), System::nanoTime, () -> replica.status().appliedIndex());
-      replica.authStore().setTokenListener(simple);
+              config.tokenTtl(), System::nanoTime, () -> statusReporter.status().appliedIndex());
+      authStore.setTokenListener(simple);
       tokenProvider = simple;
     } else {
       tokenProvider = jwt;
@@ -79,7 +84,7 @@ public final class AuthenticationManager implements AutoCloseable {
         new PasswordHasher(member, config.bcryptCost()),
         new CredentialsAuthenticator(tokenProvider, config.clientCertAuth()),
         jwt,
-        replica);
+        statusReporter);
   }
 
   public Authenticator authenticator() {
@@ -93,7 +98,7 @@ public final class AuthenticationManager implements AutoCloseable {
   AuthenticateHandler.TokenIssuer tokenIssuer(
       WriteHandler writeHandler, ResponseHeaders responseHeaders) {
     if (jwt != null) {
-      return jwt.issuer(() -> responseHeaders.build(replica.status().appliedRevision()));
+      return jwt.issuer(() -> responseHeaders.build(statusReporter.status().appliedRevision()));
     }
     return (user, authRevision, responder, onStaleRevision) ->
         writeHandler.proposeWithoutAuthorization(

@@ -1,15 +1,16 @@
 package io.tidemark.server.service.concurrency;
 
+import io.tidemark.raftcore.propose.Proposals;
 import io.tidemark.server.request.Authorizer;
 import io.tidemark.server.request.BackendQuota;
 import io.tidemark.server.request.LeaderLossMonitor;
 import io.tidemark.server.request.ReadExecutors;
 import io.tidemark.server.request.ReadHandler;
-import io.tidemark.server.request.Replica;
 import io.tidemark.server.request.ResponseHeaders;
 import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.service.lease.LeaseGrantFactory;
 import io.tidemark.statemachine.request.AdmissionValidator;
+import io.tidemark.watch.WatchableStore;
 
 /** Creates and owns a member's Lock and Election services. */
 public final class ConcurrencyServices implements AutoCloseable {
@@ -22,7 +23,8 @@ public final class ConcurrencyServices implements AutoCloseable {
       Authorizer authorizer,
       BackendQuota quota,
       AdmissionValidator validator,
-      Replica replica,
+      Proposals proposals,
+      WatchableStore watchableStore,
       ReadHandler readHandler,
       ReadExecutors readExecutors,
       LeaseGrantFactory grants) {}

@@ -72,8 +72,7 @@ final class KeyWatcher implements AutoCloseable {
     if (closed) {
       return;
     }
-    WatchStream opened =
-        client.replica().watchableStore().newWatchStream("", authorizer, this::schedulePoll);
+    WatchStream opened = client.watchableStore().newWatchStream("", authorizer, this::schedulePoll);
     stream = opened;
     opened.create(new WatchSpec(range, fromRevision, 0, false, deletesOnly, false, false, false));
   }

@@ -12,10 +12,10 @@ import io.tidemark.api.etcdserverpb.TxnResponse;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.raftcore.concurrent.Futures;
 import io.tidemark.raftcore.propose.ProposalResult;
+import io.tidemark.raftcore.propose.Proposals;
 import io.tidemark.server.request.AuthorizationResult;
 import io.tidemark.server.request.BackendQuota;
 import io.tidemark.server.request.ReadHandler;
-import io.tidemark.server.request.Replica;
 import io.tidemark.server.request.RequiredPermission;
 import io.tidemark.server.request.StreamAuthorizer;
 import io.tidemark.server.rpc.Responder;
@@ -23,6 +23,7 @@ import io.tidemark.statemachine.auth.AuthInfo;
 import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.command.CommandResult;
 import io.tidemark.statemachine.read.KvReader;
+import io.tidemark.watch.WatchableStore;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -43,7 +44,8 @@ final class LocalKvClient {
 
   private final ConcurrencyServices.Dependencies dependencies;
   private final Executor executor;
-  private final Replica replica;
+  private final Proposals proposals;
+  private final WatchableStore watchableStore;
   private final ReadHandler readHandler;
   private final @Nullable Responder call;
 
@@ -61,7 +63,8 @@ final class LocalKvClient {
       ConcurrencyServices.Dependencies dependencies, Executor executor, @Nullable Responder call) {
     this.dependencies = dependencies;
     this.executor = executor;
-    this.replica = dependencies.replica();
+    this.proposals = dependencies.proposals();
+    this.watchableStore = dependencies.watchableStore();
     this.readHandler = dependencies.readHandler();
     this.call = call;
   }
@@ -120,7 +123,7 @@ final class LocalKvClient {
   CompletableFuture<Void> cleanUp(TxnRequest request) {
     Command command = new Command.Txn(request);
     Executor retryExecutor = CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS, executor);
-    return new WaiterKeyCleanup(replica::propose, retryExecutor, () -> withLastAuthInfo(command))
+    return new WaiterKeyCleanup(proposals::propose, retryExecutor, () -> withLastAuthInfo(command))
         .start();
   }
 
@@ -193,8 +196,8 @@ final class LocalKvClient {
     return executor;
   }
 
-  Replica replica() {
-    return replica;
+  WatchableStore watchableStore() {
+    return watchableStore;
   }
 
   /**
@@ -245,7 +248,7 @@ final class LocalKvClient {
       return CompletableFuture.failedFuture(toException(authorization.rejection()));
     }
     lastAuthInfo = authorization.authInfo();
-    return replica
+    return proposals
         .propose(authorization.withAuthInfo(command))
         .thenCompose(
             result ->

@@ -14,10 +14,10 @@ import io.tidemark.api.tidemarkpb.MembersRequest;
 import io.tidemark.api.tidemarkpb.MembersResponse;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.model.KeyRange;
+import io.tidemark.raftcore.StatusReporter;
 import io.tidemark.server.request.Authorizer;
 import io.tidemark.server.request.ReadExecutors;
 import io.tidemark.server.request.ReadHandler;
-import io.tidemark.server.request.Replica;
 import io.tidemark.server.request.RequiredPermission;
 import io.tidemark.server.request.ResponseHeaders;
 import io.tidemark.server.rpc.CompositeMessage;
@@ -39,19 +39,19 @@ public final class ConsoleService {
   private static final ByteString FIRST_KEY = ByteString.copyFrom(new byte[] {0});
 
   private final Authorizer authorizer;
-  private final Replica replica;
+  private final StatusReporter statusReporter;
   private final ReadHandler readHandler;
   private final ReadExecutors readExecutors;
   private final ResponseHeaders responseHeaders;
 
   public ConsoleService(
       Authorizer authorizer,
-      Replica replica,
+      StatusReporter statusReporter,
       ReadHandler readHandler,
       ReadExecutors readExecutors,
       ResponseHeaders responseHeaders) {
     this.authorizer = authorizer;
-    this.replica = replica;
+    this.statusReporter = statusReporter;
     this.readHandler = readHandler;
     this.readExecutors = readExecutors;
     this.responseHeaders = responseHeaders;
@@ -73,13 +73,15 @@ public final class ConsoleService {
           boolean isRoot =
               authorizer.authorize(responder, RequiredPermission.ADMIN).rejection() == null;
           responder.failOnException(
-              replica.clusterStatus().thenAccept(views -> send(responder, members(views, isRoot))));
+              statusReporter
+                  .clusterStatus()
+                  .thenAccept(views -> send(responder, members(views, isRoot))));
         });
   }
 
   private MembersResponse members(List<MemberView> views, boolean isRoot) {
     MembersResponse.Builder response =
-        MembersResponse.newBuilder().setHeader(responseHeaders.build(replica.revision()));
+        MembersResponse.newBuilder().setHeader(responseHeaders.build(readHandler.revision()));
     views.forEach(view -> response.addMembers(isRoot ? view : withoutKeys(view)));
     return response.build();
   }

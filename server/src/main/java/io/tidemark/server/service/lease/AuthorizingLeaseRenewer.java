@@ -4,10 +4,11 @@ import io.grpc.Attributes;
 import io.grpc.Metadata;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.mvcc.ReadView;
+import io.tidemark.raftcore.apply.LocalStore;
+import io.tidemark.raftcore.lease.KeepAliveBatcher;
 import io.tidemark.raftcore.lease.KeepAliveResult;
 import io.tidemark.server.request.Authorizer;
 import io.tidemark.server.request.ReadExecutors;
-import io.tidemark.server.request.Replica;
 import io.tidemark.server.request.RequiredPermission;
 import io.tidemark.statemachine.lease.LeaseReader;
 import java.util.Optional;
@@ -24,19 +25,22 @@ import org.slf4j.LoggerFactory;
 final class AuthorizingLeaseRenewer {
   private static final Logger LOG = LoggerFactory.getLogger(AuthorizingLeaseRenewer.class);
 
-  private final Replica replica;
+  private final LocalStore store;
+  private final KeepAliveBatcher keepAlives;
   private final Authorizer authorizer;
   private final ReadExecutors readExecutors;
   private final Metadata credentials;
   private final Attributes attributes;
 
   AuthorizingLeaseRenewer(
-      Replica replica,
+      LocalStore store,
+      KeepAliveBatcher keepAlives,
       Authorizer authorizer,
       ReadExecutors readExecutors,
       Metadata credentials,
       Attributes attributes) {
-    this.replica = replica;
+    this.store = store;
+    this.keepAlives = keepAlives;
     this.authorizer = authorizer;
     this.readExecutors = readExecutors;
     this.credentials = credentials;
@@ -45,13 +49,13 @@ final class AuthorizingLeaseRenewer {
 
   /** Returns this member's latest applied revision. */
   long revision() {
-    return replica.revision();
+    return store.revision();
   }
 
   /** Authorizes and renews a lease. The future never completes exceptionally. */
   CompletableFuture<KeepAliveResult> renew(long id) {
     if (!authorizer.authState().isEnabled()) {
-      return replica.keepAlive(id);
+      return keepAlives.keepAlive(id);
     }
     CompletableFuture<Optional<EtcdError>> ready =
         authorizer.needsReadBarrier(credentials)
@@ -66,7 +70,8 @@ final class AuthorizingLeaseRenewer {
       return CompletableFuture.supplyAsync(
               () -> Optional.ofNullable(checkPermission(id)), readExecutors.leaseRenewals())
           .thenCompose(
-              rejection -> rejection.isPresent() ? failed(rejection.get()) : replica.keepAlive(id))
+              rejection ->
+                  rejection.isPresent() ? failed(rejection.get()) : keepAlives.keepAlive(id))
           .exceptionally(
               storeClosed -> {
                 LOG.atWarn()
@@ -82,7 +87,7 @@ final class AuthorizingLeaseRenewer {
 
   private @Nullable EtcdError checkPermission(long id) {
     RequiredPermission required = permissionChecker -> permissionChecker.checkLeaseWrite(id);
-    try (ReadView view = replica.view()) {
+    try (ReadView view = store.view()) {
       return authorizer
           .authorize(credentials, attributes, required, LeaseReader.keyLookup(view))
           .rejection();

@@ -14,12 +14,13 @@ import io.tidemark.api.etcdserverpb.LeaseStatus;
 import io.tidemark.api.etcdserverpb.LeaseTimeToLiveRequest;
 import io.tidemark.api.etcdserverpb.LeaseTimeToLiveResponse;
 import io.tidemark.mvcc.ReadView;
+import io.tidemark.raftcore.apply.LocalStore;
+import io.tidemark.raftcore.lease.KeepAliveBatcher;
 import io.tidemark.server.request.Authorizer;
 import io.tidemark.server.request.BackendQuota;
 import io.tidemark.server.request.LeaderLossMonitor;
 import io.tidemark.server.request.ReadExecutors;
 import io.tidemark.server.request.ReadHandler;
-import io.tidemark.server.request.Replica;
 import io.tidemark.server.request.RequiredPermission;
 import io.tidemark.server.request.ResponseHeaders;
 import io.tidemark.server.request.WriteHandler;
@@ -39,6 +40,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongSupplier;
 
 /**
  * Implements {@code etcdserverpb.Lease}. Every member serves all lease RPCs; the remaining TTL is
@@ -49,7 +51,9 @@ public final class LeaseService implements AutoCloseable {
 
   private final Authorizer authorizer;
   private final LeaderLossMonitor leaderLossMonitor;
-  private final Replica replica;
+  private final LocalStore store;
+  private final KeepAliveBatcher keepAlives;
+  private final LongSupplier leaseClock;
   private final ReadHandler readHandler;
   private final WriteHandler writeHandler;
   private final ReadExecutors readExecutors;
@@ -62,7 +66,9 @@ public final class LeaseService implements AutoCloseable {
   public record Dependencies(
       Authorizer authorizer,
       LeaderLossMonitor leaderLossMonitor,
-      Replica replica,
+      LocalStore store,
+      KeepAliveBatcher keepAlives,
+      LongSupplier leaseClock,
       ReadHandler readHandler,
       WriteHandler writeHandler,
       ReadExecutors readExecutors,
@@ -73,7 +79,9 @@ public final class LeaseService implements AutoCloseable {
     this.quota = quota;
     this.authorizer = dependencies.authorizer;
     this.leaderLossMonitor = dependencies.leaderLossMonitor;
-    this.replica = dependencies.replica;
+    this.store = dependencies.store;
+    this.keepAlives = dependencies.keepAlives;
+    this.leaseClock = dependencies.leaseClock;
     this.readHandler = dependencies.readHandler;
     this.writeHandler = dependencies.writeHandler;
     this.readExecutors = dependencies.readExecutors;
@@ -135,7 +143,7 @@ public final class LeaseService implements AutoCloseable {
       return serialize(response.setTTL(TTL_NOT_FOUND).build());
     }
     response
-        .setTTL(Math.max(0, lease.remainingMillis(replica.leaseClock()) / 1000))
+        .setTTL(Math.max(0, lease.remainingMillis(leaseClock.getAsLong()) / 1000))
         .setGrantedTTL(lease.ttlSeconds());
     if (request.getKeys()) {
       response.addAllKeys(LeaseReader.keys(view, request.getID()));
@@ -149,7 +157,7 @@ public final class LeaseService implements AutoCloseable {
   }
 
   private CompositeMessage leases(ReadView view) {
-    long clock = replica.leaseClock();
+    long clock = leaseClock.getAsLong();
     List<RemainingTtl> remainingTtls = new ArrayList<>();
     LeaseReader.forEach(
         view, (id, lease) -> remainingTtls.add(new RemainingTtl(id, lease.remainingMillis(clock))));
@@ -172,7 +180,8 @@ public final class LeaseService implements AutoCloseable {
             call,
             methodRegistry,
             new AuthorizingLeaseRenewer(
-                replica,
+                store,
+                keepAlives,
                 authorizer,
                 readExecutors,
                 authorizer.credentials(metadata),

@@ -7,8 +7,8 @@ import io.tidemark.api.etcdserverpb.DowngradeInfo;
 import io.tidemark.api.etcdserverpb.DowngradeRequest;
 import io.tidemark.api.etcdserverpb.DowngradeResponse;
 import io.tidemark.api.etcdserverpb.MaintenanceGrpc;
+import io.tidemark.raftcore.apply.LocalStore;
 import io.tidemark.server.request.Authorizer;
-import io.tidemark.server.request.Replica;
 import io.tidemark.server.request.RequiredPermission;
 import io.tidemark.server.request.ResponseHeaders;
 import io.tidemark.server.request.WriteHandler;
@@ -31,7 +31,7 @@ public final class DowngradeRpcHandler {
       Status.UNKNOWN.withDescription("etcdserver: unknown method");
 
   private final Authorizer authorizer;
-  private final Replica replica;
+  private final LocalStore store;
   private final WriteHandler writeHandler;
   private final ResponseHeaders responseHeaders;
   private final Matcher clusterVersionParts;
@@ -43,12 +43,12 @@ public final class DowngradeRpcHandler {
    */
   public DowngradeRpcHandler(
       Authorizer authorizer,
-      Replica replica,
+      LocalStore store,
       WriteHandler writeHandler,
       ResponseHeaders responseHeaders,
       String clusterVersion) {
     this.authorizer = authorizer;
-    this.replica = replica;
+    this.store = store;
     this.writeHandler = writeHandler;
     this.responseHeaders = responseHeaders;
     this.clusterVersionParts = VERSION.matcher(clusterVersion);
@@ -84,7 +84,7 @@ public final class DowngradeRpcHandler {
                 responder.sendAndClose(
                     CompositeMessage.of(
                         DowngradeResponse.newBuilder()
-                            .setHeader(responseHeaders.build(replica.status().appliedRevision()))
+                            .setHeader(responseHeaders.build(store.revision()))
                             .setVersion(clusterVersion())
                             .build()
                             .toByteString())));
@@ -115,7 +115,7 @@ public final class DowngradeRpcHandler {
     if (!oneBelow) {
       return Optional.of(EtcdError.INVALID_DOWNGRADE_TARGET_VERSION);
     }
-    return replica.downgradeInfo().getEnabled()
+    return store.downgradeInfo().getEnabled()
         ? Optional.of(EtcdError.DOWNGRADE_IN_PROCESS)
         : Optional.empty();
   }

@@ -18,13 +18,16 @@ import io.tidemark.api.etcdserverpb.StatusRequest;
 import io.tidemark.api.etcdserverpb.StatusResponse;
 import io.tidemark.clusterconfig.types.GoDuration;
 import io.tidemark.mvcc.ReadView;
+import io.tidemark.raftcore.BackgroundTasks;
+import io.tidemark.raftcore.ClusterAdmin;
 import io.tidemark.raftcore.RaftStatus;
+import io.tidemark.raftcore.StatusReporter;
+import io.tidemark.raftcore.apply.LocalStore;
 import io.tidemark.raftcore.metrics.BucketHistogram;
 import io.tidemark.raftcore.ratis.election.LeadershipTransferResult;
 import io.tidemark.server.request.Authorizer;
 import io.tidemark.server.request.ReadExecutors;
 import io.tidemark.server.request.ReadHandler;
-import io.tidemark.server.request.Replica;
 import io.tidemark.server.request.RequiredPermission;
 import io.tidemark.server.request.ResponseHeaders;
 import io.tidemark.server.request.WriteHandler;
@@ -53,7 +56,10 @@ public final class MaintenanceService {
           "etcdserver: request timed out, leader transfer took too long");
 
   private final Authorizer authorizer;
-  private final Replica replica;
+  private final LocalStore store;
+  private final StatusReporter statusReporter;
+  private final ClusterAdmin admin;
+  private final BackgroundTasks backgroundTasks;
   private final ReadHandler readHandler;
   private final WriteHandler writeHandler;
   private final ReadExecutors readExecutors;
@@ -71,23 +77,31 @@ public final class MaintenanceService {
    */
   public record ServerInfo(String version, String storageVersion, long quotaBytes) {}
 
-  public MaintenanceService(
+  /** The components that the service uses. */
+  public record Dependencies(
       Authorizer authorizer,
-      Replica replica,
+      LocalStore store,
+      StatusReporter statusReporter,
+      ClusterAdmin admin,
+      BackgroundTasks backgroundTasks,
       ReadHandler readHandler,
       WriteHandler writeHandler,
       ReadExecutors readExecutors,
-      ResponseHeaders responseHeaders,
-      ServerInfo serverInfo,
-      MetricRegistry registry) {
+      ResponseHeaders responseHeaders) {}
+
+  public MaintenanceService(
+      Dependencies dependencies, ServerInfo serverInfo, MetricRegistry registry) {
     registry.register("etcd_disk_backend_defrag_duration_seconds", defragSeconds);
     this.defragsInFlight = registry.counter("etcd_disk_defrag_inflight");
-    this.authorizer = authorizer;
-    this.replica = replica;
-    this.readHandler = readHandler;
-    this.writeHandler = writeHandler;
-    this.readExecutors = readExecutors;
-    this.responseHeaders = responseHeaders;
+    this.authorizer = dependencies.authorizer;
+    this.store = dependencies.store;
+    this.statusReporter = dependencies.statusReporter;
+    this.admin = dependencies.admin;
+    this.backgroundTasks = dependencies.backgroundTasks;
+    this.readHandler = dependencies.readHandler;
+    this.writeHandler = dependencies.writeHandler;
+    this.readExecutors = dependencies.readExecutors;
+    this.responseHeaders = dependencies.responseHeaders;
     this.serverInfo = serverInfo;
   }
 
@@ -129,7 +143,7 @@ public final class MaintenanceService {
   }
 
   private void status(Responder responder) {
-    RaftStatus status = replica.status();
+    RaftStatus status = statusReporter.status();
     StatusResponse.Builder response =
         StatusResponse.newBuilder()
             .setHeader(responseHeaders.build(status.appliedRevision()))
@@ -143,11 +157,11 @@ public final class MaintenanceService {
             .setRaftIndex(status.commitIndex())
             .setRaftAppliedIndex(status.appliedIndex())
             .setIsLearner(status.isLearner())
-            .setDowngradeInfo(replica.downgradeInfo());
+            .setDowngradeInfo(store.downgradeInfo());
     if (status.leaderId() == 0) {
       response.addErrors(NO_LEADER);
     }
-    replica.alarms().all().forEach(alarm -> response.addErrors(formatAlarm(alarm)));
+    store.alarms().all().forEach(alarm -> response.addErrors(formatAlarm(alarm)));
     send(responder, response.build());
   }
 
@@ -190,7 +204,7 @@ public final class MaintenanceService {
     long startNanos = System.nanoTime();
     defragsInFlight.inc();
     responder.failOnException(
-        replica
+        backgroundTasks
             .defragment()
             .whenComplete(
                 (done, failure) -> onDefragmentDone(System.nanoTime() - startNanos, failure))
@@ -205,14 +219,14 @@ public final class MaintenanceService {
     }
     defragSeconds.observe(nanos / 1e9);
     LOG.atInfo()
-        .addKeyValue("current-db-size-bytes", replica.dbSize())
+        .addKeyValue("current-db-size-bytes", store.logicalBytes())
         .addKeyValue("took", GoDuration.formatMillis(nanos))
         .log("finished defragment");
   }
 
   private void moveLeader(MoveLeaderRequest request, Responder responder) {
     responder.failOnException(
-        replica
+        admin
             .transferLeadership(request.getTargetID())
             .thenAccept(result -> respondToMoveLeader(result, responder)));
   }

@@ -9,7 +9,7 @@ import io.tidemark.api.etcdserverpb.SnapshotResponse;
 import io.tidemark.backup.SnapshotFileWriter;
 import io.tidemark.clusterconfig.types.GoDuration;
 import io.tidemark.mvcc.ReadView;
-import io.tidemark.server.request.Replica;
+import io.tidemark.raftcore.apply.LocalStore;
 import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.rpc.Responder;
 import java.io.IOException;
@@ -51,10 +51,10 @@ final class SnapshotCall {
     responder.setOnDoneHandler(this::signal);
   }
 
-  void run(Replica replica) {
-    try (ReadView view = replica.view()) {
-      BackupThrottle throttle = new BackupThrottle(System.nanoTime(), replica.revision());
-      throttleStep = () -> pause(throttle.pauseNanos(System.nanoTime(), replica.revision()));
+  void run(LocalStore store) {
+    try (ReadView view = store.view()) {
+      BackupThrottle throttle = new BackupThrottle(System.nanoTime(), store.revision());
+      throttleStep = () -> pause(throttle.pauseNanos(System.nanoTime(), store.revision()));
       SnapshotFileWriter backup = SnapshotFileWriter.measure(view, throttleStep);
       remainingBytes = backup.sizeBytes();
       long startNanos = System.nanoTime();

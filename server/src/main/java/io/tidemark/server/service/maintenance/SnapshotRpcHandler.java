@@ -6,9 +6,9 @@ import io.tidemark.api.concurrent.DaemonThreads;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.MaintenanceGrpc;
 import io.tidemark.api.etcdserverpb.SnapshotRequest;
+import io.tidemark.raftcore.apply.LocalStore;
 import io.tidemark.raftcore.metrics.BucketHistogram;
 import io.tidemark.server.request.Authorizer;
-import io.tidemark.server.request.Replica;
 import io.tidemark.server.request.RequiredPermission;
 import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.rpc.Responder;
@@ -29,7 +29,7 @@ public final class SnapshotRpcHandler implements AutoCloseable {
 
   private final String member;
   private final Authorizer authorizer;
-  private final Replica replica;
+  private final LocalStore store;
   private final String storageVersion;
   private final BucketHistogram durationSeconds = BucketHistogram.exponential(0.01, 2, 17);
 
@@ -47,13 +47,13 @@ public final class SnapshotRpcHandler implements AutoCloseable {
   public SnapshotRpcHandler(
       String member,
       Authorizer authorizer,
-      Replica replica,
+      LocalStore store,
       String storageVersion,
       MetricRegistry registry) {
     registry.register("etcd_disk_backend_snapshot_duration_seconds", durationSeconds);
     this.member = member;
     this.authorizer = authorizer;
-    this.replica = replica;
+    this.store = store;
     this.storageVersion = storageVersion;
   }
 
@@ -89,7 +89,7 @@ public final class SnapshotRpcHandler implements AutoCloseable {
   private void run(SnapshotCall call) {
     long startNanos = System.nanoTime();
     try {
-      call.run(replica);
+      call.run(store);
     } finally {
       durationSeconds.observe((System.nanoTime() - startNanos) / 1e9);
       synchronized (this) {

@@ -10,7 +10,6 @@ import io.tidemark.api.etcdserverpb.WatchGrpc;
 import io.tidemark.raftcore.concurrent.Futures;
 import io.tidemark.server.request.Authorizer;
 import io.tidemark.server.request.LeaderLossMonitor;
-import io.tidemark.server.request.Replica;
 import io.tidemark.server.request.ResponseHeaders;
 import io.tidemark.server.request.StreamAuthorizer;
 import io.tidemark.server.rpc.CallAttributes;
@@ -20,6 +19,7 @@ import io.tidemark.server.rpc.RawRequest;
 import io.tidemark.server.rpc.RpcStatus;
 import io.tidemark.server.transport.limits.InboundBytesLimiter;
 import io.tidemark.watch.WatchStream;
+import io.tidemark.watch.WatchableStore;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.util.Set;
@@ -32,7 +32,7 @@ import java.util.concurrent.ScheduledExecutorService;
  * leader.
  */
 public final class WatchService implements AutoCloseable {
-  private final Replica replica;
+  private final WatchableStore watchableStore;
   private final Authorizer authorizer;
   private final MethodRegistry methodRegistry;
   private final WatchResponseEncoder encoder;
@@ -49,20 +49,19 @@ public final class WatchService implements AutoCloseable {
    *     calls; small responses may use the same amount again
    */
   public WatchService(
-      Replica replica,
+      WatchableStore watchableStore,
       Authorizer authorizer,
       LeaderLossMonitor leaderLossMonitor,
       MethodRegistry methodRegistry,
       ResponseHeaders responseHeaders,
       long maxUnwrittenBytes) {
-    this.replica = replica;
+    this.watchableStore = watchableStore;
     this.authorizer = authorizer;
     this.leaderLossMonitor = leaderLossMonitor;
     this.methodRegistry = methodRegistry;
     this.encoder = new WatchResponseEncoder(responseHeaders);
     this.budget =
-        new WatchSendBudget(
-            maxUnwrittenBytes, () -> replica.watchableStore().isQueueBudgetExhausted());
+        new WatchSendBudget(maxUnwrittenBytes, () -> watchableStore.isQueueBudgetExhausted());
   }
 
   public void register() {
@@ -98,9 +97,7 @@ public final class WatchService implements AutoCloseable {
 
   /** Opens a watch stream on the store, labelled with the client's remote address. */
   WatchStream openStream(Attributes attributes, StreamAuthorizer authorizer, Runnable onOutbound) {
-    return replica
-        .watchableStore()
-        .newWatchStream(remoteAddress(attributes), authorizer, onOutbound);
+    return watchableStore.newWatchStream(remoteAddress(attributes), authorizer, onOutbound);
   }
 
   private static String remoteAddress(Attributes attributes) {

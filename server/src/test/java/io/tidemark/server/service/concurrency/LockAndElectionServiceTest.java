@@ -142,7 +142,7 @@ class LockAndElectionServiceTest {
 
   @Test
   void lockKeyIsNamePlusLeaseIdAndHeaderHasPutRevision() throws Exception {
-    long before = server.member.raft().revision();
+    long before = server.member.raft().store().revision();
     grant(0xabc);
     LockResponse acquired = lock("plain", 0xabc).get(10, TimeUnit.SECONDS);
     assertEquals("plain/abc", acquired.getKey().toStringUtf8());
@@ -224,7 +224,7 @@ class LockAndElectionServiceTest {
   @Test
   void leadershipPassesToNextCandidate() throws Exception {
     assertUnknown("election: no leader", () -> leader("vote"));
-    long before = server.member.raft().revision();
+    long before = server.member.raft().store().revision();
     grant(0xc1);
     grant(0xc2);
     CampaignResponse first = campaign("vote", 0xc1, "one").get(10, TimeUnit.SECONDS);

@@ -123,7 +123,7 @@ final class LockRejectionTest {
     LockGrpc.LockBlockingStub owner = LockGrpc.newBlockingStub(old);
     ByteString held = owner.lock(lock(1)).getKey();
     var waiting = LockGrpc.newFutureStub(old).lock(lock(1).toBuilder().setLease(2).build());
-    while (server.member.raft().revision() < 3) {
+    while (server.member.raft().store().revision() < 3) {
       Thread.onSpinWait();
     }
     var changed =

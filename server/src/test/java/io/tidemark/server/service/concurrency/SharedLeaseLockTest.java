@@ -121,9 +121,9 @@ final class SharedLeaseLockTest {
     ByteString held = owner.lock(lock("late", 1)).getKey();
     FakeServerCall first = services.call(LockGrpc.getLockMethod(), lock("late", 2));
     services.deferredResults.take().run();
-    long joined = server.member.raft().revision();
+    long joined = server.member.raft().store().revision();
     var later = LockGrpc.newFutureStub(server.channel).lock(lock("late", 2));
-    while (server.member.raft().revision() == joined) {
+    while (server.member.raft().store().revision() == joined) {
       Thread.onSpinWait();
     }
     List<String> before = queue("late");

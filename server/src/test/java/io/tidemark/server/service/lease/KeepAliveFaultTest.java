@@ -8,7 +8,6 @@ import io.tidemark.api.etcdserverpb.LeaseGrpc;
 import io.tidemark.api.etcdserverpb.LeaseKeepAliveRequest;
 import io.tidemark.server.request.LeaderLossMonitor;
 import io.tidemark.server.request.ReadExecutorSaturationTest;
-import io.tidemark.server.request.WriteHandler;
 import io.tidemark.server.testing.FakeServerCall;
 import io.tidemark.server.testing.ServiceFixture;
 import io.tidemark.server.testing.SingleMemberCluster;
@@ -59,10 +58,11 @@ final class KeepAliveFaultTest {
                 new LeaseService.Dependencies(
                     services.authorizer,
                     leaderLossMonitor,
-                    services.replica,
+                    services.store,
+                    server.member.raft().keepAlives(),
+                    server.member.raft()::leaseClock,
                     services.newReadHandler(services.readExecutors.scans()),
-                    new WriteHandler(
-                        services.replica, services.authorizer, services.responseHeaders),
+                    services.newWriteHandler(),
                     services.readExecutors,
                     services.responseHeaders),
                 services.backendQuota,

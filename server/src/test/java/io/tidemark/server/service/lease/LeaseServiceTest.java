@@ -89,7 +89,7 @@ class LeaseServiceTest {
     assertTrue(chosen.getID() > 0);
     assertEquals(60, chosen.getTTL());
     assertEquals("", chosen.getError());
-    assertEquals(server.member.raft().revision(), chosen.getHeader().getRevision());
+    assertEquals(server.member.raft().store().revision(), chosen.getHeader().getRevision());
     assertTrue(chosen.getHeader().getRaftTerm() > 0);
     LeaseGrantResponse own = grant(-42, -7);
     assertEquals(-42, own.getID());
@@ -105,7 +105,7 @@ class LeaseServiceTest {
 
   @Test
   void timeToLiveReturnsRemainingTtlAndKeys() {
-    long before = server.member.raft().revision();
+    long before = server.member.raft().store().revision();
     grant(11, 100);
     putLeased("left/b", 11);
     putLeased("left/a", 11);

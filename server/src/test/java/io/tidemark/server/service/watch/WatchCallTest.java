@@ -23,7 +23,6 @@ import io.tidemark.server.request.AuthenticationResult;
 import io.tidemark.server.request.Authenticator;
 import io.tidemark.server.request.Authorizer;
 import io.tidemark.server.request.LeaderLossMonitor;
-import io.tidemark.server.request.Replica;
 import io.tidemark.server.request.ResponseHeaders;
 import io.tidemark.server.rpc.CallAttributes;
 import io.tidemark.server.rpc.CompositeMessage;
@@ -35,7 +34,6 @@ import io.tidemark.watch.WatchableStore;
 import io.tidemark.watch.history.HistorySource;
 import io.tidemark.watch.model.WatchLimits;
 import io.tidemark.watch.model.WatchMessage;
-import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -114,22 +112,17 @@ final class WatchCallTest {
   @BeforeEach
   void start() {
     AuthStore authStore = new AuthStore();
-    Replica replica =
-        (Replica)
-            Proxy.newProxyInstance(
-                Replica.class.getClassLoader(),
-                new Class<?>[] {Replica.class},
-                (self, method, arguments) ->
-                    switch (method.getName()) {
-                      case "watchableStore" -> store;
-                      case "authStore" -> authStore;
-                      default -> throw new AssertionError(method);
-                    });
     MethodRegistry methodRegistry = new MethodRegistry(MIB);
-    Authorizer authorizer = new Authorizer(new UnusedAuthenticator(), replica);
+    Authorizer authorizer =
+        new Authorizer(
+            new UnusedAuthenticator(),
+            authStore,
+            () -> {
+              throw new AssertionError("unexpected read barrier");
+            });
     service =
         new WatchService(
-            replica, authorizer, leaderLossMonitor, methodRegistry, HEADERS, MAX_BUFFER_BYTES);
+            store, authorizer, leaderLossMonitor, methodRegistry, HEADERS, MAX_BUFFER_BYTES);
     service.register();
     var watch = methodRegistry.find(WatchGrpc.getWatchMethod().getFullMethodName());
     assertNotNull(watch);

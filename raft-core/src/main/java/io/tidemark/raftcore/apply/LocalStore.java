@@ -1,0 +1,43 @@
+package io.tidemark.raftcore.apply;
+
+import io.tidemark.api.etcdserverpb.DowngradeInfo;
+import io.tidemark.statemachine.alarm.ActiveAlarms;
+import io.tidemark.statemachine.auth.AuthStore;
+import io.tidemark.statemachine.kv.KvCounters;
+import io.tidemark.watch.history.HistorySource;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Read access to the state that this member has applied. It stays valid when a snapshot replaces
+ * the store. Thread-safe; no method blocks.
+ */
+public interface LocalStore extends HistorySource {
+  /** Returns the allocated size of the store in bytes. */
+  long logicalBytes();
+
+  /** Returns how many of the allocated bytes are in use. */
+  long logicalBytesInUse();
+
+  /** Returns the auth store. The instance stays the same when a snapshot is installed. */
+  AuthStore authStore();
+
+  /** Returns the active alarms as of the last applied entry. */
+  ActiveAlarms alarms();
+
+  /** Returns the downgrade status as of the last applied entry. */
+  DowngradeInfo downgradeInfo();
+
+  /**
+   * Returns the counts of KV operations since startup. Installing a snapshot does not reset them.
+   */
+  KvCounters counters();
+
+  /** Returns the number of open read views. */
+  long openViews();
+
+  /**
+   * Returns a future that completes once the history compacted at {@code revision} has been removed
+   * from disk.
+   */
+  CompletableFuture<Void> physicalCompaction(long revision);
+}
