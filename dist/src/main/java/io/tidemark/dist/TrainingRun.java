@@ -66,7 +66,7 @@ public final class TrainingRun {
         awaitReady(first, second);
         ctl("put key value");
         if (!tls) {
-          bench("put --callers=16 --warmup=0s --duration=300ms");
+          bench("put --clients=16 --warmup=0s --duration=300ms");
         }
         ctl("lease grant 60");
         ctl("del key --prev-kv");

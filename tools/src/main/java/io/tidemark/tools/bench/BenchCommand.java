@@ -1,5 +1,6 @@
 package io.tidemark.tools.bench;
 
+import io.grpc.StatusRuntimeException;
 import io.tidemark.tools.bench.client.BenchEndpoint;
 import io.tidemark.tools.bench.client.BenchException;
 import io.tidemark.tools.bench.report.BenchHtmlReport;
@@ -108,8 +109,8 @@ public final class BenchCommand implements Runnable {
         if (options.html != null) {
           Files.writeString(options.html, BenchHtmlReport.render(report));
         }
-      } catch (BenchException | IOException e) {
-        commandLine.getErr().println("Error: " + e.getMessage());
+      } catch (BenchException | IOException | StatusRuntimeException e) {
+        commandLine.getErr().println("Error: " + BenchException.describe(e));
         return 1;
       }
       PrintWriter out = commandLine.getOut();

@@ -59,10 +59,10 @@ final class BenchOptions {
   int connections;
 
   @Option(
-      names = "--loops",
+      names = "--event-loops",
       defaultValue = "1",
       description = "Number of client event loop threads (default: ${DEFAULT-VALUE}).")
-  int loops;
+  int eventLoops;
 
   @Option(
       names = "--zipf",
@@ -77,7 +77,7 @@ final class BenchOptions {
 
   BenchRunner newRunner(List<BenchEndpoint> endpoints) {
     return new BenchRunner(
-        new BenchTarget(endpoints, connections, loops),
+        new BenchTarget(endpoints, connections, eventLoops),
         new BenchKeySpace(prefix, keySpace, valueBytes, seed, zipf),
         BenchPhases.of(warmup, duration),
         MeasurementListener.noop());

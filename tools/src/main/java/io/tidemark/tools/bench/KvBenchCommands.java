@@ -10,8 +10,8 @@ final class KvBenchCommands {
 
   /** Base class with the concurrency and rate options. */
   abstract static class KvWorkloadCommand extends BenchCommand.WorkloadCommand {
-    @Option(names = "--callers", defaultValue = "1", description = BenchCommand.CLIENTS_DESCRIPTION)
-    private int callers;
+    @Option(names = "--clients", defaultValue = "1", description = BenchCommand.CLIENTS_DESCRIPTION)
+    private int clients;
 
     @Option(
         names = "--rate",
@@ -22,7 +22,7 @@ final class KvBenchCommands {
     private int rate;
 
     BenchWorkload.Concurrency concurrency() {
-      return new BenchWorkload.Concurrency(callers, rate);
+      return new BenchWorkload.Concurrency(clients, rate);
     }
   }
 

@@ -50,12 +50,12 @@ final class LeaseBenchCommands {
       name = "lease-churn",
       description = "Benchmark granting a lease, attaching a key and revoking the lease.")
   static final class ChurnCommand extends BenchCommand.WorkloadCommand {
-    @Option(names = "--callers", defaultValue = "1", description = BenchCommand.CLIENTS_DESCRIPTION)
-    private int callers;
+    @Option(names = "--clients", defaultValue = "1", description = BenchCommand.CLIENTS_DESCRIPTION)
+    private int clients;
 
     @Override
     BenchWorkload workload() {
-      return new BenchWorkload.LeaseChurn(callers);
+      return new BenchWorkload.LeaseChurn(clients);
     }
   }
 

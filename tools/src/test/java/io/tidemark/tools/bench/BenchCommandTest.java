@@ -42,18 +42,18 @@ final class BenchCommandTest {
 
   @Test
   void parsesKvAndWatchWorkloadFlags() {
-    assertEquals(new BenchWorkload.Put(256), parse("put", "--callers", "256").workload());
+    assertEquals(new BenchWorkload.Put(256), parse("put", "--clients", "256").workload());
     assertEquals(
         new BenchWorkload.Range(8, true, 100),
-        parse("range", "--callers=8", "--consistency", "s", "--limit", "100").workload());
+        parse("range", "--clients=8", "--consistency", "s", "--limit", "100").workload());
     assertEquals(
-        new BenchWorkload.Txn(3, false), parse("txn", "--callers=3", "--consistency=l").workload());
+        new BenchWorkload.Txn(3, false), parse("txn", "--clients=3", "--consistency=l").workload());
     assertEquals(
         new BenchWorkload.Mixed(new BenchWorkload.Concurrency(8, 500), true, 95),
-        parse("mixed", "--callers=8", "--rate=500", "--consistency=s", "--reads=95").workload());
+        parse("mixed", "--clients=8", "--rate=500", "--consistency=s", "--reads=95").workload());
     assertEquals(
         new BenchWorkload.PagedList(BenchWorkload.Concurrency.closedLoop(2), false, 500),
-        parse("list", "--callers=2").workload());
+        parse("list", "--clients=2").workload());
     assertEquals(
         new BenchWorkload.Watch(
             "watch", List.of(new BenchEndpoint("a", 1), new BenchEndpoint("b", 2)), 50, 4, 0),
@@ -74,7 +74,7 @@ final class BenchCommandTest {
         new BenchWorkload.LeaseKeepAlive(100, 2, 10, Duration.ZERO),
         parse("lease-keepalive", "--leases=100", "--streams=2", "--ttl=10", "--interval=0s")
             .workload());
-    assertEquals(new BenchWorkload.LeaseChurn(8), parse("lease-churn", "--callers=8").workload());
+    assertEquals(new BenchWorkload.LeaseChurn(8), parse("lease-churn", "--clients=8").workload());
     assertEquals(
         new BenchWorkload.LeaseExpire(50, 30, 200),
         parse("lease-expire", "--leases=50", "--ttl=30", "--rate=200").workload());
@@ -138,7 +138,7 @@ final class BenchCommandTest {
     assertTrue(errors.toString().startsWith("--consistency must be l or s\n"));
     assertEquals(2, commandLine.execute("put", "--endpoints=nowhere"));
     assertEquals(2, commandLine.execute("put", "--duration=0s"));
-    assertEquals(2, commandLine.execute("put", "--callers=0"));
+    assertEquals(2, commandLine.execute("put", "--clients=0"));
     assertEquals(2, commandLine.execute("put", "--rate=-1"));
     assertEquals(2, commandLine.execute("mixed", "--reads=101"));
     assertEquals(2, commandLine.execute("list", "--limit=0"));

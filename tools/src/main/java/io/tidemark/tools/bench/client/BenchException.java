@@ -1,5 +1,10 @@
 package io.tidemark.tools.bench.client;
 
+import io.grpc.StatusRuntimeException;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.NoSuchFileException;
+import java.util.Objects;
+
 /**
  * Thrown when a benchmark cannot be set up or completed, for example because a server rejected a
  * setup request or did not respond.
@@ -13,5 +18,24 @@ public final class BenchException extends RuntimeException {
 
   public BenchException(String message, Throwable cause) {
     super(message, cause);
+  }
+
+  /** Describes a failure for the user, without the names of exception classes. */
+  public static String describe(Throwable failure) {
+    Throwable cause = failure.getCause();
+    if (failure instanceof StatusRuntimeException rpc) {
+      return ClientLoops.formatStatus(rpc.getStatus());
+    }
+    if (failure instanceof NoSuchFileException missing) {
+      return missing.getFile() + ": no such file or directory";
+    }
+    if (failure instanceof AccessDeniedException denied) {
+      return denied.getFile() + ": permission denied";
+    }
+    // The message of an exception that only wraps another is that of the cause with its class name.
+    if (cause != null && cause.toString().equals(failure.getMessage())) {
+      return describe(cause);
+    }
+    return Objects.requireNonNullElse(failure.getMessage(), "no details available");
   }
 }

@@ -80,7 +80,9 @@ public final class ClientLoops {
     Throwable cause = status.getCause();
     return status.getCode()
         + (description == null ? "" : ": " + description)
-        + (cause == null || cause.getMessage() == null ? "" : " (" + cause.getMessage() + ")");
+        + (cause == null || cause.getMessage() == null
+            ? ""
+            : " (" + BenchException.describe(cause) + ")");
   }
 
   /**

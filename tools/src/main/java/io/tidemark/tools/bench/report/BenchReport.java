@@ -98,7 +98,7 @@ public record BenchReport(
   /** Returns the report as nested maps and lists in a fixed order, for {@link ReportJson}. */
   public Map<String, Object> toJson() {
     Map<String, Object> json = new LinkedHashMap<>();
-    json.put("load", workload);
+    json.put("workload", workload);
     json.put("seconds", ReportJson.round(seconds, 3));
     json.put("operations", operations);
     json.put("operations_per_second", ReportJson.round(operationsPerSecond(), 1));

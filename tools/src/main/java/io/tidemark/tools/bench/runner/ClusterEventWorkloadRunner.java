@@ -9,7 +9,6 @@ import io.tidemark.tools.bench.report.ReportJson;
 import io.tidemark.tools.bench.workload.BenchWorkload;
 import io.tidemark.tools.bench.workload.ClusterEvent;
 import java.time.Duration;
-import java.util.Objects;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
@@ -43,8 +42,7 @@ final class ClusterEventWorkloadRunner {
       BenchReport report = puts.finish(workload.name(), measurement);
       return report.withNote(EVENT_SECONDS, ReportJson.round(event.get(), 3));
     } catch (ExecutionException e) {
-      Throwable cause = Objects.requireNonNullElse(e.getCause(), e);
-      throw new BenchException(workload.name() + ": " + cause.getMessage(), e);
+      throw new BenchException(workload.name() + ": " + BenchException.describe(e), e);
     }
   }
 

@@ -15,7 +15,7 @@ import java.util.concurrent.TimeUnit;
 /** Runs the lease keep-alive and lease expiry workloads. Confined to the benchmark thread. */
 final class LeaseWorkloadRunner {
   static final String ALIVE_AFTERWARDS = "leases_alive_afterwards";
-  static final String EXPIRY_DELAY_SECONDS = "last_ended_seconds_late";
+  static final String EXPIRY_DELAY_SECONDS = "last_expiry_delay_seconds";
 
   private static final long MAX_EXPIRY_DELAY_NANOS = TimeUnit.MINUTES.toNanos(1);
   private static final Duration MAX_DRAIN_TIME = Duration.ofMinutes(5);

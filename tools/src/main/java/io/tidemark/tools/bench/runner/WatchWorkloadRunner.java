@@ -215,7 +215,7 @@ final class WatchWorkloadRunner {
     try {
       return task.get();
     } catch (ExecutionException e) {
-      throw new BenchException(description + ": " + e.getMessage(), e);
+      throw new BenchException(description + ": " + BenchException.describe(e), e);
     }
   }
 }

@@ -24,7 +24,7 @@ final class BenchReportTest {
   @Test
   void jsonIsOneObjectInAFixedOrder() {
     assertEquals(
-        "{\"load\":\"put\",\"seconds\":2.5,\"operations\":1001,\"operations_per_second\":400.4,"
+        "{\"workload\":\"put\",\"seconds\":2.5,\"operations\":1001,\"operations_per_second\":400.4,"
             + "\"latency_ms\":{\"mean\":1.5,\"p50\":1.25,\"p90\":2,\"p99\":3,\"p99_9\":4.001,"
             + "\"max\":5},\"error_count\":3,\"errors\":{\"INTERNAL: a\":1,\"UNAVAILABLE: b\":2},"
             + "\"notes\":{\"conflicts\":3},\"client_cpu_seconds\":0.75,\"series\":["
