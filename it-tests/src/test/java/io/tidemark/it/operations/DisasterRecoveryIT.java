@@ -14,6 +14,7 @@ import io.tidemark.it.support.ClustersExtension;
 import io.tidemark.tools.harness.ClusterSpec;
 import io.tidemark.tools.harness.ProcessCluster;
 import io.tidemark.tools.harness.ReplicaStates;
+import io.tidemark.tools.process.Directories;
 import io.tidemark.tools.process.ExternalCommand;
 import io.tidemark.tools.process.ExternalCommand.Result;
 import io.tidemark.tools.process.MemberSpec;
@@ -21,11 +22,9 @@ import io.tidemark.tools.process.PortAllocator;
 import io.tidemark.tools.process.Product;
 import io.tidemark.tools.process.TimeoutScale;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -57,7 +56,7 @@ class DisasterRecoveryIT {
 
     for (int lost = 1; lost < 3; lost++) {
       cluster.kill(lost);
-      deleteTree(cluster.member(lost).spec().dataDir());
+      Directories.deleteRecursively(cluster.member(lost).spec().dataDir());
     }
     // The survivor has no quorum for writes, but can still serve a snapshot.
     Path file = cluster.directory().resolve("survivor.db");
@@ -123,7 +122,7 @@ class DisasterRecoveryIT {
     assertEquals(stopped, contents(data));
     assertEquals(Set.of(file), contents(backups).keySet());
 
-    deleteTree(data);
+    Directories.deleteRecursively(data);
     cluster.restoreFrom(0, file);
     cluster.restart(0);
     assertEquals(before, ReplicaStates.state(cluster.client(0), before.revision()));
@@ -152,7 +151,7 @@ class DisasterRecoveryIT {
     for (int i = 0; i < 3; i++) {
       cluster.kill(i);
     }
-    deleteTree(cluster.member(1).spec().dataDir());
+    Directories.deleteRecursively(cluster.member(1).spec().dataDir());
 
     MemberSpec survivorSpec = cluster.member(0).spec();
     recover(survivorSpec);
@@ -230,7 +229,7 @@ class DisasterRecoveryIT {
     Path file = lost.directory().resolve("backup.db");
     assertSucceeds(ctl("--endpoints=" + lost.endpoint(0), "snapshot", "save", file.toString()));
     lost.kill(0);
-    deleteTree(lost.member(0).spec().dataDir());
+    Directories.deleteRecursively(lost.member(0).spec().dataDir());
     assertSucceeds(
         ctl("snapshot", "restore", file.toString(), "--bump-revision=1000000", "--mark-compacted")
             .withArgs(lost.member(0).spec().initialClusterFlags().toArray(String[]::new)));
@@ -257,15 +256,5 @@ class DisasterRecoveryIT {
   private static void assertSucceeds(ExternalCommand externalCommand) {
     Result result = externalCommand.run(TIMEOUT);
     assertEquals(0, result.exitCode(), result::describe);
-  }
-
-  private static void deleteTree(Path tree) {
-    try (Stream<Path> paths = Files.walk(tree)) {
-      for (Path path : paths.sorted(Comparator.reverseOrder()).toList()) {
-        Files.delete(path);
-      }
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
   }
 }

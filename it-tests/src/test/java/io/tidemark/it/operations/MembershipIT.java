@@ -17,6 +17,7 @@ import io.tidemark.tools.harness.ClusterSpec;
 import io.tidemark.tools.harness.ProcessCluster;
 import io.tidemark.tools.harness.ReplicaStates;
 import io.tidemark.tools.process.Await;
+import io.tidemark.tools.process.Directories;
 import io.tidemark.tools.process.EtcdBinaries;
 import io.tidemark.tools.process.ExternalCommand;
 import io.tidemark.tools.process.ExternalCommand.Result;
@@ -29,17 +30,14 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse.BodyHandlers;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -304,11 +302,7 @@ class MembershipIT {
     MemberProcess process = cluster.member(member);
     String id = id(member);
     process.kill();
-    try (Stream<Path> files = Files.walk(process.spec().dataDir())) {
-      for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-        Files.delete(file);
-      }
-    }
+    Directories.deleteRecursively(process.spec().dataDir());
     process.start();
     assertEquals(1, process.awaitExit(TimeoutScale.scale(TIMEOUT)), process::recentOutput);
     assertTrue(

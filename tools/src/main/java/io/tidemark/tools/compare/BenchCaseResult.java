@@ -59,7 +59,7 @@ record BenchCaseResult(
     Map<String, Object> json = new LinkedHashMap<>();
     json.put("row", benchCase.name());
     json.put("workload", description);
-    json.put("through", benchCase.routing().name().toLowerCase(Locale.ROOT));
+    json.put("routing", benchCase.routing().name().toLowerCase(Locale.ROOT));
     for (String metric : METRICS.keySet()) {
       Map<String, Object> summaries = new LinkedHashMap<>();
       if (!etcd.isEmpty()) {

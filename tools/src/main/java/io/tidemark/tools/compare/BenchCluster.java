@@ -5,14 +5,19 @@ import io.tidemark.tools.bench.client.BenchCredentials;
 import io.tidemark.tools.bench.client.BenchEndpoint;
 import io.tidemark.tools.bench.client.BenchException;
 import io.tidemark.tools.bench.client.BenchMemberStatus;
+import io.tidemark.tools.process.Directories;
+import io.tidemark.tools.process.MemberProcess;
+import io.tidemark.tools.process.MemberSpec;
+import io.tidemark.tools.process.PortAllocator;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
-import java.util.stream.Stream;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 
 /**
  * A local cluster of one system under test, with one process per member. Methods block. Not
@@ -30,97 +35,37 @@ final class BenchCluster implements AutoCloseable {
   private static final BenchCredentials ROOT = new BenchCredentials(true, "root", "compare");
 
   private final SystemUnderTest system;
-  private final Path directory;
-  private final int basePort;
-  private final BenchClusterConfig config;
   private final List<BenchEndpoint> endpoints = new ArrayList<>();
-  private final List<BenchMemberProcess> members = new ArrayList<>();
+  private final List<MemberProcess> members = new ArrayList<>();
 
   /** The CPU time used by members that have been replaced. */
   private double removedMembersCpuSeconds;
 
   /** Creates the cluster without starting its members. */
-  BenchCluster(SystemUnderTest system, Path directory, int basePort, BenchClusterConfig config) {
+  BenchCluster(SystemUnderTest system, List<MemberSpec> specs, boolean secured) {
     this.system = system;
-    this.directory = directory;
-    this.basePort = basePort;
-    this.config = config;
-    for (int i = 0; i < config.members(); i++) {
+    for (MemberSpec spec : specs) {
+      members.add(MemberProcess.forBenchmark(system.program(), spec));
       endpoints.add(
           new BenchEndpoint(
-              HOST,
-              basePort + i,
-              config.secured() ? ROOT.withoutUser() : BenchCredentials.PLAINTEXT));
+              HOST, spec.clientPort(), secured ? ROOT.withoutUser() : BenchCredentials.PLAINTEXT));
     }
   }
 
-  /**
-   * Starts the members. Client ports are consecutive from {@code basePort}; each peer port is the
-   * client port plus 10.
-   */
-  static BenchCluster start(
-      SystemUnderTest system, Path directory, int basePort, BenchClusterConfig config) {
-    BenchCluster cluster = new BenchCluster(system, directory, basePort, config);
+  /** Starts the members on free ports, in a new subdirectory of {@code parent}. */
+  static BenchCluster start(SystemUnderTest system, Path parent, BenchClusterConfig config)
+      throws IOException {
+    Path directory = Files.createDirectory(parent.toAbsolutePath().resolve(system.name()));
+    int firstPort = PortAllocator.allocateBlock(2 * config.members());
+    BenchCluster cluster =
+        new BenchCluster(system, config.memberSpecs(directory, firstPort), config.secured());
     try {
-      Files.createDirectories(directory);
-      for (int i = 0; i < config.members(); i++) {
-        cluster.members.add(cluster.start(i, "new"));
-      }
-    } catch (IOException e) {
+      cluster.members.forEach(MemberProcess::start);
+    } catch (UncheckedIOException e) {
       cluster.close();
-      throw new BenchException("failed to create " + directory + ": " + e.getMessage(), e);
-    } catch (BenchException e) {
-      cluster.close();
-      throw e;
+      throw e.getCause();
     }
     return cluster;
-  }
-
-  private BenchMemberProcess start(int member, String clusterState) {
-    return BenchMemberProcess.start(
-        system.name() + member,
-        command(system, directory, basePort, member, config, clusterState),
-        directory.resolve("m" + member + ".log"));
-  }
-
-  /**
-   * Returns the command line of a member. Both systems get the same flags.
-   *
-   * @param clusterState {@code new}, or {@code existing} for a member that joins
-   */
-  static List<String> command(
-      SystemUnderTest system,
-      Path directory,
-      int basePort,
-      int member,
-      BenchClusterConfig config,
-      String clusterState) {
-    String clientUrl =
-        (config.secured() ? "https://" : "http://") + HOST + ":" + (basePort + member);
-    List<String> initialCluster = new ArrayList<>();
-    for (int i = 0; i < config.members(); i++) {
-      initialCluster.add("m" + i + "=" + url(basePort + 10 + i));
-    }
-    List<String> command = new ArrayList<>();
-    command.add(system.program());
-    command.addAll(List.of("--name", "m" + member));
-    command.addAll(List.of("--data-dir", directory.resolve("m" + member).toString()));
-    command.addAll(List.of("--listen-client-urls", clientUrl));
-    command.addAll(List.of("--advertise-client-urls", clientUrl));
-    if (config.secured()) {
-      command.add("--auto-tls");
-    }
-    command.addAll(List.of("--listen-peer-urls", url(basePort + 10 + member)));
-    command.addAll(List.of("--initial-advertise-peer-urls", url(basePort + 10 + member)));
-    command.addAll(List.of("--initial-cluster", String.join(",", initialCluster)));
-    command.addAll(List.of("--initial-cluster-state", clusterState));
-    command.addAll(List.of("--initial-cluster-token", "compare-" + basePort));
-    command.addAll(config.flags());
-    return command;
-  }
-
-  private static String url(int port) {
-    return "http://" + HOST + ":" + port;
   }
 
   SystemUnderTest system() {
@@ -151,9 +96,26 @@ final class BenchCluster implements AutoCloseable {
         if (System.nanoTime() > deadline) {
           throw e;
         }
-        for (BenchMemberProcess member : members) {
-          member.requireAlive(POLL_MILLIS / members.size());
-        }
+        awaitNextPoll();
+      }
+    }
+  }
+
+  /** Waits for one polling interval, and fails if a member has exited. */
+  private void awaitNextPoll() throws InterruptedException {
+    LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(POLL_MILLIS));
+    if (Thread.interrupted()) {
+      throw new InterruptedException();
+    }
+    for (MemberProcess member : members) {
+      if (!member.isAlive()) {
+        throw new BenchException(
+            "%s member %s exited with status %d; see its log in %s"
+                .formatted(
+                    system.name(),
+                    member.spec().name(),
+                    member.awaitExit(Duration.ZERO),
+                    member.spec().home()));
       }
     }
   }
@@ -189,7 +151,7 @@ final class BenchCluster implements AutoCloseable {
   void awaitIdle() throws InterruptedException {
     for (int i = 0; i < MAX_IDLE_POLLS; i++) {
       double before = usage().cpuSeconds();
-      members.get(0).requireAlive(POLL_MILLIS);
+      awaitNextPoll();
       if (usage().cpuSeconds() - before < IDLE_CORES * POLL_MILLIS / 1000) {
         return;
       }
@@ -199,18 +161,19 @@ final class BenchCluster implements AutoCloseable {
   /** Returns the total resource usage of all members. */
   ProcessUsage usage() {
     return members.stream()
-        .map(BenchMemberProcess::usage)
+        .map(member -> ProcessUsage.of(member.pid()))
         .reduce(new ProcessUsage(removedMembersCpuSeconds, 0), ProcessUsage::plus);
   }
 
-  /** Kills one member with SIGKILL to simulate a crash. */
+  /** Sends SIGKILL to a member. Does not wait for its exit, which would count as failover time. */
   void kill(int member) {
-    members.get(member).kill();
+    ProcessHandle.of(members.get(member).pid()).ifPresent(ProcessHandle::destroyForcibly);
   }
 
   /** Restarts a killed member with its existing data directory. */
   void restart(int member) {
-    members.set(member, members.get(member).restart());
+    members.get(member).kill();
+    members.get(member).start();
   }
 
   /** Compacts to the current revision and waits for the physical compaction on the leader. */
@@ -229,14 +192,15 @@ final class BenchCluster implements AutoCloseable {
   void replaceFollower() throws InterruptedException {
     int leader = leaderIndex();
     int replaced = nextMember(leader);
-    removedMembersCpuSeconds +=
-        // Read before the removal, because a removed member exits.
-        members.get(replaced).usage().cpuSeconds();
+    MemberProcess member = members.get(replaced);
+    // Read before the removal, because a removed member exits.
+    removedMembersCpuSeconds += ProcessUsage.of(member.pid()).cpuSeconds();
     BenchAdminClient.removeMember(endpoints.get(leader), memberId(replaced));
-    members.get(replaced).close();
-    deleteRecursively(directory.resolve("m" + replaced));
-    BenchAdminClient.addMember(endpoints.get(leader), url(basePort + 10 + replaced));
-    members.set(replaced, start(replaced, "existing"));
+    member.kill();
+    Directories.deleteRecursively(member.spec().dataDir());
+    BenchAdminClient.addMember(endpoints.get(leader), member.spec().peerUrl().toString());
+    member.setSpec(member.spec().withFlags("--initial-cluster-state=existing"));
+    member.start();
     awaitReady();
   }
 
@@ -248,25 +212,8 @@ final class BenchCluster implements AutoCloseable {
     return BenchMemberStatus.fetch(endpoints.get(member), PROBE_TIMEOUT).memberId();
   }
 
-  /** Deletes a directory recursively. */
-  static void deleteRecursively(Path directory) {
-    try (Stream<Path> paths = Files.walk(directory)) {
-      for (Path path : paths.sorted(Comparator.reverseOrder()).toList()) {
-        Files.delete(path);
-      }
-    } catch (IOException e) {
-      throw new BenchException("failed to delete " + directory + ": " + e.getMessage(), e);
-    }
-  }
-
-  /** Kills all members with SIGKILL. Called by the shutdown hook. */
-  void kill() {
-    members.forEach(BenchMemberProcess::kill);
-  }
-
   @Override
   public void close() {
-    members.forEach(BenchMemberProcess::terminate);
-    members.forEach(BenchMemberProcess::close);
+    members.forEach(MemberProcess::close);
   }
 }

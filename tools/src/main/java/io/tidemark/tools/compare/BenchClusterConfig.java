@@ -1,6 +1,11 @@
 package io.tidemark.tools.compare;
 
+import io.tidemark.tools.process.MemberSpec;
+import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 /**
  * The configuration shared by the etcd and Tidemark clusters.
@@ -13,5 +18,37 @@ import java.util.List;
 record BenchClusterConfig(int members, List<String> flags, boolean secured) {
   BenchClusterConfig {
     flags = List.copyOf(flags);
+  }
+
+  /**
+   * Returns the specs of a cluster's members. The client ports are consecutive from {@code
+   * firstPort}, and the peer ports follow them.
+   */
+  List<MemberSpec> memberSpecs(Path directory, int firstPort) {
+    int firstPeerPort = firstPort + members;
+    String initialCluster =
+        IntStream.range(0, members)
+            .mapToObj(i -> "m" + i + "=http://127.0.0.1:" + (firstPeerPort + i))
+            .collect(Collectors.joining(","));
+    return IntStream.range(0, members)
+        .mapToObj(
+            i ->
+                new MemberSpec(
+                    "m" + i,
+                    firstPort + i,
+                    firstPeerPort + i,
+                    "http",
+                    directory,
+                    initialCluster,
+                    flags,
+                    Map.of()))
+        .map(spec -> secured ? withClientTls(spec) : spec)
+        .toList();
+  }
+
+  private static MemberSpec withClientTls(MemberSpec spec) {
+    String url = "https://" + spec.endpoint();
+    return spec.withFlags(
+        "--auto-tls", "--listen-client-urls=" + url, "--advertise-client-urls=" + url);
   }
 }

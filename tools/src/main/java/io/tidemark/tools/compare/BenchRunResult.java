@@ -54,8 +54,8 @@ record BenchRunResult(
     json.put("server_cpu_seconds", ReportJson.round(serverCpuSeconds, 2));
     json.put("server_cpu_seconds_per_million", ReportJson.round(cpuSecondsPerMillion(), 2));
     json.put("server_rss_bytes", serverRssBytes);
-    json.put("other_cpu_seconds", ReportJson.round(idleClusterCpuSeconds, 2));
-    json.put("foreign_cpu_seconds", ReportJson.round(otherProcessCpuSeconds, 2));
+    json.put("idle_cluster_cpu_seconds", ReportJson.round(idleClusterCpuSeconds, 2));
+    json.put("other_process_cpu_seconds", ReportJson.round(otherProcessCpuSeconds, 2));
     json.put("leader_changed", leaderChanged);
     return json;
   }

@@ -5,6 +5,7 @@ import io.tidemark.tools.bench.client.BenchException;
 import io.tidemark.tools.bench.report.BenchPhases;
 import io.tidemark.tools.bench.report.ReportJson;
 import io.tidemark.tools.bench.workload.BenchKeySpace;
+import io.tidemark.tools.process.Directories;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.math.BigDecimal;
@@ -36,9 +37,6 @@ import picocli.CommandLine.Spec;
     mixinStandardHelpOptions = true,
     description = "Benchmark an etcd cluster and a Tidemark cluster in interleaved pairs of runs.")
 final class CompareCommand implements Callable<Integer> {
-  private static final int TIDEMARK_PORT_OFFSET = 50;
-
-  /** Peer ports are 10 above the client ports, which limits the cluster size. */
   private static final int MAX_MEMBERS = 9;
 
   private static final int DEFAULT_FAILOVERS = 3;
@@ -78,20 +76,20 @@ final class CompareCommand implements Callable<Integer> {
   private Duration jitWarmup = Duration.ZERO;
 
   @Option(
-      names = "--through",
+      names = "--routing",
       split = ",",
       defaultValue = "leader",
       description =
           "Members that receive the requests: leader, follower, spread, or a comma-separated"
               + " list (default: ${DEFAULT-VALUE}).")
-  private List<Routing> through = List.of();
+  private List<Routing> routings = List.of();
 
   @Option(
       names = "--rows",
       split = ",",
       description =
           "Rows to measure (default: those of docs/bench/RESULTS.md). A suffix, as in"
-              + " put-1@follower, overrides --through.")
+              + " put-1@follower, overrides --routing.")
   private List<String> caseNames = List.of();
 
   @Option(
@@ -106,11 +104,11 @@ final class CompareCommand implements Callable<Integer> {
   private int members;
 
   @Option(
-      names = "--leader-kills",
+      names = "--failovers",
       description =
           "Number of leader failovers to measure at the end (default: 3; 0 with --rows or"
               + " fewer than 3 members).")
-  private @Nullable Integer leaderKills;
+  private @Nullable Integer requestedFailovers;
 
   @Option(names = "--etcd-only", description = "Measure only etcd.")
   private boolean etcdOnly;
@@ -144,13 +142,6 @@ final class CompareCommand implements Callable<Integer> {
   private int rate;
 
   @Option(
-      names = "--base-port",
-      defaultValue = "26000",
-      description =
-          "First port for etcd; Tidemark's ports start 50 higher (default: ${DEFAULT-VALUE}).")
-  private int basePort;
-
-  @Option(
       names = "--benchmark",
       defaultValue = ".tools/etcd-3.7/benchmark",
       description = "Path to etcd's benchmark tool (default: ${DEFAULT-VALUE}).")
@@ -182,9 +173,9 @@ final class CompareCommand implements Callable<Integer> {
   private @Nullable Path out;
 
   @Option(
-      names = "--page",
+      names = "--markdown",
       description = "Write the results to this file as Markdown, with additional details.")
-  private @Nullable Path page;
+  private @Nullable Path markdown;
 
   @Parameters(
       paramLabel = "MEMBER FLAGS",
@@ -216,7 +207,7 @@ final class CompareCommand implements Callable<Integer> {
         spec.commandLine().getErr().println("data and logs are in " + directory);
         spec.commandLine().getErr().flush();
       } else {
-        BenchCluster.deleteRecursively(directory);
+        Directories.deleteRecursively(directory);
       }
     }
     return 0;
@@ -239,7 +230,7 @@ final class CompareCommand implements Callable<Integer> {
                   benchCase ->
                       benchCase.fullName().equals(name)
                           || (benchCase.name().equals(name)
-                              && through.contains(benchCase.routing())))
+                              && routings.contains(benchCase.routing())))
               .toList();
       if (matching.isEmpty()) {
         throw new ParameterException(spec.commandLine(), "no such row: " + name + "; see --list");
@@ -263,14 +254,14 @@ final class CompareCommand implements Callable<Integer> {
     if (members < 1 || members > MAX_MEMBERS || (failoverCount() > 0 && members < 3)) {
       throw new ParameterException(
           spec.commandLine(),
-          "--members must be 1 to 9, and at least 3 with --leader-kills; got " + members);
+          "--members must be 1 to 9, and at least 3 with --failovers; got " + members);
     }
     return cases;
   }
 
   private int failoverCount() {
-    if (leaderKills != null) {
-      return leaderKills;
+    if (requestedFailovers != null) {
+      return requestedFailovers;
     }
     return caseNames.isEmpty() && members >= 3 ? DEFAULT_FAILOVERS : 0;
   }
@@ -300,14 +291,10 @@ final class CompareCommand implements Callable<Integer> {
                 .filter(each -> each.equals(etcdSystem) ? !tidemarkOnly : !etcdOnly)
                 .map(SystemUnderTest::version)
                 .collect(Collectors.joining(" and ")));
-    try (BenchClusterManager benchClusterManager = new BenchClusterManager()) {
-      BenchCluster etcdCluster =
-          tidemarkOnly ? null : benchClusterManager.start(etcdSystem, directory, basePort, config);
-      BenchCluster tidemarkCluster =
-          etcdOnly
-              ? null
-              : benchClusterManager.start(
-                  tidemarkSystem, directory, basePort + TIDEMARK_PORT_OFFSET, config);
+    try (BenchCluster etcdCluster =
+            tidemarkOnly ? null : BenchCluster.start(etcdSystem, directory, config);
+        BenchCluster tidemarkCluster =
+            etcdOnly ? null : BenchCluster.start(tidemarkSystem, directory, config)) {
       ComparisonRunner runner =
           new ComparisonRunner(
               etcdCluster,
@@ -364,8 +351,8 @@ final class CompareCommand implements Callable<Integer> {
   }
 
   private void save(ComparisonReport results) throws IOException {
-    if (page != null) {
-      write(page, results.toText());
+    if (markdown != null) {
+      write(markdown, results.toText());
     }
     if (out != null) {
       Map<String, Object> json = new LinkedHashMap<>();
@@ -373,7 +360,7 @@ final class CompareCommand implements Callable<Integer> {
       json.put("kernel", System.getProperty("os.version", ""));
       json.put("member_flags", memberFlags);
       json.put("rows", results.cases().stream().map(BenchCaseResult::toJson).toList());
-      json.put("leader_kills", results.failovers().stream().map(FailoverTimes::toJson).toList());
+      json.put("failovers", results.failovers().stream().map(FailoverTimes::toJson).toList());
       write(out, ReportJson.encode(json) + "\n");
     }
   }

@@ -1,6 +1,7 @@
 package io.tidemark.tools.compare;
 
 import io.tidemark.tools.bench.client.BenchException;
+import java.io.IOException;
 import picocli.CommandLine;
 
 /** The entry point of {@code scripts/compare}. */
@@ -18,10 +19,10 @@ public final class CompareMain {
         .setCaseInsensitiveEnumValuesAllowed(true)
         .setExecutionExceptionHandler(
             (failure, commandLine, parsed) -> {
-              if (!(failure instanceof BenchException)) {
+              if (!(failure instanceof BenchException || failure instanceof IOException)) {
                 throw failure;
               }
-              commandLine.getErr().println("compare: " + failure.getMessage());
+              commandLine.getErr().println("compare: " + BenchException.describe(failure));
               return 1;
             });
   }

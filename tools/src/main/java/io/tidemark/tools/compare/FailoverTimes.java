@@ -68,8 +68,8 @@ record FailoverTimes(SystemUnderTest system, List<Double> seconds) {
 
   Map<String, Object> toJson() {
     Map<String, Object> json = new LinkedHashMap<>();
-    json.put("contender", system.name());
-    json.put("spread", MinMedianMax.of(seconds).toJson());
+    json.put("system", system.name());
+    json.put("summary", MinMedianMax.of(seconds).toJson());
     json.put("seconds", seconds.stream().map(each -> ReportJson.round(each, 3)).toList());
     return json;
   }

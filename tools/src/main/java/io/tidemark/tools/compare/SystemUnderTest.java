@@ -3,6 +3,7 @@ package io.tidemark.tools.compare;
 import io.tidemark.tools.bench.client.BenchException;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 
 /**
  * A server to benchmark, etcd or Tidemark. Both accept etcd's flags.
@@ -13,6 +14,11 @@ import java.nio.charset.StandardCharsets;
 record SystemUnderTest(String name, String program) {
   static final String ETCD = "etcd";
   static final String TIDEMARK = "tidemark";
+
+  SystemUnderTest {
+    // Members run in the cluster's directory.
+    program = program.contains("/") ? Path.of(program).toAbsolutePath().toString() : program;
+  }
 
   String productName() {
     return name.equals(ETCD) ? "etcd" : "Tidemark";

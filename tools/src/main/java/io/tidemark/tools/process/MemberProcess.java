@@ -5,14 +5,14 @@ import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Manages the OS process of one member across restarts. Signals are sent by PID to this process
  * only.
  *
- * <p>A single test thread controls the process. A JVM shutdown hook kills it if it is still
- * running.
+ * <p>A single thread controls the process. A JVM shutdown hook kills it if it is still running.
  */
 public final class MemberProcess implements AutoCloseable {
   /**
@@ -25,14 +25,30 @@ public final class MemberProcess implements AutoCloseable {
 
   private static final String READY_LINE = "ready to serve client requests";
 
-  private final Product product;
+  private final Supplier<String> program;
+  private final boolean testJvmFlags;
   private final Path logFile;
   private volatile MemberSpec spec;
   private volatile @Nullable Process process;
   private volatile @Nullable OutputLog log;
 
+  /** Creates a member for a test, with {@link #JVM_FLAGS} and small memory limits. */
   public MemberProcess(Product product, MemberSpec spec) {
-    this.product = product;
+    this(product::program, true, spec);
+  }
+
+  /**
+   * Creates a member for a benchmark, with the JVM flags of production.
+   *
+   * @param program an absolute path, or a name on {@code PATH}
+   */
+  public static MemberProcess forBenchmark(String program, MemberSpec spec) {
+    return new MemberProcess(() -> program, false, spec);
+  }
+
+  private MemberProcess(Supplier<String> program, boolean testJvmFlags, MemberSpec spec) {
+    this.program = program;
+    this.testJvmFlags = testJvmFlags;
     this.spec = spec;
     this.logFile = spec.home().resolve(spec.name() + ".log");
     Runtime.getRuntime().addShutdownHook(new Thread(this::destroy, "it-exit-" + spec.name()));
@@ -68,14 +84,15 @@ public final class MemberProcess implements AutoCloseable {
     if (isAlive()) {
       throw new IllegalStateException(spec.name() + " is already running");
     }
-    ProcessBuilder builder = new ProcessBuilder(spec.commandLine(product));
+    ProcessBuilder builder = new ProcessBuilder(program.get());
+    builder.command().addAll(spec.allFlags());
     builder.redirectErrorStream(true).directory(spec.home().toFile());
     builder.environment().keySet().removeIf(name -> name.startsWith("ETCD"));
-    builder.environment().put("TIDEMARK_JVM_FLAGS", JVM_FLAGS);
     builder.environment().putAll(spec.environment());
-    builder
-        .environment()
-        .merge("TIDEMARK_JVM_FLAGS", memoryFlags(), (custom, memory) -> memory + custom);
+    if (testJvmFlags) {
+      String custom = spec.environment().getOrDefault("TIDEMARK_JVM_FLAGS", JVM_FLAGS);
+      builder.environment().put("TIDEMARK_JVM_FLAGS", memoryFlags() + custom);
+    }
     try {
       Process launched = builder.start();
       launched.getOutputStream().close();

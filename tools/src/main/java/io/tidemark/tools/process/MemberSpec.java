@@ -81,12 +81,6 @@ public record MemberSpec(
         name, clientPort, peerPort, peerScheme, home, cluster, newFlags, environment);
   }
 
-  List<String> commandLine(Product product) {
-    List<String> args = new ArrayList<>(product.command());
-    args.addAll(allFlags());
-    return args;
-  }
-
   /** Returns all flags that the member is started with. */
   public List<String> allFlags() {
     List<String> args = new ArrayList<>(initialClusterFlags());

@@ -2,7 +2,6 @@ package io.tidemark.tools.process;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
@@ -23,9 +22,9 @@ public enum Product {
     return valueOf(System.getProperty("it.product", "tidemark").toUpperCase(Locale.ROOT));
   }
 
-  /** Returns the command that launches the server, without flags. */
-  List<String> command() {
-    return this == TIDEMARK ? List.of(script("tidemark").toString()) : List.of(EtcdBinaries.etcd());
+  /** Returns the path of the server's executable. */
+  String program() {
+    return this == TIDEMARK ? script("tidemark").toString() : EtcdBinaries.etcd();
   }
 
   /** Returns the path of a file in the repository's {@code scripts} directory. */

@@ -110,9 +110,8 @@ final class BenchCaseResultTest {
     BenchCluster cluster =
         new BenchCluster(
             new SystemUnderTest("x", "prog"),
-            Path.of("/d"),
-            26000,
-            new BenchClusterConfig(3, List.of(), false));
+            new BenchClusterConfig(3, List.of(), false).memberSpecs(Path.of("/d"), 26000),
+            false);
     BenchCase latency =
         BenchCase.all(Routing.LEADER, 500).stream()
             .filter(benchCase -> benchCase.name().equals("watch-latency-follower"))

@@ -1,8 +1,8 @@
 package io.tidemark.tools.compare;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.tools.process.MemberSpec;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Path;
@@ -20,7 +20,7 @@ final class CompareCommandTest {
   @Test
   void selectsCasesByNameForEveryRouting() {
     assertEquals(
-        0, commandLine.execute("--list", "--rows=put-1,watch-fanout", "--through=leader,spread"));
+        0, commandLine.execute("--list", "--rows=put-1,watch-fanout", "--routing=leader,spread"));
     assertEquals(
         "put-1 via leader\nput-1 via spread\nwatch-fanout via leader\nwatch-fanout via spread\n",
         out.toString());
@@ -45,57 +45,41 @@ final class CompareCommandTest {
     assertEquals(2, commandLine.execute("--list", "--rows=put-2"));
     assertEquals(2, commandLine.execute("--list", "--rows=benchmark-put-1", "--secured"));
     assertEquals(2, commandLine.execute("--list", "--etcd-only", "--tidemark-only"));
-    assertEquals(2, commandLine.execute("--through=nobody"));
+    assertEquals(2, commandLine.execute("--routing=nobody"));
     assertEquals(2, commandLine.execute("--list", "--members=10"));
-    assertEquals(2, commandLine.execute("--list", "--members=1", "--leader-kills=1"));
+    assertEquals(2, commandLine.execute("--list", "--members=1", "--failovers=1"));
   }
 
   @Test
   void buildsMemberCommandLine() {
     assertEquals(
         List.of(
-            "prog",
-            "--name",
-            "m1",
-            "--data-dir",
-            "/d/m1",
-            "--listen-client-urls",
-            "http://127.0.0.1:26001",
-            "--advertise-client-urls",
-            "http://127.0.0.1:26001",
-            "--listen-peer-urls",
-            "http://127.0.0.1:26011",
-            "--initial-advertise-peer-urls",
-            "http://127.0.0.1:26011",
-            "--initial-cluster",
-            "m0=http://127.0.0.1:26010,m1=http://127.0.0.1:26011,m2=http://127.0.0.1:26012",
-            "--initial-cluster-state",
-            "new",
-            "--initial-cluster-token",
-            "compare-26000",
+            "--name=m1",
+            "--data-dir=/d/m1",
+            "--initial-advertise-peer-urls=http://127.0.0.1:26004",
+            "--initial-cluster=m0=http://127.0.0.1:26003,m1=http://127.0.0.1:26004,m2=http://127.0.0.1:26005",
+            "--initial-cluster-token=it-d",
+            "--listen-client-urls=http://127.0.0.1:26001",
+            "--advertise-client-urls=http://127.0.0.1:26001",
+            "--listen-peer-urls=http://127.0.0.1:26004",
+            "--initial-cluster-state=new",
             "--more"),
-        BenchCluster.command(
-            new SystemUnderTest("x", "prog"),
-            Path.of("/d"),
-            26000,
-            1,
-            new BenchClusterConfig(3, List.of("--more"), false),
-            "new"));
+        secondMember(new BenchClusterConfig(3, List.of("--more"), false)).allFlags());
   }
 
   @Test
   void securedMembersUseTlsForClients() {
-    List<String> command =
-        BenchCluster.command(
-            new SystemUnderTest("x", "prog"),
-            Path.of("/d"),
-            26000,
-            1,
-            new BenchClusterConfig(3, List.of(), true),
-            "new");
-    assertTrue(
-        command.containsAll(
-            List.of("--auto-tls", "https://127.0.0.1:26001", "http://127.0.0.1:26011")),
-        command::toString);
+    MemberSpec member = secondMember(new BenchClusterConfig(3, List.of(), true));
+    assertEquals(
+        List.of(
+            "--auto-tls",
+            "--listen-client-urls=https://127.0.0.1:26001",
+            "--advertise-client-urls=https://127.0.0.1:26001"),
+        member.flags());
+    assertEquals("http://127.0.0.1:26004", member.peerUrl().toString());
+  }
+
+  private static MemberSpec secondMember(BenchClusterConfig config) {
+    return config.memberSpecs(Path.of("/d"), 26000).get(1);
   }
 }
