@@ -2,6 +2,7 @@ package io.tidemark.server.rpc;
 
 import com.google.protobuf.ByteOutput;
 import com.google.protobuf.ByteString;
+import com.google.protobuf.MessageLite;
 import com.google.protobuf.UnsafeByteOperations;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -20,6 +21,11 @@ public final class CompositeMessage {
   private CompositeMessage(List<ByteString> parts, int size) {
     this.parts = parts;
     this.size = size;
+  }
+
+  /** Serializes a message into a single part. */
+  public static CompositeMessage of(MessageLite message) {
+    return of(message.toByteString());
   }
 
   public static CompositeMessage of(ByteString... parts) {

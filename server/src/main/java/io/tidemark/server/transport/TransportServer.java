@@ -104,40 +104,14 @@ public final class TransportServer implements AutoCloseable {
             new TransportEventLoops(config.member()), config, methodRegistry.readiness());
     try {
       TlsConfig tlsConfig = config.tls();
-      ServerTlsContext tls =
-          tlsConfig == null ? null : new ServerTlsContext(config.member(), tlsConfig);
-      transport.tls = tls;
-      boolean servesHttp = config.httpUrls().isEmpty();
+      transport.tls = tlsConfig == null ? null : new ServerTlsContext(config.member(), tlsConfig);
+      ListenerMode mode = config.httpUrls().isEmpty() ? ListenerMode.BOTH : ListenerMode.GRPC;
       for (Listener listener : listeners(config.listenUrls())) {
-        URI url = listener.url();
-        transport.bind(
-            url,
-            new MultiProtocolNegotiator(
-                tlsFor(url, tls),
-                listener.tlsOptional(),
-                config,
-                servesHttp ? ListenerMode.BOTH : ListenerMode.GRPC,
-                httpHandler,
-                transport.connections,
-                transport.limiters),
-            config,
-            methodRegistry);
+        transport.bind(listener, mode, config, methodRegistry, httpHandler);
       }
       transport.grpcListenerCount = transport.servers.size();
       for (Listener listener : listeners(config.httpUrls())) {
-        URI url = listener.url();
-        transport.bind(
-            url,
-            new MultiProtocolNegotiator(
-                tlsFor(url, tls),
-                listener.tlsOptional(),
-                config,
-                ListenerMode.HTTP,
-                httpHandler,
-                transport.connections,
-                transport.limiters),
-            config,
-            methodRegistry);
+        transport.bind(listener, ListenerMode.HTTP, config, methodRegistry, httpHandler);
       }
       return transport;
     } catch (IOException | RuntimeException e) {
@@ -209,11 +183,22 @@ public final class TransportServer implements AutoCloseable {
   }
 
   private void bind(
-      URI url,
-      MultiProtocolNegotiator negotiator,
+      Listener listener,
+      ListenerMode mode,
       TransportConfig config,
-      MethodRegistry methodRegistry)
+      MethodRegistry methodRegistry,
+      HttpHandler httpHandler)
       throws IOException {
+    URI url = listener.url();
+    MultiProtocolNegotiator negotiator =
+        new MultiProtocolNegotiator(
+            tlsFor(url, tls),
+            listener.tlsOptional(),
+            config,
+            mode,
+            httpHandler,
+            connections,
+            limiters);
     boolean unix = Urls.isUnix(url);
     TransportConfig.Keepalive keepalive = config.keepalive();
     NettyServerBuilder builder =

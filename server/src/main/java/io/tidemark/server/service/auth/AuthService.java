@@ -1,7 +1,6 @@
 package io.tidemark.server.service.auth;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.MessageLite;
 import io.grpc.Status;
 import io.tidemark.api.authpb.Permission;
 import io.tidemark.api.authpb.Role;
@@ -231,7 +230,7 @@ public final class AuthService {
         RequiredPermission.NONE,
         (state, revision) ->
             responder.sendAndClose(
-                serialize(
+                CompositeMessage.of(
                     AuthStatusResponse.newBuilder()
                         .setHeader(responseHeaders.build(revision))
                         .setEnabled(state.isEnabled())
@@ -250,7 +249,7 @@ public final class AuthService {
             return;
           }
           responder.sendAndClose(
-              serialize(
+              CompositeMessage.of(
                   AuthUserGetResponse.newBuilder()
                       .setHeader(responseHeaders.build(revision))
                       .addAllRoles(user.getRolesList())
@@ -264,7 +263,7 @@ public final class AuthService {
         RequiredPermission.ADMIN,
         (state, revision) ->
             responder.sendAndClose(
-                serialize(
+                CompositeMessage.of(
                     AuthUserListResponse.newBuilder()
                         .setHeader(responseHeaders.build(revision))
                         .addAllUsers(state.userNames())
@@ -288,7 +287,7 @@ public final class AuthService {
           } else {
             response.addAllPerm(role.getKeyPermissionList());
           }
-          responder.sendAndClose(serialize(response.build()));
+          responder.sendAndClose(CompositeMessage.of(response.build()));
         });
   }
 
@@ -298,7 +297,7 @@ public final class AuthService {
         RequiredPermission.ADMIN,
         (state, revision) ->
             responder.sendAndClose(
-                serialize(
+                CompositeMessage.of(
                     AuthRoleListResponse.newBuilder()
                         .setHeader(responseHeaders.build(revision))
                         .addAllRoles(state.roleNames())
@@ -319,10 +318,6 @@ public final class AuthService {
             query.respond(authorization.state(), readHandler.revision());
           }
         });
-  }
-
-  private static CompositeMessage serialize(MessageLite message) {
-    return CompositeMessage.of(message.toByteString());
   }
 
   @FunctionalInterface

@@ -135,8 +135,7 @@ final class JwtTokenProvider implements TokenProvider {
               AuthenticateResponse.newBuilder()
                   .setHeader(header.get())
                   .setToken(sign(user, authRevision, signer))
-                  .build()
-                  .toByteString()));
+                  .build()));
     };
   }
 

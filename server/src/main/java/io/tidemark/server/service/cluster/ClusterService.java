@@ -105,8 +105,7 @@ public final class ClusterService {
         MemberListResponse.newBuilder()
             .setHeader(responseHeaders.build(0))
             .addAllMembers(MemberTable.members(view))
-            .build()
-            .toByteString());
+            .build());
   }
 
   private void memberAdd(MemberAddRequest request, Responder responder) {

@@ -91,8 +91,7 @@ final class CampaignCall extends WaiterCall {
                           .setKey(key)
                           .setRev(createRevision)
                           .setLease(lease))
-                  .build()
-                  .toByteString()));
+                  .build()));
     }
   }
 }

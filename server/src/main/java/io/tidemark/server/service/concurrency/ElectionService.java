@@ -153,12 +153,11 @@ final class ElectionService {
                         .build()));
   }
 
-  private static void respond(
-      Responder responder, CompletableFuture<? extends MessageLite> response) {
+  /** Ends a unary call with the response, or with the reason for which it failed. */
+  static void respond(Responder responder, CompletableFuture<? extends MessageLite> response) {
     var unused =
         response
-            .thenAccept(
-                message -> responder.sendAndClose(CompositeMessage.of(message.toByteString())))
+            .thenAccept(message -> responder.sendAndClose(CompositeMessage.of(message)))
             .exceptionally(
                 failure -> {
                   CallRejectedException.report(responder, failure);

@@ -55,8 +55,7 @@ final class LockCall extends WaiterCall {
               LockResponse.newBuilder()
                   .setHeader(responseHeaders.build(revision))
                   .setKey(key)
-                  .build()
-                  .toByteString()));
+                  .build()));
     }
   }
 }

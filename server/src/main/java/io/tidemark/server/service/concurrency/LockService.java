@@ -5,7 +5,6 @@ import io.tidemark.api.v3lockpb.LockRequest;
 import io.tidemark.api.v3lockpb.UnlockRequest;
 import io.tidemark.api.v3lockpb.UnlockResponse;
 import io.tidemark.server.request.ResponseHeaders;
-import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.rpc.Responder;
 
@@ -32,22 +31,15 @@ final class LockService {
   }
 
   private void unlock(UnlockRequest request, Responder responder) {
-    var unused =
+    ElectionService.respond(
+        responder,
         client
             .forCall(responder)
             .delete(request.getKey())
-            .thenAccept(
+            .thenApply(
                 revision ->
-                    responder.sendAndClose(
-                        CompositeMessage.of(
-                            UnlockResponse.newBuilder()
-                                .setHeader(responseHeaders.build(revision))
-                                .build()
-                                .toByteString())))
-            .exceptionally(
-                failure -> {
-                  CallRejectedException.report(responder, failure);
-                  return null;
-                });
+                    UnlockResponse.newBuilder()
+                        .setHeader(responseHeaders.build(revision))
+                        .build()));
   }
 }

@@ -120,8 +120,7 @@ final class ObserveCall implements KeyWatcher.Listener, LeaderLossMonitor.Termin
             LeaderResponse.newBuilder()
                 .setHeader(responseHeaders.build(revision))
                 .setKv(leader)
-                .build()
-                .toByteString()));
+                .build()));
   }
 
   private void close() {

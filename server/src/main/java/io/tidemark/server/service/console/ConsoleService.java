@@ -113,7 +113,7 @@ public final class ConsoleService {
         permissionChecker -> permissionChecker.checkRead(first, range.rangeEnd()),
         responder,
         view ->
-            serialize(
+            CompositeMessage.of(
                 KeyTreeLister.list(view, request)
                     .setHeader(responseHeaders.build(view.revision()))
                     .build()));
@@ -129,7 +129,7 @@ public final class ConsoleService {
         readExecutors.scans(),
         permissionChecker -> permissionChecker.checkRead(request.getKey(), ByteString.EMPTY),
         responder,
-        view -> serialize(versions(view, request)));
+        view -> CompositeMessage.of(versions(view, request)));
   }
 
   private HistoryResponse versions(ReadView view, HistoryRequest request) {
@@ -166,11 +166,7 @@ public final class ConsoleService {
     return requested <= 0 ? defaultLimit : Math.min(requested, maxLimit);
   }
 
-  private static CompositeMessage serialize(MessageLite message) {
-    return CompositeMessage.of(message.toByteString());
-  }
-
   private static void send(Responder responder, MessageLite message) {
-    responder.sendAndClose(serialize(message));
+    responder.sendAndClose(CompositeMessage.of(message));
   }
 }

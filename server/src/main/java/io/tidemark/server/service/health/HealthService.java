@@ -50,7 +50,6 @@ public final class HealthService {
   }
 
   private static CompositeMessage response(ServingStatus status) {
-    return CompositeMessage.of(
-        HealthCheckResponse.newBuilder().setStatus(status).build().toByteString());
+    return CompositeMessage.of(HealthCheckResponse.newBuilder().setStatus(status).build());
   }
 }

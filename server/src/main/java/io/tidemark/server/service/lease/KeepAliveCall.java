@@ -189,8 +189,7 @@ final class KeepAliveCall extends ServerCall.Listener<RawRequest>
                   .setHeader(responseHeaders.build(renewal.revision))
                   .setID(renewal.id)
                   .setTTL(renewed.ttlSeconds())
-                  .build()
-                  .toByteString()));
+                  .build()));
       return true;
     }
 

@@ -1,6 +1,5 @@
 package io.tidemark.server.service.lease;
 
-import com.google.protobuf.MessageLite;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.Status;
@@ -140,7 +139,7 @@ public final class LeaseService implements AutoCloseable {
             .setID(request.getID());
     Lease lease = LeaseReader.find(view, request.getID());
     if (lease == null) {
-      return serialize(response.setTTL(TTL_NOT_FOUND).build());
+      return CompositeMessage.of(response.setTTL(TTL_NOT_FOUND).build());
     }
     response
         .setTTL(Math.max(0, lease.remainingMillis(leaseClock.getAsLong()) / 1000))
@@ -148,7 +147,7 @@ public final class LeaseService implements AutoCloseable {
     if (request.getKeys()) {
       response.addAllKeys(LeaseReader.keys(view, request.getID()));
     }
-    return serialize(response.build());
+    return CompositeMessage.of(response.build());
   }
 
   private void leases(LeaseLeasesRequest request, Responder responder) {
@@ -168,7 +167,7 @@ public final class LeaseService implements AutoCloseable {
     for (RemainingTtl lease : remainingTtls) {
       response.addLeases(LeaseStatus.newBuilder().setID(lease.id));
     }
-    return serialize(response.build());
+    return CompositeMessage.of(response.build());
   }
 
   private ServerCall.Listener<RawRequest> keepAlive(
@@ -200,10 +199,6 @@ public final class LeaseService implements AutoCloseable {
   private void unregister(KeepAliveCall stream) {
     openStreams.remove(stream);
     leaderLossMonitor.unregister(stream);
-  }
-
-  private static CompositeMessage serialize(MessageLite message) {
-    return CompositeMessage.of(message.toByteString());
   }
 
   private record RemainingTtl(long id, long millis) {}

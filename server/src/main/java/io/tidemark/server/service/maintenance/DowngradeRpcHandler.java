@@ -86,8 +86,7 @@ public final class DowngradeRpcHandler {
                         DowngradeResponse.newBuilder()
                             .setHeader(responseHeaders.build(store.revision()))
                             .setVersion(clusterVersion())
-                            .build()
-                            .toByteString())));
+                            .build())));
   }
 
   private void enable(DowngradeRequest request, Responder responder) {

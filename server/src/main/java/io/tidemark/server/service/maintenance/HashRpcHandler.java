@@ -130,8 +130,7 @@ public final class HashRpcHandler implements AutoCloseable {
         }
       }
       ResponseHeader header = responseHeaders.build(view.revision());
-      responder.sendAndClose(
-          CompositeMessage.of(toResponse.apply(header, cursor.result()).toByteString()));
+      responder.sendAndClose(CompositeMessage.of(toResponse.apply(header, cursor.result())));
     }
   }
 

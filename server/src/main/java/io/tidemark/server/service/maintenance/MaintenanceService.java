@@ -190,8 +190,7 @@ public final class MaintenanceService {
         AlarmResponse.newBuilder()
             .setHeader(responseHeaders.build(view.revision()))
             .addAllAlarms(ActiveAlarms.load(view).ofType(type))
-            .build()
-            .toByteString());
+            .build());
   }
 
   /**
@@ -241,6 +240,6 @@ public final class MaintenanceService {
   }
 
   private static void send(Responder responder, MessageLite message) {
-    responder.sendAndClose(CompositeMessage.of(message.toByteString()));
+    responder.sendAndClose(CompositeMessage.of(message));
   }
 }

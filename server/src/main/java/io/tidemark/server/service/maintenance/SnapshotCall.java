@@ -123,8 +123,7 @@ final class SnapshotCall {
             .setRemainingBytes(remainingBytes)
             .setBlob(blob)
             .setVersion(storageVersion)
-            .build()
-            .toByteString());
+            .build());
   }
 
   private synchronized void pause(long nanos) throws CallEndedException {

@@ -67,19 +67,7 @@ public final class Http2StreamLimiter extends Http2FrameListenerDecorator {
             });
   }
 
-  @Override
-  public void onHeadersRead(
-      ChannelHandlerContext ctx,
-      int streamId,
-      Http2Headers headers,
-      int padding,
-      boolean endOfStream)
-      throws Http2Exception {
-    if (tryAdmit(ctx, streamId, headers)) {
-      super.onHeadersRead(ctx, streamId, headers, padding, endOfStream);
-    }
-  }
-
+  /** Netty's decoder calls this overload for every HEADERS frame. */
   @Override
   public void onHeadersRead(
       ChannelHandlerContext ctx,
