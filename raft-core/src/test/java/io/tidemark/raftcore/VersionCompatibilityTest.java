@@ -94,7 +94,8 @@ final class VersionCompatibilityTest {
       // Append directly, as a newer leader would: a forwarded entry in this format is rejected.
       Field core = RaftMember.class.getDeclaredField("core");
       core.setAccessible(true);
-      var unused = ((MemberCore) core.get(cluster.member(0))).node.submit(entry);
+      var unused =
+          ((MemberCore) core.get(cluster.member(0))).node.submit(ByteString.copyFrom(entry));
       TestCluster.await("the fatal error", () -> !cluster.fatalErrors.isEmpty());
       String fatalError = cluster.fatalErrors.remove();
       assertTrue(

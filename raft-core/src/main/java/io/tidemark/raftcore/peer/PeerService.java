@@ -47,7 +47,7 @@ public final class PeerService {
    * Returns the {@code Discovery} service, which any client may call, whether or not it is a
    * member.
    */
-  public static ServerServiceDefinition defineClusterService(PeerHandler handler) {
+  public static ServerServiceDefinition defineDiscovery(PeerHandler handler) {
     return ServerServiceDefinition.builder(PeerRpcMethods.DISCOVERY_SERVICE)
         .addMethod(new BoundMethod<>(PeerRpcMethods.DESCRIBE_CLUSTER, handler::describe).unary())
         .build();

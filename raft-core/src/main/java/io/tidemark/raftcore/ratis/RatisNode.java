@@ -169,7 +169,7 @@ public final class RatisNode implements LeaderLog {
             peerHandler::rejectsMessagesFrom);
     peerServer.setServices(
         PeerService.define(groupUuid, peerHandler),
-        PeerService.defineClusterService(peerHandler),
+        PeerService.defineDiscovery(peerHandler),
         reverseStreams.service());
     for (PeerInfo initialMember : config.initialMembers()) {
       addressBook.put(peerId(initialMember.id()), initialMember.peerUrls());
@@ -391,22 +391,9 @@ public final class RatisNode implements LeaderLog {
    */
   @Override
   public CompletableFuture<SubmitResult> submit(ByteString entry) {
-    return submit(ShadedByteStrings.toRatis(entry));
-  }
-
-  /**
-   * Submits an entry like {@link #submit(ByteString)}. The array is not copied and must not be
-   * modified afterwards.
-   */
-  public CompletableFuture<SubmitResult> submit(byte[] entry) {
-    return submit(ShadedByteStrings.toRatis(entry));
-  }
-
-  private CompletableFuture<SubmitResult> submit(
-      org.apache.ratis.thirdparty.com.google.protobuf.ByteString entry) {
     long callId = requests.nextCallId();
     AppendAttempt attempt = stateMachine.registerAttempt(callId);
-    RaftClientRequest request = requests.newWriteRequest(callId, entry);
+    RaftClientRequest request = requests.newWriteRequest(callId, ShadedByteStrings.toRatis(entry));
     try {
       // Call the division directly: RaftServer's method would switch to a thread pool and block
       // there.

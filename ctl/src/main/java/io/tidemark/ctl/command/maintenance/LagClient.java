@@ -36,7 +36,7 @@ public final class LagClient {
   public static EndpointStatus.@Nullable Lag parse(String json) throws IOException {
     Struct.Builder response = Struct.newBuilder();
     JsonFormat.parser().merge(json, response);
-    Long leaderCommit = longField(response, "leaderCommitHeard");
+    Long leaderCommit = longField(response, "leaderCommitIndex");
     Long applied = longField(response, "appliedIndex");
     Long age = longField(response, "leaderCommitAgeMillis");
     Long appliedRevision = longField(response, "appliedRevision");

@@ -26,11 +26,6 @@ public final class ShadedByteStrings {
         capture.array, capture.offset, capture.length);
   }
 
-  /** Wraps an array in Ratis's shaded type without copying it. */
-  public static org.apache.ratis.thirdparty.com.google.protobuf.ByteString toRatis(byte[] bytes) {
-    return org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations.unsafeWrap(bytes);
-  }
-
   /** Converts a byte string from Ratis's shaded type. */
   public static ByteString fromRatis(
       org.apache.ratis.thirdparty.com.google.protobuf.ByteString bytes) {

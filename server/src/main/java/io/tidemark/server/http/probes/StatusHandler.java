@@ -54,7 +54,7 @@ public final class StatusHandler implements HttpHandler {
     json.name("appliedIndex").value(Long.toString(now.appliedIndex()));
     json.name("appliedRevision").value(Long.toString(now.appliedRevision()));
     json.name("dispatchedRevision").value(Long.toString(now.dispatchedRevision()));
-    json.name("leaderCommitHeard").value(Long.toString(now.leaderCommitIndex()));
+    json.name("leaderCommitIndex").value(Long.toString(now.leaderCommitIndex()));
     json.name("leaderCommitAgeMillis").value(Long.toString(now.leaderCommitAge().toMillis()));
   }
 }

@@ -33,7 +33,7 @@ final class StatusHandlerTest {
     assertEquals(
         "{\"memberId\":\"ab\",\"leaderId\":\"0\",\"term\":\"7\",\"commitIndex\":\"90\","
             + "\"appliedIndex\":\"88\",\"appliedRevision\":\"41\",\"dispatchedRevision\":\"40\","
-            + "\"leaderCommitHeard\":\"95\",\"leaderCommitAgeMillis\":\"12000\"}",
+            + "\"leaderCommitIndex\":\"95\",\"leaderCommitAgeMillis\":\"12000\"}",
         response.body().toStringUtf8());
   }
 }
