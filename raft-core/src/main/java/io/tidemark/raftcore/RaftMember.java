@@ -2,30 +2,63 @@ package io.tidemark.raftcore;
 
 import com.codahale.metrics.MetricRegistry;
 import com.google.protobuf.ByteString;
+import io.tidemark.api.concurrent.DaemonThreads;
 import io.tidemark.api.etcdserverpb.Member;
+import io.tidemark.raftcore.apply.AppliedEntryDumper;
+import io.tidemark.raftcore.apply.ApplyLatencyRecorder;
+import io.tidemark.raftcore.apply.LocalReplica;
 import io.tidemark.raftcore.apply.LocalStore;
 import io.tidemark.raftcore.concurrent.Futures;
 import io.tidemark.raftcore.config.MemberEnvironment;
+import io.tidemark.raftcore.config.RaftLimits;
 import io.tidemark.raftcore.config.RaftMemberConfig;
+import io.tidemark.raftcore.datadir.IncarnationFile;
+import io.tidemark.raftcore.datadir.MemberIdentityFile;
+import io.tidemark.raftcore.datadir.StorageOpener;
+import io.tidemark.raftcore.datadir.WalDirectory;
 import io.tidemark.raftcore.lease.KeepAliveBatcher;
 import io.tidemark.raftcore.lease.LeaseClock;
+import io.tidemark.raftcore.lease.LeaseMetrics;
+import io.tidemark.raftcore.lease.Lessor;
+import io.tidemark.raftcore.metrics.CompactionMetrics;
 import io.tidemark.raftcore.metrics.PeerMetrics;
+import io.tidemark.raftcore.metrics.SnapshotMetrics;
 import io.tidemark.raftcore.metrics.TidemarkMetricRegistries;
+import io.tidemark.raftcore.metrics.WriteMetrics;
+import io.tidemark.raftcore.monitor.ElectionLogger;
+import io.tidemark.raftcore.monitor.LeaderContactMonitor;
+import io.tidemark.raftcore.monitor.PeerProber;
+import io.tidemark.raftcore.peer.PeerClient;
+import io.tidemark.raftcore.peer.ReverseStreamDialer;
+import io.tidemark.raftcore.peer.ReverseStreamRegistry;
 import io.tidemark.raftcore.propose.ProposalResult;
 import io.tidemark.raftcore.propose.Proposals;
+import io.tidemark.raftcore.propose.Proposer;
 import io.tidemark.raftcore.propose.ProposerStats;
 import io.tidemark.raftcore.ratis.RatisNode;
+import io.tidemark.raftcore.ratis.log.RaftEventListener;
+import io.tidemark.raftcore.ratis.transport.PeerTransport;
+import io.tidemark.raftcore.readindex.AppliedIndexTracker;
 import io.tidemark.raftcore.readindex.LinearizableReads;
 import io.tidemark.raftcore.readindex.ReadIndexBatcher;
+import io.tidemark.raftcore.snapshot.SnapshotStorage;
+import io.tidemark.raftcore.snapshot.Snapshotter;
+import io.tidemark.raftcore.snapshot.StoreDirectory;
+import io.tidemark.statemachine.command.BatchId;
 import io.tidemark.statemachine.command.Command;
 import io.tidemark.watch.WatchableStore;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.FileSystemException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.util.UUID;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -37,18 +70,226 @@ import org.slf4j.LoggerFactory;
  * <p>Thread-safe. Several members may run in one JVM. Only {@link #start}, {@link #awaitReady} and
  * {@link #stop} block. A disk error or corruption is reported once to the {@link
  * FatalErrorHandler}; the member then rejects all requests until it is stopped.
+ *
+ * <p>All components are constructed before Ratis starts, so they are visible to its threads. This
+ * class exceeds the usual size so that the order of construction, start and shutdown can be read in
+ * one place.
  */
 public final class RaftMember implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(RaftMember.class);
 
   private static final Duration STOP_TIMEOUT = Duration.ofSeconds(2);
 
-  private final MemberCore core;
+  /**
+   * Deferred work starts after this delay even if the member is not serving yet, because a long
+   * catch-up needs RocksDB compaction.
+   */
+  private static final Duration DEFERRED_WORK_DELAY = Duration.ofSeconds(15);
+
+  private final RaftMemberConfig config;
+  private final MemberExecutors executors;
+  private final LocalReplica replica;
+  private final WatchableStore watchableStore;
+  private final AppliedIndexTracker appliedIndex;
+  private final RatisNode node;
+  private final PeerClient peerClient;
+  private final Proposer proposer;
+  private final ReadIndexBatcher readIndexBatcher;
+  private final MembershipManager membership;
+  private final BackgroundTasks backgroundTasks;
+  private final LeaseClock leaseClock;
+  private final Lessor lessor;
+  private final KeepAliveBatcher keepAliveBatcher;
+  private final PeerMetrics peerMetrics;
+  private final ElectionLogger electionLogger;
+  private final StatusReporter statusReporter;
+  private final PeerTransport transport;
+  private final @Nullable WalDirectory wal;
+  private final ReverseStreamDialer reverseDialer;
+  private final FatalErrorHandler errorHandler;
+  private final SnapshotStorage snapshots = new SnapshotStorage();
+  private final LeaderContactMonitor leaderContact;
+  private final CompactionMetrics compactionMetrics;
+  private final ApplyLatencyRecorder applyLatency;
+  private final AtomicBoolean groupClosed = new AtomicBoolean();
+  private final AtomicBoolean terminated = new AtomicBoolean();
+  private final AtomicBoolean deferredWorkStarted = new AtomicBoolean();
   private final CountDownLatch published = new CountDownLatch(1);
   private final AtomicBoolean stopped = new AtomicBoolean();
 
-  private RaftMember(MemberCore core) {
-    this.core = core;
+  private RaftMember(
+      RaftMemberConfig config,
+      MemberEnvironment environment,
+      FatalErrorHandler errorHandler,
+      MetricRegistry registry,
+      ResourceCloser resources)
+      throws IOException {
+    this.config = config;
+    this.errorHandler = errorHandler;
+    this.electionLogger = new ElectionLogger(RatisNode.peerId(config.memberId()));
+    this.compactionMetrics = new CompactionMetrics(registry);
+    SnapshotMetrics metrics = new SnapshotMetrics(registry);
+    Path member = config.dataDirectory().resolve("member");
+    Path raft = member.resolve("raft");
+    Path stagingDir = member.resolve("checkpoint");
+    // Run the steps that a wrong flag can fail before writing the identity file, which all later
+    // starts must match.
+    StorageOpener.probePeerPort(config);
+    this.transport = resources.add("peer transport", new PeerTransport(config));
+    this.wal = WalDirectory.lock(config);
+    if (wal != null) {
+      resources.add("WAL directory", wal);
+    }
+    Files.createDirectories(raft);
+    MemberIdentityFile.verifyOrCreate(member, config);
+    Path snapshotDir = raft.resolve(RatisNode.group(config.clusterId()).toString()).resolve("sm");
+    this.executors =
+        resources.add(
+            "executors",
+            new MemberExecutors(config.name(), e -> onFatalError("running a background task", e)));
+    this.replica =
+        resources.add(
+            "store",
+            StorageOpener.openReplica(
+                member.resolve("kv"),
+                new StoreDirectory(
+                    member.resolve("kv"), snapshotDir, config.mvccLimits(), config.name()),
+                config.initialCluster(),
+                metrics));
+    if (wal != null) {
+      // Link only now: holding the store's lock proves that no other member runs in this directory.
+      wal.link();
+    }
+    this.watchableStore =
+        resources.add(
+            "watchable store",
+            new WatchableStore(
+                config.name(),
+                replica,
+                config.watchLimits(),
+                e -> onFatalError("serving watchers", e)));
+    replica.authStore().setChangeListener(watchableStore::permissionsChanged);
+    this.appliedIndex = new AppliedIndexTracker(replica.applied().index(), executors.completion);
+    UUID group = RatisNode.group(config.clusterId());
+    String self = RatisNode.peerId(config.memberId());
+    this.leaseClock = new LeaseClock(environment.leaseNanoClock(), replica.leases().clock());
+    LeaseMetrics leaseMetrics = new LeaseMetrics(registry);
+    this.peerMetrics = new PeerMetrics(registry, self);
+    registry.register("etcd_server_apply_duration_seconds", replica.applyDurations());
+    WriteMetrics writeMetrics = new WriteMetrics(registry);
+    this.applyLatency = new ApplyLatencyRecorder(writeMetrics, config.slowApplyThreshold());
+    ApplyDispatcher applyDispatcher =
+        new ApplyDispatcher(
+            replica,
+            watchableStore,
+            appliedIndex,
+            leaseClock,
+            applyLatency,
+            compactionMetrics,
+            leaseMetrics);
+    PeerRpcHandler peerHandler = new PeerRpcHandler();
+    ReverseStreamRegistry reverseStreams =
+        new ReverseStreamRegistry(group, self, this::isKnownMember, config.electionTimeout());
+    this.node =
+        new RatisNode(
+            config,
+            environment.addressMapper(),
+            raft,
+            stagingDir,
+            replica,
+            snapshots,
+            AppliedEntryDumper.wrapIfEnabled(applyDispatcher, config.name()),
+            new RaftEvents(),
+            peerHandler,
+            reverseStreams,
+            transport,
+            peerMetrics);
+    resources.add("Ratis server", node::close);
+    metrics.registerLogGauges(node.log());
+    metrics.registerStoreGauges(replica::memoryBytes);
+    this.peerClient = new PeerClient(group, node::openChannel, reverseStreams, peerMetrics);
+    this.reverseDialer = new ReverseStreamDialer(group, self, peerClient, peerHandler);
+    Snapshotter snapshotter =
+        new Snapshotter(
+            replica,
+            snapshots,
+            stagingDir,
+            config.limits(),
+            executors.background,
+            node::purge,
+            metrics);
+    BatchId incarnationId = new BatchId(config.memberId(), IncarnationFile.increment(member), 0);
+    this.lessor =
+        new Lessor(
+            node,
+            replica,
+            leaseClock,
+            config.electionTimeout(),
+            incarnationId,
+            executors.leaseExecutor(),
+            leaseMetrics);
+    LeaderClient leaderClient = new LeaderClient(node, peerClient, lessor, config.requestTimeout());
+    this.keepAliveBatcher =
+        new KeepAliveBatcher(
+            leaderClient,
+            () -> node.leader() != null,
+            config.requestTimeout(),
+            executors.completion);
+    this.leaderContact =
+        new LeaderContactMonitor(config.name(), config.electionTimeout().multipliedBy(3));
+    this.proposer =
+        new Proposer(
+            config.name(),
+            incarnationId,
+            config.limits(),
+            RaftLimits.MAX_ENTRY_BYTES,
+            config.requestTimeout(),
+            leaderClient,
+            executors.completion,
+            writeMetrics,
+            e -> onFatalError("proposing", e));
+    this.readIndexBatcher =
+        new ReadIndexBatcher(
+            leaderClient, appliedIndex, config.requestTimeout(), executors.completion);
+    this.membership =
+        new MembershipManager(
+            config,
+            replica,
+            appliedIndex,
+            node,
+            peerClient,
+            executors,
+            this::terminateAfterRemoval);
+    this.backgroundTasks =
+        new BackgroundTasks(
+            config,
+            node,
+            replica,
+            membership,
+            proposer,
+            peerClient,
+            executors,
+            e -> onFatalError("hashing the store", e));
+    this.statusReporter =
+        new StatusReporter(
+            config,
+            node,
+            replica,
+            appliedIndex,
+            watchableStore,
+            membership,
+            peerClient,
+            executors.completion);
+    applyDispatcher.bind(new ApplyDispatcher.Targets(membership, lessor, proposer, snapshotter));
+    peerHandler.bind(
+        new PeerRpcHandler.Targets(
+            node,
+            lessor,
+            membership,
+            readIndexBatcher,
+            backgroundTasks,
+            statusReporter,
+            executors.completion));
   }
 
   /**
@@ -66,22 +307,38 @@ public final class RaftMember implements AutoCloseable {
       MetricRegistry metrics) {
     String peerId = RatisNode.peerId(config.memberId());
     TidemarkMetricRegistries.register(peerId, metrics);
-    MemberCore core = null;
+    RaftMember member = null;
     try {
-      core = MemberCore.open(config, environment, errorHandler, metrics);
-      core.start();
+      member = open(config, environment, errorHandler, metrics);
+      member.startComponents();
     } catch (IOException | RuntimeException e) {
-      if (core != null) {
-        core.close();
+      if (member != null) {
+        member.closeComponents(LocalReplica::close);
       }
       TidemarkMetricRegistries.unregister(peerId);
       throw e instanceof IOException io
           ? new UncheckedIOException(describe(io), io)
           : (RuntimeException) e;
     }
-    RaftMember member = new RaftMember(core);
+
     member.publish();
     return member;
+  }
+
+  /** Constructs a member. On failure, closes everything opened so far. */
+  private static RaftMember open(
+      RaftMemberConfig config,
+      MemberEnvironment environment,
+      FatalErrorHandler errorHandler,
+      MetricRegistry registry)
+      throws IOException {
+    ResourceCloser resources = new ResourceCloser();
+    try {
+      return new RaftMember(config, environment, errorHandler, registry, resources);
+    } catch (IOException | RuntimeException | Error e) {
+      resources.closeAll();
+      throw e;
+    }
   }
 
   /**
@@ -94,68 +351,68 @@ public final class RaftMember implements AutoCloseable {
   }
 
   public Proposals proposals() {
-    return core.proposer;
+    return proposer;
   }
 
   public LinearizableReads reads() {
-    return core.readIndexBatcher;
+    return readIndexBatcher;
   }
 
   public ClusterAdmin admin() {
-    return core.membership;
+    return membership;
   }
 
   public LocalStore store() {
-    return core.replica;
+    return replica;
   }
 
   public StatusReporter statusReporter() {
-    return core.statusReporter;
+    return statusReporter;
   }
 
   public BackgroundTasks backgroundTasks() {
-    return core.backgroundTasks;
+    return backgroundTasks;
   }
 
   public KeepAliveBatcher keepAlives() {
-    return core.keepAliveBatcher;
+    return keepAliveBatcher;
   }
 
   /** Returns this member's estimate of the cluster's {@link LeaseClock}, in milliseconds. */
   public long leaseClock() {
-    return core.leaseClock.now();
+    return leaseClock.now();
   }
 
   /** Returns statistics on the proposals that this member has accepted and not yet completed. */
   public ProposerStats proposerStats() {
-    return core.proposer.stats();
+    return proposer.stats();
   }
 
   public PeerMetrics peerMetrics() {
-    return core.peerMetrics;
+    return peerMetrics;
   }
 
   /** Returns the number of leader changes that this member has seen since it started. */
   public long leaderChanges() {
-    return core.electionLogger.leaderChanges();
+    return electionLogger.leaderChanges();
   }
 
   public ReadIndexBatcher readIndexBatcher() {
-    return core.readIndexBatcher;
+    return readIndexBatcher;
   }
 
   public WatchableStore watchableStore() {
-    return core.watchableStore;
+    return watchableStore;
   }
 
   /** Returns the bound peer port, or -1 for a Unix domain socket. */
   public int peerPort() {
-    return core.node.peerPort();
+    return node.peerPort();
   }
 
   /** Returns this member's local Raft and store status. */
   public RaftStatus status() {
-    return core.statusReporter.status();
+    return statusReporter.status();
   }
 
   /**
@@ -178,14 +435,13 @@ public final class RaftMember implements AutoCloseable {
     if (!stopped.compareAndSet(false, true)) {
       return;
     }
-    core.node.expectClose();
-    core.proposer.close();
-    core.node
-        .leadershipTransfers()
+    node.expectClose();
+    proposer.close();
+    node.leadershipTransfers()
         .transferBeforeShutdown(
             timeout.compareTo(STOP_TIMEOUT) < 0 ? timeout : STOP_TIMEOUT.dividedBy(2));
-    core.close();
-    TidemarkMetricRegistries.unregister(core.node.id());
+    closeComponents(LocalReplica::close);
+    TidemarkMetricRegistries.unregister(node.id());
   }
 
   @Override
@@ -202,9 +458,9 @@ public final class RaftMember implements AutoCloseable {
     if (!stopped.compareAndSet(false, true)) {
       return;
     }
-    core.node.expectClose();
-    core.closeWithoutFlush();
-    TidemarkMetricRegistries.unregister(core.node.id());
+    node.expectClose();
+    closeComponents(LocalReplica::closeWithoutFlush);
+    TidemarkMetricRegistries.unregister(node.id());
   }
 
   /**
@@ -212,33 +468,177 @@ public final class RaftMember implements AutoCloseable {
    * this member is still closing. The store accepts no writes afterwards.
    */
   public void cancelBackgroundWork() {
-    core.replica.store().cancelBackgroundWork();
+    replica.store().cancelBackgroundWork();
   }
 
   private void publish() {
     Member member =
         Member.newBuilder()
-            .setID(core.config.memberId())
-            .setName(core.config.name())
-            .addAllClientURLs(core.config.clientUrls())
+            .setID(config.memberId())
+            .setName(config.name())
+            .addAllClientURLs(config.clientUrls())
             .build();
     ByteString command = new Command.PublishMember(member).encode();
-    Futures.logFailure(core.proposer.propose(command).thenAccept(this::onPublished));
+    Futures.logFailure(proposer.propose(command).thenAccept(this::onPublished));
   }
 
   private void onPublished(ProposalResult result) {
     if (result instanceof ProposalResult.Applied) {
       LOG.atInfo()
-          .addKeyValue("local-member-id", core.node.id())
-          .addKeyValue("name", core.config.name())
-          .addKeyValue("client-urls", core.config.clientUrls())
-          .addKeyValue("cluster-id", Long.toHexString(core.config.clusterId()))
+          .addKeyValue("local-member-id", node.id())
+          .addKeyValue("name", config.name())
+          .addKeyValue("client-urls", config.clientUrls())
+          .addKeyValue("cluster-id", Long.toHexString(config.clusterId()))
           .log("published local member to cluster through raft");
-      core.applyLatency.enableLogging();
+      applyLatency.enableLogging();
       published.countDown();
-      core.startDeferredWork();
+      startDeferredWork();
     } else {
-      core.executors.retryLater(this::publish);
+      executors.retryLater(this::publish);
+    }
+  }
+
+  private void startComponents() throws IOException {
+    if (replica.store().resumedCompaction()) {
+      compactionMetrics.onScheduled(replica.store(), replica.compactRevision());
+    }
+    watchableStore.start();
+    proposer.start();
+    StorageOpener.openLog(config, node);
+    long tick = Math.max(20, Math.min(100, config.electionTimeout().toMillis() / 10));
+    executors.schedulePeriodic(tick, this::tick);
+    membership.start();
+    backgroundTasks.start();
+    executors.schedulePeriodicLeaseTask(Lessor.TICK_MILLIS, lessor::tick);
+    executors.schedulePeriodic(
+        config.heartbeatInterval().toMillis(), node.leadershipTransfers()::checkQuorum);
+    executors.schedulePeriodic(
+        config.heartbeatInterval().toMillis(), node.leadershipTransfers()::checkLogStall);
+    executors.schedulePeriodic(
+        config.electionTimeout().toMillis() / 2, node::reconnectIfLeaderless);
+    PeerProber prober =
+        new PeerProber(config, membership::peerIds, peerClient, peerMetrics, executors.timer);
+    executors.schedulePeriodic(PeerProber.INTERVAL.toMillis(), prober::tick);
+    executors.schedulePeriodic(
+        config.electionTimeout().toMillis() / 2, this::maintainReverseStreams);
+    executors.schedule(DEFERRED_WORK_DELAY, this::startDeferredWork);
+  }
+
+  /**
+   * Starts the work that was deferred because it would compete with startup for disk and CPU:
+   * RocksDB auto-compaction and pruning of old snapshots. Called once the member serves.
+   * Thread-safe; does not block.
+   */
+  private void startDeferredWork() {
+    if (deferredWorkStarted.compareAndSet(false, true)) {
+      executors.background.execute(() -> replica.store().enableAutoCompaction());
+      executors.background.execute(snapshots::prune);
+    }
+  }
+
+  /** Called on the timer thread. */
+  private void terminateAfterRemoval() {
+    terminate("removed", () -> errorHandler.onRemoved(config.name()));
+  }
+
+  private void onFatalError(String operation, Throwable cause) {
+    terminate("fault", () -> errorHandler.onFatalError(config.name(), operation, cause));
+  }
+
+  private void terminate(String role, Runnable notification) {
+    if (!terminated.compareAndSet(false, true)) {
+      return;
+    }
+    node.expectClose();
+    proposer.close();
+    readIndexBatcher.close();
+    keepAliveBatcher.close();
+    // Use a dedicated thread: the handler may exit the process, and shutdown must not wait for the
+    // calling thread.
+    DaemonThreads.create("tidemark-" + config.name() + "-" + role, notification).start();
+  }
+
+  /** Closes all components, Ratis first. */
+  private void closeComponents(Consumer<LocalReplica> closeStore) {
+    proposer.close();
+    boolean applyStopped = node.close();
+    readIndexBatcher.close();
+    keepAliveBatcher.close();
+    membership.close();
+    lessor.close();
+    backgroundTasks.close();
+    proposer.stop();
+    peerClient.close();
+    transport.close();
+    watchableStore.close();
+    executors.close();
+    if (applyStopped) {
+      closeStore.accept(replica);
+      if (wal != null) {
+        wal.close();
+      }
+    } // Otherwise leave the store open: the apply thread may still be using its files.
+  }
+
+  private void tick() {
+    electionLogger.sample(node);
+    leaderContact.check(
+        node.leaderCommitTracker().observe().age(), appliedIndex.get(), replica.revision());
+    node.readIndexCoordinator().tick();
+    peerClient.tick();
+    proposer.tick();
+    readIndexBatcher.tick();
+    keepAliveBatcher.tick();
+  }
+
+  private boolean isKnownMember(String peerId) {
+    return node.addressBook().contains(peerId);
+  }
+
+  private void maintainReverseStreams() {
+    reverseDialer.maintain(
+        membership.peerIds().stream().map(RatisNode::peerId).toList(), node.isLeader());
+  }
+
+  private void onLeaderEvent() {
+    electionLogger.sample(node);
+    if (!node.isLeader()) {
+      node.readIndexCoordinator().onLeadershipLost();
+    }
+    proposer.onLeaderEvent();
+    readIndexBatcher.onLeaderEvent();
+    lessor.wakeUp();
+    keepAliveBatcher.onLeaderEvent();
+  }
+
+  private final class RaftEvents implements RaftEventListener {
+    /** Called on a Ratis thread that holds the Ratis lock. */
+    @Override
+    public void onGroupClosed() {
+      if (groupClosed.compareAndSet(false, true)) {
+        executors.timer.execute(
+            () -> {
+              Futures.logFailure(membership.onGroupClosed().thenAccept(this::onGroupClosed));
+            });
+      }
+    }
+
+    private void onGroupClosed(boolean removed) {
+      if (!removed) {
+        onFatalError(
+            "replicating", new IllegalStateException("Ratis closed the Raft group of this member"));
+      }
+    }
+
+    /** Called with the Ratis lock held, so the work is passed to the timer thread. */
+    @Override
+    public void onLeadershipChanged() {
+      executors.timer.execute(RaftMember.this::onLeaderEvent);
+    }
+
+    @Override
+    public void onFatalError(String operation, Throwable cause) {
+      RaftMember.this.onFatalError(operation, cause);
     }
   }
 }

@@ -88,7 +88,7 @@ final class ReplacedAppenderTest {
 
   private static RaftServer ratisOf(RaftMember member) throws Exception {
     Object owner = member;
-    for (String name : List.of("core", "node", "server")) {
+    for (String name : List.of("node", "server")) {
       Field field = owner.getClass().getDeclaredField(name);
       field.setAccessible(true);
       owner = field.get(owner);
