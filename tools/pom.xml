@@ -17,6 +17,10 @@
       <groupId>io.tidemark</groupId>
       <artifactId>tidemark-api</artifactId>
     </dependency>
+    <dependency>
+      <groupId>io.tidemark</groupId>
+      <artifactId>tidemark-cluster-config</artifactId>
+    </dependency>
     <!-- The optional modules serve only the tools that run from a checkout, and stay out of the distribution. -->
     <dependency>
       <groupId>io.tidemark</groupId>

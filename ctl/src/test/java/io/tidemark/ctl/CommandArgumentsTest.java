@@ -18,6 +18,7 @@ import io.tidemark.ctl.command.CliContext;
 import io.tidemark.ctl.command.kv.TxnScriptParser;
 import io.tidemark.ctl.command.maintenance.LagClient;
 import io.tidemark.ctl.output.EndpointStatus;
+import io.tidemark.mvcc.model.KeyRange;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -50,17 +51,15 @@ class CommandArgumentsTest {
   @Test
   void parsesKeyRanges() {
     assertEquals(
-        new KeyRangeArgument(bytes("a"), ByteString.EMPTY),
-        KeyRangeArgument.of("a", "", false, false));
+        new KeyRange(bytes("a"), ByteString.EMPTY), KeyRangeArgument.of("a", "", false, false));
+    assertEquals(new KeyRange(bytes("a"), bytes("z")), KeyRangeArgument.of("a", "z", false, false));
     assertEquals(
-        new KeyRangeArgument(bytes("a"), bytes("z")), KeyRangeArgument.of("a", "z", false, false));
-    assertEquals(
-        new KeyRangeArgument(bytes("ab"), bytes("ac")), KeyRangeArgument.of("ab", "", true, false));
-    assertEquals(new KeyRangeArgument(bytes("a"), ZERO), KeyRangeArgument.of("a", "", false, true));
-    assertEquals(new KeyRangeArgument(ZERO, ZERO), KeyRangeArgument.of("", "", true, false));
+        new KeyRange(bytes("ab"), bytes("ac")), KeyRangeArgument.of("ab", "", true, false));
+    assertEquals(new KeyRange(bytes("a"), ZERO), KeyRangeArgument.of("a", "", false, true));
+    assertEquals(new KeyRange(ZERO, ZERO), KeyRangeArgument.of("", "", true, false));
     ByteString high = ByteString.copyFrom(new byte[] {'a', (byte) 0xff});
-    assertEquals(bytes("b"), KeyRangeArgument.prefixEnd(high));
-    assertEquals(ZERO, KeyRangeArgument.prefixEnd(ByteString.copyFrom(new byte[] {(byte) 0xff})));
+    assertEquals(bytes("b"), KeyRange.prefix(high).rangeEnd());
+    assertEquals(ZERO, KeyRange.prefix(ByteString.copyFrom(new byte[] {(byte) 0xff})).rangeEnd());
   }
 
   @Test
@@ -218,11 +217,11 @@ class CommandArgumentsTest {
     assertEquals(
         new EndpointStatus.Lag(12, 11, 100, 5, 40),
         LagClient.parse(
-            "{\"appliedIndex\":\"95\",\"appliedRevision\":12,\"dispatchedRevision\":\"11\",\"leaderCommitHeard\":100,\"leaderCommitAgeMillis\":40}"));
+            "{\"appliedIndex\":\"95\",\"appliedRevision\":12,\"dispatchedRevision\":\"11\",\"leaderCommitIndex\":100,\"leaderCommitAgeMillis\":40}"));
     assertEquals(
         new EndpointStatus.Lag(12, 12, 100, 0, 0),
         LagClient.parse(
-            "{\"appliedIndex\":101,\"appliedRevision\":12,\"dispatchedRevision\":12,\"leaderCommitHeard\":100,\"leaderCommitAgeMillis\":0}"));
+            "{\"appliedIndex\":101,\"appliedRevision\":12,\"dispatchedRevision\":12,\"leaderCommitIndex\":100,\"leaderCommitAgeMillis\":0}"));
     assertEquals(null, LagClient.parse("{}"));
   }
 }

@@ -1,14 +1,13 @@
 package io.tidemark.ctl.cli;
 
 import com.google.protobuf.ByteString;
+import io.tidemark.clusterconfig.types.GoDuration;
 import java.math.BigDecimal;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Locale;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /**
  * Formats and parses values as Go does, so that scripts written for etcdctl keep working.
@@ -16,10 +15,6 @@ import java.util.regex.Pattern;
  */
 public final class GoFormat {
   private static final long NANOS_PER_SECOND = 1_000_000_000L;
-
-  private static final BigDecimal MAX_NANOS = BigDecimal.valueOf(Long.MAX_VALUE);
-  private static final Pattern DURATION_PART =
-      Pattern.compile("(\\d+(?:\\.\\d+)?)(h|ms|m|s|us|µs|ns)");
 
   private GoFormat() {}
 
@@ -145,27 +140,12 @@ public final class GoFormat {
    * @throws CommandException if {@code text} is not a valid duration
    */
   public static Duration parseDuration(String option, String text) {
-    Matcher part = DURATION_PART.matcher(text);
-    BigDecimal nanos = BigDecimal.ZERO;
-    int end = 0;
-    while (part.find() && part.start() == end) {
-      long unit =
-          switch (part.group(2)) {
-            case "h" -> 3600 * NANOS_PER_SECOND;
-            case "m" -> 60 * NANOS_PER_SECOND;
-            case "s" -> NANOS_PER_SECOND;
-            case "ms" -> 1_000_000;
-            case "us", "µs" -> 1_000;
-            default -> 1;
-          };
-      nanos = nanos.add(new BigDecimal(part.group(1)).multiply(BigDecimal.valueOf(unit)));
-      end = part.end();
-    }
-    if (text.isEmpty() || end != text.length() || nanos.compareTo(MAX_NANOS) > 0) {
-      throw CommandException.badArguments(
-          "invalid argument " + quote(text) + " for \"" + option + "\": not a duration");
-    }
-    return Duration.ofNanos(nanos.longValue());
+    return GoDuration.parse(text)
+        .filter(duration -> !duration.isNegative())
+        .orElseThrow(
+            () ->
+                CommandException.badArguments(
+                    "invalid argument " + quote(text) + " for \"" + option + "\": not a duration"));
   }
 
   private static String formatDecimal(long value, int scale) {

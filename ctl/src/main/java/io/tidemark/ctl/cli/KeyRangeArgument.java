@@ -1,15 +1,13 @@
 package io.tidemark.ctl.cli;
 
 import com.google.protobuf.ByteString;
+import io.tidemark.mvcc.model.KeyRange;
 
-/**
- * A key or key range in the representation of the etcd API.
- *
- * @param key the first key
- * @param end the exclusive range end; empty for a single key, a zero byte for an unbounded range
- */
-public record KeyRangeArgument(ByteString key, ByteString end) {
+/** Builds key ranges from arguments and formats them, as etcdctl does. Stateless. */
+public final class KeyRangeArgument {
   private static final ByteString ZERO = ByteString.copyFrom(new byte[] {0});
+
+  private KeyRangeArgument() {}
 
   /**
    * Builds a range by etcdctl's rules: {@code [key, end)}, all keys with a prefix, or all keys
@@ -17,7 +15,7 @@ public record KeyRangeArgument(ByteString key, ByteString end) {
    *
    * @throws CommandException if the arguments conflict
    */
-  public static KeyRangeArgument of(String key, String end, boolean prefix, boolean fromKey) {
+  public static KeyRange of(String key, String end, boolean prefix, boolean fromKey) {
     if (prefix && fromKey) {
       throw CommandException.badArguments(
           "`--prefix` and `--from-key` cannot be set at the same time, choose one");
@@ -28,17 +26,17 @@ public record KeyRangeArgument(ByteString key, ByteString end) {
     }
     ByteString first = ByteString.copyFromUtf8(key);
     if (!prefix && !fromKey) {
-      return new KeyRangeArgument(first, ByteString.copyFromUtf8(end));
+      return new KeyRange(first, ByteString.copyFromUtf8(end));
     }
     if (first.isEmpty()) {
-      return new KeyRangeArgument(ZERO, ZERO);
+      return KeyRange.from(ZERO);
     }
-    return new KeyRangeArgument(first, fromKey ? ZERO : prefixEnd(first));
+    return fromKey ? KeyRange.from(first) : KeyRange.prefix(first);
   }
 
   /** Formats the range of a permission for {@code role get}. */
   public static String formatPermission(ByteString key, ByteString end) {
-    boolean prefix = !key.isEmpty() && prefixEnd(key).equals(end);
+    boolean prefix = !key.isEmpty() && KeyRange.prefix(key).rangeEnd().equals(end);
     return format(key, end) + (prefix ? " (prefix " + key.toStringUtf8() + ")" : "");
   }
 
@@ -49,20 +47,5 @@ public record KeyRangeArgument(ByteString key, ByteString end) {
       return first;
     }
     return "[" + first + ", " + (end.equals(ZERO) ? "<open ended>" : end.toStringUtf8() + ")");
-  }
-
-  /**
-   * Returns the smallest key greater than all keys with the prefix, or a zero byte if there is
-   * none.
-   */
-  public static ByteString prefixEnd(ByteString prefix) {
-    byte[] bytes = prefix.toByteArray();
-    for (int i = bytes.length - 1; i >= 0; i--) {
-      if (bytes[i] != (byte) 0xff) {
-        bytes[i]++;
-        return ByteString.copyFrom(bytes, 0, i + 1);
-      }
-    }
-    return ZERO;
   }
 }

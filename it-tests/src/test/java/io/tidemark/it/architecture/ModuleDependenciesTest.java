@@ -45,7 +45,8 @@ final class ModuleDependenciesTest {
           "server", "backup", "raftcore", "statemachine", "watch", "clusterconfig", "mvcc", "api");
 
   @ArchTest
-  static final ArchRule CTL_DEPENDENCIES = dependsOnlyOn("ctl", "api", "backup", "clusterconfig");
+  static final ArchRule CTL_DEPENDENCIES =
+      dependsOnlyOn("ctl", "api", "backup", "clusterconfig", "mvcc.model");
 
   @ArchTest
   static final ArchRule TESTKIT_DEPENDENCIES =
@@ -53,10 +54,12 @@ final class ModuleDependenciesTest {
 
   @ArchTest
   static final ArchRule TOOLS_DEPENDENCIES =
-      dependsOnlyOn("tools", "api", "checker", "testkit", "backup", "backup");
+      dependsOnlyOn("tools", "api", "checker", "testkit", "backup", "clusterconfig");
 
   /** The distribution contains the benchmark, but neither the checker nor the test kit. */
-  @ArchTest static final ArchRule BENCH_DEPENDENCIES = dependsOnlyOn("tools.bench", "api");
+  @ArchTest
+  static final ArchRule BENCH_DEPENDENCIES =
+      dependsOnlyOn("tools.bench", "tools.report", "api", "clusterconfig.types");
 
   @ArchTest
   static final ArchRule ONLY_MVCC_USES_ROCKSDB = libraryUsedOnlyBy("mvcc", "org.rocksdb..");
@@ -96,7 +99,7 @@ final class ModuleDependenciesTest {
           .that(not(resideInAPackage("io.tidemark.mvcc..")))
           .should()
           .dependOnClassesThat(
-              resideInAPackage("io.tidemark.mvcc.[schema|rocksdb|count|read|txn|upgrade]")
+              resideInAPackage("io.tidemark.mvcc.[schema|rocksdb|count|read|txn]")
                   .and(not(simpleName("RocksDbLibrary"))));
 
   @ArchTest

@@ -16,6 +16,7 @@ import io.tidemark.ctl.cli.CommandException;
 import io.tidemark.ctl.cli.KeyRangeArgument;
 import io.tidemark.ctl.command.CliContext;
 import io.tidemark.ctl.output.Printer;
+import io.tidemark.mvcc.model.KeyRange;
 import java.util.Locale;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -117,7 +118,7 @@ public final class RoleCommand {
       var range = range();
     }
 
-    private KeyRangeArgument range() {
+    private KeyRange range() {
       return KeyRangeArgument.of(arg(2), arg(3), prefix, fromKey);
     }
 
@@ -132,7 +133,7 @@ public final class RoleCommand {
 
     @Override
     void run(StubFactory stubFactory, Printer printer) {
-      KeyRangeArgument range = range();
+      KeyRange range = range();
       AuthRoleGrantPermissionResponse response =
           stubFactory
               .auth()
@@ -143,7 +144,7 @@ public final class RoleCommand {
                           Permission.newBuilder()
                               .setPermType(parsePermissionType(arg(1)))
                               .setKey(range.key())
-                              .setRangeEnd(range.end()))
+                              .setRangeEnd(range.rangeEnd()))
                       .build());
       printer.authChange(response, response.getHeader(), "Role " + arg(0) + " updated");
     }
@@ -172,13 +173,13 @@ public final class RoleCommand {
       var range = range();
     }
 
-    private KeyRangeArgument range() {
+    private KeyRange range() {
       return KeyRangeArgument.of(arg(1), arg(2), prefix, fromKey);
     }
 
     @Override
     void run(StubFactory stubFactory, Printer printer) {
-      KeyRangeArgument range = range();
+      KeyRange range = range();
       AuthRoleRevokePermissionResponse response =
           stubFactory
               .auth()
@@ -186,15 +187,15 @@ public final class RoleCommand {
                   AuthRoleRevokePermissionRequest.newBuilder()
                       .setRole(arg(0))
                       .setKey(range.key())
-                      .setRangeEnd(range.end())
+                      .setRangeEnd(range.rangeEnd())
                       .build());
-      String kind = range.end().isEmpty() ? "key " : "range ";
+      String kind = range.isSingle() ? "key " : "range ";
       printer.authChange(
           response,
           response.getHeader(),
           "Permission of "
               + kind
-              + KeyRangeArgument.format(range.key(), range.end())
+              + KeyRangeArgument.format(range.key(), range.rangeEnd())
               + " is revoked from role "
               + arg(0));
     }

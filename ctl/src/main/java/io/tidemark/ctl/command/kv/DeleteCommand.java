@@ -7,6 +7,7 @@ import io.tidemark.ctl.cli.KeyRangeArgument;
 import io.tidemark.ctl.client.ClusterConnection;
 import io.tidemark.ctl.command.CliContext;
 import io.tidemark.ctl.output.Printer;
+import io.tidemark.mvcc.model.KeyRange;
 import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -56,10 +57,10 @@ public final class DeleteCommand implements Callable<Integer> {
           "del command needs one argument as key and an optional argument as range_end");
     }
     String end = args.size() > 1 ? args.get(1) : "";
-    KeyRangeArgument range = KeyRangeArgument.of(args.get(0), end, prefix, fromKey);
+    KeyRange range = KeyRangeArgument.of(args.get(0), end, prefix, fromKey);
     return DeleteRangeRequest.newBuilder()
         .setKey(range.key())
-        .setRangeEnd(range.end())
+        .setRangeEnd(range.rangeEnd())
         .setPrevKv(prevKv)
         .build();
   }

@@ -11,6 +11,7 @@ import io.tidemark.ctl.client.ClusterConnection;
 import io.tidemark.ctl.command.CliContext;
 import io.tidemark.ctl.output.Printer;
 import io.tidemark.ctl.output.SimplePrinter;
+import io.tidemark.mvcc.model.KeyRange;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Callable;
@@ -114,10 +115,10 @@ public final class GetCommand implements Callable<Integer> {
           "`--keys-only` and `--count-only` cannot be set at the same time, choose one");
     }
     String end = args.size() > 1 ? args.get(1) : "";
-    KeyRangeArgument range = KeyRangeArgument.of(args.get(0), end, prefix, fromKey);
+    KeyRange range = KeyRangeArgument.of(args.get(0), end, prefix, fromKey);
     return RangeRequest.newBuilder()
         .setKey(range.key())
-        .setRangeEnd(range.end())
+        .setRangeEnd(range.rangeEnd())
         .setLimit(limit)
         .setRevision(revision)
         .setSortOrder(sortOrder())

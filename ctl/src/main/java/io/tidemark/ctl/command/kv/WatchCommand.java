@@ -13,6 +13,7 @@ import io.tidemark.ctl.client.ClusterConnection;
 import io.tidemark.ctl.command.CliContext;
 import io.tidemark.ctl.output.Printer;
 import io.tidemark.ctl.output.TablePrinter;
+import io.tidemark.mvcc.model.KeyRange;
 import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -136,10 +137,10 @@ public final class WatchCommand implements Callable<Integer> {
       throw CommandException.badArguments("bad number of arguments");
     }
     String end = args.size() > 1 ? args.get(1) : "";
-    KeyRangeArgument range = KeyRangeArgument.of(args.get(0), end, prefix, fromKey);
+    KeyRange range = KeyRangeArgument.of(args.get(0), end, prefix, fromKey);
     return WatchCreateRequest.newBuilder()
         .setKey(range.key())
-        .setRangeEnd(range.end())
+        .setRangeEnd(range.rangeEnd())
         .setPrevKv(prevKv)
         .setProgressNotify(progressNotify)
         .build();
