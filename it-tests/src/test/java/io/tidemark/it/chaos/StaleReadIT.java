@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.tidemark.checker.EventLog;
 import io.tidemark.it.support.ClustersExtension;
 import io.tidemark.it.support.HistoryAssertions;
+import io.tidemark.testkit.network.RelayNetwork;
 import io.tidemark.tools.chaos.history.KvOperation;
 import io.tidemark.tools.chaos.history.KvRequest;
 import io.tidemark.tools.chaos.history.KvWorkload;
@@ -17,7 +18,6 @@ import io.tidemark.tools.harness.ProcessCluster;
 import io.tidemark.tools.harness.ReplicaStates;
 import io.tidemark.tools.process.Await;
 import io.tidemark.tools.process.Product;
-import io.tidemark.tools.proxy.PeerLinks;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -75,17 +75,17 @@ class StaleReadIT {
 
   /** Partitions the leader from the other members. */
   private interface Partition {
-    void apply(PeerLinks links, int leader);
+    void apply(RelayNetwork links, int leader);
   }
 
   @Test
   void noStaleReadFromLeaderThatCannotSend() {
-    readFromPartitionedLeader(PeerLinks::dropOutgoing);
+    readFromPartitionedLeader(RelayNetwork::dropOutgoing);
   }
 
   @Test
   void noStaleReadFromLeaderThatCannotReceive() {
-    readFromPartitionedLeader(PeerLinks::dropIncoming);
+    readFromPartitionedLeader(RelayNetwork::dropIncoming);
   }
 
   private void readFromPartitionedLeader(Partition partition) {

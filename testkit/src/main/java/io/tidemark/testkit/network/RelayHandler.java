@@ -1,113 +1,112 @@
 package io.tidemark.testkit.network;
 
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
-import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
-import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelOption;
-import io.netty.util.ReferenceCountUtil;
+import io.netty.channel.SimpleChannelInboundHandler;
 import java.util.ArrayDeque;
 import java.util.Queue;
-import org.jspecify.annotations.Nullable;
+import java.util.concurrent.TimeUnit;
 
 /**
- * Forwards the data and the close event of one channel to its peer channel. It reads the next
- * buffer only after the previous one has been written (backpressure), so it holds at most one
- * buffer while forwarding is disabled. Confined to the event loop.
+ * Forwards the data and the close event of one channel to another, in order, when the {@link
+ * TrafficShaper} allows it. It stops reading while {@value #MAX_CHUNKS} chunks are held back or
+ * being written (backpressure). Confined to the event loop, except where noted.
  */
-final class RelayHandler extends ChannelInboundHandlerAdapter {
-  private final Queue<Object> buffered = new ArrayDeque<>();
-  private boolean forwarding;
-  private boolean inputClosed;
-  private @Nullable Channel channel;
-  private @Nullable Channel peerChannel;
+final class RelayHandler extends SimpleChannelInboundHandler<ByteBuf> {
+  private static final int MAX_CHUNKS = 64;
 
-  RelayHandler(boolean forwarding) {
-    this.forwarding = forwarding;
+  /**
+   * The bytes of one socket read, copied so that an abandoned queue needs no release.
+   *
+   * @param bytes the unpooled data, or an empty buffer at the end of the stream
+   */
+  private record Chunk(ByteBuf bytes, long dueNanos) {}
+
+  private final Channel source;
+  private final Channel destination;
+  private final TrafficShaper shaper;
+  private final Queue<Chunk> held = new ArrayDeque<>();
+  private int unwrittenChunks;
+  private volatile boolean aborted;
+
+  RelayHandler(Channel source, Channel destination, TrafficShaper shaper) {
+    this.source = source;
+    this.destination = destination;
+    this.shaper = shaper;
   }
 
-  /** Starts reading, or resets both channels if either is already closed. */
-  void start(Channel self, Channel target) {
-    channel = self;
-    peerChannel = target;
-    if (!self.isActive() || !target.isActive()) {
-      reset(self);
-      reset(target);
-    } else {
-      setForwarding(forwarding);
-    }
+  /** Forwards what is due and continues to read. May be called from any thread. */
+  void resume() {
+    source.eventLoop().execute(this::forwardDueChunks);
   }
 
-  void setForwarding(boolean enabled) {
-    forwarding = enabled;
-    Channel self = channel;
-    if (!forwarding || self == null) {
-      return;
-    }
-    for (Object bytes = buffered.poll(); bytes != null; bytes = buffered.poll()) {
-      forward(bytes);
-    }
-    if (inputClosed) {
-      forwardClose();
-    } else {
-      self.read();
-    }
-  }
-
-  /** Releases the buffered data. Called after both channels have closed. */
-  void releaseBuffered() {
-    buffered.forEach(ReferenceCountUtil::release);
-    buffered.clear();
+  /** Discards the held data and resets both channels. May be called from any thread. */
+  void abort() {
+    aborted = true;
+    destination
+        .eventLoop()
+        .execute(
+            () -> {
+              reset(source);
+              reset(destination);
+            });
   }
 
   @Override
-  public void channelRead(ChannelHandlerContext context, Object bytes) {
-    if (forwarding) {
-      forward(bytes);
-    } else {
-      buffered.add(bytes);
-    }
+  protected void channelRead0(ChannelHandlerContext context, ByteBuf bytes) {
+    hold(Unpooled.wrappedBuffer(ByteBufUtil.getBytes(bytes)));
   }
 
   @Override
   public void channelInactive(ChannelHandlerContext context) {
-    inputClosed = true;
-    if (forwarding) {
-      forwardClose();
-    }
+    hold(Unpooled.EMPTY_BUFFER);
   }
 
   @Override
   public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-    reset(context.channel()); // typically a reset by the remote end
+    reset(source); // typically a reset by the remote end
   }
 
-  private void forward(Object bytes) {
-    Channel target = peerChannel;
-    if (target == null) {
-      ReferenceCountUtil.release(bytes);
-      return;
+  private void hold(ByteBuf bytes) {
+    long delayNanos = shaper.onChunk();
+    held.add(new Chunk(bytes, System.nanoTime() + delayNanos));
+    unwrittenChunks++;
+    if (delayNanos > 0) {
+      source.eventLoop().schedule(this::forwardDueChunks, delayNanos, TimeUnit.NANOSECONDS);
     }
-    target.writeAndFlush(bytes).addListener(sent -> onSent(sent.isSuccess()));
+    forwardDueChunks();
   }
 
-  private void onSent(boolean success) {
-    Channel self = channel;
-    if (self == null) {
-      return;
+  private void forwardDueChunks() {
+    while (!aborted
+        && shaper.isOpen()
+        && !held.isEmpty()
+        && held.element().dueNanos() - System.nanoTime() <= 0) {
+      ByteBuf bytes = held.remove().bytes();
+      boolean last = !bytes.isReadable();
+      destination.writeAndFlush(bytes).addListener(write -> onWritten(write.isSuccess(), last));
     }
-    if (!success) {
-      reset(self);
-    } else if (forwarding) {
-      self.read();
+    readUnlessFull();
+  }
+
+  private void onWritten(boolean success, boolean last) {
+    unwrittenChunks--;
+    if (last) {
+      destination.close();
+    } else if (success) {
+      readUnlessFull();
+    } else {
+      reset(source);
     }
   }
 
-  private void forwardClose() {
-    Channel target = peerChannel;
-    if (target != null && target.isActive()) {
-      target.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(ChannelFutureListener.CLOSE);
+  private void readUnlessFull() {
+    if (unwrittenChunks < MAX_CHUNKS && source.isActive()) {
+      source.read();
     }
   }
 
@@ -115,8 +114,8 @@ final class RelayHandler extends ChannelInboundHandlerAdapter {
    * Closes the channel with a TCP RST, as for a killed process, so that the remote end does not see
    * an orderly shutdown.
    */
-  static void reset(@Nullable Channel channel) {
-    if (channel != null && channel.isOpen()) {
+  static void reset(Channel channel) {
+    if (channel.isOpen()) {
       channel.config().setOption(ChannelOption.SO_LINGER, 0);
       channel.close();
     }

@@ -7,10 +7,14 @@ import io.netty.channel.nio.NioIoHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.tidemark.clusterconfig.types.HostPort;
 import java.net.InetAddress;
+import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -33,6 +37,10 @@ public final class RelayNetwork implements AutoCloseable {
 
   @GuardedBy("this")
   private final Set<Direction> blocked = new HashSet<>();
+
+  /** The links, from dialer to listener, that carry traffic in neither direction. */
+  @GuardedBy("this")
+  private final Set<Direction> blockedLinks = new HashSet<>();
 
   @GuardedBy("this")
   private final Set<Integer> paused = new HashSet<>();
@@ -110,6 +118,11 @@ public final class RelayNetwork implements AutoCloseable {
     return address(member == from ? peerRelays[member] : links[from][member]);
   }
 
+  /** Returns the loopback port through which {@code dialer} connects to {@code listener}. */
+  public int linkPort(int dialer, int listener) {
+    return links[dialer][listener].port();
+  }
+
   /**
    * Points a member's relays at its listening ports, after it has started.
    *
@@ -120,11 +133,7 @@ public final class RelayNetwork implements AutoCloseable {
   public void attach(int member, int clientPort, int peerPort) {
     clientRelays[member].setTargetPort(clientPort);
     peerRelays[member].setTargetPort(peerPort);
-    for (int other = 0; other < size; other++) {
-      if (other != member) {
-        links[other][member].setTargetPort(peerPort);
-      }
-    }
+    others(member).forEach(other -> links[other][member].setTargetPort(peerPort));
   }
 
   /**
@@ -136,12 +145,13 @@ public final class RelayNetwork implements AutoCloseable {
   public void detach(int member) {
     clientRelays[member].detach();
     peerRelays[member].detach();
-    for (int other = 0; other < size; other++) {
-      if (other != member) {
-        links[other][member].detach();
-        links[member][other].resetConnections();
-      }
-    }
+    others(member).forEach(other -> links[other][member].detach());
+    others(member).forEach(other -> links[member][other].resetConnections());
+  }
+
+  /** Resets all connections between members, which may then reconnect. */
+  public void resetConnections() {
+    allLinks().forEach(TcpRelay::resetConnections);
   }
 
   /**
@@ -153,6 +163,57 @@ public final class RelayNetwork implements AutoCloseable {
   public synchronized void cutOneWay(int from, int to) {
     blocked.add(new Direction(from, to));
     updateForwarding();
+  }
+
+  /** Holds back all peer traffic that a member sends; it still receives. */
+  public synchronized void dropOutgoing(int member) {
+    others(member).forEach(other -> cutOneWay(member, other));
+  }
+
+  /** Holds back all peer traffic to a member; it can still send. */
+  public synchronized void dropIncoming(int member) {
+    others(member).forEach(other -> cutOneWay(other, member));
+  }
+
+  /** Partitions a member from all others in both directions, keeping any earlier partition. */
+  public synchronized void isolate(int member) {
+    dropOutgoing(member);
+    dropIncoming(member);
+  }
+
+  /**
+   * Blackholes the connections that {@code dialer} opens to {@code listener}, like a firewall DROP
+   * rule. Connections opened in the other direction still work.
+   */
+  public synchronized void blockConnections(int dialer, int listener) {
+    blockedLinks.add(new Direction(dialer, listener));
+    updateForwarding();
+  }
+
+  /** Blackholes the connections to a member's peer port. */
+  public synchronized void blockInbound(int member) {
+    others(member).forEach(other -> blockConnections(other, member));
+  }
+
+  /** Blackholes a member's connections to other peer ports. */
+  public synchronized void blockOutbound(int member) {
+    others(member).forEach(other -> blockConnections(member, other));
+  }
+
+  /**
+   * Delays the traffic from one member to another, replacing any earlier delay. As in TCP, a
+   * delayed chunk of data also holds back the chunks behind it.
+   *
+   * @param delay called on the event loop for each chunk; must not block
+   */
+  public void delay(int from, int to, Supplier<Duration> delay) {
+    links[from][to].forward.setDelay(delay);
+    links[to][from].backward.setDelay(delay);
+  }
+
+  /** Returns the number of chunks of peer traffic that have been held back or delayed so far. */
+  public long affectedChunks() {
+    return shapers().mapToLong(TrafficShaper::affectedChunks).sum();
   }
 
   /**
@@ -182,8 +243,10 @@ public final class RelayNetwork implements AutoCloseable {
     return false;
   }
 
-  /** Removes all partitions. Paused members stay paused. */
+  /** Removes all partitions, blocks and delays. Paused members stay paused. */
   public synchronized void heal() {
+    shapers().forEach(shaper -> shaper.setDelay(TrafficShaper.NO_DELAY));
+    blockedLinks.clear();
     blocked.clear();
     updateForwarding();
   }
@@ -226,7 +289,8 @@ public final class RelayNetwork implements AutoCloseable {
       peerRelays[i].setForwarding(running, running);
       for (int j = 0; j < size; j++) {
         if (i != j) {
-          links[i][j].setForwarding(isReachable(i, j), isReachable(j, i));
+          boolean open = !blockedLinks.contains(new Direction(i, j));
+          links[i][j].setForwarding(open && isReachable(i, j), open && isReachable(j, i));
         }
       }
     }
@@ -239,18 +303,27 @@ public final class RelayNetwork implements AutoCloseable {
         && !blocked.contains(new Direction(from, to));
   }
 
-  /** Resets all connections, releases all ports and stops the event loop. */
+  private IntStream others(int member) {
+    return IntStream.range(0, size).filter(other -> other != member);
+  }
+
+  private Stream<TcpRelay> allLinks() {
+    return Stream.of(links).flatMap(Stream::of).filter(Objects::nonNull);
+  }
+
+  private Stream<TrafficShaper> shapers() {
+    return allLinks().flatMap(link -> Stream.of(link.forward, link.backward));
+  }
+
+  /** Resets all connections, releases all ports and stops the event loop. Idempotent. */
   @Override
-  public void close() {
-    for (int i = 0; i < size; i++) {
-      clientRelays[i].close();
-      peerRelays[i].close();
-      for (int j = 0; j < size; j++) {
-        if (i != j) {
-          links[i][j].close();
-        }
-      }
+  public synchronized void close() {
+    if (loop.isShuttingDown()) {
+      return;
     }
+    Stream.of(clientRelays).forEach(TcpRelay::close);
+    Stream.of(peerRelays).forEach(TcpRelay::close);
+    allLinks().forEach(TcpRelay::close);
     loop.shutdownGracefully(0, SHUTDOWN_TIMEOUT_SECONDS, TimeUnit.SECONDS)
         .awaitUninterruptibly(SHUTDOWN_TIMEOUT_SECONDS, TimeUnit.SECONDS);
   }

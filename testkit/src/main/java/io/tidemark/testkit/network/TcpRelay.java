@@ -1,12 +1,16 @@
 package io.tidemark.testkit.network;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.netty.bootstrap.Bootstrap;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
+import io.netty.channel.socket.nio.NioSocketChannel;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.HashSet;
@@ -16,27 +20,29 @@ import java.util.Set;
  * A TCP proxy that listens on a fixed loopback port and forwards to a target port that can change.
  * While it has no target, it resets new connections immediately.
  *
- * <p>Forwarding can be disabled in each direction. The data is then held back, as when a network
- * drops packets and TCP retransmits them, and the sender experiences backpressure. The data arrives
- * in order once forwarding is enabled again. Thread-safe.
+ * <p>Each direction can be delayed or closed. The data is then held back, as when a network drops
+ * packets and TCP retransmits them, and the sender experiences backpressure. The data arrives in
+ * order once the direction is open again. Thread-safe.
  */
 final class TcpRelay {
   private static final int NO_TARGET = 0;
+  private static final int CONNECT_TIMEOUT_MILLIS = 2_000;
+
+  /** From the connecting client to the target. */
+  final TrafficShaper forward = new TrafficShaper();
+
+  /** From the target to the connecting client. */
+  final TrafficShaper backward = new TrafficShaper();
 
   private final EventLoopGroup loop;
   private final Channel listener;
 
+  /** The handlers whose destination is open, and so one for each open channel. */
   @GuardedBy("this")
-  private final Set<RelayConnection> connections = new HashSet<>();
+  private final Set<RelayHandler> handlers = new HashSet<>();
 
   @GuardedBy("this")
   private int targetPort = NO_TARGET;
-
-  @GuardedBy("this")
-  private boolean forwardOpen = true;
-
-  @GuardedBy("this")
-  private boolean backwardOpen = true;
 
   TcpRelay(EventLoopGroup loop) {
     this.loop = loop;
@@ -75,17 +81,14 @@ final class TcpRelay {
 
   /** Resets all open connections. New connections are still accepted. */
   synchronized void resetConnections() {
-    connections.forEach(RelayConnection::reset);
+    handlers.forEach(RelayHandler::abort);
   }
 
-  /**
-   * Enables or disables each direction. {@code forward} is from the connecting client to the
-   * target.
-   */
-  synchronized void setForwarding(boolean forward, boolean backward) {
-    forwardOpen = forward;
-    backwardOpen = backward;
-    connections.forEach(connection -> connection.setForwarding(forward, backward));
+  /** Opens or closes each direction. */
+  synchronized void setForwarding(boolean forwardOpen, boolean backwardOpen) {
+    forward.setOpen(forwardOpen);
+    backward.setOpen(backwardOpen);
+    handlers.forEach(RelayHandler::resume);
   }
 
   void close() {
@@ -98,13 +101,39 @@ final class TcpRelay {
       RelayHandler.reset(clientChannel);
       return;
     }
-    RelayConnection connection = new RelayConnection(clientChannel, forwardOpen, backwardOpen);
-    connections.add(connection);
-    clientChannel.closeFuture().addListener(closed -> removeConnection(connection));
-    connection.connect(loop, targetPort);
+    int port = targetPort;
+    ChannelFuture connect =
+        new Bootstrap()
+            .group(loop)
+            .channel(NioSocketChannel.class)
+            .option(ChannelOption.AUTO_READ, false)
+            .option(ChannelOption.TCP_NODELAY, true)
+            .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MILLIS)
+            .handler(new ChannelInboundHandlerAdapter())
+            .connect(InetAddress.getLoopbackAddress(), port);
+    connect.addListener(done -> onConnected(clientChannel, connect, port));
   }
 
-  private synchronized void removeConnection(RelayConnection connection) {
-    connections.remove(connection);
+  private synchronized void onConnected(Channel clientChannel, ChannelFuture connect, int port) {
+    if (connect.isSuccess() && port == targetPort) {
+      relay(clientChannel, connect.channel(), forward);
+      relay(connect.channel(), clientChannel, backward);
+    } else {
+      RelayHandler.reset(clientChannel);
+      RelayHandler.reset(connect.channel());
+    }
+  }
+
+  @GuardedBy("this")
+  private void relay(Channel source, Channel destination, TrafficShaper shaper) {
+    RelayHandler handler = new RelayHandler(source, destination, shaper);
+    source.pipeline().addLast(handler);
+    handlers.add(handler);
+    destination.closeFuture().addListener(closed -> remove(handler));
+    handler.resume();
+  }
+
+  private synchronized void remove(RelayHandler handler) {
+    handlers.remove(handler);
   }
 }

@@ -1,10 +1,10 @@
 /**
- * Simulates the network of an in-process cluster. Each link is a real loopback connection through a
- * TCP relay, which can hold back traffic or reset connections.
+ * Simulates the network of a cluster. Each link is a real loopback connection through a TCP relay,
+ * which can hold back or delay traffic or reset connections.
  *
  * <p>The relays are protocol-agnostic and identify members only by index and port. This package is
- * internal to {@code testkit}. All I/O of a cluster runs on one event loop; faults may be injected
- * from any thread.
+ * internal to {@code testkit} and the process harness in {@code tools}. All I/O of a cluster runs
+ * on one event loop; faults may be injected from any thread.
  */
 @NullMarked
 package io.tidemark.testkit.network;

@@ -1,6 +1,7 @@
 package io.tidemark.tools.harness;
 
 import io.tidemark.api.etcdserverpb.StatusResponse;
+import io.tidemark.testkit.network.RelayNetwork;
 import io.tidemark.tools.client.CallResult;
 import io.tidemark.tools.client.MemberClient;
 import io.tidemark.tools.client.MemberMetrics;
@@ -9,7 +10,6 @@ import io.tidemark.tools.process.MemberProcess;
 import io.tidemark.tools.process.MemberSpec;
 import io.tidemark.tools.process.PortAllocator;
 import io.tidemark.tools.process.Product;
-import io.tidemark.tools.proxy.PeerLinks;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -45,14 +45,15 @@ public final class ProcessCluster implements AutoCloseable {
   private final List<TmpfsDisk> disks = new ArrayList<>();
   private final List<MemberClock> clocks = new ArrayList<>();
   private final List<PowerLossSimulator> powerSimulators = new ArrayList<>();
-  private final @Nullable PeerLinks links;
+  private final List<Integer> peerPorts;
+  private final @Nullable RelayNetwork links;
 
   private ProcessCluster(ClusterSpec clusterSpec) {
     this.clusterSpec = clusterSpec;
     this.directory = temporaryDirectory();
-    List<Integer> peerPorts = PortAllocator.allocate(clusterSpec.members());
+    this.peerPorts = PortAllocator.allocate(clusterSpec.members());
     List<Integer> clientPorts = PortAllocator.allocate(clusterSpec.members());
-    this.links = clusterSpec.proxied() ? new PeerLinks(peerPorts) : null;
+    this.links = clusterSpec.proxied() ? network(clientPorts, peerPorts) : null;
     String initialCluster =
         IntStream.range(0, clusterSpec.members())
             .mapToObj(
@@ -81,6 +82,23 @@ public final class ProcessCluster implements AutoCloseable {
       members.add(new MemberProcess(clusterSpec.product(), spec));
       clients.add(MemberClient.connect(clientPorts.get(i)));
     }
+  }
+
+  private static RelayNetwork network(List<Integer> clientPorts, List<Integer> peerPorts) {
+    RelayNetwork network = new RelayNetwork("harness", peerPorts.size(), List.of());
+    for (int i = 0; i < peerPorts.size(); i++) {
+      network.attach(i, clientPorts.get(i), peerPorts.get(i));
+    }
+    return network;
+  }
+
+  /** Returns the value of {@code tidemark.peer.routes} that makes a member dial its relays. */
+  private String peerRoutes(RelayNetwork network, int dialer) {
+    return IntStream.range(0, peerPorts.size())
+        .filter(listener -> listener != dialer)
+        .mapToObj(
+            i -> "127.0.0.1:" + peerPorts.get(i) + "=127.0.0.1:" + network.linkPort(dialer, i))
+        .collect(Collectors.joining(","));
   }
 
   /** Starts all members and waits until each serves requests. */
@@ -147,7 +165,7 @@ public final class ProcessCluster implements AutoCloseable {
   }
 
   /** Returns the proxies between members. Requires {@link ClusterSpec#withPeerProxies}. */
-  public PeerLinks links() {
+  public RelayNetwork links() {
     if (links == null) {
       throw new IllegalStateException(
           "cluster has no peer proxies; use ClusterSpec.withPeerProxies()");
@@ -341,7 +359,7 @@ public final class ProcessCluster implements AutoCloseable {
 
   private Map<String, String> environment(int index) {
     Map<String, String> environment = new HashMap<>();
-    String routes = links == null ? "" : " -Dtidemark.peer.routes=" + links.routesOf(index);
+    String routes = links == null ? "" : " -Dtidemark.peer.routes=" + peerRoutes(links, index);
     environment.put("TIDEMARK_JVM_FLAGS", MemberProcess.JVM_FLAGS + routes);
     Path jdk = clusterSpec.jdks().get(index);
     if (jdk != null) {

@@ -1,8 +1,8 @@
 package io.tidemark.tools.chaos.nemesis;
 
+import io.tidemark.testkit.network.RelayNetwork;
 import io.tidemark.tools.harness.ProcessCluster;
 import io.tidemark.tools.process.TimeoutScale;
-import io.tidemark.tools.proxy.PeerLinks;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -23,14 +23,17 @@ final class NetworkFault implements Fault {
    */
   private static final Duration TRAFFIC_TIMEOUT = TimeoutScale.scale(Duration.ofSeconds(15));
 
-  private final PeerLinks links;
+  private final RelayNetwork links;
   private final Set<Integer> targets;
   private final boolean forcesElection;
-  private final Consumer<PeerLinks> change;
+  private final Consumer<RelayNetwork> change;
   private long affectedBefore;
 
   private NetworkFault(
-      PeerLinks links, Set<Integer> targets, boolean forcesElection, Consumer<PeerLinks> change) {
+      RelayNetwork links,
+      Set<Integer> targets,
+      boolean forcesElection,
+      Consumer<RelayNetwork> change) {
     this.links = links;
     this.targets = Set.copyOf(targets);
     this.forcesElection = forcesElection;
@@ -107,11 +110,12 @@ final class NetworkFault implements Fault {
                 .allBut(target)
                 .forEach(
                     other -> {
-                      links.delay(target, other, outgoingDelay);
-                      links.delay(other, target, incomingDelay);
+                      links.delay(target, other, () -> outgoingDelay);
+                      links.delay(other, target, () -> incomingDelay);
                     }));
   }
 
+  /** TCP exposes packet loss only as latency, so a lost chunk waits for its retransmission. */
   static Fault loss(ProcessCluster cluster, Random random) {
     double probability = 0.02 + random.nextDouble() * 0.15;
     long seed = random.nextLong();
@@ -123,9 +127,12 @@ final class NetworkFault implements Fault {
         links -> {
           for (int one : all) {
             for (int other : all) {
-              if (one < other) {
-                links.injectLoss(
-                    one, other, probability, RETRANSMIT_DELAY, seed + 10L * one + other);
+              if (one != other) {
+                Random losses = new Random(seed + 10L * one + other);
+                links.delay(
+                    one,
+                    other,
+                    () -> losses.nextDouble() < probability ? RETRANSMIT_DELAY : Duration.ZERO);
               }
             }
           }
@@ -138,8 +145,14 @@ final class NetworkFault implements Fault {
     return order;
   }
 
-  private static void partitionBetween(PeerLinks links, List<Integer> side, List<Integer> others) {
-    side.forEach(one -> others.forEach(other -> links.partition(one, other)));
+  private static void partitionBetween(
+      RelayNetwork links, List<Integer> side, List<Integer> others) {
+    for (int one : side) {
+      for (int other : others) {
+        links.cutOneWay(one, other);
+        links.cutOneWay(other, one);
+      }
+    }
   }
 
   @Override
