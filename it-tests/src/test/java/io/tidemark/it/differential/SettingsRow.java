@@ -2,7 +2,7 @@ package io.tidemark.it.differential;
 
 import io.tidemark.clusterconfig.ConfigResult;
 import io.tidemark.clusterconfig.MemberConfigReader;
-import io.tidemark.tools.process.TestCertificateAuthority;
+import io.tidemark.testkit.pki.TestCertificateAuthority;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.DatagramSocket;

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.tidemark.it.support.ClustersExtension;
+import io.tidemark.testkit.pki.TestCertificateAuthority;
 import io.tidemark.tools.client.MemberClient;
 import io.tidemark.tools.client.MemberMetrics;
 import io.tidemark.tools.harness.ClusterSpec;
@@ -15,7 +16,6 @@ import io.tidemark.tools.process.Await;
 import io.tidemark.tools.process.MemberSpec;
 import io.tidemark.tools.process.OutputLog;
 import io.tidemark.tools.process.Product;
-import io.tidemark.tools.process.TestCertificateAuthority;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.Socket;
@@ -25,7 +25,6 @@ import java.security.SecureRandom;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.List;
-import java.util.Set;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLParameters;
@@ -71,9 +70,7 @@ class PeerTlsIT {
             ClusterSpec.of(3)
                 .withPeerTls()
                 .flags(flags(ca, member).toArray(String[]::new))
-                .flags(
-                    "--peer-cert-allowed-cn=member",
-                    "--peer-crl-file=" + ca.revoke(Set.of(revoked.serial()))));
+                .flags("--peer-cert-allowed-cn=member", "--peer-crl-file=" + ca.revoke(revoked)));
   }
 
   @Test
