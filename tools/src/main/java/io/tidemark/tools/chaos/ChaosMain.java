@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.Consumer;
+import picocli.CommandLine;
 
 /**
  * The entry point of {@code scripts/chaos}. Exits with 0 if the run passed, 1 if it failed, and 2
@@ -25,28 +26,29 @@ public final class ChaosMain {
 
   private ChaosMain() {}
 
-  /** Runs the command; see {@link ChaosFlags#USAGE}. */
+  /** Runs the command; see {@link ChaosFlags}. */
   public static void main(String[] arguments) throws Exception {
     System.exit(run(arguments));
   }
 
   private static int run(String[] arguments) throws Exception {
-    ChaosFlags flags;
+    ChaosFlags flags = new ChaosFlags();
+    ChaosConfig config;
     try {
-      flags = ChaosFlags.parse(arguments);
-    } catch (IllegalArgumentException e) {
+      new CommandLine(flags).parseArgs(arguments);
+      config = flags.config();
+    } catch (CommandLine.ParameterException | IllegalArgumentException e) {
       System.err.println("chaos: " + e.getMessage() + " (see scripts/chaos --help)");
       return 2;
     }
-    if (flags.help()) {
-      System.out.print(ChaosFlags.USAGE);
+    if (flags.help) {
+      CommandLine.usage(flags, System.out);
       return 0;
     }
-    if (flags.recheck() != null) {
-      RunRecording runRecording = RecordingFile.read(flags.recheck());
-      return checkAndReport(runRecording, flags.config().directory()) ? 0 : 1;
+    if (flags.recheck != null) {
+      RunRecording runRecording = RecordingFile.read(flags.recheck);
+      return checkAndReport(runRecording, config.directory()) ? 0 : 1;
     }
-    ChaosConfig config = flags.config();
     Files.createDirectories(config.directory());
     System.out.printf(
         "seed %d, %d members, %d s, faults %s%n",
@@ -65,7 +67,7 @@ public final class ChaosMain {
     ResourceLeakChecker leakDetector = new ResourceLeakChecker();
     RunRecording runRecording;
     try {
-      Consumer<ProcessCluster> onHealed = flags.soak() ? leakDetector::sample : cluster -> {};
+      Consumer<ProcessCluster> onHealed = flags.soak ? leakDetector::sample : cluster -> {};
       runRecording = new ChaosRunner(config, System.out::println, onHealed).run();
     } catch (AssertionError | RuntimeException failure) {
       failure.printStackTrace(System.out);
@@ -76,7 +78,7 @@ public final class ChaosMain {
     Path history = config.directory().resolve("history.jsonl.gz");
     RecordingFile.write(history, runRecording);
     System.out.println("history: " + history);
-    boolean noLeaks = !flags.soak() || reportLeaks(leakDetector);
+    boolean noLeaks = !flags.soak || reportLeaks(leakDetector);
     return checkAndReport(runRecording, config.directory()) && noLeaks ? 0 : 1;
   }
 
