@@ -1,6 +1,7 @@
 package io.tidemark.tools.compare;
 
 import io.tidemark.tools.bench.report.BenchReport;
+import io.tidemark.tools.report.MinMedianMax;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;

@@ -1,9 +1,10 @@
 package io.tidemark.tools.compare;
 
 import io.tidemark.tools.bench.client.BenchEndpoint;
-import io.tidemark.tools.bench.report.ReportJson;
 import io.tidemark.tools.bench.runner.FailoverProbe;
 import io.tidemark.tools.bench.workload.BenchKeySpace;
+import io.tidemark.tools.report.MinMedianMax;
+import io.tidemark.tools.report.ReportJson;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

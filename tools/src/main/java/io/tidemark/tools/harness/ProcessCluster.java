@@ -6,6 +6,7 @@ import io.tidemark.tools.client.CallResult;
 import io.tidemark.tools.client.MemberClient;
 import io.tidemark.tools.client.MemberMetrics;
 import io.tidemark.tools.process.Await;
+import io.tidemark.tools.process.Directories;
 import io.tidemark.tools.process.MemberProcess;
 import io.tidemark.tools.process.MemberSpec;
 import io.tidemark.tools.process.PortAllocator;
@@ -17,7 +18,6 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -26,7 +26,6 @@ import java.util.TreeSet;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -321,7 +320,7 @@ public final class ProcessCluster implements AutoCloseable {
 
   /** Deletes all data of a stopped member. */
   public void eraseData(int index) {
-    delete(members.get(index).spec().dataDir().resolve("member"));
+    Directories.deleteRecursively(members.get(index).spec().dataDir().resolve("member"));
   }
 
   /** Copies the members' log files into an existing directory. */
@@ -354,7 +353,7 @@ public final class ProcessCluster implements AutoCloseable {
       links.close();
     }
     disks.forEach(TmpfsDisk::close);
-    delete(directory);
+    Directories.deleteRecursively(directory);
   }
 
   private Map<String, String> environment(int index) {
@@ -391,16 +390,6 @@ public final class ProcessCluster implements AutoCloseable {
       return Files.createTempDirectory(parent, "cluster");
     } catch (IOException e) {
       throw new UncheckedIOException(e);
-    }
-  }
-
-  private static void delete(Path tree) {
-    try (Stream<Path> paths = Files.walk(tree)) {
-      for (Path path : paths.sorted(Comparator.reverseOrder()).toList()) {
-        Files.deleteIfExists(path);
-      }
-    } catch (IOException e) {
-      throw new UncheckedIOException("failed to delete " + tree, e);
     }
   }
 }

@@ -7,6 +7,7 @@ import io.tidemark.tools.bench.report.BenchReport;
 import io.tidemark.tools.bench.report.LatencySummary;
 import io.tidemark.tools.bench.workload.BenchKeySpace;
 import io.tidemark.tools.bench.workload.BenchWorkload;
+import io.tidemark.tools.report.MinMedianMax;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;

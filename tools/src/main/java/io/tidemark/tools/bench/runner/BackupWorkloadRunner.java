@@ -3,8 +3,8 @@ package io.tidemark.tools.bench.runner;
 import io.tidemark.tools.bench.client.BenchChannelPool;
 import io.tidemark.tools.bench.report.BenchReport;
 import io.tidemark.tools.bench.report.Measurement;
-import io.tidemark.tools.bench.report.ReportJson;
 import io.tidemark.tools.bench.workload.BenchWorkload;
+import io.tidemark.tools.report.ReportJson;
 
 /** Runs {@link BenchWorkload.Backup}. Confined to the benchmark thread. */
 final class BackupWorkloadRunner {

@@ -5,27 +5,33 @@ import io.tidemark.tools.chaos.history.KvOperation;
 import io.tidemark.tools.chaos.history.KvResult;
 import io.tidemark.tools.chaos.nemesis.FaultKind;
 import io.tidemark.tools.chaos.nemesis.FaultRecord;
+import io.tidemark.tools.report.MinMedianMax;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.ToLongFunction;
+import org.jspecify.annotations.Nullable;
 
 /** Computes failover, recovery and write outage times for each fault kind. */
 final class FaultStatistics {
   private FaultStatistics() {}
 
   /**
-   * The statistics of one fault kind.
+   * The statistics of one fault kind. Each is null if there are no samples.
    *
-   * @param detect the time until another member became leader
-   * @param recover the time from healing until all members were ready
-   * @param outage the longest interval without an acknowledged write between injection and recovery
+   * @param failoverMillis the time until another member became leader
+   * @param recoveryMillis the time from healing until all members were ready
+   * @param writeOutageMillis the longest interval without an acknowledged write between injection
+   *     and recovery
    */
-  record Row(FaultKind kind, int count, MedianMax detect, MedianMax recover, MedianMax outage) {}
-
-  /** The median and maximum in milliseconds, or -1 if there are no samples. */
-  record MedianMax(long median, long worst) {}
+  record Row(
+      FaultKind kind,
+      int count,
+      @Nullable MinMedianMax failoverMillis,
+      @Nullable MinMedianMax recoveryMillis,
+      @Nullable MinMedianMax writeOutageMillis) {}
 
   static List<Row> of(RunRecording runRecording) {
     long[] acknowledged =
@@ -45,17 +51,18 @@ final class FaultStatistics {
                 new Row(
                     kind,
                     faults.size(),
-                    medianMax(faults.stream().mapToLong(FaultRecord::failoverMillis).toArray()),
-                    medianMax(faults.stream().mapToLong(FaultRecord::recoveryMillis).toArray()),
-                    medianMax(faults.stream().mapToLong(f -> outage(f, acknowledged)).toArray()))));
+                    summarize(faults, FaultRecord::failoverMillis),
+                    summarize(faults, FaultRecord::recoveryMillis),
+                    summarize(faults, f -> outage(f, acknowledged)))));
     return rows;
   }
 
-  private static MedianMax medianMax(long[] millis) {
-    long[] samples = Arrays.stream(millis).filter(m -> m >= 0).sorted().toArray();
-    return samples.length == 0
-        ? new MedianMax(-1, -1)
-        : new MedianMax(samples[samples.length / 2], samples[samples.length - 1]);
+  /** Summarizes the values that are not negative. */
+  private static @Nullable MinMedianMax summarize(
+      List<FaultRecord> faults, ToLongFunction<FaultRecord> millis) {
+    List<Double> samples =
+        faults.stream().mapToLong(millis).filter(m -> m >= 0).asDoubleStream().boxed().toList();
+    return samples.isEmpty() ? null : MinMedianMax.of(samples);
   }
 
   private static long outage(FaultRecord fault, long[] acknowledged) {

@@ -5,10 +5,10 @@ import io.tidemark.tools.chaos.history.KvOperation;
 import io.tidemark.tools.chaos.history.KvResult;
 import io.tidemark.tools.chaos.recording.WatchRecording;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 
 /** Aggregates a recording into time buckets, indexed from 0. Empty buckets have the value 0. */
 final class Timeline {
@@ -28,8 +28,13 @@ final class Timeline {
     this.bucketCount = (int) (length / bucketNanos) + 1;
   }
 
-  int bucketCount() {
-    return bucketCount;
+  double lengthSeconds() {
+    return bucketCount * bucketSeconds();
+  }
+
+  /** Returns the time in the middle of each bucket, in seconds. */
+  double[] bucketMidpoints() {
+    return IntStream.range(0, bucketCount).mapToDouble(i -> (i + 0.5) * bucketSeconds()).toArray();
   }
 
   double bucketSeconds() {
@@ -42,10 +47,9 @@ final class Timeline {
     return (int) Math.max(0, Math.min(bucketCount - 1, index));
   }
 
-  /** Returns a time as a fraction of the run, from 0 to 1. */
-  double fraction(long nanos) {
-    double fraction = (double) (nanos - runRecording.startNanos()) / (bucketCount * bucketNanos);
-    return Math.max(0, Math.min(1, fraction));
+  /** Returns a time in seconds since the start of the run, clamped to the run. */
+  double seconds(long nanos) {
+    return Math.max(0, Math.min(lengthSeconds(), (nanos - runRecording.startNanos()) / 1e9));
   }
 
   /** Returns, per bucket, the operations per second that completed with the given outcome. */
@@ -133,9 +137,5 @@ final class Timeline {
       }
     }
     return lag;
-  }
-
-  static double max(double[]... series) {
-    return Arrays.stream(series).flatMapToDouble(Arrays::stream).max().orElse(0);
   }
 }

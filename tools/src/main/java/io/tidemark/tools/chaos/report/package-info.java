@@ -1,7 +1,7 @@
 /**
  * Renders a recording and its violations as a self-contained HTML page or as JSON.
  *
- * <p>The renderers are pure functions. Used by {@code chaosrun}.
+ * <p>The renderers are pure functions. Used by {@code scripts/chaos}.
  */
 @NullMarked
 package io.tidemark.tools.chaos.report;

@@ -3,6 +3,7 @@ package io.tidemark.tools.bench.report;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.tools.report.ReportJson;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -51,9 +52,9 @@ final class BenchReportTest {
   void htmlPlotsEachIntervalAndEscapesText() {
     String html = BenchHtmlReport.render(report.withErrors(Map.of("<b> & more", 1L)));
     assertTrue(html.contains("400.4 operations per second: 1001 in 2.50 s, 4 errors."), html);
-    assertTrue(html.contains("<polyline points=\"213,0 533,89 \"/>"), html);
-    assertTrue(html.contains("<polyline points=\"213,5 533,0 \"/>"), html);
-    assertTrue(html.contains("<tr><th>&lt;b&gt; &amp; more</th><td>1</td></tr>"), html);
+    assertTrue(html.contains("<polyline points='437,60 987,127' "), html);
+    assertTrue(html.contains("<polyline points='437,224 987,220' "), html);
+    assertTrue(html.contains("<tr><td>&lt;b&gt; &amp; more<td>1</tr>"), html);
   }
 
   @Test

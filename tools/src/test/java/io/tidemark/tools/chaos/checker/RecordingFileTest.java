@@ -61,8 +61,8 @@ class RecordingFileTest {
     List<Violation> violations = RecordingChecker.check(invalid.runRecording());
     ChaosResult result = ChaosResult.of(invalid.runRecording(), violations);
     String html = HtmlReport.of(invalid.runRecording(), violations, result.summary());
-    assertTrue(html.contains("<h3 class='failed'>" + invalid.kind() + "</h3>"), html);
-    assertTrue(html.contains("class='violation'"), html);
+    assertTrue(html.contains("<h3 style='color: #c53030'>" + invalid.kind() + "</h3>"), html);
+    assertTrue(html.contains("fill='red'><title>" + invalid.kind() + " at revision "), html);
     assertTrue(html.contains("m0 delivered PUT"), html);
     assertEquals(-1, html.indexOf("http-equiv"));
     String json = JsonReport.of(invalid.runRecording(), violations, result.passed(), result);

@@ -1,4 +1,4 @@
-package io.tidemark.tools.bench.report;
+package io.tidemark.tools.report;
 
 import com.google.gson.stream.JsonWriter;
 import io.tidemark.api.json.JsonText;

@@ -1,4 +1,4 @@
-package io.tidemark.tools.bench.report;
+package io.tidemark.tools.report;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 

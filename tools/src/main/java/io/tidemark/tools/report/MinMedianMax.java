@@ -1,6 +1,5 @@
-package io.tidemark.tools.compare;
+package io.tidemark.tools.report;
 
-import io.tidemark.tools.bench.report.ReportJson;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -8,11 +7,11 @@ import java.util.Locale;
 import java.util.Map;
 
 /** The median, minimum and maximum of a sample. All are 0 for an empty sample. */
-record MinMedianMax(double median, double min, double max) {
+public record MinMedianMax(double median, double min, double max) {
   /**
    * Computes the statistics. For an even count, the median is the mean of the two middle values.
    */
-  static MinMedianMax of(List<Double> values) {
+  public static MinMedianMax of(List<Double> values) {
     if (values.isEmpty()) {
       return new MinMedianMax(0, 0, 0);
     }
@@ -27,7 +26,7 @@ record MinMedianMax(double median, double min, double max) {
    * Computes the statistics of {@code numerators.get(i) / denominators.get(i)}. Skips unpaired
    * values and pairs whose denominator is not positive.
    */
-  static MinMedianMax ofRatios(List<Double> numerators, List<Double> denominators) {
+  public static MinMedianMax ofRatios(List<Double> numerators, List<Double> denominators) {
     List<Double> ratios = new ArrayList<>();
     for (int i = 0; i < Math.min(numerators.size(), denominators.size()); i++) {
       if (denominators.get(i) > 0) {
@@ -37,7 +36,7 @@ record MinMedianMax(double median, double min, double max) {
     return of(ratios);
   }
 
-  Map<String, Object> toJson() {
+  public Map<String, Object> toJson() {
     Map<String, Object> json = new LinkedHashMap<>();
     json.put("median", ReportJson.round(median, 4));
     json.put("min", ReportJson.round(min, 4));
@@ -46,7 +45,7 @@ record MinMedianMax(double median, double min, double max) {
   }
 
   /** Formats the statistics as {@code median (min-max)}. */
-  String toText() {
+  public String toText() {
     return String.format(Locale.ROOT, "%.2f (%.2f-%.2f)", median, min, max);
   }
 }

@@ -1,4 +1,4 @@
-package io.tidemark.tools.bench.report;
+package io.tidemark.tools.report;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
@@ -7,7 +7,7 @@ import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-final class SvgPlotTest {
+final class TimeChartTest {
   @Test
   void axisUsesRoundStepsAndCoversMaximum() {
     assertEquals(List.of("0", "0.001"), labels(0));
@@ -18,19 +18,19 @@ final class SvgPlotTest {
   }
 
   private static List<String> labels(double max) {
-    SvgPlot.Axis axis = SvgPlot.Axis.upTo(max);
+    TimeChart.Axis axis = TimeChart.Axis.upTo(max);
     return IntStream.rangeClosed(0, axis.steps()).mapToObj(axis::label).toList();
   }
 
   @Test
   void plotsSingleIntervalWithLabeledAxes() {
-    String svg =
-        SvgPlot.render(
-            "p99", List.of(new BenchReport.Interval(1, 1, 0, 15)), BenchReport.Interval::p99Millis);
+    TimeChart chart = new TimeChart(1);
+    chart.plot("p99", new double[] {1}, List.of(new TimeChart.Series("blue", new double[] {15})));
+    String svg = chart.render();
     assertEquals(
-        List.of("0", "5", "10", "15", "0", "0.2", "0.4", "0.6", "0.8", "1", "seconds"),
+        List.of("p99", "0 s", "0.2 s", "0.4 s", "0.6 s", "0.8 s", "1 s", "0", "5", "10", "15"),
         findAll(">([^<]*)</text>", svg));
-    assertEquals(List.of("cx=\"640\" cy=\"0\""), findAll("<circle (.*?) r=", svg));
+    assertEquals(List.of("cx='1170' cy='60'"), findAll("<circle (.*?) r=", svg));
   }
 
   private static List<String> findAll(String pattern, String svg) {

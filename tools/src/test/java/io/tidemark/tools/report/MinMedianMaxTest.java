@@ -1,8 +1,7 @@
-package io.tidemark.tools.compare;
+package io.tidemark.tools.report;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.tidemark.tools.bench.report.ReportJson;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
