@@ -10,6 +10,8 @@ import org.apache.ratis.server.RaftServer;
  * {@link StickySignal}.
  */
 public final class ApplySignalFix {
+  private static final RatisReflection GET_STATE =
+      RatisReflection.method("server.impl.RaftServerImpl", "getState");
   private static final RatisReflection GET_UPDATER =
       RatisReflection.method("server.impl.ServerState", "getStateMachineUpdater");
 
@@ -17,7 +19,7 @@ public final class ApplySignalFix {
 
   /** Replaces the signal. Must be called after the division has started. */
   public static void install(RaftServer.Division division) {
-    Object updater = GET_UPDATER.invoke(RatisReflection.getField(division, "state"));
+    Object updater = GET_UPDATER.invoke(GET_STATE.invoke(division));
     RatisReflection.trySetField(updater, "awaitForSignal", new StickySignal(updater.toString()));
   }
 }

@@ -21,10 +21,8 @@ public final class InlineCommitAdvancer {
       RatisReflection.method(LEADER_STATE_CLASS, "isRunning");
   private static final RatisReflection UPDATE_COMMIT =
       RatisReflection.method(LEADER_STATE_CLASS, "updateCommit");
-  private static final RatisReflection GET_TRANSFER_LEADERSHIP =
-      RatisReflection.method("server.impl.RaftServerImpl", "getTransferLeadership");
   private static final RatisReflection IS_STEPPING_DOWN =
-      RatisReflection.method("server.impl.TransferLeadership", "isSteppingDown");
+      RatisReflection.method("server.impl.RaftServerImpl", "isSteppingDown");
 
   private InlineCommitAdvancer() {}
 
@@ -35,7 +33,7 @@ public final class InlineCommitAdvancer {
   public static void onMatchIndexAdvanced(
       RaftServer.Division division, LeaderState leader, FollowerInfo follower) {
     if (leader.isFollowerBootstrapping(follower)
-        || (boolean) IS_STEPPING_DOWN.invoke(GET_TRANSFER_LEADERSHIP.invoke(division))
+        || (boolean) IS_STEPPING_DOWN.invoke(division)
         || !tryAdvanceCommit(division, leader, follower)) {
       leader.onFollowerSuccessAppendEntries(follower);
     }
