@@ -10,6 +10,9 @@ import io.tidemark.raftcore.propose.ProposalResult;
 import io.tidemark.raftcore.ratis.election.LeadershipTransferResult;
 import io.tidemark.raftcore.readindex.ReadBarrierResult;
 import io.tidemark.raftcore.testing.TestCluster;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -18,6 +21,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -182,11 +186,27 @@ class ThreeMemberClusterTest {
       cluster.stop((leader + 1) % 3);
       cluster.stop((leader + 2) % 3);
       CompletableFuture<ProposalResult> write =
-          cluster.put(leader, "k", ByteString.copyFromUtf8("v"));
+          cluster.put(leader, "k", ByteString.copyFromUtf8("uncommitted"));
       ReadBarrierResult barrier = cluster.readBarrier(leader);
       assertInstanceOf(ReadBarrierResult.Failed.class, barrier);
       ProposalResult result = write.get(20, TimeUnit.SECONDS);
       assertTrue(!(result instanceof ProposalResult.Applied), result.toString());
+      // The leader has usually appended the write before it stepped down. A later leader could
+      // still commit it, so it must not be reported as a definite failure.
+      if (logContains(cluster.directoryOf(leader), "uncommitted")) {
+        assertInstanceOf(ProposalResult.Unknown.class, result);
+      }
+    }
+  }
+
+  private static boolean logContains(Path dataDir, String value) throws IOException {
+    try (Stream<Path> files =
+        Files.find(
+            dataDir,
+            Integer.MAX_VALUE,
+            (file, attributes) -> file.getFileName().toString().startsWith("log_inprogress_"))) {
+      Path openSegment = files.findAny().orElseThrow();
+      return Files.readString(openSegment, StandardCharsets.ISO_8859_1).contains(value);
     }
   }
 }
