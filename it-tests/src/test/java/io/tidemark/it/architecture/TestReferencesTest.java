@@ -17,7 +17,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * Checks that every test referenced by {@code docs/known-bugs-tests.md} or a mutant patch exists.
+ * Checks that every test referenced by {@code docs/known-bugs-tests.md}, {@code docs/ratis.md} or a
+ * mutant patch exists.
  */
 final class TestReferencesTest {
   private static final Path ROOT = Product.repositoryRoot();
@@ -53,6 +54,12 @@ final class TestReferencesTest {
     }
     assertTrue(tests.size() >= 20, "mutants");
     assertEquals(List.of(), missingTests(tests));
+  }
+
+  @Test
+  void testsReferencedByRatisWorkaroundsExist() throws IOException {
+    String markdown = Files.readString(ROOT.resolve("docs/ratis.md"));
+    assertEquals(List.of(), missingTests(testReferences(markdown)));
   }
 
   private static List<String> testReferences(String text) {
