@@ -34,6 +34,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /**
  * Collects the samples of one scrape and writes them with the Prometheus client library. Each
@@ -48,10 +49,6 @@ public final class Scrape {
 
   /** Matches a member ID, which Ratis puts into the names of its per-peer metrics. */
   private static final Pattern RATIS_PEER = Pattern.compile("(?<=[._])([0-9a-f]{8,16})_");
-
-  /** Matches a finite bucket bound or sample value as {@link Double#toString} prints it. */
-  private static final Pattern DOUBLE =
-      Pattern.compile("(?m)(?<=[{,]le=\")[-\\d.E]+(?=\")|(?<= )-?\\d+\\.[-\\dE]+$");
 
   /** A family that is missing from the file has no HELP line, which fails the tests. */
   private static final MetricDescription UNDESCRIBED = new MetricDescription("gauge", "");
@@ -178,8 +175,23 @@ public final class Scrape {
         text = text.replace(name + "_total", name);
       }
     }
-    return DOUBLE
-        .matcher(text)
-        .replaceAll(number -> new BigDecimal(number.group()).stripTrailingZeros().toPlainString());
+    return text.lines().map(Scrape::withPlainNumbers).collect(Collectors.joining("\n", "", "\n"));
+  }
+
+  private static String withPlainNumbers(String line) {
+    if (line.startsWith("#")) {
+      return line;
+    }
+    // In a bucket's line, the bound is the last label and the value is already an integer.
+    boolean bucket = line.startsWith("_bucket{", line.indexOf('{') - "_bucket".length());
+    int start = bucket ? line.lastIndexOf("le=\"") + "le=\"".length() : line.lastIndexOf(' ') + 1;
+    int end = bucket ? line.lastIndexOf('"') : line.length();
+    String number = line.substring(start, end);
+    // NaN and the infinities have no decimal point.
+    return number.contains(".")
+        ? line.substring(0, start)
+            + new BigDecimal(number).stripTrailingZeros().toPlainString()
+            + line.substring(end)
+        : line;
   }
 }

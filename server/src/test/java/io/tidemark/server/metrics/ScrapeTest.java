@@ -18,6 +18,7 @@ class ScrapeTest {
     scrape.add("etcd_server_health_failures", 2.5);
     scrape.add("etcd_mvcc_put_total", 12_345_678_901L);
     scrape.add("etcd_server_id", -3, "server_id", "2");
+    scrape.add("etcd_server_id", Double.NaN, "server_id", "a_bucket{");
     assertEquals(
         """
         # HELP etcd_mvcc_put_total Put operations
@@ -30,6 +31,7 @@ class ScrapeTest {
         # TYPE etcd_server_id gauge
         etcd_server_id{server_id="1.0"} 1
         etcd_server_id{server_id="2"} -3
+        etcd_server_id{server_id="a_bucket{"} NaN
         """,
         scrape.toText());
   }
