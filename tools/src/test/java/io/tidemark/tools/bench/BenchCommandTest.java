@@ -124,7 +124,7 @@ final class BenchCommandTest {
     assertEquals(Duration.ofMillis(500), options.warmup);
     assertTrue(options.json);
     assertTrue(parse("put", "--zipf").options().zipf);
-    for (String bad : List.of("", "10", "s", "-1s", "1h", "1.5s", "12345678901s")) {
+    for (String bad : List.of("", "10", "s", "-1s", "1d", "1,5s", "12345678901s")) {
       assertThrows(
           TypeConversionException.class,
           () -> new DurationConverter().convert(bad),
