@@ -19,12 +19,14 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.api.etcdserverpb.RangeResponse;
+import io.tidemark.api.etcdserverpb.TxnRequest;
 import io.tidemark.api.etcdserverpb.TxnResponse;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.model.CompactedException;
 import io.tidemark.mvcc.model.FutureRevisionException;
 import io.tidemark.mvcc.model.RevisionException;
 import io.tidemark.statemachine.command.Command;
+import io.tidemark.statemachine.kv.KvCounters;
 import io.tidemark.statemachine.read.KvReader;
 import io.tidemark.statemachine.read.RangeChunkIterator;
 import java.util.ArrayList;
@@ -104,14 +106,19 @@ final class KvReaderTest {
     assertEquals(6, keys.getKvs(4).getModRevision());
   }
 
+  private static TxnResponse readOnlyTxn(ReadView view, TxnRequest request)
+      throws InvalidProtocolBufferException {
+    return TxnResponse.parseFrom(KvReader.readOnlyTxnResponse(view, request, new KvCounters()));
+  }
+
   @Test
-  void readOnlyTransactionsReadOneState() {
+  void readOnlyTransactionsReadOneState() throws Exception {
     fixture.put("a", "1");
     fixture.put("a", "2");
     try (ReadView view = fixture.store().view()) {
       fixture.put("a", "3");
       TxnResponse response =
-          KvReader.readOnlyTxn(
+          readOnlyTxn(
               view,
               txn(
                   List.of(exists("a"), absent("b")),
@@ -128,13 +135,12 @@ final class KvReaderTest {
           response.getResponsesList().stream()
               .allMatch(op -> op.getResponseRange().getHeader().getRevision() == 3));
       assertFalse(
-          KvReader.readOnlyTxn(view, txn(List.of(exists("b")), List.of(), List.of()))
-              .getSucceeded());
+          readOnlyTxn(view, txn(List.of(exists("b")), List.of(), List.of())).getSucceeded());
     }
   }
 
   @Test
-  void readOnlyTxnFailsAsAWhole() {
+  void readOnlyTxnFailsAsAWhole() throws Exception {
     fixture.put("a", "1");
     fixture.put("a", "2");
     fixture.compact(3);
@@ -143,15 +149,13 @@ final class KvReaderTest {
         CompactedException compacted =
             assertThrows(
                 CompactedException.class,
-                () -> KvReader.readOnlyTxn(view, txn(op(range("a")), op(rangeAt("a", revision)))));
+                () -> readOnlyTxn(view, txn(op(range("a")), op(rangeAt("a", revision)))));
         assertEquals(revision, compacted.requestedRevision());
       }
       assertThrows(
-          FutureRevisionException.class,
-          () -> KvReader.readOnlyTxn(view, txn(op(rangeAt("a", 4)))));
+          FutureRevisionException.class, () -> readOnlyTxn(view, txn(op(rangeAt("a", 4)))));
       TxnResponse other =
-          KvReader.readOnlyTxn(
-              view, txn(List.of(), List.of(op(range("a"))), List.of(op(rangeAt("a", 99)))));
+          readOnlyTxn(view, txn(List.of(), List.of(op(range("a"))), List.of(op(rangeAt("a", 99)))));
       assertEquals(1, other.getResponsesCount());
     }
   }

@@ -1,10 +1,10 @@
 package io.tidemark.mvcc.compaction;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.tidemark.api.concurrent.DaemonThreads;
 import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.mvcc.rocksdb.RocksDbBackend;
-import io.tidemark.mvcc.rocksdb.Threads;
 import io.tidemark.mvcc.schema.CompactionState;
 import java.util.ArrayList;
 import java.util.List;
@@ -161,7 +161,7 @@ public final class HistoryCompactor implements AutoCloseable {
   @Override
   public void close() {
     stop(new CancellationException("the store was closed or replaced by a snapshot"));
-    Threads.joinUninterruptibly(thread);
+    Uninterruptibles.joinUninterruptibly(thread);
     manualCompactions.close();
   }
 

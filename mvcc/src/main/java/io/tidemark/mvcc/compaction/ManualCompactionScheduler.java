@@ -1,10 +1,10 @@
 package io.tidemark.mvcc.compaction;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.tidemark.api.concurrent.DaemonThreads;
 import io.tidemark.mvcc.model.StorageException;
 import io.tidemark.mvcc.rocksdb.RocksDbBackend;
-import io.tidemark.mvcc.rocksdb.Threads;
 import io.tidemark.mvcc.schema.ColumnFamily;
 import java.util.function.Consumer;
 import org.rocksdb.CompactRangeOptions;
@@ -112,7 +112,7 @@ final class ManualCompactionScheduler implements AutoCloseable {
       lock.notifyAll();
     }
     options.setCanceled(true);
-    Threads.joinUninterruptibly(thread);
+    Uninterruptibles.joinUninterruptibly(thread);
     options.close();
   }
 }

@@ -1,11 +1,11 @@
 package io.tidemark.mvcc.count;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.tidemark.api.concurrent.DaemonThreads;
 import io.tidemark.mvcc.rocksdb.RocksDbBackend;
 import io.tidemark.mvcc.rocksdb.RowIterator;
 import io.tidemark.mvcc.rocksdb.SerializedWriteBatch;
-import io.tidemark.mvcc.rocksdb.Threads;
 import io.tidemark.mvcc.schema.ColumnFamily;
 import io.tidemark.mvcc.schema.CountIndexConfig;
 import io.tidemark.mvcc.schema.StoreState;
@@ -228,6 +228,6 @@ public final class CountRollupBuilder implements AutoCloseable {
       stopped = true;
       lock.notifyAll();
     }
-    Threads.joinUninterruptibly(thread);
+    Uninterruptibles.joinUninterruptibly(thread);
   }
 }

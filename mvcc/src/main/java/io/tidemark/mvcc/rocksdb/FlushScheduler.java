@@ -1,5 +1,6 @@
 package io.tidemark.mvcc.rocksdb;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.tidemark.api.concurrent.DaemonThreads;
 import io.tidemark.mvcc.model.MvccLimits;
@@ -216,6 +217,6 @@ public final class FlushScheduler implements AutoCloseable {
       stopped = true;
       lock.notifyAll();
     }
-    Threads.joinUninterruptibly(thread);
+    Uninterruptibles.joinUninterruptibly(thread);
   }
 }

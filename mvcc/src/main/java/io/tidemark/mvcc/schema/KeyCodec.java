@@ -2,6 +2,7 @@ package io.tidemark.mvcc.schema;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.mvcc.model.SystemTable;
 import java.util.Arrays;
 
@@ -134,13 +135,7 @@ public final class KeyCodec {
    * contain a byte other than 0xff.
    */
   public static byte[] prefixEnd(byte[] prefix) {
-    int last = prefix.length - 1;
-    while (prefix[last] == (byte) 0xff) {
-      last--;
-    }
-    byte[] out = Arrays.copyOf(prefix, last + 1);
-    out[last]++;
-    return out;
+    return KeyRange.prefix(UnsafeByteOperations.unsafeWrap(prefix)).rangeEnd().toByteArray();
   }
 
   private static int escapedSize(ByteString key) {

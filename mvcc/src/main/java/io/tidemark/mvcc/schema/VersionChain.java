@@ -45,11 +45,6 @@ public final class VersionChain {
     return base == null && newest() == null;
   }
 
-  /** Returns whether the transaction has written a version at or below {@code revision}. */
-  boolean isChangedAtOrBefore(long revision) {
-    return !versions.isEmpty() && versions.get(0).modRevision() <= revision;
-  }
-
   /** Returns whether the transaction's latest version is at {@code revision}. */
   public boolean isChangedAt(long revision) {
     return !versions.isEmpty() && versions.get(versions.size() - 1).modRevision() == revision;

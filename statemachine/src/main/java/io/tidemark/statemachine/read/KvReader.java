@@ -1,13 +1,10 @@
 package io.tidemark.statemachine.read;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.api.etcdserverpb.TxnRequest;
-import io.tidemark.api.etcdserverpb.TxnResponse;
 import io.tidemark.mvcc.ReadView;
-import io.tidemark.mvcc.model.RangeQuery;
 import io.tidemark.mvcc.model.RangeResult;
 import io.tidemark.mvcc.model.RevisionException;
 import io.tidemark.statemachine.kv.KvCounters;
@@ -26,11 +23,6 @@ import io.tidemark.statemachine.kv.TxnPlan;
  */
 public final class KvReader {
   private KvReader() {}
-
-  /** Converts a range request to a store query. */
-  public static RangeQuery toQuery(RangeRequest request) {
-    return RangeEvaluator.toQuery(request);
-  }
 
   /**
    * Executes a range.
@@ -52,20 +44,8 @@ public final class KvReader {
   }
 
   /**
-   * Executes a read-only transaction. The response headers contain only revisions.
-   *
-   * @throws RevisionException if a range in the selected branch has a compacted or future revision
-   */
-  public static TxnResponse readOnlyTxn(ReadView view, TxnRequest request) {
-    try {
-      return TxnResponse.parseFrom(readOnlyTxnResponse(view, request, new KvCounters()));
-    } catch (InvalidProtocolBufferException e) {
-      throw new IllegalStateException("failed to parse a locally encoded TxnResponse", e);
-    }
-  }
-
-  /**
-   * Like {@link #readOnlyTxn}, but returns the serialized response and updates {@code counters}.
+   * Executes a read-only transaction, updates {@code counters} and returns the serialized {@code
+   * TxnResponse}, whose headers contain only revisions.
    *
    * @throws RevisionException if a range in the selected branch has a compacted or future revision
    */

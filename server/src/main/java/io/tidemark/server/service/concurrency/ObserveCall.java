@@ -102,7 +102,7 @@ final class ObserveCall implements KeyWatcher.Listener, LeaderLossMonitor.Termin
     long revision = oldest.getHeader().getRevision();
     if (oldest.getKvsCount() == 0) {
       hasLeader = false;
-      watcher.start(new KeyRange(prefix, WaitQueueKeys.prefixEnd(prefix)), revision + 1, false);
+      watcher.start(KeyRange.prefix(prefix), revision + 1, false);
       return;
     }
     sendLeader(oldest.getKvs(0), revision);

@@ -8,6 +8,7 @@ import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.api.etcdserverpb.RequestOp;
 import io.tidemark.api.etcdserverpb.TxnRequest;
 import io.tidemark.api.etcdserverpb.TxnResponse;
+import io.tidemark.mvcc.model.KeyRange;
 
 /**
  * Builds the keys and requests of a lock or election wait queue. A waiter's key is {@code
@@ -52,14 +53,6 @@ final class WaitQueueKeys {
 
   static DeleteRangeRequest delete(ByteString key) {
     return DeleteRangeRequest.newBuilder().setKey(key).build();
-  }
-
-  /** Returns the range end for a prefix that ends in a slash. */
-  static ByteString prefixEnd(ByteString prefix) {
-    int last = prefix.size() - 1;
-    return prefix
-        .substring(0, last)
-        .concat(ByteString.copyFrom(new byte[] {(byte) (prefix.byteAt(last) + 1)}));
   }
 
   /**
@@ -127,6 +120,6 @@ final class WaitQueueKeys {
   }
 
   private static RangeRequest.Builder prefixRange(ByteString prefix) {
-    return RangeRequest.newBuilder().setKey(prefix).setRangeEnd(prefixEnd(prefix));
+    return RangeRequest.newBuilder().setKey(prefix).setRangeEnd(KeyRange.prefix(prefix).rangeEnd());
   }
 }
