@@ -1,46 +1,44 @@
 package io.tidemark.raftcore.peer;
 
 import com.google.protobuf.ByteString;
-import org.apache.ratis.thirdparty.io.grpc.stub.StreamObserver;
-import org.apache.ratis.thirdparty.io.grpc.stub.ClientCalls;
-import org.apache.ratis.thirdparty.io.grpc.ClientCall;
-import org.apache.ratis.thirdparty.io.grpc.Channel;
-import org.apache.ratis.thirdparty.io.grpc.CallOptions;
-import java.util.concurrent.TimeUnit;
-import java.util.Arrays;
 import com.google.protobuf.MessageLite;
-import io.tidemark.api.peerpb.PeerStatusRequest;
-import io.tidemark.api.peerpb.PeerHashKvResponse;
-import io.tidemark.api.peerpb.PeerHashKvRequest;
-import io.tidemark.api.peerpb.ValidateMemberChangeRequest;
-import io.tidemark.api.peerpb.LeaseRenewRequest;
-import io.tidemark.api.peerpb.ReadIndexRequest;
-import io.tidemark.api.peerpb.ForwardRequest;
-import io.tidemark.api.peerpb.DescribeClusterResponse;
-import io.tidemark.api.peerpb.DescribeClusterRequest;
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.tidemark.api.errors.EtcdError;
+import io.tidemark.api.peerpb.DescribeClusterRequest;
+import io.tidemark.api.peerpb.DescribeClusterResponse;
+import io.tidemark.api.peerpb.ForwardRequest;
+import io.tidemark.api.peerpb.LeaseRenewRequest;
+import io.tidemark.api.peerpb.PeerHashKvRequest;
+import io.tidemark.api.peerpb.PeerHashKvResponse;
+import io.tidemark.api.peerpb.PeerStatusRequest;
+import io.tidemark.api.peerpb.ReadIndexRequest;
+import io.tidemark.api.peerpb.ValidateMemberChangeRequest;
 import io.tidemark.api.tidemarkpb.MemberStatus;
 import io.tidemark.raftcore.metrics.PeerMetrics;
-import java.nio.ByteBuffer;
+import java.util.Arrays;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.apache.ratis.thirdparty.io.grpc.Attributes;
+import org.apache.ratis.thirdparty.io.grpc.CallOptions;
+import org.apache.ratis.thirdparty.io.grpc.Channel;
+import org.apache.ratis.thirdparty.io.grpc.ClientCall;
 import org.apache.ratis.thirdparty.io.grpc.ClientStreamTracer;
 import org.apache.ratis.thirdparty.io.grpc.ConnectivityState;
 import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
 import org.apache.ratis.thirdparty.io.grpc.Metadata;
 import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor;
 import org.apache.ratis.thirdparty.io.grpc.Status;
+import org.apache.ratis.thirdparty.io.grpc.stub.ClientCalls;
+import org.apache.ratis.thirdparty.io.grpc.stub.StreamObserver;
 
 /**
- * The client side of {@code peer.proto}, with one lazily opened channel per peer. Requests to
- * the leader use the streams in {@link ReverseStreamRegistry} if the leader has opened them.
+ * The client side of {@code peer.proto}, with one lazily opened channel per peer. Requests to the
+ * leader use the streams in {@link ReverseStreamRegistry} if the leader has opened them.
  * Thread-safe; no method blocks. Unless stated otherwise, a returned future fails if the RPC fails.
  */
 public final class PeerClient implements AutoCloseable {
@@ -55,7 +53,10 @@ public final class PeerClient implements AutoCloseable {
   private final Set<DialedCall> dialed = ConcurrentHashMap.newKeySet();
 
   private record DialedCall(
-      String peerId, MethodDescriptor<?, ?> method, SendTracer tracer, CompletableFuture<?> response) {}
+      String peerId,
+      MethodDescriptor<?, ?> method,
+      SendTracer tracer,
+      CompletableFuture<?> response) {}
 
   /**
    * Creates a client for the members of a Raft group.
@@ -74,7 +75,8 @@ public final class PeerClient implements AutoCloseable {
   }
 
   /** Forwards a proposal to the presumed leader. The future never completes exceptionally. */
-  public CompletableFuture<SubmitResult> forward(String peerId, ByteString entry, long timeoutNanos) {
+  public CompletableFuture<SubmitResult> forward(
+      String peerId, ByteString entry, long timeoutNanos) {
     SendTracer tracer = new SendTracer();
     ForwardRequest request = ForwardRequest.newBuilder().setEntry(entry).build();
     return callLeader(peerId, methods.forward, request, timeoutNanos, tracer)
@@ -105,9 +107,11 @@ public final class PeerClient implements AutoCloseable {
    * not renew them.
    */
   public CompletableFuture<long[]> keepAlive(String peerId, long[] ids, long timeoutNanos) {
-    LeaseRenewRequest request = LeaseRenewRequest.newBuilder().addAllIds(Arrays.stream(ids).boxed().toList()).build();
+    LeaseRenewRequest request =
+        LeaseRenewRequest.newBuilder().addAllIds(Arrays.stream(ids).boxed().toList()).build();
     return callLeader(peerId, methods.leaseRenew, request, timeoutNanos, new SendTracer())
-        .thenApply(response -> response.getTtlsList().stream().mapToLong(Long::longValue).toArray());
+        .thenApply(
+            response -> response.getTtlsList().stream().mapToLong(Long::longValue).toArray());
   }
 
   /**
@@ -116,7 +120,8 @@ public final class PeerClient implements AutoCloseable {
    */
   public CompletableFuture<Optional<EtcdError>> validateMemberChange(
       String peerId, ByteString entry, long timeoutNanos) {
-    ValidateMemberChangeRequest request = ValidateMemberChangeRequest.newBuilder().setEntry(entry).build();
+    ValidateMemberChangeRequest request =
+        ValidateMemberChangeRequest.newBuilder().setEntry(entry).build();
     return callLeader(peerId, methods.validateMemberChange, request, timeoutNanos, new SendTracer())
         .thenApply(
             response -> {
@@ -147,7 +152,8 @@ public final class PeerClient implements AutoCloseable {
   /** Requests the view of the cluster from a peer whose ID is not known yet. */
   public static CompletableFuture<DescribeClusterResponse> describe(
       Channel channel, DescribeClusterRequest request, long timeoutNanos) {
-    return unaryCall(channel.newCall(PeerRpcMethods.DESCRIBE_CLUSTER, callOptions(timeoutNanos)), request);
+    return unaryCall(
+        channel.newCall(PeerRpcMethods.DESCRIBE_CLUSTER, callOptions(timeoutNanos)), request);
   }
 
   /**
@@ -182,11 +188,20 @@ public final class PeerClient implements AutoCloseable {
   }
 
   private <Q extends MessageLite, R extends MessageLite> CompletableFuture<R> callLeader(
-      String peerId, MethodDescriptor<Q, R> method, Q request, long timeoutNanos, SendTracer tracer) {
-    CompletableFuture<ByteString> streamed = reverseStreams.call(peerId, method, request, timeoutNanos);
+      String peerId,
+      MethodDescriptor<Q, R> method,
+      Q request,
+      long timeoutNanos,
+      SendTracer tracer) {
+    CompletableFuture<ByteString> streamed =
+        reverseStreams.call(peerId, method, request, timeoutNanos);
     if (streamed != null) {
       tracer.maybeSent = true;
-      return recordTraffic(peerId, request, streamed.thenApply(bytes -> ProtoMarshaller.parse(method.getResponseMarshaller(), bytes)));
+      return recordTraffic(
+          peerId,
+          request,
+          streamed.thenApply(
+              bytes -> ProtoMarshaller.parse(method.getResponseMarshaller(), bytes)));
     }
     // A copy, so that tick() can complete it without disturbing the RPC's own accounting.
     CompletableFuture<R> response = call(peerId, method, request, timeoutNanos, tracer).copy();
@@ -196,7 +211,11 @@ public final class PeerClient implements AutoCloseable {
   }
 
   private <Q extends MessageLite, R extends MessageLite> CompletableFuture<R> call(
-      String peerId, MethodDescriptor<Q, R> method, Q request, long timeoutNanos, SendTracer tracer) {
+      String peerId,
+      MethodDescriptor<Q, R> method,
+      Q request,
+      long timeoutNanos,
+      SendTracer tracer) {
     ManagedChannel channel = channel(peerId);
     if (channel.getState(false) == ConnectivityState.TRANSIENT_FAILURE) {
       // The peer may have recovered, and gRPC's reconnect backoff grows to minutes.
@@ -254,7 +273,9 @@ public final class PeerClient implements AutoCloseable {
 
   private static void checkLeader(String peerId, boolean hasResult) {
     if (!hasResult) {
-      throw Status.FAILED_PRECONDITION.withDescription(peerId + " is not the leader").asRuntimeException();
+      throw Status.FAILED_PRECONDITION
+          .withDescription(peerId + " is not the leader")
+          .asRuntimeException();
     }
   }
 
