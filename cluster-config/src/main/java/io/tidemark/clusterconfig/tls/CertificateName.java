@@ -116,7 +116,7 @@ record CertificateName(GeneralName value) {
    * base.
    */
   boolean overlaps(CertificateName subtree) {
-    return isWithin(subtree) || matchesDnsName(subtree.text());
+    return isWithin(subtree) || (value.getTagNo() == DNS_NAME && matchesDnsName(subtree.text()));
   }
 
   @Override

@@ -224,11 +224,24 @@ final class CertificateTable {
     underEachCa("permits another network", REJECTED, loopback, leaf().names(ip("10.0.0.1")));
     underRoot("permits IPv4 only", REJECTED, loopback, leaf().names(ip("::1")));
     underRoot("excludes the address", REJECTED, ca().excludes(ip("127.0.0.0/30")), leaf());
+    underRoot("excludes another address", ACCEPTED, ca().excludes(ip("192.168.0.0/16")), leaf());
+    underRoot(
+        "excludes IPv6 addresses", ACCEPTED, ca().excludes(ip("fd00:0:0:0:0:0:0:0/8")), leaf());
     underRoot(
         "permits the mail domain",
         ACCEPTED,
         ca().permits(email("a.test")),
         leaf().names(email("u@a.test")));
+    underRoot(
+        "excludes another mail domain",
+        ACCEPTED,
+        ca().excludes(email("b.test")),
+        leaf().names(email("u@a.test")));
+    underRoot(
+        "excludes another URI",
+        ACCEPTED,
+        ca().excludes(uri("b.test")),
+        leaf().names(uri("spiffe://a.test/x")));
     Builder mailbox = ca().permits(email("u@a.test"));
     underRoot("permits the mailbox", ACCEPTED, mailbox, leaf().names(email("u@A.test")));
     underRoot("permits another mailbox", REJECTED, mailbox, leaf().names(email("U@a.test")));
