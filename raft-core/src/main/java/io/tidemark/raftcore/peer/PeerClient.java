@@ -1,7 +1,7 @@
 package io.tidemark.raftcore.peer;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.MessageLite;
+import com.google.protobuf.Message;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.peerpb.DescribeClusterRequest;
 import io.tidemark.api.peerpb.DescribeClusterResponse;
@@ -23,6 +23,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.stream.IntStream;
 import org.apache.ratis.thirdparty.io.grpc.Attributes;
 import org.apache.ratis.thirdparty.io.grpc.CallOptions;
 import org.apache.ratis.thirdparty.io.grpc.Channel;
@@ -107,11 +108,12 @@ public final class PeerClient implements AutoCloseable {
    * not renew them.
    */
   public CompletableFuture<long[]> keepAlive(String peerId, long[] ids, long timeoutNanos) {
-    LeaseRenewRequest request =
-        LeaseRenewRequest.newBuilder().addAllIds(Arrays.stream(ids).boxed().toList()).build();
-    return callLeader(peerId, methods.leaseRenew, request, timeoutNanos, new SendTracer())
+    LeaseRenewRequest.Builder request = LeaseRenewRequest.newBuilder();
+    Arrays.stream(ids).forEach(request::addIds);
+    return callLeader(peerId, methods.leaseRenew, request.build(), timeoutNanos, new SendTracer())
         .thenApply(
-            response -> response.getTtlsList().stream().mapToLong(Long::longValue).toArray());
+            response ->
+                IntStream.range(0, response.getTtlsCount()).mapToLong(response::getTtls).toArray());
   }
 
   /**
@@ -187,7 +189,7 @@ public final class PeerClient implements AutoCloseable {
     return channel;
   }
 
-  private <Q extends MessageLite, R extends MessageLite> CompletableFuture<R> callLeader(
+  private <Q extends Message, R extends Message> CompletableFuture<R> callLeader(
       String peerId,
       MethodDescriptor<Q, R> method,
       Q request,
@@ -210,7 +212,7 @@ public final class PeerClient implements AutoCloseable {
     return response.whenComplete((result, failure) -> dialed.remove(call));
   }
 
-  private <Q extends MessageLite, R extends MessageLite> CompletableFuture<R> call(
+  private <Q extends Message, R extends Message> CompletableFuture<R> call(
       String peerId,
       MethodDescriptor<Q, R> method,
       Q request,
@@ -257,8 +259,8 @@ public final class PeerClient implements AutoCloseable {
     return future;
   }
 
-  private <R extends MessageLite> CompletableFuture<R> recordTraffic(
-      String peerId, MessageLite request, CompletableFuture<R> response) {
+  private <R extends Message> CompletableFuture<R> recordTraffic(
+      String peerId, Message request, CompletableFuture<R> response) {
     PeerMetrics.Peer peer = metrics.peer(peerId);
     peer.recordSent(request.getSerializedSize());
     return response.whenComplete(

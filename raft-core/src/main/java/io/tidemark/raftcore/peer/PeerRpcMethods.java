@@ -1,6 +1,6 @@
 package io.tidemark.raftcore.peer;
 
-import com.google.protobuf.MessageLite;
+import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
 import io.tidemark.api.peerpb.DescribeClusterRequest;
 import io.tidemark.api.peerpb.DescribeClusterResponse;
@@ -80,7 +80,7 @@ final class PeerRpcMethods {
         .build();
   }
 
-  private static <Q extends MessageLite, R extends MessageLite> MethodDescriptor<Q, R> unary(
+  private static <Q extends Message, R extends Message> MethodDescriptor<Q, R> unary(
       String service, String method, Parser<Q> request, Parser<R> response) {
     return MethodDescriptor.newBuilder(
             new ProtoMarshaller<>(request), new ProtoMarshaller<>(response))

@@ -1,7 +1,7 @@
 package io.tidemark.raftcore.peer;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.MessageLite;
+import com.google.protobuf.Message;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.peerpb.LeaseRenewRequest;
 import io.tidemark.api.peerpb.LeaseRenewResponse;
@@ -15,6 +15,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.stream.IntStream;
 import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor;
 import org.apache.ratis.thirdparty.io.grpc.ServerMethodDefinition;
 import org.apache.ratis.thirdparty.io.grpc.ServerServiceDefinition;
@@ -78,9 +79,13 @@ public final class PeerService {
   private static CompletableFuture<LeaseRenewResponse> leaseRenew(
       PeerHandler handler, LeaseRenewRequest request) {
     return handler
-        .keepAlive(request.getIdsList().stream().mapToLong(Long::longValue).toArray())
-        .thenApply(ttls -> Arrays.stream(ttls).boxed().toList())
-        .thenApply(ttls -> LeaseRenewResponse.newBuilder().addAllTtls(ttls).build())
+        .keepAlive(IntStream.range(0, request.getIdsCount()).mapToLong(request::getIds).toArray())
+        .thenApply(
+            ttls -> {
+              LeaseRenewResponse.Builder response = LeaseRenewResponse.newBuilder();
+              Arrays.stream(ttls).forEach(response::addTtls);
+              return response.build();
+            })
         .exceptionally(failure -> LeaseRenewResponse.getDefaultInstance());
   }
 
@@ -94,7 +99,7 @@ public final class PeerService {
   }
 
   /** A method and its handler. */
-  record BoundMethod<Q extends MessageLite, R extends MessageLite>(
+  record BoundMethod<Q extends Message, R extends Message>(
       MethodDescriptor<Q, R> descriptor, Function<Q, CompletableFuture<R>> handler) {
 
     ServerMethodDefinition<Q, R> unary() {

@@ -2,7 +2,8 @@ package io.tidemark.raftcore.peer;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
-import com.google.protobuf.MessageLite;
+import com.google.protobuf.DiscardUnknownFieldsParser;
+import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
 import com.google.protobuf.UnsafeByteOperations;
 import java.io.ByteArrayInputStream;
@@ -18,11 +19,13 @@ import org.apache.ratis.thirdparty.io.grpc.StatusRuntimeException;
  * Marshals a protobuf message for Ratis's shaded gRPC, whose own marshaller accepts only messages
  * of the shaded protobuf. A malformed message fails the call with INTERNAL.
  */
-final class ProtoMarshaller<T extends MessageLite> implements MethodDescriptor.Marshaller<T> {
+final class ProtoMarshaller<T extends Message> implements MethodDescriptor.Marshaller<T> {
   private final Parser<T> parser;
 
   ProtoMarshaller(Parser<T> parser) {
-    this.parser = parser;
+    // A retained unknown field takes far more heap than its bytes on the wire, which the peer
+    // port's limits count.
+    this.parser = DiscardUnknownFieldsParser.wrap(parser);
   }
 
   @Override
@@ -49,8 +52,7 @@ final class ProtoMarshaller<T extends MessageLite> implements MethodDescriptor.M
    * Parses a message with the marshaller of one of the {@link PeerRpcMethods}. Its {@code bytes}
    * fields share the input's array, so a forwarded proposal is not copied.
    */
-  static <T extends MessageLite> T parse(
-      MethodDescriptor.Marshaller<T> marshaller, ByteString bytes) {
+  static <T extends Message> T parse(MethodDescriptor.Marshaller<T> marshaller, ByteString bytes) {
     CodedInputStream input = bytes.newCodedInput();
     input.enableAliasing(true);
     try {

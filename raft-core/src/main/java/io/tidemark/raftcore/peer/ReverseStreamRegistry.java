@@ -2,7 +2,7 @@ package io.tidemark.raftcore.peer;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
-import com.google.protobuf.MessageLite;
+import com.google.protobuf.Message;
 import io.tidemark.api.peerpb.ReverseRequest;
 import io.tidemark.api.peerpb.ReverseResponse;
 import java.time.Duration;
@@ -88,7 +88,7 @@ public final class ReverseStreamRegistry {
    * stream.
    */
   @Nullable CompletableFuture<ByteString> call(
-      String peerId, MethodDescriptor<?, ?> method, MessageLite request, long timeoutNanos) {
+      String peerId, MethodDescriptor<?, ?> method, Message request, long timeoutNanos) {
     Stream stream = streams.get(new Key(peerId, method.getFullMethodName()));
     return stream == null ? null : stream.call(request.toByteString(), timeoutNanos);
   }

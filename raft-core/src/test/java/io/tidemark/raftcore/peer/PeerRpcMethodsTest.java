@@ -23,14 +23,32 @@ class PeerRpcMethodsTest {
 
   private final PeerRpcMethods methods = new PeerRpcMethods(GROUP);
 
-  @Test
-  void methodsMatchTheProtoFile() {
+  private List<MethodDescriptor<?, ?>> allMethods() {
     List<MethodDescriptor<?, ?>> all = new ArrayList<>();
     all.add(PeerRpcMethods.DESCRIBE_CLUSTER);
     all.addAll(methods.leaderMethods());
     all.addAll(List.of(methods.hashKv, methods.status));
     methods.leaderMethods().forEach(method -> all.add(methods.reverse(method)));
+    return all;
+  }
 
+  @Test
+  void unknownFieldsAreNotRetained() {
+    ByteString unknownField = ByteString.fromHex("f87f01"); // field 2047 with the value 1
+    for (MethodDescriptor<?, ?> method : allMethods()) {
+      assertEquals(
+          method.parseRequest(ByteString.EMPTY.newInput()),
+          method.parseRequest(unknownField.newInput()),
+          method.getFullMethodName());
+      assertEquals(
+          method.parseResponse(ByteString.EMPTY.newInput()),
+          method.parseResponse(unknownField.newInput()),
+          method.getFullMethodName());
+    }
+  }
+
+  @Test
+  void methodsMatchTheProtoFile() {
     List<String> declared = new ArrayList<>();
     for (Descriptors.ServiceDescriptor service : PeerProto.getDescriptor().getServices()) {
       String suffix = service.getName().equals("Discovery") ? "" : "." + GROUP;
@@ -44,7 +62,7 @@ class PeerRpcMethodsTest {
                 method.getOutputType().getName()));
       }
     }
-    assertEquals(declared, all.stream().map(PeerRpcMethodsTest::signature).toList());
+    assertEquals(declared, allMethods().stream().map(PeerRpcMethodsTest::signature).toList());
   }
 
   @Test

@@ -10,8 +10,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Gives reflective access to private methods and fields of Ratis and its shaded gRPC. An instance
- * represents one method. {@link RatisVersion} ensures that the methods and fields exist.
- * Thread-safe.
+ * represents one method. The server checks the {@link RatisVersion} before it starts a member, so
+ * the methods and fields exist. Thread-safe.
  */
 final class RatisReflection {
   private static final Logger LOG = LoggerFactory.getLogger(RatisReflection.class);
