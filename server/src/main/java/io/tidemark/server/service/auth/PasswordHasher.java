@@ -42,6 +42,9 @@ final class PasswordHasher implements AutoCloseable {
 
   private static final int MAX_QUEUED = 1_000;
 
+  /** Small, because a queued login retains its request, possibly for hours. */
+  private static final int MAX_QUEUED_SLOW = 8;
+
   private static final BCrypt.Verifyer VERIFIER =
       BCrypt.verifyer(
           BCrypt.Version.VERSION_2A, LongPasswordStrategies.truncate(BCrypt.Version.VERSION_2A));
@@ -59,21 +62,21 @@ final class PasswordHasher implements AutoCloseable {
   PasswordHasher(String member, int cost) {
     this.cost = cost;
     int threads = Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
-    this.executor = newExecutor(threads, "tidemark-" + member + "-password-");
-    this.slowExecutor = newExecutor(1, "tidemark-" + member + "-password-slow-");
+    this.executor = newExecutor(threads, MAX_QUEUED, "tidemark-" + member + "-password-");
+    this.slowExecutor = newExecutor(1, MAX_QUEUED_SLOW, "tidemark-" + member + "-password-slow-");
     // An all-zero salt and hash matches no password, but costs as much to verify as a real hash.
     this.dummyHash =
         String.format(Locale.ROOT, "$2a$%02d$%s", cost, ".".repeat(SALT_AND_HASH_LENGTH))
             .getBytes(StandardCharsets.US_ASCII);
   }
 
-  private static ThreadPoolExecutor newExecutor(int threads, String namePrefix) {
+  private static ThreadPoolExecutor newExecutor(int threads, int maxQueued, String namePrefix) {
     return new ThreadPoolExecutor(
         threads,
         threads,
         0,
         TimeUnit.SECONDS,
-        new ArrayBlockingQueue<>(MAX_QUEUED),
+        new ArrayBlockingQueue<>(maxQueued),
         DaemonThreads.numberedFactory(namePrefix));
   }
 
