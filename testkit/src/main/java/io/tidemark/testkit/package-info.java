@@ -5,7 +5,7 @@
  *
  * <p>The test that creates a cluster owns it and must close it. This module depends on {@code
  * server}. It must not contain Tidemark's own test cases or checkers, which belong in {@code
- * it-tests}.
+ * it-tests} and {@code tools}.
  */
 @NullMarked
 package io.tidemark.testkit;

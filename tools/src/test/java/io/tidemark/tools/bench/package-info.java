@@ -1,4 +1,4 @@
-/** Tests of the {@code bench} command line. */
+/** Tests of the {@code tidemark-bench} command line. */
 @NullMarked
 package io.tidemark.tools.bench;
 
