@@ -1,6 +1,7 @@
 package io.tidemark.it.architecture;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.tools.process.Product;
 import java.io.IOException;
@@ -8,7 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.regex.Matcher;
+import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -33,17 +34,27 @@ final class DiscardedFuturesTest {
       try (Stream<Path> tree =
           Files.walk(Product.repositoryRoot().resolve(module + "/src/main/java"))) {
         for (Path file : tree.filter(Files::isRegularFile).toList()) {
-          Matcher statements = DISCARDED_FUTURE.matcher(Files.readString(file));
-          while (statements.find()) {
-            String statement = statements.group();
-            if (CALLBACK.matcher(statement).find() && !statement.contains(".exceptionally(")) {
-              found.add(file.getFileName().toString());
-            }
+          if (losesException(Files.readString(file))) {
+            found.add(file.getFileName().toString());
           }
         }
       }
     }
-    // The only allowed case has an empty callback that never runs.
-    assertEquals(List.of("AppendReplyExecutor.java"), found);
+    assertEquals(List.of(), found);
+  }
+
+  @Test
+  void detectsADiscardedCallback() {
+    assertTrue(losesException("  var unused =\n      future.thenRun(task);\n"));
+  }
+
+  private static boolean losesException(String source) {
+    return DISCARDED_FUTURE
+        .matcher(source)
+        .results()
+        .map(MatchResult::group)
+        .anyMatch(
+            statement ->
+                CALLBACK.matcher(statement).find() && !statement.contains(".exceptionally("));
   }
 }

@@ -26,7 +26,6 @@ import java.net.URI;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.UUID;
-import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongPredicate;
@@ -109,11 +108,6 @@ final class PeerServer implements GrpcServices.Customizer, AutoCloseable {
   /** Returns whether the server listens on Unix domain sockets. */
   boolean isUnix() {
     return unix;
-  }
-
-  /** Returns the single event loop that accepts and serves all incoming connections. */
-  Executor eventLoop() {
-    return eventLoop;
   }
 
   /** Attaches the interceptors to the Ratis division once it has started. */

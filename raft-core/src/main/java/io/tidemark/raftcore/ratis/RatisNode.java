@@ -33,8 +33,6 @@ import io.tidemark.raftcore.ratis.snapshot.SnapshotReceiver;
 import io.tidemark.raftcore.ratis.transport.InlineCallExecutorSupplier;
 import io.tidemark.raftcore.ratis.transport.PeerAddressBook;
 import io.tidemark.raftcore.ratis.transport.PeerTransport;
-import io.tidemark.raftcore.ratis.workaround.AppendReplyExecutor;
-import io.tidemark.raftcore.ratis.workaround.ApplySignalFix;
 import io.tidemark.raftcore.ratis.workaround.RatisServerCloser;
 import io.tidemark.raftcore.ratis.workaround.SegmentFileChannel;
 import io.tidemark.raftcore.ratis.workaround.TruncationFlushIndexGuard;
@@ -268,11 +266,9 @@ public final class RatisNode implements LeaderLog {
   /** Binds the peer port, opens the log and joins the group. */
   public void start() throws IOException {
     addressBook.register();
-    AppendReplyExecutor.install(division, peerServer.eventLoop());
     log.open(server::start);
     truncationGuard.install();
     peerServer.onDivisionStarted(division);
-    ApplySignalFix.install(division);
     Runnable insertChannel =
         SegmentFileChannel.installer(division.getRaftLog(), fsync, log::recordWrite);
     stateMachine.beforeEachFlush(

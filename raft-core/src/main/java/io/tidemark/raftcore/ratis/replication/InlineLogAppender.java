@@ -8,7 +8,6 @@ import io.tidemark.raftcore.ratis.workaround.FollowerProgressFix;
 import io.tidemark.raftcore.ratis.workaround.InlineCommitAdvancer;
 import io.tidemark.raftcore.ratis.workaround.RatisGrpcInternals;
 import io.tidemark.raftcore.ratis.workaround.RatisGrpcInternals.ProtocolClient;
-import io.tidemark.raftcore.ratis.workaround.StickySignal;
 import io.tidemark.raftcore.snapshot.SnapshotPins;
 import java.io.IOException;
 import java.time.Duration;

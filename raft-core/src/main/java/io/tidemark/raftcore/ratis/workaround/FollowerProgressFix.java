@@ -62,7 +62,7 @@ public final class FollowerProgressFix {
   public static void resetFollowerInfoCache(LeaderState leader) {
     Object followers = RatisReflection.getField(leader, "followerInfoMap");
     synchronized (followers) {
-      RatisReflection.trySetField(followers, "followerInfos", null);
+      RatisReflection.setField(followers, "followerInfos", null);
     }
   }
 

@@ -5,8 +5,6 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Gives reflective access to private methods and fields of Ratis and its shaded gRPC. An instance
@@ -14,7 +12,6 @@ import org.slf4j.LoggerFactory;
  * the methods and fields exist. Thread-safe.
  */
 final class RatisReflection {
-  private static final Logger LOG = LoggerFactory.getLogger(RatisReflection.class);
 
   private final Method method;
 
@@ -69,23 +66,8 @@ final class RatisReflection {
     };
   }
 
-  /**
-   * Sets a field, or logs a warning if the JDK forbids it. Newer JDKs may protect final fields, so
-   * use this on a final field only for an optimization.
-   */
-  static void trySetField(Object target, String name, @Nullable Object value) {
-    try {
-      findField(target.getClass(), name).set(target, value);
-    } catch (IllegalAccessException e) {
-      LOG.atWarn()
-          .addKeyValue("field", name)
-          .setCause(e)
-          .log("failed to replace a Ratis field; writes may be slower");
-    }
-  }
-
-  /** Sets a field that correctness depends on. Throws if the JDK forbids it. */
-  static void setField(Object target, String name, Object value) {
+  /** Sets a field, which may be final. Throws if the JDK forbids it. */
+  static void setField(Object target, String name, @Nullable Object value) {
     try {
       findField(target.getClass(), name).set(target, value);
     } catch (IllegalAccessException e) {

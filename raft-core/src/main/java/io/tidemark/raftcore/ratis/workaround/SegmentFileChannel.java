@@ -57,7 +57,7 @@ public final class SegmentFileChannel extends FileChannel {
       Object stream = streams.get();
       if (lastStream.getAndSet(stream) != stream) {
         Object buffered = RatisReflection.getField(stream, "out");
-        RatisReflection.trySetField(
+        RatisReflection.setField(
             buffered,
             CHANNEL_FIELD,
             new SegmentFileChannel(

@@ -1,4 +1,4 @@
-package io.tidemark.raftcore.ratis.workaround;
+package io.tidemark.raftcore.ratis.replication;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;

@@ -1,4 +1,4 @@
-package io.tidemark.raftcore.ratis.workaround;
+package io.tidemark.raftcore.ratis.replication;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.util.concurrent.TimeUnit;
@@ -14,14 +14,14 @@ import org.apache.ratis.util.AwaitForSignal;
  * although there are entries to send or apply. This subclass remembers the signal. It supports one
  * waiting thread; any thread may signal.
  */
-public final class StickySignal extends AwaitForSignal {
+final class StickySignal extends AwaitForSignal {
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition condition = lock.newCondition();
 
   @GuardedBy("lock")
   private boolean signaled;
 
-  public StickySignal(String name) {
+  StickySignal(String name) {
     super(name);
   }
 
