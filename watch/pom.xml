@@ -14,6 +14,7 @@
 
   <properties>
     <pit.skip>false</pit.skip>
+    <pit.threshold>79</pit.threshold>
   </properties>
 
   <dependencies>
