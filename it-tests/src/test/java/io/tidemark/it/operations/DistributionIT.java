@@ -108,8 +108,8 @@ class DistributionIT {
     String notices = Files.readString(home.resolve("THIRD-PARTY.txt"));
     try (Stream<Path> jars = Files.list(home.resolve("lib"))) {
       for (Path jar :
-          jars.filter(Files::isRegularFile)
-              .filter(file -> !file.getFileName().toString().startsWith("tidemark-"))
+          jars.filter(file -> file.toString().endsWith(".jar"))
+              .filter(file -> !file.getFileName().toString().matches("tidemark[-.].*"))
               .toList()) {
         String name = jar.getFileName().toString().replaceFirst("-\\d.*", "");
         assertTrue(
