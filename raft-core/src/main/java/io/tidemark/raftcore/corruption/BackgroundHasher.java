@@ -41,7 +41,7 @@ public final class BackgroundHasher implements AutoCloseable {
 
   /** Recent hashes; the oldest is evicted first. */
   @GuardedBy("lock")
-  private final Map<PeerHashKvRequest, PeerHashKvResponse> cache = new LinkedHashMap<>();
+  private final Map<CacheKey, PeerHashKvResponse> cache = new LinkedHashMap<>();
 
   @GuardedBy("lock")
   private @Nullable PeerHashKvRequest running;
@@ -86,7 +86,7 @@ public final class BackgroundHasher implements AutoCloseable {
       return UNAVAILABLE;
     }
     synchronized (lock) {
-      PeerHashKvResponse cached = cache.get(request);
+      PeerHashKvResponse cached = cache.get(CacheKey.of(request));
       if (cached != null) {
         return cached;
       }
@@ -140,7 +140,7 @@ public final class BackgroundHasher implements AutoCloseable {
   private void onHashed(PeerHashKvRequest request, PeerHashKvResponse hash) {
     synchronized (lock) {
       running = null;
-      cache.put(request, hash);
+      cache.put(CacheKey.of(request), hash);
       if (cache.size() > CACHE_SIZE) {
         cache.remove(cache.keySet().iterator().next());
       }
@@ -163,6 +163,13 @@ public final class BackgroundHasher implements AutoCloseable {
   public void close() {
     synchronized (lock) {
       closed = true;
+    }
+  }
+
+  /** Not the request itself: maps are never keyed by messages, whose hashes a sender can choose. */
+  private record CacheKey(long revision, long compactRevision) {
+    static CacheKey of(PeerHashKvRequest request) {
+      return new CacheKey(request.getRevision(), request.getCompactRevision());
     }
   }
 }
