@@ -405,6 +405,11 @@ public final class RaftMember implements AutoCloseable {
     return watchableStore;
   }
 
+  /** Lets tests append an entry without the proposer. */
+  RatisNode node() {
+    return node;
+  }
+
   /** Returns the bound peer port, or -1 for a Unix domain socket. */
   public int peerPort() {
     return node.peerPort();

@@ -6,11 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import io.tidemark.raftcore.propose.ProposalResult;
-import io.tidemark.raftcore.ratis.RatisNode;
 import io.tidemark.raftcore.testing.TestCluster;
 import io.tidemark.statemachine.command.BatchId;
 import io.tidemark.statemachine.command.EntryCodec;
-import java.lang.reflect.Field;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -93,9 +91,7 @@ final class VersionCompatibilityTest {
       byte[] entry = EntryCodec.encode(new BatchId(77, 1, 1), List.<ByteString>of()).toByteArray();
       entry[0] = 2;
       // Append directly, as a newer leader would: a forwarded entry in this format is rejected.
-      Field node = RaftMember.class.getDeclaredField("node");
-      node.setAccessible(true);
-      var unused = ((RatisNode) node.get(cluster.member(0))).submit(ByteString.copyFrom(entry));
+      var unused = cluster.member(0).node().submit(ByteString.copyFrom(entry));
       TestCluster.await("the fatal error", () -> !cluster.fatalErrors.isEmpty());
       String fatalError = cluster.fatalErrors.remove();
       assertTrue(
