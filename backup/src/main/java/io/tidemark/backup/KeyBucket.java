@@ -19,7 +19,7 @@ import java.nio.ByteBuffer;
  * tombstone, {@code t}. The value is a serialized {@link KeyValue}, which for a tombstone contains
  * only the key. An entry with an empty value is a placeholder that only records its revision.
  *
- * @param throttle called repeatedly while the store is scanned
+ * @param throttle called repeatedly during export; may sleep to limit the rate or throw to abort
  */
 record KeyBucket(Runnable throttle) implements BucketCodec {
   static final String NAME = "key";
@@ -41,8 +41,8 @@ record KeyBucket(Runnable throttle) implements BucketCodec {
         entrySink.put(revisionKey(next.main(), next.sub(), next.tombstone()), encodeValue(next));
       }
     }
-    // etcd derives the current revision from the last entry, so add a placeholder if needed. A new
-    // store is at revision 1 without any entries.
+    // etcd derives the current revision from the last entry, so add an empty entry if none has that
+    // revision. A new store needs none: it starts at revision 1.
     if (newest < view.revision() && view.revision() > 1) {
       entrySink.put(revisionKey(view.revision(), 0, false), ByteString.EMPTY);
     }

@@ -87,8 +87,8 @@ final class LeaseBucket implements BucketCodec {
   }
 
   /**
-   * Updates the LEASE_KEY table when a key moves from one lease to another. A lease ID of 0 means
-   * no lease.
+   * Updates the index of attached keys by lease (the LEASE_KEY table) when a key moves from one
+   * lease to another. A lease ID of 0 means no lease.
    */
   static void reattachKey(BulkLoader loader, ByteString key, long from, long to) {
     if (from != 0) {

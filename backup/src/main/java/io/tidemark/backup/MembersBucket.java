@@ -35,7 +35,7 @@ final class MembersBucket implements BucketCodec {
 
   @Override
   public void restore(ByteString key, ByteString value, BulkLoader loader) {
-    // A restored cluster gets its members from the restore's initial cluster.
+    // Not restored: the new cluster's members come from the --initial-cluster flag.
   }
 
   private static void writeFields(JsonWriter json, Member member) throws IOException {

@@ -44,8 +44,8 @@ final class MetaBucket implements BucketCodec {
 
   @Override
   public void restore(ByteString key, ByteString value, BulkLoader loader) {
-    // The log position and voters belong to the old cluster. SnapshotRestorer reads the compact
-    // revision before it restores the buckets.
+    // Nothing to restore: the consistent index, term and voters belong to the old cluster, and
+    // SnapshotRestorer has already read the compact revision.
   }
 
   /**

@@ -11,9 +11,10 @@ import java.util.TreeSet;
  * Counts the keys that exist at a snapshot's last revision, as {@code etcdutl snapshot status}
  * does. The entries of the {@code key} bucket must be added in revision order. Not thread-safe.
  *
- * <p>Uses constant memory, because a key has one entry up to the compact revision, and above it
- * each creation has version 1 and each deletion has a tombstone. Only an unfinished compaction
- * leaves several entries per key below the compact revision; those keys are tracked in a set.
+ * <p>Normally needs no set of keys. Up to the compact revision, each live key has exactly one
+ * entry; above it, a creation (version 1) adds one to the count and a tombstone subtracts one. An
+ * unfinished compaction can leave several entries per key, so only then are the keys up to the
+ * compact revision collected in a set.
  */
 final class SnapshotKeyCounter {
   private final long compactRevision;

@@ -20,15 +20,18 @@ import org.yaml.snakeyaml.error.YAMLException;
 import org.yaml.snakeyaml.nodes.Tag;
 
 /**
- * Parses the YAML file given by {@code --config-file}. Keys are flag names, except in the two
- * security blocks and the discovery block, where a prefix is added to get the flag name. A duration
- * given as a plain number is in nanoseconds.
+ * Parses the YAML file given by {@code --config-file}. Top-level keys are flag names. Nested keys
+ * are mapped to flags: for example, {@code cert-file} under {@code peer-transport-security} sets
+ * {@code --peer-cert-file}. A duration given as a plain number is in nanoseconds.
  */
 final class ConfigFileParser {
   private static final String CLIENT_BLOCK = "client-transport-security";
   private static final String PEER_BLOCK = "peer-transport-security";
 
-  /** Maps the keys of the client block that differ from their flag names. */
+  /**
+   * Flag names for the keys under {@code client-transport-security} that are not named like their
+   * flag.
+   */
   private static final Map<String, String> CLIENT_KEYS =
       Map.of(
           "allowed-cn", "client-cert-allowed-cn",
@@ -106,7 +109,8 @@ final class ConfigFileParser {
   private void parseDiscovery(String path, @Nullable Object value) {
     if (!DISCOVERY_SECTIONS.contains(path)) {
       String key = path.substring(path.lastIndexOf('.') + 1).replace("username", "user");
-      // auth.token is not the discovery token, and has no flag.
+      // auth.token must not set --discovery-token. Keep its full path, so that it is reported as an
+      // unrecognized key.
       String name = path.endsWith(".auth.token") ? path : "discovery-" + key;
       assign(path, key.startsWith("discovery-") ? key : name, value);
     } else if (value instanceof Map<?, ?> entries) {
@@ -138,7 +142,7 @@ final class ConfigFileParser {
       flags.addHint("unrecognized key in " + file + ": " + displayKey);
       return;
     }
-    // The current key takes precedence over its "experimental-" alias.
+    // If both "x" and its old name "experimental-x" are set, "x" wins.
     if (value == null || (!name.equals(flag.name()) && flags.isSet(flag.name()))) {
       return;
     }
@@ -160,7 +164,7 @@ final class ConfigFileParser {
       return number.longValue() + "ns";
     }
     if (value instanceof Double number && Double.isFinite(number)) {
-      // Helm renders large integers as 8.589934592e+09.
+      // Helm renders large integers as 8.589934592e+09; convert them back to plain digits.
       return BigDecimal.valueOf(number).stripTrailingZeros().toPlainString();
     }
     String text = String.valueOf(value);

@@ -25,8 +25,8 @@ final class FlagRegistry {
   static final String ETCD_DEFAULT_INITIAL_CLUSTER = "default=http://localhost:2380";
 
   /**
-   * Flags of early etcd releases that etcd 3.7 still ignores. A value must be given as {@code
-   * --flag=value}.
+   * Flags of early etcd releases that etcd 3.7 and Tidemark accept but ignore. They never consume
+   * the next argument, so a value must be given as {@code --flag=value}.
    */
   static final Set<String> OBSOLETE_FLAGS =
       Set.of(

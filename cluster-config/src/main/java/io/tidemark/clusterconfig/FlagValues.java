@@ -73,14 +73,18 @@ final class FlagValues {
   void assign(String name, String value, String source) {
     boolean isDefault = value.isBlank() && flag(name).isEmptyTheDefault();
     assignments.put(name, new Assignment(isDefault ? defaultOf(name) : value, source));
-    // The JVM replaces undecodable bytes in arguments and environment variables with U+FFFD.
+    // The JVM replaces undecodable bytes in arguments and environment variables with U+FFFD, so
+    // reject the value: it is not what the user gave.
     if (value.indexOf('\uFFFD') >= 0) {
       addInvalidValue(
           name, "not valid UTF-8, or the JVM's locale is not UTF-8 (set LC_ALL=C.UTF-8)");
     }
   }
 
-  /** Records that the values come from a file, to which etcd applies fewer checks. */
+  /**
+   * Records that the values come from {@code --config-file}. As in etcd, some checks are then
+   * skipped, such as requiring {@code --advertise-client-urls}.
+   */
   void setFromFile() {
     fromFile = true;
   }

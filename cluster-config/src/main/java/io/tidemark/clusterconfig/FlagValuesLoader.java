@@ -53,7 +53,7 @@ final class FlagValuesLoader {
               }
               Flag flag = known.get(variable.replace("ETCD_EXPERIMENTAL_", "ETCD_"));
               if (flag != null) {
-                // The current variable takes precedence over its ETCD_EXPERIMENTAL_ alias.
+                // If both ETCD_X and its old name ETCD_EXPERIMENTAL_X are set, ETCD_X wins.
                 if (variable.equals(flag.envVarName()) || !flags.isSet(flag.name())) {
                   flags.assign(flag.name(), value, variable);
                 }

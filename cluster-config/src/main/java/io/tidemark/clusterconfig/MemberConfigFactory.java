@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 final class MemberConfigFactory {
   private static final Duration MIN_PROGRESS_NOTIFY_INTERVAL = Duration.ofMillis(100);
   private static final long DEFAULT_QUOTA_BYTES = 2_147_483_648L;
-  private static final int MAX_COMPACTION_BATCH_LIMIT = 1_000_000; // batches are built on the heap
+  private static final int MAX_COMPACTION_BATCH_LIMIT = 1_000_000; // bounds a batch's heap use
   private static final long MIN_STORE_MEMORY_BYTES = 16L * 1024 * 1024;
   private static final long MAX_UINT32 = 4_294_967_295L;
   private static final int MAX_CERT_VALIDITY_YEARS = 1000;
@@ -60,7 +60,9 @@ final class MemberConfigFactory {
     List<URI> listenPeer = flags.urls("listen-peer-urls");
     String clusterText = flags.string("initial-cluster");
     if (clusterText.equals(FlagRegistry.ETCD_DEFAULT_INITIAL_CLUSTER) && !name.equals("default")) {
-      clusterText = ""; // As in etcd: sample files keep this default when the name is changed.
+      // As in etcd, treat the default as unset: users of the sample file often change only the
+      // name.
+      clusterText = "";
     }
     Map<String, List<URI>> cluster = Urls.parseInitialCluster(clusterText, malformedClusterEntries);
     List<URI> advertisePeer = flags.urls("initial-advertise-peer-urls");
@@ -216,7 +218,7 @@ final class MemberConfigFactory {
     AutoCompactionConfig.Mode mode =
         flags.enumValue("auto-compaction-mode", AutoCompactionConfig.Mode.class);
     String retention = flags.string("auto-compaction-retention");
-    // Unlike the numeric flags, this one is decimal even with a leading zero.
+    // The retention is always decimal, whereas other numeric flags read a leading zero as octal.
     OptionalLong number =
         retention.matches("\\+?\\d{1,18}")
             ? OptionalLong.of(Long.parseLong(retention))
@@ -272,14 +274,17 @@ final class MemberConfigFactory {
   }
 
   /**
-   * Reads the TLS flags for clients or for peers. Some client flags have no prefix ({@code prefix})
-   * and others start with {@code client-} ({@code side}).
+   * Reads the TLS flags of the client port or the peer port.
+   *
+   * @param prefix "" or "peer-", for flags such as {@code --cert-file} and {@code --peer-cert-file}
+   * @param side "client-" or "peer-", for flags such as {@code --client-crl-file}
    */
   private TlsInfo tls(String prefix, String side) {
     boolean autoTls = flags.bool(prefix + "auto-tls") && flags.path(prefix + "cert-file") == null;
     boolean hasCa = flags.path(prefix + "trusted-ca-file") != null;
-    // With auto TLS, etcd ignores the port's other TLS flags, because no CA has signed the peers'
-    // certificates. A CA for client certificates can still be enforced, so Tidemark keeps it.
+    // With auto TLS, etcd ignores the port's other TLS flags, because no CA has signed the
+    // generated certificates. Tidemark does too, except on a client port with a trusted CA, where
+    // clients' certificates can still be verified.
     if (autoTls && (side.equals("peer-") || !hasCa)) {
       if (hasCa || flags.bool(prefix + "client-cert-auth")) {
         flags.addWarning(

@@ -43,7 +43,7 @@ final class MemberConfigValidator {
    */
   void validate(List<String> malformedClusterEntries) {
     if (config.name().isEmpty()) {
-      // An empty name marks a member that was added but has not started.
+      // The empty name is reserved: in the member list, it marks a member that has not started yet.
       flags.addError("--name must not be empty");
     }
     checkTiming();
@@ -55,8 +55,8 @@ final class MemberConfigValidator {
   }
 
   /**
-   * Rejects stages such as {@code not-yet} that would require the v2 API. The flag has no other
-   * effect.
+   * Rejects {@code --v2-deprecation} values, such as {@code not-yet}, that would require the v2
+   * API. The flag has no other effect.
    */
   private void checkV2Deprecation() {
     String stage = flags.string("v2-deprecation");
@@ -161,8 +161,8 @@ final class MemberConfigValidator {
     if (config.isInitialized()) {
       checkAdvertisedPeerUrls(localUrls, Duration.ZERO, report);
     } else if (config.bootstrap().state() == BootstrapConfig.ClusterState.EXISTING) {
-      // Only warn, as in etcd: the URLs given to `member add` are authoritative, and the join
-      // validates them.
+      // When joining, only warn if the advertised peer URLs differ from --initial-cluster, as etcd
+      // does: the URLs given to `member add` are authoritative, and the join validates them.
       checkAdvertisedPeerUrls(localUrls, Duration.ZERO, flags::addWarning);
     } else {
       Duration timeout =

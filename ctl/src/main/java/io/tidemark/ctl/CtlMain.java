@@ -109,7 +109,8 @@ public final class CtlMain {
   public static int run(
       String[] args, Map<String, String> env, InputStream in, PrintStream out, PrintStream err) {
     for (int i = 0; i < args.length; i++) {
-      // The JVM replaces undecodable bytes with U+FFFD, so the command would use the wrong key.
+      // The JVM replaces undecodable bytes with U+FFFD, so reject the argument: the command would
+      // use the wrong key.
       if (args[i].indexOf('\uFFFD') >= 0) {
         err.println(
             "Error: argument "
@@ -131,8 +132,8 @@ public final class CtlMain {
       String[] args, Map<String, String> env, CliContext context) {
     CommandLine root = new CommandLine(new RootCommand(context.options()));
     Map<String, Supplier<Object>> commands = commands(context);
-    // Building picocli's model for every command would take half of a short command's run time.
-    // Only help, abbreviations and aliases need all of the commands.
+    // Register only the named command: building picocli's model for all of them would take half of
+    // a short command's run time. Only help, abbreviations and aliases need all of the commands.
     Supplier<Object> selected = commands.get(commandName(root, args));
     for (Supplier<Object> command : selected == null ? commands.values() : List.of(selected)) {
       root.addSubcommand(command.get());
@@ -264,7 +265,10 @@ public final class CtlMain {
     return option.inherited() || option.scopeType() == CommandLine.ScopeType.INHERIT;
   }
 
-  /** Translates Go's {@code --flag=true} and {@code --flag=false} syntax for the parser. */
+  /**
+   * Accepts Go's boolean syntax by rewriting {@code --flag=true} to {@code --flag} and dropping
+   * {@code --flag=false}.
+   */
   private static String[] normalizeBooleanFlags(String[] args) {
     List<String> normalized = new ArrayList<>();
     boolean parsingOptions = true;

@@ -111,7 +111,8 @@ public final class BulkLoader implements AutoCloseable {
           "record %d/%d is out of order: the previous record is %d/%d"
               .formatted(record.main(), record.sub(), newest, lastSub));
     }
-    // A chunk must end at a revision boundary, because a key can change twice in one revision.
+    // Write the buffered records only between revisions: a key can change twice in one revision,
+    // and both changes must be in the same write batch.
     if (record.main() > newest && (chunk.size() >= CHUNK_ROWS || chunkBytes >= CHUNK_BYTES)) {
       writeChunk();
     }
@@ -221,8 +222,8 @@ public final class BulkLoader implements AutoCloseable {
   }
 
   /**
-   * Returns the mod revision if the version is below the compact revision, and so has no row in
-   * {@code events}; otherwise 0.
+   * Returns the revision under which the {@code retained} column family must list this version: its
+   * mod revision if that is below the compact revision, and otherwise 0 for not listed.
    */
   private long retainedRevision(@Nullable VersionedValue version) {
     return version == null || version.modRevision() >= state.compactRevision()

@@ -51,7 +51,7 @@ public final class Main {
   private static final String READY_MESSAGE = "ready to serve client requests";
   private static final String UNCAUGHT_MESSAGE = "uncaught exception";
 
-  /** Matches the exit status of a Go program that panics. */
+  /** The exit status for a failpoint's {@code panic} action; the same as for a Go panic in etcd. */
   private static final int EXIT_PANIC = 2;
 
   /**
@@ -87,13 +87,13 @@ public final class Main {
       setDefault(netty + "jfr.enabled", false);
       setDefault(netty + "leakDetection.level", "disabled");
     }
-    // With few cores, a single event loop writes to all followers and so wakes up only once per
-    // entry.
+    // Give Ratis one event loop per two cores. On a small machine one thread then writes to all
+    // followers, so each Raft entry costs only one thread wakeup.
     setDefault(RATIS_NETTY_PREFIX + "eventLoopThreads", (cores + 1) / 2);
-    // With a parallelism of 1, CompletableFuture starts a thread for each task.
+    // Use at least 2: with a parallelism of 1, CompletableFuture starts a thread for each task.
     setDefault("java.util.concurrent.ForkJoinPool.common.parallelism", Math.max(2, cores));
-    // The JDK fails a TLS handshake whose SNI contains an underscore, and the server does not use
-    // SNI.
+    // Ignore SNI, which the server does not need, because the JDK fails a TLS handshake whose
+    // server name contains an underscore.
     setDefault("jdk.tls.server.disableExtensions", "server_name");
     shortenDnsCaches();
   }
@@ -145,7 +145,8 @@ public final class Main {
       LoggingConfigurator.onOutOfMemory(Main::haltOnOutOfMemory);
       Thread.setDefaultUncaughtExceptionHandler(
           (thread, cause) -> {
-            // Unlike the fluent API, this call reaches OutOfMemoryFilter without allocating.
+            // Lets OutOfMemoryFilter see the exception and halt the JVM if the heap is exhausted.
+            // The fluent call below allocates, so it might fail before it reaches the filter.
             log.trace(UNCAUGHT_MESSAGE, cause);
             log.atError()
                 .addKeyValue("thread", thread.getName())
@@ -226,7 +227,7 @@ public final class Main {
    * is used, because those would extract their libraries elsewhere.
    */
   private static void loadNativeLibraries(MemberConfig config) throws IOException {
-    DataDirValidator.validate(config); // never write even a temporary file to a foreign directory
+    DataDirValidator.validate(config); // first, so that nothing is written to etcd's data directory
     String directory = RocksDbLibrary.load(config.dataDir()).toAbsolutePath().toString();
     for (String netty : NETTY_PREFIXES) {
       // Netty extracts its libraries there, and deletes them once loaded.
@@ -287,7 +288,10 @@ public final class Main {
     private final Logger log;
     private final CompletableFuture<Integer> exitStatus = new CompletableFuture<>();
 
-    /** Set after a shutdown timeout. Errors from the work abandoned at that point are ignored. */
+    /**
+     * Set when closing the member has timed out. Later fatal errors are ignored, because they come
+     * from work that the exiting process has abandoned.
+     */
     private volatile boolean exiting;
 
     ExitHandler(Logger log) {

@@ -208,8 +208,8 @@ public final class Member implements AutoCloseable {
 
   private void awaitReady() {
     try {
-      // Send the ReadIndex request now, so that its round trip overlaps with publishing the
-      // member's attributes.
+      // Readiness requires a ReadIndex round. Start it now, so that it overlaps with publishing
+      // this member's name and client URLs to the cluster.
       CompletableFuture<Optional<EtcdError>> barrier = readHandler.readBarrier();
       while (!raft.awaitReady(NOT_READY_LOG_INTERVAL)) {
         logNotReady(

@@ -39,9 +39,7 @@ final class RaftGauges {
     addPeers(scrape);
   }
 
-  /**
-   * Adds the MVCC metrics. Blocks on disk I/O: counting the keys reads one row per group of keys.
-   */
+  /** Adds the MVCC metrics. Blocks on disk I/O, because the number of keys is read from RocksDB. */
   private void addStore(Scrape scrape) {
     KvCounters counters = raft.store().counters();
     scrape.add("etcd_mvcc_range_total", (double) counters.ranges());

@@ -62,8 +62,8 @@ record MemberLaunchSpec(String name, String scheme, Path directory, List<String>
   }
 
   /**
-   * As in etcd, {@code --trusted-ca-file} alone makes client certificates mandatory, so it is set
-   * only on request.
+   * Returns whether the test asked for client certificates. Only then is {@code --trusted-ca-file}
+   * set, because, as in etcd, that flag alone makes them mandatory.
    */
   private static boolean requiresClientCertAuth(List<String> args) {
     return args.contains("--client-cert-auth") || args.contains("--client-cert-auth=true");

@@ -22,13 +22,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One history scan for a group of unsynced watchers with similar {@code minRev}; the reading part
- * of etcd's {@code syncWatchers}. It reads from the revision ring if the ring has the first
- * revision, and otherwise from a store snapshot that is held only for this scan.
+ * of etcd's {@code syncWatchers}. It reads from the in-memory ring of recent revisions if that has
+ * the first revision, and otherwise from a store snapshot that is held only for this scan.
  *
  * <p>The scan ends at a revision boundary: when any watcher's event batch is full, when the scan
  * limits are reached, or at the current revision. It covers the same last revision for all its
- * watchers. A task for a {@linkplain Watcher#isStreaming() streaming} watcher reads one fragment
- * instead.
+ * watchers. For a watcher that receives a very large revision {@linkplain Watcher#isStreaming() in
+ * fragments}, it reads one fragment instead.
  *
  * <p>The dispatcher creates the task and reads its result. {@link #run()} executes on a catch-up
  * thread and modifies no watcher.
@@ -74,7 +74,10 @@ final class CatchUpTask {
     return lastRevision;
   }
 
-  /** Returns the new value of {@link Watcher#nextSub} after a fragment was read. */
+  /**
+   * Returns the sub-revision at which the next fragment starts, or {@link Watcher#NOT_STREAMING} if
+   * no fragment follows.
+   */
   int nextSub() {
     return nextSub;
   }
@@ -87,24 +90,24 @@ final class CatchUpTask {
   }
 
   /**
-   * Returns the revision whose matches for all watchers together exceed the limits, or 0 if there
-   * is none.
+   * Returns the revision that this task could not read because it has too many or too large events
+   * for all its watchers together, or 0 if there is none.
    */
   long oversizedRevision() {
     return oversizedRevision;
   }
 
   /**
-   * Returns whether the watcher's own matches in the oversized revision exceed the memory limit,
-   * which is known only if the task has a single {@link WatcherSet}.
+   * Returns whether {@link #oversizedRevision()} is too large even for this watcher alone. That is
+   * known only if all watchers of the task have the same range and options.
    */
   boolean exceedsMemoryLimit(int watcherIndex) {
     return eventBatchBySet.size() == 1 && minRevs[watcherIndex] <= oversizedRevision;
   }
 
   /**
-   * Returns the watchers of half of the {@link WatcherSet}s if the scan hit an oversized revision,
-   * so that they can retry in a smaller task. Otherwise returns an empty list.
+   * If a revision was too large for all watchers together, returns those of half of the {@link
+   * WatcherSet}s, so that they can retry in a smaller task. Otherwise returns an empty list.
    */
   List<Watcher> watchersToSplitOff() {
     Set<EventBatch> selectedBatches = new HashSet<>();
@@ -150,14 +153,17 @@ final class CatchUpTask {
   }
 
   /**
-   * Runs the scan from the ring only, without blocking. Reads nothing if the first revision was
-   * evicted in the meantime.
+   * Runs the scan over the revisions cached in memory only, so it never blocks. Reads nothing if
+   * the first revision was evicted in the meantime.
    */
   void runFromRing() {
     readRing(prepare());
   }
 
-  /** Groups the watchers into sets and returns their lowest {@code minRev}. */
+  /**
+   * Creates one event batch for each distinct range and options among the watchers, and returns
+   * their lowest {@code minRev}.
+   */
   private long prepare() {
     long from = Long.MAX_VALUE;
     for (int i = 0; i < minRevs.length; i++) {
@@ -201,7 +207,8 @@ final class CatchUpTask {
       if (nextSub != Watcher.NOT_STREAMING) {
         RevisionFragment fragment =
             snapshot.readFragment(first, nextSub, group, limits.fragmentBytes());
-        tryAddRevision(fragment.batch()); // The first revision of a single watcher always fits.
+        // This cannot fail: the limits never reject the first revision of a task with one watcher.
+        tryAddRevision(fragment.batch());
         lastRevision = first;
         nextSub = fragment.nextSub() == 0 ? Watcher.NOT_STREAMING : fragment.nextSub();
         return;
@@ -270,8 +277,8 @@ final class CatchUpTask {
   }
 
   /**
-   * Returns the sets that match the revision, or null if it has more matches than the scan has
-   * left.
+   * Returns the watcher sets that have events in this revision, or null if that would exceed the
+   * scan's limit on matches ({@link WatchLimits#maxMatches}).
    */
   private @Nullable List<WatcherSet<Watcher>> match(RevisionBatch batch) {
     if (batch.changes().isEmpty()) {

@@ -37,7 +37,8 @@ final class EventSender {
   }
 
   /**
-   * Queues one fragment of the revision that the watcher is streaming.
+   * Queues one fragment of a revision that is too large for memory and is therefore read and sent
+   * piece by piece.
    *
    * @param more whether another fragment follows
    * @return false if the send queue is full, in which case nothing was queued

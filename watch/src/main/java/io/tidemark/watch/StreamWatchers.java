@@ -30,8 +30,8 @@ final class StreamWatchers {
   private long createdRevision;
 
   /**
-   * An upper bound of the active watchers' {@code minProgressRevision}; exact unless {@link
-   * #minProgressRevisionStale} is set.
+   * The lowest revision that a stream-wide progress notification may report: the maximum of the
+   * active watchers' own minimums. May be too high while {@link #minProgressRevisionStale} is set.
    */
   private long minProgressRevision;
 
@@ -41,7 +41,7 @@ final class StreamWatchers {
   /**
    * Creates an empty collection.
    *
-   * @param hashSeed the seed of the {@link WatcherIdMap}
+   * @param hashSeed seeds the hash function for watch IDs
    */
   StreamWatchers(long hashSeed) {
     this.byId = new WatcherIdMap(hashSeed);

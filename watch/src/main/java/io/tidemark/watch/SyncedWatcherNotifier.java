@@ -15,8 +15,8 @@ import java.util.List;
  * Delivers new revisions to the synced watchers in order; the counterpart of etcd's {@code notify}.
  * It first matches the revisions that arrived since the last iteration and then queues one event
  * batch per watcher. Under load, a watcher thus costs one response per iteration instead of one per
- * revision. If a revision is too large for the ring or has too many matches for one iteration, the
- * affected watchers become unsynced.
+ * revision. If a revision is too large for the in-memory {@link RevisionRing} or has too many
+ * matches for one iteration, the affected watchers become unsynced.
  *
  * <p>Confined to the dispatcher thread.
  *
@@ -45,13 +45,16 @@ final class SyncedWatcherNotifier {
     this.limits = limits;
   }
 
-  /** Runs one bounded iteration and returns the number of revisions processed. */
+  /**
+   * Queues the events of a bounded number of new revisions for the synced watchers, and returns the
+   * number of revisions processed.
+   */
   int notifySynced() {
     long from = registry.notifiedRevision() + 1;
     long newest = ring.newestRevision();
-    permissionChecker
-        // Check even without new revisions, so that idle watchers are canceled immediately.
-        .checkIfRequested();
+    // Check even without new revisions, so that an idle watcher that lost permission is canceled
+    // immediately.
+    permissionChecker.checkIfRequested();
     if (from > newest) {
       return 0;
     }
@@ -59,8 +62,8 @@ final class SyncedWatcherNotifier {
     if (lastRevision < from) {
       KeyRange changedKeys = ring.keyRangeOf(from);
       if (changedKeys == null) {
-        // The revision was evicted or came with a snapshot, so the watchers must read it from the
-        // store.
+        // The revision is not in memory (it was evicted, or came with a Raft snapshot), so the
+        // watchers must read it from the store.
         registry.markUnsynced(newest, KeyRange.ALL);
       } else {
         registry.markUnsynced(from, changedKeys);
@@ -76,7 +79,10 @@ final class SyncedWatcherNotifier {
     return (int) (lastRevision - from + 1);
   }
 
-  /** Matches as many revisions as fit into one iteration and returns the last of them. */
+  /**
+   * Collects the events for the synced watchers from revision {@code from} on, up to the limits of
+   * one iteration. Returns the last revision covered, or {@code from - 1} if none.
+   */
   private long matchRevisions(long from, long newest) {
     int maxRevisions = Math.min(MAX_REVISIONS_PER_ITERATION, limits.maxBatchRevisions());
     long last = Math.min(newest, from + maxRevisions - 1);
@@ -133,7 +139,8 @@ final class SyncedWatcherNotifier {
       if (sender.trySend(watcher, events, lastRevision)) {
         watcher.advanceMinRev(lastRevision + 1);
       } else {
-        // The victim can resume at its first undelivered event.
+        // The send queue is full. The watcher becomes a victim and later resumes at its first
+        // undelivered event.
         registry.markVictim(watcher, events.get(0).revision());
       }
     }

@@ -30,7 +30,8 @@ final class UnsyncedWatcherGroup {
     if (ready) {
       readyQueue.add(watcher);
     }
-    // A streaming watcher is in the middle of a revision, so it cannot share a task.
+    // A watcher that is partway through a fragmented revision needs a task of its own, so it is not
+    // indexed for grouping by minRev.
     if (ready && !watcher.isStreaming()) {
       readyByMinRev
           .computeIfAbsent(watcher.minRev(), minRev -> new LinkedHashSet<>(2))
@@ -62,22 +63,24 @@ final class UnsyncedWatcherGroup {
     return all.stream().limit(max).map(SlowWatcherInfo::of).toList();
   }
 
-  /** Returns the ready watcher that has waited longest, or null if none is ready. */
+  /**
+   * Returns the watcher that has waited longest for a catch-up task, or null if none is waiting.
+   */
   @Nullable Watcher peekReady() {
     return readyQueue.isEmpty() ? null : readyQueue.iterator().next();
   }
 
   /**
-   * Returns the highest {@code minRev} of the ready watchers that are not streaming, or 0 if there
-   * are none.
+   * Returns the highest {@code minRev} of the watchers that wait for a catch-up task and can share
+   * one, or 0 if there are none.
    */
   long highestReadyMinRev() {
     return readyByMinRev.isEmpty() ? 0 : readyByMinRev.lastKey();
   }
 
   /**
-   * Dequeues at most {@code max} ready watchers with {@code minRev} in {@code [lowest, highest]},
-   * lowest first.
+   * Dequeues, for one catch-up task, at most {@code max} waiting watchers with {@code minRev} in
+   * {@code [lowest, highest]}, lowest first.
    */
   List<Watcher> choose(long lowest, long highest, int max) {
     List<Watcher> chosen = new ArrayList<>();
@@ -95,7 +98,10 @@ final class UnsyncedWatcherGroup {
     return chosen;
   }
 
-  /** Dequeues the streaming watcher that {@link #peekReady} returned. */
+  /**
+   * Dequeues a watcher that is partway through a fragmented revision, for a catch-up task of its
+   * own.
+   */
   List<Watcher> chooseStreaming(Watcher watcher) {
     readyQueue.remove(watcher);
     return List.of(watcher);

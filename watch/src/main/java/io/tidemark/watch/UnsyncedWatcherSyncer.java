@@ -8,16 +8,19 @@ import java.util.List;
 
 /**
  * Catches up the unsynced watchers; the counterpart of etcd's {@code syncWatchers}. Watchers at
- * most {@link #MAX_INLINE_LAG_REVISIONS} behind are served inline from the ring, so that they
- * become synced without missing or repeating an event. The others are served in FIFO order by the
- * catch-up threads, one bounded scan at a time.
+ * most {@link #MAX_INLINE_LAG_REVISIONS} behind are served on the dispatcher thread from the
+ * in-memory ring of recent revisions, so that they become synced without missing or repeating an
+ * event. The others are served in FIFO order by the catch-up threads, one bounded scan at a time.
  *
  * <p>Confined to the dispatcher thread.
  */
 final class UnsyncedWatcherSyncer {
   private static final long MAX_INLINE_LAG_REVISIONS = 256;
 
-  /** Watchers within this many revisions of the first queued watcher share its task. */
+  /**
+   * Watchers whose {@code minRev} is within this distance of the longest-waiting watcher's share
+   * its catch-up task, so that one scan serves them all.
+   */
   private static final long TASK_REVISION_WINDOW = 4_096;
 
   private static final int MAX_WATCHERS_PER_SYNC = 8_192;
@@ -35,8 +38,8 @@ final class UnsyncedWatcherSyncer {
   private int tasksInFlight;
 
   /**
-   * The latest oversized revision. Only the catch-up threads can read it, so inline catch-up starts
-   * after it.
+   * The latest revision that was too large for a catch-up task. Only the catch-up threads may read
+   * it, so catching up on the dispatcher thread starts after it.
    */
   private long oversizedRevision;
 
@@ -56,8 +59,8 @@ final class UnsyncedWatcherSyncer {
   }
 
   /**
-   * Runs an inline catch-up and submits background tasks, as far as possible. Returns the number of
-   * tasks started.
+   * Catches up nearly synced watchers on this thread, and submits tasks for the others while a
+   * catch-up thread is free. Returns the number of tasks started.
    */
   int syncWatchers() {
     UnsyncedWatcherGroup unsynced = registry.unsynced();
@@ -73,7 +76,8 @@ final class UnsyncedWatcherSyncer {
             dependencies.ring().loadedFromRevision(),
             registry.notifiedRevision() + 1 - MAX_INLINE_LAG_REVISIONS);
     inlineFrom = Math.max(inlineFrom, oversizedRevision + 1);
-    // Start no earlier than the ring reaches, because the dispatcher must never read from disk.
+    // Skip the revisions that are no longer in memory, because the dispatcher must never read from
+    // disk.
     while (inlineFrom <= registry.notifiedRevision()
         && dependencies.ring().get(inlineFrom) == null) {
       inlineFrom++;
@@ -148,8 +152,8 @@ final class UnsyncedWatcherSyncer {
     List<Watcher> half =
         task.watchersToSplitOff().stream().filter(watcher -> watcher.catchUpTask == task).toList();
     if (!half.isEmpty() && tasksInFlight < catchUpQueue.maxTasks()) {
-      // Submit directly; in the ready queue these watchers would be grouped with the other half
-      // again.
+      // Retry half of the watchers in their own task now. If they were requeued, they would be
+      // grouped with the other half and exceed the limits again.
       submit(newTask(half));
     }
     List<Watcher> watchers = task.watchers();
@@ -177,8 +181,8 @@ final class UnsyncedWatcherSyncer {
       registry.cancelWithReason(watcher, WatcherRegistry.RESPONSE_TOO_LARGE);
       return;
     }
-    // A watcher that is ahead of the notifier becomes synced, and becomes unsynced again when the
-    // notifier reaches this revision.
+    // Start sending fragments only if the synced watchers have been notified of this revision.
+    // Otherwise the watcher becomes synced for now, and unsynced again when they are.
     if (revision <= registry.notifiedRevision()) {
       watcher.nextSub = 0;
     }

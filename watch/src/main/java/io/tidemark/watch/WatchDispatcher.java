@@ -72,7 +72,10 @@ final class WatchDispatcher implements WorkerLoop.Worker {
         new WatchRequestHandler(registry, dependencies, progressNotifier, permissionChecker);
   }
 
-  /** Schedules a stream that has new requests, has drained or was closed. */
+  /**
+   * Queues a stream for processing because it has new requests, its send queue has drained, or it
+   * was closed.
+   */
   void schedule(WatchStream stream) {
     readyStreams.add(stream);
   }
@@ -96,8 +99,8 @@ final class WatchDispatcher implements WorkerLoop.Worker {
   }
 
   /**
-   * Signals that a snapshot replaced the store. Called on the apply thread, after the ring was
-   * reset.
+   * Signals that a Raft snapshot replaced the store. Called on the apply thread, after the cache of
+   * recent revisions was cleared.
    */
   @SuppressWarnings("NonAtomicVolatileUpdate") // Only the apply thread writes.
   void restore() {

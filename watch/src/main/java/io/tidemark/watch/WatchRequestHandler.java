@@ -29,7 +29,10 @@ final class WatchRequestHandler {
   private final long maxWatcherBytes;
   private long nextSequence;
 
-  /** The heap bytes of all watchers that hold a watch ID, including ended ones. */
+  /**
+   * The heap bytes of the watchers of all streams. A watcher that the server canceled counts until
+   * its client cancels it too or closes the stream.
+   */
   private long watcherBytes;
 
   WatchRequestHandler(

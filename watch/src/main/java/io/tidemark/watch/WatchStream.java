@@ -46,7 +46,7 @@ public final class WatchStream implements AutoCloseable {
   @GuardedBy("this")
   private final ArrayDeque<WatchStreamRequest> requestQueue = new ArrayDeque<>(2);
 
-  /** Whether the stream is in the dispatcher's ready queue. */
+  /** Whether the stream is already queued for the dispatcher, so that it is not queued twice. */
   @GuardedBy("this")
   private boolean scheduled;
 

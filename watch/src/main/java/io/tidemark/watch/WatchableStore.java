@@ -48,8 +48,8 @@ public final class WatchableStore implements AutoCloseable {
   private final long hashSeed;
 
   /**
-   * Creates an instance at the source's current revision; the first batch passed to {@link #notify}
-   * must be the next revision. A fatal error is logged and rethrown to the thread's uncaught
+   * Creates an instance at the source's current revision; the first call of {@link #notify} must
+   * start with the revision after it. A fatal error is logged and rethrown to the thread's uncaught
    * exception handler.
    *
    * @param memberName used in thread names
@@ -201,8 +201,8 @@ public final class WatchableStore implements AutoCloseable {
   }
 
   /**
-   * Returns whether a stream is blocked because other streams have exhausted the shared queue
-   * budget. Thread-safe.
+   * Returns whether some stream cannot queue events because the memory limit shared by all send
+   * queues is exhausted. Thread-safe.
    */
   public boolean isQueueBudgetExhausted() {
     return queueBudget.hasWaiters();

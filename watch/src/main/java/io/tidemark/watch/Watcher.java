@@ -29,27 +29,30 @@ final class Watcher {
   /** The creation order, which breaks ties between watchers with equal {@code minRev}. */
   final long sequence;
 
-  /** Created lazily, because most watchers are idle. */
+  /** The watcher's outbound messages. Created on first use, because most watchers are idle. */
   private @Nullable WatcherQueue queue;
 
   /**
    * The lowest revision that the watcher still accepts; all earlier events have been queued. For a
-   * synced watcher it can trail the notified revision, because a revision updates only the watchers
-   * that it matches.
+   * synced watcher it can trail the last dispatched revision, because a revision updates only the
+   * watchers that it matches.
    */
   private long minRev;
 
   /**
-   * While revision {@link #minRev} is being streamed, the sub-revision at which the next fragment
-   * starts; otherwise {@link #NOT_STREAMING}. Changes only while the watcher is assigned to a
-   * catch-up task.
+   * While revision {@link #minRev} is sent in fragments because it is too large for memory, the
+   * sub-revision at which the next fragment starts; otherwise {@link #NOT_STREAMING}. Changes only
+   * while the watcher is assigned to a catch-up task.
    */
   int nextSub = NOT_STREAMING;
 
   /** The lowest revision that a progress notification may report. */
   private long minProgressRevision;
 
-  /** A new watcher starts as {@code ENDED}, because it is in no group yet. */
+  /**
+   * Starts as {@code ENDED}, the state that belongs to no watcher group, until the registry places
+   * the watcher.
+   */
   WatcherState state = WatcherState.ENDED;
 
   private boolean registered;
@@ -57,12 +60,18 @@ final class Watcher {
   /** The catch-up task that is reading for this watcher, or null. */
   @Nullable CatchUpTask catchUpTask;
 
-  /** The set that contains the watcher while it is synced. */
+  /**
+   * The watchers with the same range and options, including this one, while it is synced; otherwise
+   * null.
+   */
   @Nullable WatcherSet<Watcher> watcherSet;
 
   int slot;
 
-  /** Whether events were queued since the last progress tick. */
+  /**
+   * Whether events were queued since the progress timer last fired; if so, the next periodic
+   * notification is skipped.
+   */
   boolean eventsSinceTick;
 
   Watcher(WatchStream stream, long id, WatchSpec spec, long sequence, long minRev) {
@@ -114,7 +123,7 @@ final class Watcher {
     minProgressRevision = Math.max(minProgressRevision, revision);
   }
 
-  /** Sets the state. {@link WatcherState#ENDED} is final once the watcher is registered. */
+  /** Sets the state. Except as the initial state, {@link WatcherState#ENDED} can never be left. */
   void setState(WatcherState to) {
     WatchInvariants.check(
         state != WatcherState.ENDED || !registered, "watcher %s changed state after it ended", id);

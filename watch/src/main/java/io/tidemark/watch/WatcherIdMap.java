@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class WatcherIdMap {
   /**
-   * A random odd number. Clients choose watch IDs, so with a known multiplier they could make all
-   * IDs collide.
+   * The hash multiplier, a random odd number. Clients choose watch IDs, so with a known multiplier
+   * they could make all IDs collide.
    */
   private final long multiplier;
 
@@ -57,7 +57,8 @@ final class WatcherIdMap {
     }
     slots[slot] = null;
     size--;
-    // Reinsert the rest of the cluster, so that the gap does not break its probe sequences.
+    // Reinsert the entries up to the next free slot, because a lookup stops at a gap and would miss
+    // them.
     int mask = slots.length - 1;
     for (int i = (slot + 1) & mask; slots[i] != null; i = (i + 1) & mask) {
       Watcher moved = slots[i];

@@ -71,9 +71,9 @@ final class WatcherRegistry {
   }
 
   /**
-   * Advances a watcher's {@code minRev} and sets its state accordingly. It becomes synced if it is
-   * past the notified revision, and is canceled if {@code minRev} is compacted. Otherwise it
-   * becomes unsynced, or a victim if its stream is under backpressure.
+   * Advances a watcher's {@code minRev} and sets its state accordingly. It becomes synced if it has
+   * every revision that the synced watchers have, and is canceled if {@code minRev} is compacted.
+   * Otherwise it becomes unsynced, or a victim if its stream is under backpressure.
    */
   void placeWatcher(Watcher watcher, long minRev) {
     if (minRev > notifiedRevision) {
@@ -110,8 +110,9 @@ final class WatcherRegistry {
   }
 
   /**
-   * Advances the notified revision to {@code revision} over revisions that the ring cannot supply,
-   * and moves the synced watchers that may have missed events to the unsynced state.
+   * Skips the synced watchers' notifications up to {@code revision}, for revisions that cannot be
+   * delivered from memory. Watchers that may have events in them become unsynced and read those
+   * events by catching up.
    *
    * @param changedKeys encloses the keys that those revisions changed; watchers of other keys stay
    *     synced

@@ -3,10 +3,14 @@ package io.tidemark.watch;
 /** The state of a watcher, which determines how it receives events. */
 enum WatcherState {
   /**
-   * Caught up with the notified revision; receives new events from {@link SyncedWatcherNotifier}.
+   * Has been sent every revision dispatched so far; receives new events from {@link
+   * SyncedWatcherNotifier}.
    */
   SYNCED,
-  /** Behind; catch-up tasks read its events from the ring or from disk. */
+  /**
+   * Behind; catch-up tasks read its events from the in-memory cache of recent revisions or from
+   * disk.
+   */
   UNSYNCED,
   /**
    * Behind and blocked by backpressure; resumes at its {@code minRev} when the send queue has

@@ -173,7 +173,10 @@ public final class BboltReader implements AutoCloseable {
       }
     }
 
-    /** Checks the key order, which also detects cycles in the page graph. */
+    /**
+     * Checks that keys strictly ascend. This also detects a page that is reached twice, because its
+     * keys would repeat.
+     */
     private void checkAscending(ByteString key) throws CorruptFileException {
       ByteString before = last;
       if (before != null

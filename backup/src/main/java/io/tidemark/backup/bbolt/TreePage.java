@@ -80,7 +80,8 @@ final class TreePage {
   }
 
   /**
-   * Returns a bounds-checked slice of the page, treating the values read from the file as unsigned.
+   * Returns the {@code length} bytes at page offset {@code element + position + skip}, after a
+   * bounds check. The last three arguments come from the file and are treated as unsigned.
    */
   private ByteString slice(int element, int position, int skip, int length)
       throws CorruptFileException {

@@ -11,7 +11,7 @@ import java.util.List;
  * Not thread-safe.
  */
 final class TreeWriter {
-  /** Buckets up to this size are stored inline in their parent's element. */
+  /** A bucket up to this size gets no page of its own; it is stored inline in the parent bucket. */
   private static final int MAX_INLINE_BYTES = BboltFormat.PAGE_BYTES / 4;
 
   private record Leaf(int flags, ByteString key, ByteString value) {}
@@ -47,7 +47,10 @@ final class TreeWriter {
     leafBytes = Math.addExact(leafBytes, bytes);
   }
 
-  /** Finishes the tree and returns the value of the bucket's element in its parent. */
+  /**
+   * Finishes the tree and returns the value to store under the bucket's name: a header with the
+   * root page ID or, for a small bucket, a header followed by its only page.
+   */
   ByteString finish() throws IOException {
     if (branches.isEmpty() && leafBytes <= MAX_INLINE_BYTES) {
       byte[] element = new byte[BboltFormat.BUCKET_HEADER_BYTES + leafBytes];

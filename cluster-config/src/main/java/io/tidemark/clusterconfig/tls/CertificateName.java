@@ -41,7 +41,10 @@ record CertificateName(GeneralName value) {
         .toList();
   }
 
-  /** Returns the base names of the CA's permitted or excluded subtrees. */
+  /**
+   * Returns the names, such as {@code example.com}, under which the CA's name constraints permit
+   * (or exclude) issuing certificates.
+   */
   static List<CertificateName> subtrees(X509Certificate ca, boolean permitted) {
     return extension(ca, Extension.nameConstraints, NameConstraints::getInstance)
         .map(
@@ -59,7 +62,7 @@ record CertificateName(GeneralName value) {
     try {
       return Optional.ofNullable(certificate.getExtensionValue(oid.getId()))
           .map(wrapped -> parser.apply(ASN1OctetString.getInstance(wrapped).getOctets()));
-    } catch (RuntimeException e) { // Bouncy Castle throws several kinds for malformed input.
+    } catch (RuntimeException e) { // Bouncy Castle's exception type for bad input varies.
       throw new IllegalArgumentException("malformed extension " + oid, e);
     }
   }
@@ -93,7 +96,10 @@ record CertificateName(GeneralName value) {
         || (dot > 0 && pattern.equalsIgnoreCase("*" + name.substring(dot)));
   }
 
-  /** Returns whether this name is in the subtree of a constraint of the same type. */
+  /**
+   * Returns whether a name constraint of the same type covers this name, as {@code example.com}
+   * covers {@code a.example.com}.
+   */
   boolean isWithin(CertificateName subtree) {
     if (value.getTagNo() == IP_ADDRESS) {
       return isInNetwork(address(), subtree.address());
@@ -112,8 +118,8 @@ record CertificateName(GeneralName value) {
   }
 
   /**
-   * Like {@link #isWithin}, but also returns true for a wildcard name that matches the subtree's
-   * base.
+   * Like {@link #isWithin}, but also returns true for a wildcard that could match the constraint,
+   * so that excluding {@code a.example.com} also rejects {@code *.example.com}.
    */
   boolean overlaps(CertificateName subtree) {
     return isWithin(subtree) || (value.getTagNo() == DNS_NAME && matchesDnsName(subtree.text()));
@@ -147,7 +153,8 @@ record CertificateName(GeneralName value) {
           case URI_NAME -> HostPort.of(URI.create(text())).host();
           default -> text();
         };
-    // A name with an empty label, or a URI with an IP address, could bypass an excluded subtree.
+    // Reject a name with an empty label ("example.com.") and a URI with an IP address: they could
+    // bypass a name constraint that excludes the domain.
     if (Arrays.asList(domain.split("\\.", -1)).contains("")
         || (value.getTagNo() == URI_NAME && SubjectNames.isIpLiteral(domain))) {
       throw new IllegalArgumentException("name \"" + this + "\" cannot be matched to constraints");

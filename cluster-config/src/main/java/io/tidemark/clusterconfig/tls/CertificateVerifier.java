@@ -53,13 +53,19 @@ final class CertificateVerifier {
   private static final int KEY_CERT_SIGN = 5;
   private static final int MIN_RSA_BITS = 1024;
 
-  /** The limit of Go's {@code crypto/tls}, which applies to every certificate that a peer sends. */
+  /**
+   * The largest RSA key accepted in any certificate that the remote side sends, as in Go's {@code
+   * crypto/tls}.
+   */
   private static final int MAX_PRESENTED_RSA_BITS = 8192;
 
   /** The limit of Go's {@code crypto/rsa}; the cost of a verification grows with the exponent. */
   private static final int MAX_RSA_EXPONENT_BITS = 31;
 
-  /** Go's limit. Bounds the work that an unauthenticated client can cause with a crafted chain. */
+  /**
+   * The most signatures verified per chain, as in Go. Bounds the work that an unauthenticated
+   * client can cause with a crafted chain.
+   */
   private static final int MAX_SIGNATURE_CHECKS = 100;
 
   private static final Set<String> UNDERSTOOD_EXTENSIONS =
@@ -101,7 +107,8 @@ final class CertificateVerifier {
    *     candidate failed
    */
   void verify(X509Certificate[] presented, Usage usage) throws CertificateException {
-    for (X509Certificate certificate : presented) { // check before any key is used
+    // Reject oversized keys first, because verifying a signature with one is expensive.
+    for (X509Certificate certificate : presented) {
       if (certificate.getPublicKey() instanceof RSAPublicKey rsa
           && rsa.getModulus().bitLength() > MAX_PRESENTED_RSA_BITS) {
         throw failure("RSA key is larger than " + MAX_PRESENTED_RSA_BITS + " bits");
@@ -157,7 +164,8 @@ final class CertificateVerifier {
     }
 
     private boolean hasSigned(X509Certificate issuer, X509Certificate certificate) {
-      // Go compares the encoded names; X500Principal.equals ignores case and string types.
+      // Compare the encoded names byte for byte, as Go does; X500Principal.equals would ignore case
+      // and string types.
       if (!Arrays.equals(
               issuer.getSubjectX500Principal().getEncoded(),
               certificate.getIssuerX500Principal().getEncoded())
@@ -214,7 +222,7 @@ final class CertificateVerifier {
   /** Checks that {@code ca} may issue the certificates in {@code path}. */
   private static void checkIssuer(X509Certificate ca, boolean isRoot, List<X509Certificate> path)
       throws CertificateException {
-    // A version 1 certificate has no extensions, so only the operator can declare it a CA.
+    // A version 1 certificate has no extensions, so it counts as a CA only if it is a trusted root.
     int maxIntermediates =
         isRoot && ca.getVersion() < 3 ? Integer.MAX_VALUE : ca.getBasicConstraints();
     boolean[] keyUsage = ca.getKeyUsage();

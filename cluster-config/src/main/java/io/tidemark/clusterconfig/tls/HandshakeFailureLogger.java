@@ -33,8 +33,8 @@ public enum HandshakeFailureLogger {
   }
 
   /**
-   * Logs any other failure; at debug level if the remote side only closed the connection, as TCP
-   * probes do.
+   * Logs a failed handshake: as a warning for a TLS error, and otherwise at debug level, because
+   * TCP health probes connect and close without a handshake.
    */
   public void logFailure(
       @Nullable SocketAddress remote, @Nullable SocketAddress local, Throwable cause) {

@@ -12,8 +12,8 @@ record KeyMaterial(PrivateKey key, X509Certificate[] chain) {
   static KeyMaterial read(Path certificate, Path key) throws IOException, GeneralSecurityException {
     PrivateKey privateKey = KeyFile.readPrivate(key);
     X509Certificate[] chain = CertificateFile.read(certificate);
-    // During rotation the two files are replaced one at a time, so a read may see a mismatched
-    // pair.
+    // Reject a key that does not match the certificate, which can happen during rotation because
+    // the two files are replaced one at a time.
     if (!KeyPairValidator.matches(privateKey, chain[0].getPublicKey())) {
       throw new GeneralSecurityException(key + " does not match the certificate " + certificate);
     }

@@ -40,7 +40,7 @@ final class SystemRoots {
       try {
         blocks.addAll(CertificateFile.pemBlocks(file));
       } catch (IOException unreadable) {
-        // The directories also hold subdirectories and private keys.
+        // Skip the file: these directories can also hold private keys that only root may read.
       }
     }
     List<X509Certificate> roots = new ArrayList<>();
@@ -66,7 +66,7 @@ final class SystemRoots {
         try (Stream<Path> entries = Files.list(Path.of(directory))) {
           entries.filter(Files::isRegularFile).forEach(files::add);
         } catch (IOException absent) {
-          // Each distribution has only some of the directories.
+          // Skip the directory: each Linux distribution has only some of them.
         }
       }
     }

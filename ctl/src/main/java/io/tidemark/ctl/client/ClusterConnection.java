@@ -153,7 +153,7 @@ public final class ClusterConnection implements AutoCloseable {
           throw error;
         }
       }
-      // gRPC's reconnect backoff grows to two minutes, which is longer than most lease TTLs.
+      // Reconnect now: gRPC's backoff grows to two minutes, which is longer than most lease TTLs.
       managedChannel.resetConnectBackoff();
       LockSupport.parkNanos(RETRY_BACKOFF_NANOS);
     }
@@ -163,7 +163,8 @@ public final class ClusterConnection implements AutoCloseable {
     return switch (status.getCode()) {
       // A stream that the server resets ends with CANCELLED or INTERNAL.
       case UNAVAILABLE, DEADLINE_EXCEEDED, CANCELLED, INTERNAL -> true;
-      // The Lock and Election services report every error with this code, as etcd's do.
+      // As in etcd, the Lock and Election services report every error as UNKNOWN, so recognize the
+      // UNAVAILABLE errors by their message.
       case UNKNOWN ->
           Arrays.stream(EtcdError.values())
               .filter(error -> error.code() == Status.Code.UNAVAILABLE.value())

@@ -24,11 +24,12 @@ public final class GoJsonEncoder {
   }
 
   /**
-   * Returns the text of a value. Like Go's encoder, escapes the characters that are special in
+   * Returns a value as JSON text. Like Go's encoder, escapes the characters that are special in
    * HTML.
    */
   public static String encode(JsonText.Content value) {
-    // They occur only inside strings. Gson's HTML-safe mode would also escape = and ', unlike Go.
+    // Replacing in the whole text is safe, because <, > and & occur only inside JSON strings.
+    // Gson's HTML-safe mode would also escape = and ', unlike Go.
     return JsonText.of(value)
         .replace("<", "\\u003c")
         .replace(">", "\\u003e")

@@ -56,7 +56,7 @@ public interface Printer {
   /** Prints the roles of a user. */
   void userGet(AuthUserGetResponse response, String name);
 
-  /** Prints a list of user or role names. */
+  /** Prints user or role names; {@code field} labels each one in the {@code fields} format. */
   void nameList(Message response, ResponseHeader header, String field, List<String> names);
 
   /** Prints whether authentication is enabled. */

@@ -26,7 +26,8 @@ import java.util.concurrent.atomic.AtomicLong;
  * target revision, if any, and all later versions.
  */
 public final class CompactionBatchRunner {
-  // Iterators skip one range tombstone much faster than many point tombstones of the same key.
+  // From this many versions of one key on, delete them with a range tombstone, which iterators skip
+  // much faster than many point tombstones.
   private static final int RANGE_DELETE_THRESHOLD = 64;
 
   /** Bounds the keys that a batch holds in memory; one key can be as large as a request. */
@@ -71,7 +72,8 @@ public final class CompactionBatchRunner {
           superseded.computeIfAbsent(key, first -> new ArrayList<>(1)).add(row.prevRevision());
           removed += row.prevRowBytes();
         }
-        // A tombstone is counted when it is scanned, not when a later put supersedes it.
+        // Count the versions removed: the one that this change replaced, and the change itself if
+        // it is a tombstone. A later put does not count that tombstone again.
         versions += (row.hasPrevKv() ? 1 : 0) + (row.version().tombstone() ? 1 : 0);
         freedBytes += row.prevRowBytes() + row.bytes() + row.version().value().size();
         if (row.version().modRevision() < state.targetRevision()) {
@@ -129,8 +131,8 @@ public final class CompactionBatchRunner {
   }
 
   /**
-   * Deletes the rollups that start at or below the target. A count at the target revision needs
-   * only later ones.
+   * Deletes the key count changes (rollups) of the revision intervals that start at or below {@code
+   * target}. Counting keys at a readable revision needs only the changes after it.
    */
   private void deleteRollups(SerializedWriteBatch batch, long target) {
     for (int level = 0; level <= backend.countIndexConfig().levels(); level++) {

@@ -97,8 +97,8 @@ final class ManualCompactionScheduler implements AutoCloseable {
       backend.compactRange(ColumnFamily.HISTORY, options);
       backend.compactRange(ColumnFamily.COUNT, options);
     } catch (StorageException e) {
-      // The usual cause is a disk too full to rewrite a file, which is harmless. After a more
-      // serious error the next write fails anyway.
+      // Only log the error. The usual cause is a disk too full to rewrite a file, which damages
+      // nothing, and after a more serious error the next write fails anyway.
       LOG.warn(
           "RocksDB compactRange failed; disk space will be reclaimed at the next compaction", e);
     }

@@ -20,7 +20,8 @@ final class RetainedVersionsWriter {
   private final int columnFamilyId;
 
   /**
-   * The previous batch may have ended within this revision and already written some of its rows.
+   * The revision at which this batch starts. The previous batch may have written some of its {@code
+   * retained} rows, so removing one always needs a RocksDB delete.
    */
   private final long firstRevision;
 
@@ -33,7 +34,8 @@ final class RetainedVersionsWriter {
   }
 
   /**
-   * Processes an {@code events} row. Rows must be added in ascending order.
+   * Records one change of the history that is being compacted. Changes must be added in revision
+   * order.
    *
    * @param key the row's user key, retained until the batch ends
    */
@@ -55,7 +57,10 @@ final class RetainedVersionsWriter {
     }
   }
 
-  /** Adds the surviving versions to the write batch. */
+  /**
+   * Writes a {@code retained} row for each scanned put that no later change in this batch
+   * superseded.
+   */
   void finish() {
     added.forEach(
         (key, main) -> batch.beginPut(columnFamilyId, KeyCodec.retainedKey(main, key), 0));

@@ -13,11 +13,12 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Maintains the key count of each bucket and of each group of buckets in the count index. A group
- * starts at the start key of its first bucket.
+ * Maintains the stored key counts that let a range be counted without scanning it. The keyspace is
+ * divided into contiguous ranges (buckets), and consecutive buckets form groups; each has one row
+ * with its key count. A group starts at the start key of its first bucket.
  *
- * <p>An oversized bucket or group is split by the next entry that touches it, so that the split
- * keys are already in the store. An undersized one is merged with its predecessor. The cached
+ * <p>An oversized bucket or group is split by the next entry that touches it, because the keys to
+ * split at are read from the store. An undersized one is merged with its predecessor. The cached
  * counts include the entry being written; if that write fails, the whole store has failed. Confined
  * to the apply thread.
  */

@@ -37,12 +37,15 @@ public final class CountKeyCodec {
     return Arrays.copyOfRange(spanKey, 1, spanKey.length);
   }
 
-  /** Returns the exclusive upper bound of all span keys with the given type code. */
+  /**
+   * Returns the exclusive upper bound of the row keys of all buckets, or of all groups, as {@code
+   * code} selects.
+   */
   public static byte[] spansUpperBound(byte code) {
     return new byte[] {(byte) (code + 1)};
   }
 
-  /** Returns the inclusive lower bound of a rollup's rows. */
+  /** Returns the prefix of all row keys of the rollup with this level and start revision. */
   public static byte[] rollupKey(int level, long startRevision) {
     byte[] out = new byte[ROLLUP_PREFIX_BYTES];
     out[0] = (byte) (ROLLUP + level);

@@ -13,8 +13,10 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * Builds count rollups in the background, each level from the level below. A rollup lists the keys
- * that were created or deleted in an interval of revisions.
+ * Builds rollups in the background, so that keys can be counted at a past revision without reading
+ * every later revision. A rollup lists the keys that were created or deleted in an interval of
+ * revisions. Level 0 covers one revision, and each higher level merges several rollups of the level
+ * below.
  *
  * <p>Readers use a rollup only once {@link CountRollupProgress} covers it. The progress is written
  * with or after the rollup's rows, so an interrupted rollup is simply rebuilt. Counts are correct
@@ -24,8 +26,8 @@ import java.util.function.Supplier;
  * these rows, so it needs no coordination with the apply thread.
  */
 public final class CountRollupBuilder implements AutoCloseable {
-  // Waking up for every rollup would cost more than letting a historical count read this many
-  // rollups' worth of single revisions.
+  // The thread wakes only when this many level 1 rollups can be built, because wakeups are costly.
+  // Until then, counts at a past revision read those revisions one by one.
   private static final int ROLLUPS_PER_WAKEUP = 4;
   private static final int MAX_BATCH_BYTES = 256 * 1024;
 
@@ -108,7 +110,10 @@ public final class CountRollupBuilder implements AutoCloseable {
     }
   }
 
-  /** Deletes the rows of interrupted rollups, which would otherwise mix with the rebuilt rows. */
+  /**
+   * Deletes the rows that an interrupted build left beyond the recorded progress, because they
+   * would mix with the rows of the next build.
+   */
   private void deleteIncompleteRollups() {
     for (int level = 1; level <= indexConfig.levels(); level++) {
       byte[] from = CountKeyCodec.rollupKey(level, progress.builtUpTo(level));
@@ -141,16 +146,17 @@ public final class CountRollupBuilder implements AutoCloseable {
     long complete = now.revision() + 1;
     for (int level = 1; level <= indexConfig.levels() && !stopped; level++) {
       long stop = indexConfig.floorRollupStart(level, complete);
-      // Skip rollups that contain the compact revision: counts only need later changes.
+      // Start after the compact revision: counting keys at a readable revision needs only the
+      // changes after it.
       long oldest = indexConfig.ceilingRollupStart(level, Math.max(0, now.compactRevision() + 1));
       long at = Math.max(progress.builtUpTo(level), oldest);
       while (at < stop && !stopped) {
         boolean empty = !buildRollup(level, at);
         at += indexConfig.revisionsPerRollup(level);
         if (empty) {
-          at =
-              nextNonEmptyRollup(
-                  level, at, stop); // Seeking after every rollup would add about 20%.
+          // Seek past further empty intervals only after finding one; seeking after every rollup
+          // would cost about 20% more.
+          at = nextNonEmptyRollup(level, at, stop);
         }
         recordProgress(level, at);
         writeIfFull();
@@ -162,8 +168,8 @@ public final class CountRollupBuilder implements AutoCloseable {
   }
 
   /**
-   * Returns the start revision of the first non-empty rollup at or after {@code at}, or {@code
-   * stop} if there is none before it.
+   * Returns the start revision of the first interval at or after {@code at} in which a key was
+   * created or deleted, or {@code stop} if there is none before it.
    */
   private long nextNonEmptyRollup(int level, long at, long stop) {
     if (at >= stop) {
@@ -178,7 +184,10 @@ public final class CountRollupBuilder implements AutoCloseable {
     }
   }
 
-  /** Builds one rollup and returns false if the level below has no rows for it. */
+  /**
+   * Builds the rollup that starts at revision {@code first}. Returns false if the level below has
+   * no rows for its revisions, so that there is nothing to write.
+   */
   private boolean buildRollup(int level, long first) {
     CountRollupRowWriter writer =
         new CountRollupRowWriter(
@@ -193,7 +202,8 @@ public final class CountRollupBuilder implements AutoCloseable {
     return found;
   }
 
-  // A partial rollup is safe to write: readers ignore its rows until the progress covers them.
+  // This may write only part of a rollup, which is safe: readers ignore its rows until the progress
+  // row marks it as built.
   private void writeIfFull() {
     if (batch.size() > MAX_BATCH_BYTES) {
       write();

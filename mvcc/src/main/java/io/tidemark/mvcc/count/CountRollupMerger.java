@@ -14,8 +14,8 @@ import java.util.function.ObjIntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Computes one rollup by summing, per key, the deltas of the rollups one level below. Confined to
- * the count thread.
+ * Computes one rollup, the net key creations (+1) and deletions (-1) of a revision interval, by
+ * summing per key the rollups one level below. Confined to the rollup builder's thread.
  *
  * <p>Level 0 rollups (single revisions) are many and small, so they are summed in memory, in passes
  * of at most 8 MiB of keys. Higher levels are few and may be large, so they use a k-way merge.
@@ -55,8 +55,8 @@ final class CountRollupMerger {
   }
 
   /**
-   * Runs one in-memory pass and returns the start key of the next pass, or null if this was the
-   * last.
+   * Sums in memory the deltas of as many keys from {@code from} on as fit, and passes them to
+   * {@code sink}. Returns the key to continue at, or null if none is left.
    */
   private byte @Nullable [] collect(byte[] from, ObjIntConsumer<byte[]> sink) {
     NavigableMap<byte[], Integer> deltas = new TreeMap<>(Arrays::compareUnsigned);
@@ -143,8 +143,8 @@ final class CountRollupMerger {
   }
 
   /**
-   * Opens an iterator that fills the block cache, because every scan starts with the same block of
-   * each new SST file.
+   * Opens an iterator with {@code fill_cache} set. Every scan starts with the same block of each
+   * new SST file, which would otherwise be read again each time.
    */
   private RowIterator openIterator(int sourceLevel, long from, long end) {
     return backend.newIterator(

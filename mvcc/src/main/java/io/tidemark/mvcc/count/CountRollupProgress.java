@@ -8,8 +8,9 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The start revision of the next rollup to build, for each level from 1 up. It also advances over
- * rollups that compaction made unnecessary. Immutable.
+ * Records, for each level from 1 up, the revision up to which rollups (summaries of the keys
+ * created and deleted in a revision interval) are built. Intervals that were skipped because they
+ * are compacted count as built. Immutable.
  */
 public final class CountRollupProgress {
   private static final byte[] KEY = "rollup_progress".getBytes(StandardCharsets.US_ASCII);

@@ -5,8 +5,9 @@ import java.util.Arrays;
 import java.util.function.BiConsumer;
 
 /**
- * Packs the keys of a rollup, added in ascending order, into rows. The writer can be reused for the
- * next rollup after {@link #finish()}. Not thread-safe.
+ * Packs a rollup, the keys created or deleted in a revision interval, into RocksDB rows of several
+ * keys each. Keys must be added in ascending order. The writer can be reused for the next rollup
+ * after {@link #finish()}. Not thread-safe.
  */
 public final class CountRollupRowWriter {
   private static final int MAX_KEYS_PER_ROW = 64;

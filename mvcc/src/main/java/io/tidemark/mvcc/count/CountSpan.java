@@ -5,19 +5,22 @@ import io.tidemark.mvcc.model.KeyComparator;
 import io.tidemark.mvcc.schema.BigEndian;
 import org.jspecify.annotations.Nullable;
 
-/** A bucket or a group of buckets in the count index, covering the keys in {@code [start, end)}. */
+/**
+ * A key range {@code [start, end)} and its number of keys: either a bucket, the smallest range with
+ * a stored count, or a group of consecutive buckets.
+ */
 public final class CountSpan {
   private static final int BUCKET_ROW_BYTES = 8;
   private static final int GROUP_ROW_BYTES = 12;
 
   public final ByteString start;
 
-  /** Null if unbounded. */
+  /** The exclusive end key, or null if unbounded. */
   @Nullable ByteString end;
 
   long keyCount;
 
-  /** Used only for groups. */
+  /** The number of buckets in a group; unused for a bucket. */
   int bucketCount;
 
   public CountSpan(ByteString start, @Nullable ByteString end, long keyCount, int bucketCount) {

@@ -15,9 +15,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Caches recently used buckets or groups, including the changes of the entry being applied. A miss
- * reads from RocksDB. When the cache exceeds 16,384 spans, it is cleared before the next entry.
- * Confined to the apply thread.
+ * Caches recently used key ranges with their key counts ({@link CountSpan}s), including the changes
+ * of the entry being applied. A miss reads from RocksDB. When the cache exceeds 16,384 spans, it is
+ * cleared before the next entry. Confined to the apply thread.
  */
 final class CountSpanCache {
   // About 5 MB, at 300 bytes per span.
@@ -42,7 +42,10 @@ final class CountSpanCache {
     }
   }
 
-  /** Returns the span that contains {@code key}, or a new initial span if the index is empty. */
+  /**
+   * Returns the span that contains {@code key}. If none is stored yet, returns an empty one that
+   * covers the whole keyspace.
+   */
   CountSpan spanContaining(ByteString key) {
     Map.Entry<ByteString, CountSpan> cached = cache.floorEntry(key);
     if (cached != null && cached.getValue().contains(key)) {

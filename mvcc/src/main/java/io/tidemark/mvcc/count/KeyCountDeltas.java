@@ -7,8 +7,9 @@ import java.util.TreeMap;
 import java.util.function.BiConsumer;
 
 /**
- * Determines which keys each revision created or deleted, and writes them as level 0 rollup rows.
- * Changes must be recorded in revision order. Not thread-safe.
+ * Determines which keys each revision created or deleted, and writes them to the {@code count}
+ * column family (as level 0 rollups), so that keys can be counted at a past revision. Changes must
+ * be recorded in revision order. Not thread-safe.
  */
 public final class KeyCountDeltas {
   private final CountRollupRowWriter rows;

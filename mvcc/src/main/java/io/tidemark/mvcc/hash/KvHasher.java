@@ -83,8 +83,8 @@ public final class KvHasher implements AutoCloseable {
   }
 
   /**
-   * Hashes the iterator's current row, or returns false if the rest of this phase is above the
-   * revision.
+   * Hashes the iterator's current row, or returns false if it and all later rows of this column
+   * family are above the revision being hashed.
    */
   private boolean hashCurrentRow() {
     return switch (phase) {

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Not thread-safe. Blocks on disk I/O. Buffers a few MB of rows, or the rows of one revision.
  */
 public final class BackupCursor implements AutoCloseable {
-  // The iterator is reopened periodically because, unlike a snapshot, it pins obsolete memtables
+  // Reopen the iterator after this many rows because, unlike a snapshot, it pins obsolete memtables
   // and SST files.
   private static final int MAX_ROWS_PER_ITERATOR = 8_192;
   private static final long MAX_BYTES_PER_ITERATOR = 16L * 1024 * 1024;

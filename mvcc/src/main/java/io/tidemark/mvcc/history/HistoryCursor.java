@@ -33,10 +33,12 @@ public final class HistoryCursor implements AutoCloseable {
   /** Each byte is on the heap twice: as read and as encoded for sending. */
   private static final int HEAP_COPIES = 2;
 
-  /** An array of this size or more can occupy up to twice its size on the heap. */
+  /**
+   * An array of this size or more is charged double, because G1 may round it up to whole regions.
+   */
   private static final int LARGE_ARRAY_BYTES = 256 * 1024;
 
-  /** Long enough to contain the user key of most rows. */
+  /** How much of each row is read before filtering; enough to contain the user key of most rows. */
   private static final int ROW_PREFIX_BYTES = 256;
 
   /**
@@ -65,10 +67,13 @@ public final class HistoryCursor implements AutoCloseable {
   private final RowIterator iterator;
   private final ScanOptions options;
 
-  /** The inclusive start of the filter's span. */
+  /** The inclusive start of the key range outside which the filter matches nothing. */
   private final byte[] spanStart;
 
-  /** The exclusive end of the filter's span, or null if it is unbounded. */
+  /**
+   * The exclusive end of the key range outside which the filter matches nothing, or null if it is
+   * unbounded.
+   */
   private final byte @Nullable [] spanEnd;
 
   /** The key of the iterator's current row. */
@@ -120,7 +125,7 @@ public final class HistoryCursor implements AutoCloseable {
 
   /**
    * Advances to the next revision, which may have no matching changes. Most revisions with no
-   * change in the filter's span are skipped.
+   * change in the filter's key range are skipped.
    *
    * @return false if the snapshot has no more revisions
    */
@@ -163,8 +168,8 @@ public final class HistoryCursor implements AutoCloseable {
   }
 
   /**
-   * Skips rows outside the filter's span, and may stop within a revision. Does not allocate: a long
-   * scan would otherwise cause young GCs, which pause the member's writes.
+   * Skips rows outside the filter's key range, and may stop within a revision. Does not allocate: a
+   * long scan would otherwise cause young GCs, which pause the member's writes.
    *
    * @return the number of bytes skipped
    */

@@ -11,7 +11,7 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Scans the retained versions of one key, newest first.
+ * Scans the versions of one key that are not compacted, newest first.
  *
  * <p>Each {@code history} row records the revision that superseded it. If no newer version starts
  * at that revision, the key was deleted there.
@@ -22,8 +22,8 @@ public final class KeyVersionScanner {
   private final Predicate<KeyVersion> visitor;
 
   /**
-   * The revision of the last visited version. An older version that was superseded below this
-   * revision was deleted.
+   * The revision of the last visited version. If the next older version ended before this revision,
+   * the key was deleted in between, and a tombstone is reported.
    */
   private long lastVisitedRevision;
 

@@ -28,12 +28,15 @@ import org.rocksdb.ReadOptions;
  * <p>Candidates come from {@code retained} for the revisions that physical compaction has
  * processed, and from {@code events} for the rest. Some candidates are no longer visible, which
  * only their {@code latest} or {@code history} rows show. Those rows are fetched in small batches,
- * so that the throttle runs often.
+ * so that the caller's rate-limiting callback runs often.
  */
 final class RetainedVersionsCursor implements AutoCloseable {
   private static final int SCAN_BATCH_ROWS = 64;
 
-  /** Small enough that every row can have a value of the maximum size. */
+  /**
+   * The rows read per MultiGet; few enough to fit in memory even if every value has the maximum
+   * size.
+   */
   private static final int FETCH_BATCH_ROWS = 8;
 
   private static final Comparator<StoredRecord> BY_REVISION =
@@ -54,7 +57,10 @@ final class RetainedVersionsCursor implements AutoCloseable {
 
   private final Runnable throttle;
 
-  /** Candidates that are scanned but not yet fetched. */
+  /**
+   * The revision and key of versions that may be visible at the compact revision, and whose values
+   * have not been read yet.
+   */
   private final ArrayDeque<VersionRef> pendingRefs = new ArrayDeque<>();
 
   private final ArrayDeque<StoredRecord> ready = new ArrayDeque<>();
@@ -94,7 +100,10 @@ final class RetainedVersionsCursor implements AutoCloseable {
     return ready.poll();
   }
 
-  /** Scans the next candidates, stopping at a revision boundary. */
+  /**
+   * Returns the revision and key of the next versions that may be visible at the compact revision.
+   * Never stops within a revision.
+   */
   private Set<VersionRef> scanRefs() {
     boolean compacted = from < firstUncompactedRevision;
     long stop = compacted ? firstUncompactedRevision : end;
@@ -111,7 +120,8 @@ final class RetainedVersionsCursor implements AutoCloseable {
         if (compacted) {
           found.add(new VersionRef(main, KeyCodec.retainedUserKey(row)));
         } else {
-          // One revision may hold millions of tombstones, and none of them is a retained version.
+          // Skip tombstones: a deleted key is not visible, and one revision may hold millions of
+          // them.
           byte[] value = iterator.value();
           if (!RevisionRow.isTombstone(value)) {
             found.add(new VersionRef(main, RevisionRow.copyOfKey(value)));
@@ -126,8 +136,8 @@ final class RetainedVersionsCursor implements AutoCloseable {
   }
 
   /**
-   * Takes the next candidates to fetch. Takes whole revisions, because only the fetched records
-   * have the sub-revision to sort by.
+   * Dequeues the next versions to read. Takes whole revisions, because their sub-revision order is
+   * known only once they are read.
    */
   private List<VersionRef> takeBatch() {
     List<VersionRef> taken = new ArrayList<>(FETCH_BATCH_ROWS);

@@ -11,10 +11,16 @@ import java.nio.ByteBuffer;
  * is a fixed polynomial, so a client could make all of its keys collide.
  */
 public final class KeyComparator {
-  /** Up to this length, a bytewise comparison is cheaper than allocating the four buffers. */
+  /**
+   * Keys up to this length are compared byte by byte, which is cheaper than allocating the buffers
+   * for a bulk comparison.
+   */
   private static final int BYTEWISE_THRESHOLD = 32;
 
-  /** Long keys that match in this many leading bytes probably share a long prefix. */
+  /**
+   * The leading bytes of long keys that are compared one by one. If they match, the keys probably
+   * share a long prefix, and a bulk comparison pays off.
+   */
   private static final int PROBE_BYTES = 2;
 
   private KeyComparator() {}

@@ -12,7 +12,10 @@ import java.util.List;
  * n). Not thread-safe, but any number of threads may read a set that is no longer modified.
  */
 public final class KeyRangeSet {
-  /** No valid key is below this one, and as a range end it would mean "unbounded". */
+  /**
+   * The smallest valid key, a single zero byte. A range that ends here is empty and must be left
+   * out, because etcd reads that range end as "unbounded".
+   */
   private static final Key LOWEST_KEY = new Key(ByteString.copyFrom(new byte[] {0}));
 
   private final RangeSet<Key> ranges = TreeRangeSet.create();
@@ -40,8 +43,8 @@ public final class KeyRangeSet {
   }
 
   /**
-   * Returns whether the set contains every key of {@code range}. An empty range is checked as its
-   * start key, so that a permission check reveals nothing to a client without permission.
+   * Returns whether the set contains every key of {@code range}. An empty range counts as contained
+   * only if its start key is, so that it cannot pass every permission check.
    */
   public boolean encloses(KeyRange range) {
     return range.isSingle() || range.isEmpty()

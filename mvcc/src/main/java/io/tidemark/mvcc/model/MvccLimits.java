@@ -34,7 +34,8 @@ public record MvccLimits(
     int openFiles) {
   private static final long MIB = 1024 * 1024;
 
-  // Without a limit, RocksDB opens every SST file at startup, which is thousands for a large store.
+  // A finite max_open_files, because with -1 RocksDB opens every SST file at startup, and a large
+  // store has thousands.
   private static final int MAX_OPEN_FILES = 100_000;
 
   public MvccLimits {

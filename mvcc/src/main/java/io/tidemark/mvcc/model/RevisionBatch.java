@@ -13,8 +13,8 @@ import java.util.List;
  */
 public record RevisionBatch(long revision, List<Change> changes, long bytes, KeyRange span) {
   /**
-   * The size of a batch that is not loaded. It exceeds every memory limit, but leaves headroom
-   * against overflow in sums.
+   * The {@code bytes} value that marks a revision whose changes are too large to hold in memory. It
+   * exceeds every memory limit, but leaves headroom against overflow in sums.
    */
   public static final long NOT_LOADED = Long.MAX_VALUE / 2;
 
@@ -22,12 +22,15 @@ public record RevisionBatch(long revision, List<Change> changes, long bytes, Key
     changes = List.copyOf(changes);
   }
 
-  /** Creates a loaded batch. */
+  /** Creates a batch that holds its changes in memory. */
   public RevisionBatch(long revision, List<Change> changes, long bytes) {
     this(revision, changes, bytes, KeyRange.ALL);
   }
 
-  /** Returns a batch whose changes must be read from the store. */
+  /**
+   * Returns a placeholder for a revision that is too large to hold in memory; its changes, all
+   * within {@code span}, must be read from the store.
+   */
   public static RevisionBatch notLoaded(long revision, KeyRange span) {
     return new RevisionBatch(revision, List.of(), NOT_LOADED, span);
   }

@@ -27,7 +27,8 @@ public final class StorageException extends RuntimeException {
         || e.getStatus().getCode() != Status.Code.Corruption) {
       return false;
     }
-    // RocksDB also reports some I/O errors, such as a denied permission, as corruption.
+    // Check the message too, because RocksDB also reports some I/O errors, such as a denied
+    // permission, as corruption.
     String state = String.valueOf(e.getStatus().getState());
     return !state.contains("IO error") || state.contains("No such file or directory");
   }

@@ -8,8 +8,9 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts the keys in a range at the current revision. It sums the stored counts of the groups and
- * buckets that the range covers fully, and scans keys only in the partial bucket at each end.
+ * Counts the keys in a range at the current revision. The store keeps a key count for each small
+ * key range (bucket) and each group of buckets. This class sums the counts of those that the range
+ * covers fully, and scans keys only in the partial bucket at each end.
  */
 final class CurrentKeyCounter {
   private enum Level {
@@ -30,9 +31,10 @@ final class CurrentKeyCounter {
   }
 
   /**
-   * Counts a range using the given level of the index.
+   * Counts a range by summing group counts, summing bucket counts or scanning keys, as {@code
+   * level} selects. Partly covered ends are counted at the next finer level.
    *
-   * @param aligned whether {@code end} is a span boundary at this level
+   * @param aligned whether {@code end} is known to be the end of a group or bucket at this level
    */
   private long count(Level level, byte[] from, byte @Nullable [] end, boolean aligned) {
     return switch (level) {

@@ -10,8 +10,9 @@ import io.tidemark.mvcc.schema.CountIndexConfig;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Computes how the number of keys in a range has changed since a revision. It reads the fewest
- * rollups that cover the later revisions, with two seeks each. Not thread-safe.
+ * Computes how the number of keys in a range has changed since a revision. It covers the later
+ * revisions with the fewest rollups (stored lists of the keys created and deleted in a revision
+ * interval), with two seeks each. Not thread-safe.
  */
 final class HistoricalKeyCounter implements AutoCloseable {
   private final CountIndexConfig indexConfig;
@@ -41,8 +42,8 @@ final class HistoricalKeyCounter implements AutoCloseable {
    */
   static long deltaSince(StoreReader reader, byte[] from, byte @Nullable [] end, long revision) {
     RocksDbBackend backend = reader.backend();
-    // Read the progress before opening the iterator, so that the iterator sees every rollup that
-    // the progress covers.
+    // Read which rollups are built before opening the iterator, so that the iterator sees the rows
+    // of all of them.
     CountRollupProgress progress =
         CountRollupProgress.decode(
             backend.countIndexConfig(),
@@ -77,8 +78,8 @@ final class HistoricalKeyCounter implements AutoCloseable {
   }
 
   private long sumRollup(int level, long first) {
-    // The bound must be after this rollup's rows but before the next rollup's, which may start with
-    // the empty key.
+    // For an unbounded range, seek to this rollup's last revision, which sorts after all its rows.
+    // The next rollup's start could equal a row of that rollup, one for the empty key.
     byte[] upperBound =
         end == null
             ? CountKeyCodec.rollupKey(level, first + indexConfig.revisionsPerRollup(level) - 1)

@@ -19,14 +19,18 @@ public interface RevisionReader {
   long resolve(long requested);
 
   /**
-   * Returns the version of {@code key} at a resolved revision, or null if the key did not exist.
+   * Returns the version of {@code key} at a revision from {@link #resolve}, or null if the key did
+   * not exist.
    */
   @Nullable VersionedValue find(ByteString key, long resolved);
 
-  /** Opens a cursor over {@code range}, which must not be empty, at a resolved revision. */
+  /**
+   * Opens a cursor over {@code range}, which must not be empty, at a revision from {@link
+   * #resolve}.
+   */
   KeyValueCursor cursor(KeyRange range, long resolved);
 
-  /** Returns the number of keys in {@code range} at a resolved revision. */
+  /** Returns the number of keys in {@code range} at a revision from {@link #resolve}. */
   long count(KeyRange range, long resolved);
 
   /** Visits the key-values in {@code range} in ascending order until the visitor returns false. */

@@ -23,8 +23,8 @@ public final class FlushScheduler implements AutoCloseable {
   private static final long BURST_BYTES_PER_SECOND = 2L << 30;
 
   /**
-   * Flushes are behind at this multiple of the flush threshold: one flush is running and the next
-   * is already due.
+   * Flushes count as behind when the unflushed bytes reach this multiple of the flush threshold:
+   * one flush is running and the next is already due.
    */
   private static final int BURST_THRESHOLD_FLUSHES = 2;
 
@@ -38,7 +38,7 @@ public final class FlushScheduler implements AutoCloseable {
   @GuardedBy("lock")
   private long unflushedBytes;
 
-  /** The bytes covered by the running flushes. */
+  /** The bytes of writes that the running flushes are making durable. */
   @GuardedBy("lock")
   private long flushingBytes;
 
@@ -112,7 +112,8 @@ public final class FlushScheduler implements AutoCloseable {
         return;
       }
     }
-    flush(); // The background thread has not started, or has failed.
+    // No flush is running, because the background thread has not started or has failed.
+    flush();
   }
 
   private void flush(Runnable flushAction) {
@@ -134,9 +135,9 @@ public final class FlushScheduler implements AutoCloseable {
   }
 
   /**
-   * Returns whether flushes are behind. The rate limit is then raised, because RocksDB stalls
-   * writes when too much is unflushed. A stalled writer cannot raise it again, so this stays true
-   * until a flush completes.
+   * Returns whether twice the flush threshold is not yet on disk. The rate limit is then raised,
+   * because RocksDB stalls writes when too much is unflushed. Running flushes count until they
+   * complete, because a stalled writer could not raise the limit again.
    */
   @GuardedBy("lock")
   private boolean isBehind() {

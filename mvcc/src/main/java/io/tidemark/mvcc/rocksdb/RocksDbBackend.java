@@ -261,8 +261,8 @@ public final class RocksDbBackend {
           db.multiGetAsList(readOpts, Collections.nCopies(keys.size(), handle(family)), keys);
       for (int i = 0; i < keys.size(); i++) {
         if (found.get(i) == null) {
-          // MultiGet returns null for both absent and unreadable keys, whereas get throws on an
-          // error.
+          // Repeat the lookup with get, which throws on an error; MultiGet returns null for both
+          // absent and unreadable keys.
           found.set(i, db.get(handle(family), readOpts, keys.get(i)));
         }
       }
@@ -365,9 +365,9 @@ public final class RocksDbBackend {
   }
 
   /**
-   * Flushes until the SST files contain the current applied index. RocksDB may return when only an
-   * earlier flush has completed, because it waits for each column family with the memtable ID of
-   * another.
+   * Repeats the flush until the SST files contain the current applied index. One call is not
+   * enough: RocksDB may return when only an earlier flush has completed, because it mixes up the
+   * column families' memtable IDs when it waits.
    */
   private void flush(FlushOptions opts) {
     long written = readAppliedIndex(readOptions);

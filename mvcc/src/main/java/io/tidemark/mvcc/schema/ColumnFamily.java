@@ -11,15 +11,18 @@ public enum ColumnFamily {
   META("default"),
   /** Maps each key to its latest version. */
   LATEST("latest"),
-  /** Maps an escaped key and inverted revision to a superseded version. */
+  /**
+   * Maps a user key and mod revision to a version that was since overwritten or deleted; a key's
+   * versions sort newest first.
+   */
   HISTORY("history"),
   /** Maps a revision and sub-revision to a put or tombstone. */
   EVENTS("events"),
   /** The existing keys without their values, for fast counting. */
   KEYS("keys"),
   /**
-   * The revision and key of each version that survives compaction, whose {@code events} row is or
-   * will be deleted.
+   * Lists the old versions that are still visible at the compact revision, by revision and key, so
+   * that a backup finds them after compaction has deleted their {@code events} rows.
    */
   RETAINED("retained"),
   /** The system tables. */

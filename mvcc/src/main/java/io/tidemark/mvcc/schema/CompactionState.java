@@ -75,8 +75,9 @@ public record CompactionState(
   }
 
   /**
-   * Returns the state at the start of a compaction. The rows kept at the previous target revision
-   * become pending deletes.
+   * Returns the state at the start of a compaction to {@code newTarget}. The previous compaction
+   * kept the {@code events} rows of its own target revision; their size now counts as pending
+   * deletion.
    */
   public CompactionState begin(long newTarget) {
     return new CompactionState(

@@ -1,8 +1,10 @@
 package io.tidemark.mvcc.schema;
 
 /**
- * The parameters of the count index. All except the bucket and group limits are part of the storage
- * format, because they determine the revisions that a rollup row covers.
+ * The parameters of the index that counts keys without a scan. It stores a key count per key range
+ * (bucket) and per group of buckets, and the keys created and deleted per revision interval
+ * (rollup). The rollup parameters are part of the storage format, because they determine the
+ * revisions that a row covers.
  *
  * @param maxKeysPerBucket a bucket with more keys is split
  * @param maxBucketsPerGroup a group with more buckets is split
@@ -15,7 +17,10 @@ public record CountIndexConfig(
   /** The production configuration. Tests use smaller values to reach the same code paths. */
   public static final CountIndexConfig DEFAULT = new CountIndexConfig(512, 256, 64, 16, 4);
 
-  /** Returns the number of keys or buckets in each part after a split. */
+  /**
+   * Returns the size of the parts into which a bucket or group is split once it exceeds {@code
+   * max}.
+   */
   public static int half(int max) {
     return Math.max(1, max / 2);
   }

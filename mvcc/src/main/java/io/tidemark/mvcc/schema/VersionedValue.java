@@ -9,7 +9,7 @@ import io.tidemark.api.mvccpb.KeyValue;
  *
  * @param version the number of puts since the key was created; 0 for a tombstone
  * @param value empty if the value is {@linkplain #withoutValue() not loaded}
- * @param valueBytes the size of the value, whether or not it is loaded
+ * @param valueBytes the size of the stored value, even if {@code value} was dropped to save memory
  */
 public record VersionedValue(
     long modRevision,

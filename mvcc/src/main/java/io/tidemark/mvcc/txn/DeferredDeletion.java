@@ -30,8 +30,8 @@ public record DeferredDeletion(ByteString from, long lease, int sub, int count) 
   }
 
   /**
-   * Returns the row key. It contains the sub-revision after the last deletion, which stays constant
-   * as the deletion proceeds.
+   * Returns this record's RocksDB key. It is built from {@code sub + count}, which stays constant
+   * as keys are deleted, so each progress update overwrites the same row.
    */
   byte[] rowKey() {
     ByteBuffer key = ByteBuffer.allocate(ROW_PREFIX.size() + Integer.BYTES);

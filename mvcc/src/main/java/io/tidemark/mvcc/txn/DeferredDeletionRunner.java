@@ -20,10 +20,11 @@ import java.util.Map;
 import java.util.function.LongConsumer;
 
 /**
- * Expands the {@link DeferredDeletion}s of a store into ordinary rows, in write batches of bounded
- * size. Like physical compaction, it carries out work that an entry has already committed, and each
- * batch records the progress, so the work resumes after a crash or in a checkpoint. Unlike physical
- * compaction, it must finish before the revision is read or the next entry is applied.
+ * Deletes the keys that a large deletion recorded only as {@link DeferredDeletion}s, in write
+ * batches of bounded size. Like physical compaction, it carries out work that an entry has already
+ * committed, and each batch records the progress, so the work resumes after a crash or in a
+ * checkpoint. Unlike physical compaction, it must finish before the revision is read or the next
+ * entry is applied.
  *
  * <p>Runs on the apply thread, or on the thread that opens the store.
  */
@@ -101,7 +102,8 @@ public final class DeferredDeletionRunner {
         }
         VersionedValue old = VersionedValue.decodeLatestRow(row);
         if (old.modRevision() == revision) {
-          continue; // The transaction put this key after its deletion.
+          // Keep this key: the same transaction deleted it and then put it again.
+          continue;
         }
         VersionedValue tombstone =
             VersionedValue.newTombstone(revision, deletion.sub() + events.size());

@@ -30,12 +30,15 @@ import org.jspecify.annotations.Nullable;
  * take precedence over the store's.
  */
 public final class KeyOverlay implements RevisionReader {
-  /** The resolved revision that also sees the current command's writes. */
+  /**
+   * A pseudo-revision for reads that see every write of the transaction, including those of the
+   * unfinished command.
+   */
   public static final long LATEST = Long.MAX_VALUE;
 
   /**
-   * Small, because all values of a MultiGet are on the heap together and each may take 1/128 of the
-   * heap.
+   * The keys per MultiGet. Small, because all its values are on the heap together and each may take
+   * 1/128 of the heap.
    */
   private static final int PREFETCH_BATCH_SIZE = 16;
 
@@ -58,7 +61,10 @@ public final class KeyOverlay implements RevisionReader {
    */
   private @Nullable NavigableMap<ByteString, VersionChain> effective;
 
-  /** The ranges of deferred deletions. The store still has their keys, which reads must skip. */
+  /**
+   * The key ranges that the transaction has deleted but whose rows are removed only at commit.
+   * Reads must skip the stored keys in them.
+   */
   private @Nullable KeyRangeSet deferredRanges;
 
   private long cachedValueBytes;
@@ -104,8 +110,8 @@ public final class KeyOverlay implements RevisionReader {
   }
 
   /**
-   * Returns the chain of the cursor's current key, like {@link #chain(ByteString)} but without
-   * reading the store.
+   * Returns the versions of {@code key} in this transaction, like {@link #chain(ByteString)}, but
+   * takes the committed version from the cursor's current row instead of reading the store.
    */
   public VersionChain chain(ByteString key, KeyValueCursor cursor) {
     return cache.computeIfAbsent(
@@ -117,7 +123,10 @@ public final class KeyOverlay implements RevisionReader {
     return changed.containsKey(key);
   }
 
-  /** Hides the stored keys of {@code range} from reads at {@link #LATEST}. */
+  /**
+   * Marks {@code range} as deleted although its rows are still stored, so that reads at {@link
+   * #LATEST} skip them.
+   */
   public void addDeferredRange(KeyRange range) {
     if (deferredRanges == null) {
       deferredRanges = new KeyRangeSet();
@@ -125,7 +134,10 @@ public final class KeyOverlay implements RevisionReader {
     deferredRanges.add(range);
   }
 
-  /** Returns whether a deferred deletion removes {@code key}, assuming that the store has it. */
+  /**
+   * Returns whether {@code key}, if it is stored, is already deleted by this transaction as part of
+   * a range whose rows are removed only at commit.
+   */
   public boolean isDeferred(ByteString key) {
     return deferredRanges != null && deferredRanges.contains(key) && !isChanged(key);
   }
@@ -138,7 +150,10 @@ public final class KeyOverlay implements RevisionReader {
     return cachedValueBytes > MAX_CACHED_VALUE_BYTES ? stored.withoutValue() : stored;
   }
 
-  /** Returns {@code version}, which must be in the chain of {@code key}, with its value loaded. */
+  /**
+   * Returns {@code version} of {@code key} with its value, which is read from the store again if it
+   * was dropped to save memory.
+   */
   public VersionedValue withValue(ByteString key, VersionedValue version) {
     return version.isValueLoaded() ? version : Objects.requireNonNull(base.find(key, LATEST));
   }

@@ -46,7 +46,8 @@ final class OverlayCursor extends KeyValueCursor {
       VersionedValue visible = write.getValue().visibleAt(revision);
       nextWrite();
       if (isStored && visible == write.getValue().base()) {
-        return emitStored(); // The chain's base version may not have its value loaded.
+        // Return the stored row, because the transaction's copy of this version may lack the value.
+        return emitStored();
       }
       if (isStored) {
         hasStored = stored.next();

@@ -37,14 +37,14 @@ public final class RecentWriteCache {
 
   private final int chunkBytes;
 
-  /** Allocated lazily. */
+  /** The ring of byte arrays that holds the cached rows. Each array is allocated on first use. */
   private final byte[][] chunks = new byte[CHUNKS][0];
 
   private final int[] hashes;
 
   /**
-   * The ring position of each slot's record, in bytes. A slot is free if its position is below
-   * {@link #oldestPosition}.
+   * For each hash table slot, the byte position of its record in the ring of arrays. A slot is free
+   * if its position is below {@link #oldestPosition}, because that record's array was reused.
    */
   private final long[] positions;
 
@@ -164,8 +164,8 @@ public final class RecentWriteCache {
   }
 
   /**
-   * Returns the first slot of a set. Uses Fibonacci hashing, because sequential keys have
-   * sequential hashes.
+   * Returns the first of the adjacent slots in which a key with this hash may be stored. Uses
+   * Fibonacci hashing, because sequential keys have sequential hashes.
    */
   private int firstSlot(int hash) {
     return (int) ((hash * 0x9E3779B97F4A7C15L) >>> 40) & (hashes.length - ASSOCIATIVITY);

@@ -14,7 +14,10 @@ public final class RevisionBatchFactory {
   private static final int CHANGE_OVERHEAD_BYTES = 96;
   private static final int KEY_VALUE_OVERHEAD_BYTES = 64;
 
-  /** A larger revision is not loaded; its consumers read the changes from the store. */
+  /**
+   * A revision with more changes is passed on without them, to bound memory; its consumers read
+   * them from the store.
+   */
   private static final int MAX_CHANGES = 16_384;
 
   private RevisionBatchFactory() {}
@@ -22,7 +25,8 @@ public final class RevisionBatchFactory {
   /**
    * Builds the batch of a newly written revision.
    *
-   * @param deferredSpan encloses the keys of the revision's deferred deletions; null if it has none
+   * @param deferredSpan encloses the keys that the revision deletes through {@link
+   *     DeferredDeletion}s, which are not in {@code events}; null if it has none
    */
   public static RevisionBatch create(
       long revision, List<WriteEvent> events, @Nullable KeyRange deferredSpan) {
@@ -44,7 +48,7 @@ public final class RevisionBatchFactory {
   }
 
   /**
-   * Builds a loaded batch.
+   * Builds a batch that holds {@code changes}, and estimates its memory use.
    *
    * @param readBytes the bytes read to find the changes; used as the batch's size if it exceeds the
    *     estimate

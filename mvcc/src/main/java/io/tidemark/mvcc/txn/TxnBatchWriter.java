@@ -129,7 +129,7 @@ public final class TxnBatchWriter {
   }
 
   /**
-   * Updates the count index.
+   * Updates the stored per-range key counts for the keys that were created or deleted.
    *
    * @param changed must be in ascending key order
    */
@@ -139,8 +139,8 @@ public final class TxnBatchWriter {
   }
 
   /**
-   * Records in {@code retained} that the version at {@code main} is retained although it has no
-   * {@code events} row.
+   * Lists the version of {@code key} at revision {@code main} in the {@code retained} column
+   * family, so that a backup finds it although it is below the compact revision.
    */
   public void putRetained(ByteString key, long main) {
     batch.beginPut(retainedId, KeyCodec.retainedKey(main, key), 0);
@@ -150,7 +150,10 @@ public final class TxnBatchWriter {
     batch.delete(retainedId, KeyCodec.retainedKey(main, key));
   }
 
-  /** Writes the row of a deferred deletion, or removes it if no keys are left. */
+  /**
+   * Stores which keys of a large deletion remain to be deleted, or removes that record if none are
+   * left.
+   */
   public void writeDeferredDeletion(DeferredDeletion deletion) {
     int metaId = backend.columnFamilyId(ColumnFamily.META);
     if (deletion.count() == 0) {

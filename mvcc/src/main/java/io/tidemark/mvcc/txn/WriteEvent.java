@@ -34,7 +34,10 @@ public record WriteEvent(
     return new Change(version.tombstone(), version.toKeyValue(key), prevKv);
   }
 
-  /** Returns whether the previous value is loaded, if the change has one. */
+  /**
+   * Returns whether the event can be built without reading the store: it has no {@code prev_kv}, or
+   * that value is in memory.
+   */
   boolean isLoaded() {
     VersionedValue visible = visiblePrevious();
     return visible == null || visible.isValueLoaded();

@@ -31,7 +31,7 @@ public final class AutoCompactor {
   private boolean proposalInFlight;
 
   /**
-   * The member functions that the compactor uses. None of them blocks.
+   * What the compactor needs from the local member. None of the callbacks blocks.
    *
    * @param nanoClock a monotonic clock in nanoseconds
    * @param revision supplies the current revision

@@ -18,8 +18,9 @@ import java.util.function.LongSupplier;
  *
  * <p>An operation waits until no request is in flight, or until enough have accumulated to pipeline
  * another. A request contains only operations that arrived before it was sent. After a failed
- * request, nothing is sent until the next tick or leader event. Requests in flight are resent when
- * they are slow or the leader changes; the first response that arrives completes an operation.
+ * request, nothing is sent until the next {@link #tick} or {@link #onLeaderEvent}. Requests in
+ * flight are resent when they are slow or the leader changes; the first response that arrives
+ * completes an operation.
  *
  * <p>Thread-safe; never blocks.
  *
@@ -49,7 +50,10 @@ public abstract class LeaderRequestBatcher<R, W extends LeaderRequestBatcher.Wai
   public static class Waiter<R> {
     final CompletableFuture<R> future = new CompletableFuture<>();
 
-    /** Set before the waiter is published under the batcher's lock. */
+    /**
+     * When the operation times out. Not volatile: it is set before the waiter is queued under the
+     * batcher's lock.
+     */
     long deadlineNanos;
 
     /** Completes the operation unless it has completed before. Call on the completion executor. */
@@ -62,7 +66,10 @@ public abstract class LeaderRequestBatcher<R, W extends LeaderRequestBatcher.Wai
     }
   }
 
-  /** Compared by identity, because a resent request may have the same waiters. */
+  /**
+   * One request to the leader. Compared by identity, because a resent request may carry the same
+   * operations as the original.
+   */
   private final class Request {
     final List<W> waiters = new ArrayList<>();
     final long sentNanos = nanoClock.getAsLong();
@@ -114,7 +121,10 @@ public abstract class LeaderRequestBatcher<R, W extends LeaderRequestBatcher.Wai
   /** Returns the result of an operation that has failed. */
   protected abstract R failure(EtcdError error);
 
-  /** Returns the error of the operations that time out now. */
+  /**
+   * Returns the error to report for a timed-out operation. A subclass may choose it by its current
+   * state.
+   */
   protected EtcdError timeoutError() {
     return EtcdError.TIMEOUT;
   }

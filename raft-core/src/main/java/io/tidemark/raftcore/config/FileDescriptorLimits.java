@@ -31,7 +31,8 @@ public record FileDescriptorLimits(
             : -1;
     int limit = max <= 0 || max > Integer.MAX_VALUE ? Integer.MAX_VALUE : (int) max;
     int shared = Math.max(limit / 2, limit - RESERVED);
-    // The last sixteenth is for a second store, which is open while a snapshot is installed.
+    // These shares leave one sixteenth for the second RocksDB store that is open while a snapshot
+    // is installed.
     return new FileDescriptorLimits(shared / 4, shared / 2, shared / 16, shared / 8);
   }
 }

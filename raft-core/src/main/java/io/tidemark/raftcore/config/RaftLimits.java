@@ -63,7 +63,7 @@ public record RaftLimits(
 
   /**
    * Returns a copy that takes a snapshot at least every {@code entries} entries. Values of 10,000
-   * or more are ignored.
+   * or more are ignored, so that only {@code snapshotBytes} triggers snapshots.
    */
   public RaftLimits withSnapshotEntries(long entries) {
     if (entries >= 10_000) {

@@ -16,9 +16,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Computes KV hashes of the local store for the corruption check, one at a time, throttled to short
- * slices with long pauses. The eight most recent hashes are cached, so a repeated request returns
- * immediately.
+ * Computes KV hashes of the local store for the corruption check, one at a time, pausing after
+ * every 4 ms of work to limit the load. The eight most recent hashes are cached, so a repeated
+ * request returns immediately.
  *
  * <p>Thread-safe. A request at most opens a read view; the hashing runs on a dedicated executor.
  */
@@ -31,7 +31,10 @@ public final class BackgroundHasher implements AutoCloseable {
   private static final int ROWS_PER_STEP = 256;
   private static final long SLICE_NANOS = TimeUnit.MILLISECONDS.toNanos(4);
 
-  /** The pause after a slice is this many times as long as the slice. */
+  /**
+   * Each pause is this many times as long as the hashing before it, which limits hashing to 20% of
+   * a core.
+   */
   private static final int PAUSE_TO_WORK_RATIO = 4;
 
   private final Supplier<ReadView> views;
@@ -64,7 +67,10 @@ public final class BackgroundHasher implements AutoCloseable {
     this.errorHandler = errorHandler;
   }
 
-  /** Returns a request for the hash version of this release. */
+  /**
+   * Builds a hash request that names this release's version of the hash algorithm, so that only
+   * comparable hashes are returned.
+   */
   public static PeerHashKvRequest request(long revision, long compactRevision) {
     return PeerHashKvRequest.newBuilder()
         .setHashVersion(KvHash.VERSION)
@@ -158,7 +164,10 @@ public final class BackgroundHasher implements AutoCloseable {
     }
   }
 
-  /** Stops hashing. A slice that is already scheduled still runs and then closes its view. */
+  /**
+   * Stops hashing. A hashing task that is already scheduled still runs once and then releases its
+   * cursor.
+   */
   @Override
   public void close() {
     synchronized (lock) {
@@ -166,7 +175,10 @@ public final class BackgroundHasher implements AutoCloseable {
     }
   }
 
-  /** Not the request itself: maps are never keyed by messages, whose hashes a sender can choose. */
+  /**
+   * Used instead of the protobuf request as the map key, because a sender could craft messages with
+   * colliding hash codes.
+   */
   private record CacheKey(long revision, long compactRevision) {
     static CacheKey of(PeerHashKvRequest request) {
       return new CacheKey(request.getRevision(), request.getCompactRevision());

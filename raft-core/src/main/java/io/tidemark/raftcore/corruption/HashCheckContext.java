@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
-/** The member functions that the corruption check uses. No method blocks. */
+/** What the corruption check needs from the local member. No method blocks. */
 public interface HashCheckContext {
   long localMemberId();
 

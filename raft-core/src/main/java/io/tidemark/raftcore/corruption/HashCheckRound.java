@@ -17,7 +17,10 @@ import java.util.function.BooleanSupplier;
  * Confined to the executor of its {@link HashCheckContext}.
  */
 final class HashCheckRound {
-  /** The round ends after more than this many consecutive polls in which no member is hashing. */
+  /**
+   * Gives up on the members without a hash after more than this many consecutive polls in which
+   * none reports that it is still hashing.
+   */
   private static final int MAX_IDLE_POLLS = 5;
 
   private final PeerHashKvRequest request;

@@ -97,8 +97,8 @@ public final class Failpoint {
   public static final Failpoint BEFORE_DEFRAG = new Failpoint("defragBeforeCopy");
 
   /**
-   * At the same place as {@link #BEFORE_DEFRAG}; a {@code return} term fails the request with its
-   * text.
+   * At the same place as {@link #BEFORE_DEFRAG}; the gofail action {@code return("TEXT")} fails the
+   * Defragment request with that text.
    */
   public static final Failpoint DEFRAG_FAIL = new Failpoint("defragdbFail");
 
@@ -117,8 +117,8 @@ public final class Failpoint {
   }
 
   /**
-   * Sets the action of the {@code panic} term. The default action throws, because only a program's
-   * main class may exit the process.
+   * Sets what gofail's {@code panic} action does. The default handler throws, because only a
+   * program's main class may exit the process.
    */
   public static void setPanicHandler(Consumer<String> handler) {
     panicHandler = handler;
@@ -133,9 +133,10 @@ public final class Failpoint {
   }
 
   /**
-   * Evaluates this failpoint like {@link #hit}, and also supports {@code return} terms.
+   * Evaluates this failpoint like {@link #hit}, and also supports gofail's {@code return("TEXT")}
+   * action.
    *
-   * @throws UncheckedIOException with the text of a {@code return} term
+   * @throws UncheckedIOException with the text of that action
    */
   public void hitOrFail() {
     FailpointTerms current = terms;
@@ -202,20 +203,26 @@ public final class Failpoint {
     return Optional.ofNullable(ALL.get(name));
   }
 
-  /** Returns the terms of all failpoints by name; a disabled failpoint has an empty string. */
+  /**
+   * Returns each failpoint's gofail expression, such as {@code sleep(100)}, by name; it is empty
+   * for a disabled failpoint.
+   */
   static Map<String, String> list() {
     Map<String, String> all = new TreeMap<>();
     ALL.forEach((name, point) -> all.put(name, point.terms()));
     return all;
   }
 
-  /** Returns the current terms, or an empty string if this failpoint is disabled. */
+  /**
+   * Returns the gofail expression, such as {@code sleep(100)}, or an empty string if this failpoint
+   * is disabled.
+   */
   String terms() {
     FailpointTerms current = terms;
     return current == null ? "" : current.toString();
   }
 
-  /** Returns how often this failpoint has triggered since its terms were last set. */
+  /** Returns how often this failpoint has triggered since the last call to {@link #set}. */
   long hits() {
     return hits.get();
   }
@@ -223,7 +230,8 @@ public final class Failpoint {
   /**
    * Enables this failpoint and resets its hit count.
    *
-   * @throws IllegalArgumentException if the terms are malformed
+   * @throws IllegalArgumentException if the text is not a gofail expression, such as {@code
+   *     2*sleep(100)->panic}
    */
   void set(String text) {
     FailpointTerms parsed = FailpointTerms.parse(text);

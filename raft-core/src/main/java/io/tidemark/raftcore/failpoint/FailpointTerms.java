@@ -30,8 +30,8 @@ final class FailpointTerms {
   }
 
   /**
-   * The action of a term; {@code value} is its argument, and {@code time} the duration of a {@code
-   * sleep}.
+   * What a failpoint does when it is hit; {@code value} is the action's argument, and {@code time}
+   * the duration of a {@code sleep}.
    */
   record Effect(Kind kind, Duration time, String value) {
     static final Effect NONE = new Effect(Kind.OFF, Duration.ZERO, "");
@@ -48,7 +48,7 @@ final class FailpointTerms {
   }
 
   /**
-   * Parses terms in gofail's syntax.
+   * Parses a gofail expression, such as {@code 2*sleep(100)->panic}.
    *
    * @throws IllegalArgumentException if the text is malformed
    */
@@ -91,7 +91,10 @@ final class FailpointTerms {
     return Duration.ofNanos((long) nanos);
   }
 
-  /** Returns the action for the next hit and decrements the count of its term. */
+  /**
+   * Returns the action for one hit of the failpoint and counts it as used. For example, {@code
+   * 2*sleep(100)->panic} yields {@code sleep} twice and then {@code panic}.
+   */
   Effect next() {
     for (Term term : terms) {
       if (term.probability < 1 && random.nextDouble() >= term.probability) {
@@ -105,7 +108,7 @@ final class FailpointTerms {
     return Effect.NONE;
   }
 
-  /** Returns the terms in their original text form. */
+  /** Returns the gofail expression that was parsed. */
   @Override
   public String toString() {
     return text;

@@ -4,7 +4,7 @@ import io.tidemark.api.errors.EtcdError;
 
 /** The result of a lease keep-alive. */
 public sealed interface KeepAliveResult {
-  /** Visits each result type. */
+  /** Has one method per kind of result, so that callers must handle them all. */
   interface Visitor<R> {
     R renewed(Renewed renewed);
 

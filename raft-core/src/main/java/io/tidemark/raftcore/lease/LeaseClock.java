@@ -3,8 +3,9 @@ package io.tidemark.raftcore.lease;
 import java.util.function.LongSupplier;
 
 /**
- * This member's estimate of the cluster's lease clock, in milliseconds: the last time recorded in
- * the log plus the real time elapsed since that entry was applied.
+ * This member's estimate of the lease clock, the cluster-wide time in milliseconds against which
+ * TTLs are measured. It is the last time recorded in the log plus the real time elapsed since that
+ * entry was applied.
  *
  * <p>A new leader resumes from the last logged time, so the time between the old leader's last
  * entry and the new leader's start is not counted. A failover may therefore extend a lease but
@@ -22,7 +23,7 @@ public final class LeaseClock {
     this.anchor = new Anchor(loggedMillis, nanoTime.getAsLong());
   }
 
-  /** Returns the current lease time in milliseconds. */
+  /** Returns the time against which lease TTLs are measured, in milliseconds. */
   public long now() {
     Anchor from = anchor;
     return from.clock + (nanoTime.getAsLong() - from.nanos) / 1_000_000;
@@ -45,13 +46,16 @@ public final class LeaseClock {
     }
   }
 
-  /** Switches to leader mode. Called once all entries of earlier terms have been applied. */
+  /**
+   * Restarts the clock at {@code loggedMillis} on a new leader; applied entries then no longer
+   * reset it. Called once all entries of earlier terms have been applied.
+   */
   synchronized void promote(long loggedMillis) {
     isLeader = true;
     anchor = new Anchor(loggedMillis, nanoTime.getAsLong());
   }
 
-  /** Switches to follower mode. */
+  /** Lets applied entries reset the clock again, because this member is no longer the leader. */
   synchronized void demote() {
     isLeader = false;
   }

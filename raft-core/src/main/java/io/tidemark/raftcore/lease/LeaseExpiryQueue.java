@@ -30,7 +30,10 @@ final class LeaseExpiryQueue {
     return size;
   }
 
-  /** Schedules a check of the lease at lease time {@code millis}, rounded up to the next slot. */
+  /**
+   * Schedules a check of the lease for when the {@link LeaseClock} reads {@code millis}, rounded up
+   * to a multiple of 100 ms.
+   */
   void add(long millis, long id) {
     slots
         .computeIfAbsent(Math.floorDiv(millis + SLOT_MILLIS - 1, SLOT_MILLIS), s -> new Slot())

@@ -49,7 +49,10 @@ public final class Lessor {
   /** The interval between checks for expired leases. */
   public static final long TICK_MILLIS = 100;
 
-  /** The maximum interval between lease clock checkpoints in the log while any lease exists. */
+  /**
+   * While any lease exists, the leader logs its {@link LeaseClock} reading at least this often, so
+   * that a new leader resumes from a recent time.
+   */
   private static final long CLOCK_CHECKPOINT_MILLIS = 1000;
 
   /** Limits the apply time of an entry to a few milliseconds. */
@@ -66,16 +69,21 @@ public final class Lessor {
   private static final long EXPIRY_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(11);
 
   /**
-   * How far the expiry schedule may fall behind, after a process or disk pause, and still catch up.
+   * After a process or disk pause of up to this length, entries with expiries are sent without
+   * delay to make up for the lost time.
    */
   private static final long MAX_CATCH_UP_NANOS = 10 * EXPIRY_INTERVAL_NANOS;
 
   /**
-   * Lower bound of the stall threshold, so that the gap between two ticks is not taken for a stall.
+   * Expiries are deferred after the lease thread has stalled. A pause must exceed at least this to
+   * count as a stall, so that the normal gap between two ticks does not.
    */
   private static final long MIN_STALL_NANOS = TimeUnit.MILLISECONDS.toNanos(3 * TICK_MILLIS);
 
-  /** Caps a new leader's grace period: an overdue lease must expire within 1 s of the election. */
+  /**
+   * Caps how long a new leader defers expiries, because an overdue lease must expire within 1 s of
+   * the election.
+   */
   private static final long MAX_GRACE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /** The expiry queue is rebuilt when its stale IDs outnumber the live leases by this many. */
@@ -122,8 +130,8 @@ public final class Lessor {
    * @param electionTimeout determines two grace periods without expiries: one election timeout (at
    *     most 1 s) after becoming leader, and half of one after the lease thread has stalled for
    *     that long
-   * @param incarnationId the member ID and incarnation for the lessor's entries; its sequence
-   *     number is ignored, as lessor entries use negative ones
+   * @param incarnationId identifies this member and this run of its process in the lessor's
+   *     entries; its sequence number is ignored, as lessor entries use negative ones
    * @param executor the thread to which the lessor is confined
    * @param metrics counts renewals
    */
@@ -149,7 +157,7 @@ public final class Lessor {
   }
 
   /**
-   * Renews leases as of the current lease time.
+   * Restarts the TTLs of the leases from the time of this call.
    *
    * @return a future with the granted TTL of each lease in seconds, or 0 for an unknown lease;
    *     fails with {@link LeaseRenewalException} if the caller should retry
@@ -168,7 +176,7 @@ public final class Lessor {
     boolean own =
         entry.id().memberId() == incarnationId.memberId()
             && entry.id().incarnation() == incarnationId.incarnation()
-            && entry.id().sequence() < 0; // non-negative ones are the proposer's
+            && entry.id().sequence() < 0; // the Proposer's entries have sequence >= 0
     List<Long> granted = entry.leases().granted();
     if (own || !granted.isEmpty()) {
       executor.execute(() -> handleApplied(entry, own, granted));
@@ -261,8 +269,8 @@ public final class Lessor {
       for (long id : granted) {
         Lease lease = leases.find(id);
         if (lease != null) {
-          // Log the start time even if one is recorded: it may belong to an earlier lease with the
-          // same ID.
+          // Log a renewal to start the TTL, even if the lease already has one: that may have been
+          // meant for an earlier lease with the same ID.
           unloggedGrants.add(new Renewal(id, clock.now()));
           scheduleExpiry(id, lease);
         }
@@ -315,7 +323,8 @@ public final class Lessor {
 
   private void submitEntry(List<LeaseExpiry> expiries) {
     List<RenewalQueue.RenewalBatch> batches = renewalQueue.take(MAX_RENEWALS_PER_ENTRY);
-    // Read the clock after taking the renewals, so that none is later than its entry.
+    // Read the clock after taking the renewals, so that no renewal's timestamp is later than the
+    // entry's.
     long clockMillis = clock.now();
     List<Renewal> all = new ArrayList<>();
     batches.forEach(batch -> batch.addTo(all));
@@ -383,7 +392,7 @@ public final class Lessor {
 
   private void onSubmitResult(InFlightEntry entry, SubmitResult result) {
     if (inFlight != entry) {
-      return; // already failed when the term changed
+      return; // changeTerm() has already failed this entry
     }
     inFlight = null;
     List<CommandResult> results = entry.results;
@@ -401,8 +410,8 @@ public final class Lessor {
   }
 
   /**
-   * Requeues the expiries that exceeded the entry's apply budget, so that they go first in the next
-   * entry.
+   * Requeues the expiries that were rejected because the entry had reached its limit on apply work
+   * ({@code ApplyBudget}), so that they go first in the next entry.
    */
   private void requeueExpiries(List<LeaseExpiry> expiries, List<CommandResult> results) {
     for (int i = 0; i < expiries.size(); i++) {

@@ -33,8 +33,8 @@ final class RenewalQueue {
    * Queues a batch. The future completes with the granted TTL of each lease, or 0 for an unknown
    * lease.
    *
-   * @param clock read under the lock, so that {@link #failAll} catches every batch with an earlier
-   *     reading
+   * @param clock timestamps the batch; read under the lock, so that a {@link #failAll} after a
+   *     clock reset removes every batch with a timestamp from before the reset
    */
   synchronized CompletableFuture<long[]> add(long[] ids, LongSupplier clock) {
     if (closed || queuedLeases + ids.length > MAX_QUEUED_LEASES) {
@@ -82,7 +82,8 @@ final class RenewalQueue {
   /**
    * The leases of one renewal request.
    *
-   * @param clock the lease time at which the request was queued
+   * @param clock the {@link LeaseClock} reading when the request was queued, from which the renewed
+   *     TTLs count
    */
   record RenewalBatch(long[] ids, long clock, CompletableFuture<long[]> future) {
     void addTo(List<Renewal> renewals) {
@@ -92,8 +93,8 @@ final class RenewalQueue {
     }
 
     /**
-     * Completes the batch with its share of the applied TTLs and returns how many of its leases
-     * exist.
+     * Completes the future with the next TTL from {@code ttls} for each lease of this batch, and
+     * returns how many of those leases exist.
      */
     int complete(ByteBuffer ttls) {
       long[] batchTtls = new long[ids.length];

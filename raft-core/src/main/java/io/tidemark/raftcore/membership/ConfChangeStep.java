@@ -9,8 +9,9 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * The next step that moves the Raft configuration towards the member table. Each step adds or
- * removes at most one voter, so the majorities of consecutive configurations always overlap.
+ * The next step that moves the Raft configuration towards the member table, the replicated member
+ * list that MemberAdd and MemberRemove change. Each step adds or removes at most one voter, so the
+ * majorities of consecutive configurations always overlap.
  */
 sealed interface ConfChangeStep {
   /** Replaces the Raft configuration. */
@@ -21,7 +22,10 @@ sealed interface ConfChangeStep {
    */
   record TransferLeadership(Collection<Long> candidates) implements ConfChangeStep {}
 
-  /** Does nothing until one of the absent members is running. */
+  /**
+   * Waits for the {@code absent} members, which were added to the cluster but have not been seen
+   * running. The list is empty if there is nothing to do.
+   */
   record AwaitMembers(List<Long> absent) implements ConfChangeStep {}
 
   /**
@@ -67,8 +71,8 @@ sealed interface ConfChangeStep {
 
   /**
    * Drops removed learners and then removes or promotes at most one voter, never the leader itself.
-   * A new Ratis leader leaves a joint configuration even if it is uncommitted, which is safe only
-   * for single-voter changes.
+   * Larger changes would be unsafe, because a new Ratis leader exits joint consensus even if the
+   * joint configuration is not committed.
    */
   private static SetConfiguration removeOrPromoteOne(
       long self, ConfState current, Set<Long> voters, Set<Long> learners) {

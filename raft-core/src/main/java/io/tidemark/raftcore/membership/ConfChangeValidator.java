@@ -13,7 +13,7 @@ import java.util.function.LongPredicate;
  * voters have started, whether enough are healthy, and whether a learner is in sync.
  *
  * <p>A peer is active if it is connected and has responded within an election timeout, and healthy
- * if it is also stable. Thread-safe.
+ * if it also passes the {@code stable} test. Thread-safe.
  *
  * <p>See also etcd's {@code mayAddMember}, {@code mayRemoveMember}, {@code mayPromoteMember} and
  * {@code isLearnerReady}.

@@ -13,9 +13,9 @@ import java.util.function.BooleanSupplier;
  * may stop a removed member as soon as the response arrives, and that must not cost the cluster its
  * quorum.
  *
- * <p>Waiters are evaluated on the timer thread, which also starts configuration changes. A change
- * based on an older member table, which might still add the removed member, therefore cannot be
- * missed. Holds at most one waiter per pending request.
+ * <p>Waiters are evaluated on the timer thread, which also starts configuration changes. They
+ * therefore always see a change in progress, which may have been computed before the removal and
+ * still add the removed member. Holds at most one waiter per pending request.
  */
 public final class ConfChangeWaiter {
   private final ReplicationGroup group;
@@ -60,7 +60,8 @@ public final class ConfChangeWaiter {
    */
   public CompletableFuture<Boolean> await(MemberChange change, long deadlineNanos) {
     if (change instanceof MemberChange.Add || change instanceof MemberChange.Update) {
-      return CompletableFuture.completedFuture(true); // these take effect when they are applied
+      return CompletableFuture.completedFuture(
+          true); // these need not wait for Raft's configuration
     }
     Waiter waiter = new Waiter(change, deadlineNanos, new CompletableFuture<>());
     synchronized (this) {
@@ -109,7 +110,7 @@ public final class ConfChangeWaiter {
         new MemberChange.Visitor<>() {
           @Override
           public Boolean add(MemberChange.Add add) {
-            return true; // the new member may start at any time
+            return true; // the new member joins Raft only once it runs
           }
 
           @Override
@@ -124,7 +125,7 @@ public final class ConfChangeWaiter {
 
           @Override
           public Boolean update(MemberChange.Update update) {
-            return true; // took effect when it was applied
+            return true; // peer URLs change as soon as the entry is applied
           }
 
           @Override

@@ -13,9 +13,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reconciles the Raft configuration with the member table while this member is the leader, one
- * {@link ConfChangeStep} at a time, retrying until they match. A new member is added only once its
- * process is running, so a member that never starts cannot cost the cluster its quorum.
+ * Reconciles the Raft configuration with the member table (the replicated member list that
+ * MemberAdd and MemberRemove change) while this member is the leader, one {@link ConfChangeStep} at
+ * a time, retrying until they match. A new member is added only once its process is running, so a
+ * member that never starts cannot cost the cluster its quorum.
  *
  * <p>Confined to the executor given at construction, on which {@link #tick} must be called.
  */
@@ -52,8 +53,8 @@ public final class ConfStateReconciler {
   }
 
   /**
-   * Returns whether a step is in progress, possibly one based on an older member table. Exact only
-   * on the reconciler's executor.
+   * Returns whether a configuration change or leadership transfer that this reconciler started is
+   * still in progress. On threads other than the reconciler's, one may start right after the call.
    */
   public boolean isChangeInProgress() {
     return changeInProgress;

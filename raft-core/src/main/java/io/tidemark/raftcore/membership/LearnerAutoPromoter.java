@@ -32,7 +32,10 @@ public final class LearnerAutoPromoter {
   private final Function<MemberChange, CompletableFuture<Boolean>> propose;
   private final Executor executor;
 
-  /** The index that each learner must reach by the next tick, by member ID. */
+  /**
+   * By learner ID, the leader's last index at the previous tick. A learner that has replicated it
+   * counts as caught up.
+   */
   private final Map<Long, Long> targetIndexes = new HashMap<>();
 
   private boolean proposalInFlight;
@@ -87,7 +90,8 @@ public final class LearnerAutoPromoter {
 
   private void promote(long learner, List<Member> members) {
     MemberChange.Promote promote = new MemberChange.Promote(learner, true);
-    // As in etcd, the health interval does not apply to promotions.
+    // As in etcd, a promotion does not require that the peers have been connected for a minimum
+    // time, so treat all as stable.
     if (promote.accept(new ConfChangeValidator(self, group, id -> true, members)).isPresent()) {
       return; // retried on a later tick
     }

@@ -12,7 +12,8 @@ import java.util.function.LongSupplier;
  *
  * <p>A peer's interval starts when this member first learns of a leader, and again after each
  * outage of that peer which this member observes as the leader. A change of leader does not restart
- * it. Each start is dated to the last sample before it, so sampling never lengthens the interval.
+ * it. The interval counts from the last sample that showed no leader or an outage, so infrequent
+ * sampling never lengthens the wait.
  *
  * <p>{@link #sample} is called on one thread; {@link #isStable} on any.
  *
@@ -66,8 +67,8 @@ public final class PeerHealthTracker {
   }
 
   /**
-   * Returns whether the health interval has passed since this member joined and since the peer's
-   * last outage.
+   * Returns whether the health interval (five election timeouts, at most 5 s) has passed since the
+   * peer's last outage or, if it had none, since this member first saw a leader.
    */
   public boolean isStable(long id) {
     return nanoClock.getAsLong() - lastOutageNanos.getOrDefault(id, joinedNanos) >= intervalNanos;

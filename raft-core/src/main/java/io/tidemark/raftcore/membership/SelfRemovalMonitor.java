@@ -51,7 +51,7 @@ public final class SelfRemovalMonitor {
   private long outOfConfigurationNanos;
   private boolean notified;
 
-  /** The member functions that the monitor uses to poll peers and to shut down. */
+  /** The callbacks through which the monitor polls peers and shuts the local member down. */
   public record Dependencies(
       Supplier<List<Long>> peerIds,
       LongFunction<CompletableFuture<RemovalStatus>> fetchStatus,

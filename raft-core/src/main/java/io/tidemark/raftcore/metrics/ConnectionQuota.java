@@ -39,7 +39,7 @@ public final class ConnectionQuota {
     return free.tryAcquire();
   }
 
-  /** Releases the permit of a closed connection. */
+  /** Stops counting a closed connection against the limit. */
   public void release() {
     free.release();
   }

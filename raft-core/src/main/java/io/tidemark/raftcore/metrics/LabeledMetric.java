@@ -20,7 +20,10 @@ public final class LabeledMetric<M extends Metric> implements Metric {
   private final List<String> labelNames;
   private final Map<List<String>, M> series = new ConcurrentHashMap<>();
 
-  /** Creates a family without series, which the caller registers. */
+  /**
+   * Creates an empty family, which the caller must add to a registry. {@code factory} creates the
+   * metric for each new combination of label values.
+   */
   public LabeledMetric(Supplier<M> factory, String... labelNames) {
     this.factory = factory;
     this.labelNames = List.of(labelNames);

@@ -49,7 +49,7 @@ final class PrefixedMetricRegistry implements RatisMetricRegistry {
    */
   private static final int RESERVOIR_SIZE = 1024;
 
-  /** A no-op meter, since Prometheus derives rates from counts. */
+  /** Replaces a timer's rate meter with a no-op, since Prometheus derives rates from counts. */
   private static final Meter NO_RATES =
       new Meter() {
         @Override
@@ -110,14 +110,18 @@ final class PrefixedMetricRegistry implements RatisMetricRegistry {
     HISTOGRAMS.values().forEach(name -> histograms(registry, name).labels());
   }
 
-  /** Returns the named family. It outlives a Ratis restart, so its counts never decrease. */
+  /**
+   * Returns the labeled histograms with this name, registering them if needed. They outlive a Ratis
+   * restart, so their counts never decrease.
+   */
   private static LabeledMetric<BucketHistogram> histograms(
       MetricRegistry registry, String name, String... labelNames) {
     return LabeledMetric.getOrRegister(registry, name, () -> newHistogram(name), labelNames);
   }
 
   /**
-   * Uses etcd's buckets for etcd's metrics, and the buckets of the other write stages otherwise.
+   * Creates a histogram with etcd's buckets if the name is one of etcd's, and otherwise with
+   * buckets from 100 microseconds to 52 seconds.
    */
   private static BucketHistogram newHistogram(String name) {
     if (name.startsWith("etcd_network_peer")) {
@@ -162,7 +166,7 @@ final class PrefixedMetricRegistry implements RatisMetricRegistry {
     String fullName = trackName(name);
     Supplier<T> supplier = gaugeSupplier.get();
     Gauge<T> gauge = supplier::get;
-    registry.remove(fullName); // a restarted division has a new supplier
+    registry.remove(fullName); // replaces a gauge from before a Ratis restart
     registry.gauge(fullName, () -> gauge);
   }
 

@@ -42,12 +42,13 @@ public final class ElectionLogger {
     boolean campaigning = node.isCandidate();
     String newLeader = campaigning ? null : node.leader();
     if (node.term() != newTerm || !node.isRunning()) {
-      return; // inconsistent state; wait for the next sample
+      return; // the term changed while reading, or Ratis is not running
     }
     if (self.equals(newLeader)) {
       logRole(Role.LEADER, newTerm);
     } else if (campaigning) {
-      // Ratis has one role for both phases; only a real candidate has incremented the term.
+      // Ratis reports pre-candidates as candidates. Tell them apart by the term, which only a real
+      // candidate increments.
       logRole(
           newTerm == term && role != Role.CANDIDATE ? Role.PRE_CANDIDATE : Role.CANDIDATE, newTerm);
     } else {

@@ -31,7 +31,10 @@ public final class PeerProber {
 
   public static final Duration INTERVAL = Duration.ofSeconds(1);
 
-  /** etcd's read timeout for peer connections, and the interval of its warnings. */
+  /**
+   * The timeout of a probe, and the interval between warnings about an unreachable peer. Equals
+   * etcd's read timeout for peer connections.
+   */
   private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   private final RaftMemberConfig config;

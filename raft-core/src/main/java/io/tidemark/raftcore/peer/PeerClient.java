@@ -159,9 +159,9 @@ public final class PeerClient implements AutoCloseable {
   }
 
   /**
-   * Enforces the deadlines of reverse streams. Once a reverse stream is open, also fails the
-   * requests in flight on this member's own connection, which may be blocked, so that their callers
-   * retry on the stream. Called several times a second.
+   * Times out the requests on reverse streams, which the peers opened to this member. Once a peer
+   * has opened one, also fails the requests in flight on this member's own connection to it, which
+   * may be blocked, so that their callers retry on the stream. Called several times a second.
    */
   public void tick() {
     reverseStreams.tick();
@@ -205,7 +205,8 @@ public final class PeerClient implements AutoCloseable {
           streamed.thenApply(
               bytes -> ProtoMarshaller.parse(method.getResponseMarshaller(), bytes)));
     }
-    // A copy, so that tick() can complete it without disturbing the RPC's own accounting.
+    // Return a copy, so that tick() can abort it while the original still records the RPC's traffic
+    // metrics.
     CompletableFuture<R> response = call(peerId, method, request, timeoutNanos, tracer).copy();
     DialedCall call = new DialedCall(peerId, method, tracer, response);
     dialed.add(call);

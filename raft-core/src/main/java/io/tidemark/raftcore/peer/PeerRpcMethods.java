@@ -66,12 +66,18 @@ final class PeerRpcMethods {
     status = unary(service, "Status", PeerStatusRequest.parser(), MemberStatus.parser());
   }
 
-  /** Returns the methods that are sent to the leader, each of which has a reverse stream. */
+  /**
+   * Returns the methods that followers call on the leader, either as unary RPCs or over a stream
+   * that the leader opened.
+   */
   List<MethodDescriptor<?, ?>> leaderMethods() {
     return List.of(forward, readIndex, leaseRenew, validateMemberChange);
   }
 
-  /** Returns the reverse stream of one of the {@link #leaderMethods}. */
+  /**
+   * Returns the streaming form of one of the {@link #leaderMethods}, with the roles reversed: the
+   * gRPC server sends the requests and the client responds.
+   */
   MethodDescriptor<ReverseResponse, ReverseRequest> reverse(MethodDescriptor<?, ?> method) {
     String name = Objects.requireNonNull(method.getBareMethodName());
     return unary(reverseService, name, ReverseResponse.parser(), ReverseRequest.parser())

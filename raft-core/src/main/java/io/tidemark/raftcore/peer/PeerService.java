@@ -26,7 +26,8 @@ import org.apache.ratis.thirdparty.io.grpc.stub.StreamObserver;
 /** The server side of the {@code Peer} and {@code Discovery} services of {@code peer.proto}. */
 public final class PeerService {
   /**
-   * The unqualified names of the methods on the write and read paths, whose handlers never block.
+   * The unqualified names of the methods that run directly on the event loop, because they are on
+   * the write and read paths and never block.
    */
   public static final Set<String> INLINE_METHODS =
       Set.of(PeerRpcMethods.FORWARD, PeerRpcMethods.READ_INDEX);
@@ -55,8 +56,8 @@ public final class PeerService {
   }
 
   /**
-   * Binds the {@link PeerRpcMethods#leaderMethods}, for unary calls and reverse streams. A failed
-   * attempt has an empty response.
+   * Pairs each of the {@link PeerRpcMethods#leaderMethods} with its handler. A handler that fails,
+   * for example on a follower, returns an empty response instead of a gRPC error.
    */
   static List<BoundMethod<?, ?>> leaderMethods(PeerRpcMethods methods, PeerHandler handler) {
     return List.of(
@@ -106,7 +107,10 @@ public final class PeerService {
       return ServerMethodDefinition.create(descriptor, ServerCalls.asyncUnaryCall(this::respond));
     }
 
-    /** Serves a request that arrived on a reverse stream. */
+    /**
+     * Parses and handles a serialized request from a {@link ReverseStreamDialer} stream, and
+     * returns the serialized response.
+     */
     CompletableFuture<ByteString> serve(ByteString request) {
       return handler
           .apply(ProtoMarshaller.parse(descriptor.getRequestMarshaller(), request))

@@ -23,8 +23,8 @@ final class ProtoMarshaller<T extends Message> implements MethodDescriptor.Marsh
   private final Parser<T> parser;
 
   ProtoMarshaller(Parser<T> parser) {
-    // A retained unknown field takes far more heap than its bytes on the wire, which the peer
-    // port's limits count.
+    // Discard unknown fields: they take far more heap than wire bytes, and the peer port's limits
+    // count only wire bytes.
     this.parser = DiscardUnknownFieldsParser.wrap(parser);
   }
 

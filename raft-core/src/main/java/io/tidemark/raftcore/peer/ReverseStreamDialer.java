@@ -17,9 +17,9 @@ import org.apache.ratis.thirdparty.io.grpc.Metadata;
 import org.apache.ratis.thirdparty.io.grpc.Status;
 
 /**
- * Opens the streams of {@link ReverseStreamRegistry} to every other member and serves the requests
- * that arrive on them. Followers open them too, so that they already exist when a follower is
- * elected.
+ * Opens reverse streams to every other member: streams on which that member sends the requests and
+ * this one responds (see {@link ReverseStreamRegistry}). Followers open them too, so that they
+ * already exist when a follower is elected.
  *
  * <p>{@link #maintain} is confined to the timer thread; requests are served on gRPC threads. No
  * method blocks. The streams close with their channels.
@@ -80,14 +80,18 @@ public final class ReverseStreamDialer {
           stream.ping(ping);
         }
       }
-      // This also resolves the name again: a connected channel may have reached the wrong member.
+      // Resetting the backoff also resolves the peer's name again. That helps a connected channel
+      // too, whose stream may have failed because it reached the wrong member.
       if (reopened && (leader || channel.getState(false) == ConnectivityState.READY)) {
         channel.resetConnectBackoff();
       }
     }
   }
 
-  /** One reverse stream. Its monitor serializes access to the call. */
+  /**
+   * A stream that this member opened, on which the peer sends requests. Access to the call is
+   * synchronized on this object.
+   */
   private final class Stream extends ClientCall.Listener<ReverseRequest> {
     private final ClientCall<ReverseResponse, ReverseRequest> call;
     private final BoundMethod<?, ?> method;

@@ -84,8 +84,8 @@ public final class ReverseStreamRegistry {
   }
 
   /**
-   * Sends a request over a reverse stream. Returns null, without sending, if there is no such
-   * stream.
+   * Sends a request over the stream that the peer opened to this member for the method. Returns
+   * null, without sending, if there is no such stream.
    */
   @Nullable CompletableFuture<ByteString> call(
       String peerId, MethodDescriptor<?, ?> method, Message request, long timeoutNanos) {
@@ -99,7 +99,10 @@ public final class ReverseStreamRegistry {
     streams.values().forEach(stream -> stream.expire(now));
   }
 
-  /** One reverse stream, guarded by its own monitor. Futures are completed outside the lock. */
+  /**
+   * A stream that a peer opened, on which this member sends requests. Guarded by its own lock;
+   * futures are completed outside the lock.
+   */
   private final class Stream implements StreamObserver<ReverseResponse> {
     private final String method;
     private final ServerCallStreamObserver<ReverseRequest> out;
@@ -154,7 +157,8 @@ public final class ReverseStreamRegistry {
         return;
       }
       if (!isKnownMember.test(sender)) {
-        // A newly added member retries until this member has applied the membership change.
+        // Reject unknown senders. A newly added member retries until this member has applied its
+        // addition.
         close(Status.FAILED_PRECONDITION.withDescription("the sender is not a known member"));
         return;
       }

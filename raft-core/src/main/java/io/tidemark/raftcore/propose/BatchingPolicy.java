@@ -13,10 +13,16 @@ import io.tidemark.statemachine.ProposalDeduplicator;
  * <p>Guarded by the proposer's lock.
  */
 final class BatchingPolicy {
-  /** No batch may be formed until a batch in flight finishes or a command arrives. */
+  /**
+   * The wait time that means: no batch may be formed until a batch in flight finishes or a command
+   * arrives.
+   */
   static final long BLOCKED = Long.MAX_VALUE;
 
-  /** From this queue size on, more than two batches may be in flight and none lingers. */
+  /**
+   * With this many bytes queued, more than two batches may be in flight, and none waits to collect
+   * more commands.
+   */
   private static final int DEEP_QUEUE_BYTES = 128 << 10;
 
   private static final int DEEP_QUEUE_COMMANDS = 64;
@@ -36,7 +42,8 @@ final class BatchingPolicy {
   /** Records that a batch finished applying at {@code endNanos}. */
   void onApplied(ProposalBatch batch, long endNanos) {
     congestion.recordLatency(endNanos - batch.sentNanos);
-    // Do not linger after a single command: a lone client on a slow machine would only lose time.
+    // After a batch of one command, do not wait for more: there is probably only one client, which
+    // would just be delayed.
     long lingerNanos = batch.proposals.size() > 1 ? congestion.lingerNanos() : 0;
     lingerUntilNanos = endNanos + lingerNanos;
   }
@@ -63,7 +70,9 @@ final class BatchingPolicy {
   private boolean canPipeline(
       ProposalBatch oldest, PendingProposal head, long sequence, boolean deepQueue) {
     if (sequence - oldest.sequence >= ProposalDeduplicator.WINDOW_SIZE) {
-      return false; // a retry of the oldest batch must stay inside the deduplication window
+      // Otherwise the state machine, which remembers only recent sequence numbers, could not
+      // deduplicate a retry of the oldest batch.
+      return false;
     }
     if (inFlight.bytes() + head.size > limits.inFlightBytes()) {
       return false;

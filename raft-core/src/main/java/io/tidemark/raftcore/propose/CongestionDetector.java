@@ -14,8 +14,8 @@ final class CongestionDetector {
   private static final int CONGESTION_FACTOR = 2;
 
   /**
-   * An entry that takes this multiple of the smoothed latency is stalled for another reason, such
-   * as an election.
+   * The next batch stops waiting for an entry in flight after this multiple of the average latency:
+   * the cause is then not congestion but, for example, an election.
    */
   private static final int STALL_FACTOR = 8;
 
@@ -23,16 +23,20 @@ final class CongestionDetector {
   private static final int SMOOTHING_WINDOW = 8;
 
   /**
-   * The minimum grows by the reciprocal of this with each entry, so it doubles after about 11,000
-   * entries.
+   * The minimum latency grows by 1/16,384 with each entry, so that an old minimum is forgotten. It
+   * doubles after about 11,000 entries.
    */
   private static final int MIN_LATENCY_DECAY = 16_384;
 
-  /** The linger time is the smoothed latency divided by this. */
+  /**
+   * Under congestion, the next batch waits for more commands for the average latency divided by
+   * this.
+   */
   private static final int LINGER_DIVISOR = 4;
 
   /**
-   * Caps the linger time, since entries that waited for an election inflate the average to seconds.
+   * Caps a batch's wait for more commands, since entries that waited for an election inflate the
+   * average latency to seconds.
    */
   private static final double MAX_LINGER_NANOS = 5e6;
 

@@ -17,13 +17,16 @@ final class PendingProposal {
   /** The executor on which the future completes if the command is applied. */
   final Executor callbackExecutor;
 
-  /** The encoded command; cleared when its batch is sealed. */
+  /** The encoded command; cleared once it has been handed over for encoding into a Raft entry. */
   ByteString encoded;
 
   @Nullable ProposalBatch batch;
   boolean done;
 
-  /** The maximum number of commands in a batch with this one; lowered each time it is requeued. */
+  /**
+   * The maximum number of commands in a batch with this one. Lowered each time the command is
+   * requeued because its entry exceeded the {@code ApplyBudget}.
+   */
   int maxBatchCommands = Integer.MAX_VALUE;
 
   PendingProposal(ByteString encoded, long deadlineNanos, Executor callbackExecutor) {

@@ -19,19 +19,28 @@ final class ProposalBatch {
     SENDING,
     /** Applied on the leader; the local apply is pending. */
     APPLIED_ON_LEADER,
-    /** Applied locally, or abandoned by all callers. */
+    /** Applied locally, or no caller waits for it any longer. */
     FINISHED
   }
 
-  /** The result of a command for which its entry had no apply budget left. */
+  /**
+   * The result of a command that was not applied because earlier commands had used up the entry's
+   * limit on apply work ({@code ApplyBudget}).
+   */
   static final CommandResult OVER_BUDGET = new CommandResult.Rejected(EtcdError.TOO_MANY_REQUESTS);
 
   final long sequence;
 
-  /** Fixed once {@link #sealed}. Until then, abandoned proposals are removed. */
+  /**
+   * The commands of the entry. Those that time out are removed, but only until the entry is encoded
+   * ({@link #sealed}).
+   */
   final List<PendingProposal> proposals;
 
-  /** Whether the entry's bytes are fixed. */
+  /**
+   * Whether the commands have been taken for encoding into an entry, after which none may be
+   * removed.
+   */
   boolean sealed;
 
   final long bytes;
@@ -118,8 +127,8 @@ final class ProposalBatch {
   }
 
   /**
-   * Abandons a proposal and returns its result: {@code NotStarted} if it can never be applied,
-   * otherwise {@code Unknown}.
+   * Records that a proposal's caller stops waiting, as on a timeout. Returns {@code NotStarted} if
+   * the command can never be applied, otherwise {@code Unknown}.
    */
   ProposalResult abandon(PendingProposal proposal, EtcdError error) {
     boolean neverAppended =

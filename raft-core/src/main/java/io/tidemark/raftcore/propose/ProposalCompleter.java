@@ -20,7 +20,7 @@ final class ProposalCompleter {
   }
 
   /**
-   * Completes the proposals of a finished, sealed batch.
+   * Completes the proposals of a batch whose entry has been applied.
    *
    * @param results one per command, or empty if the results are unknown
    */
@@ -53,7 +53,8 @@ final class ProposalCompleter {
     for (int i = 0; i < proposals.size(); i++) {
       PendingProposal proposal = proposals.get(i);
       boolean known = results.size() == proposals.size();
-      // A command that was over budget has been requeued, or had already timed out.
+      // Skip a command that exceeded the entry's ApplyBudget: it will be proposed again, or has
+      // already timed out.
       if (proposal.callbackExecutor.equals(callbackExecutor)
           && !(known && results.get(i).equals(ProposalBatch.OVER_BUDGET))) {
         proposal.future.complete(

@@ -30,7 +30,7 @@ final class ProposalQueue {
 
   /** Removes a proposal whose caller is no longer waiting. */
   void remove(PendingProposal proposal) {
-    queue.remove(proposal); // cheap: timeouts are equal, so it is at the head
+    queue.remove(proposal); // cheap: the oldest proposal times out first
     bytes -= proposal.size;
   }
 

@@ -5,7 +5,7 @@ import io.tidemark.statemachine.command.CommandResult;
 
 /** The outcome of a proposal. */
 public sealed interface ProposalResult {
-  /** Visits each result type. */
+  /** Has one method per kind of result, so that callers must handle them all. */
   interface Visitor<R> {
     R applied(Applied applied);
 

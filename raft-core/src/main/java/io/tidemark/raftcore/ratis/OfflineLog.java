@@ -55,7 +55,8 @@ public final class OfflineLog implements AutoCloseable {
     Path groupDir = raftDir.resolve(RatisNode.group(clusterId).toString());
     Path current = groupDir.resolve(RaftStorageDirectory.CURRENT_DIR_NAME);
     if (Files.isSymbolicLink(current) && !Files.exists(current.resolve("raft-meta"))) {
-      // Fail here, because Ratis would format the storage.
+      // Fail here, because Ratis would take the missing log for a new one and initialize empty
+      // storage.
       throw new IOException(
           "the Raft log is missing from its --wal-dir: " + Files.readSymbolicLink(current));
     }
@@ -118,7 +119,8 @@ public final class OfflineLog implements AutoCloseable {
             .setId(peerId)
             .setAddress(PeerNameResolverProvider.sharedTarget(peerId))
             .build();
-    storage.writeRaftConfiguration( // only logs a failure, so read it back
+    // Ratis only logs a failure of this write, so the result is read back below.
+    storage.writeRaftConfiguration(
         LogEntryProto.newBuilder()
             .setTerm(position.term())
             .setIndex(position.index())
@@ -131,7 +133,8 @@ public final class OfflineLog implements AutoCloseable {
         || written.getPeer(RaftPeerId.valueOf(peerId)) == null) {
       throw new IOException("failed to write the Raft configuration in " + storage);
     }
-    RaftStorage publicStorage = storage; // RaftStorageImpl returns a non-public directory type
+    // Upcast, because RaftStorageImpl.getStorageDir() returns a non-public type.
+    RaftStorage publicStorage = storage;
     DurableFiles.fsyncDirectory(publicStorage.getStorageDir().getCurrentDir().toPath());
   }
 

@@ -110,14 +110,20 @@ final class PeerServer implements GrpcServices.Customizer, AutoCloseable {
     return unix;
   }
 
-  /** Attaches the interceptors to the Ratis division once it has started. */
+  /**
+   * Connects the interceptors to the Ratis division (this member's server for its Raft group) once
+   * it has started.
+   */
   void onDivisionStarted(RaftServer.Division division) {
     durableMatchIndex.attach(division.getRaftLog());
     commitNotifications.attach(division);
     termFence.attach(division.getInfo()::getCurrentTerm);
   }
 
-  /** Sets the check for whether this member follows the leader of a given term. */
+  /**
+   * Sets the test for whether this member follows the leader of a given term, in which case that
+   * leader's AppendEntries requests may run on the event loop.
+   */
   void setFollowerCheck(LongPredicate followerCheck) {
     this.isFollowerInTerm = followerCheck;
   }
@@ -137,7 +143,8 @@ final class PeerServer implements GrpcServices.Customizer, AutoCloseable {
     for (URI url : urls.subList(1, urls.size())) { // the builder already has the first URL
       builder.addListenAddress(address(url));
     }
-    // Members never compress messages, and the connection limits count bytes on the wire.
+    // Disable decompression, which would bypass the limits on wire bytes. Members never compress
+    // messages.
     builder.decompressorRegistry(DecompressorRegistry.emptyInstance());
     services.forEach(builder::addService);
     InlineCallExecutorSupplier inlineCalls =

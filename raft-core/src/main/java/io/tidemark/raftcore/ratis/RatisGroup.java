@@ -33,8 +33,8 @@ final class RatisGroup implements ReplicationGroup {
   private static final Logger LOG = LoggerFactory.getLogger(RatisGroup.class);
 
   /**
-   * Deliberately long: Ratis itself aborts a configuration change when a new peer makes no
-   * progress.
+   * Long, so that a new member has time to catch up. Ratis itself aborts the change if that member
+   * makes no progress.
    */
   private static final long CONF_CHANGE_TIMEOUT_SECONDS = 300;
 
@@ -144,8 +144,8 @@ final class RatisGroup implements ReplicationGroup {
 
   @Override
   public boolean isConnected(long id) {
-    // Do not use appenderOf: a new member is connected while it catches up, before it is in the
-    // configuration.
+    // Do not use appenderOf, which ignores members outside the configuration: a new member is
+    // already connected while it catches up.
     LogAppenderRegistry.TrackedAppender tracked = appenders.get(RatisNode.peerId(id));
     return tracked != null && tracked.isConnected();
   }

@@ -391,8 +391,8 @@ public final class RatisNode implements LeaderLog {
     AppendAttempt attempt = stateMachine.registerAttempt(callId);
     RaftClientRequest request = requests.newWriteRequest(callId, ShadedByteStrings.toRatis(entry));
     try {
-      // Call the division directly: RaftServer's method would switch to a thread pool and block
-      // there.
+      // Call the group's server (Ratis's "division") directly: RaftServer's method would switch to
+      // a thread pool and block there.
       return ((RaftClientAsynchronousProtocol) division)
           .submitClientRequestAsync(request)
           .handle((reply, failure) -> toSubmitResult(callId, attempt, reply, failure));

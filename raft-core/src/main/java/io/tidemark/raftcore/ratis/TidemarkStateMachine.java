@@ -159,7 +159,10 @@ final class TidemarkStateMachine extends BaseStateMachine {
     return storage;
   }
 
-  /** Called on the submitting thread. */
+  /**
+   * Attaches the request's {@link AppendAttempt}, if any, to the transaction. Called on the
+   * submitting thread.
+   */
   @Override
   public TransactionContext startTransaction(RaftClientRequest request) {
     return TransactionContext.newBuilder()
@@ -170,8 +173,9 @@ final class TidemarkStateMachine extends BaseStateMachine {
   }
 
   /**
-   * Called on the submitting thread, under the log lock, in log order. Must not throw, or Ratis
-   * would leak a pending-request permit.
+   * Records that the entry is about to be appended. Called on the submitting thread, under the log
+   * lock, in log order. Must not throw, or the request would count against Ratis's limit on pending
+   * requests forever.
    */
   @Override
   public TransactionContext preAppendTransaction(TransactionContext transaction) {
@@ -182,7 +186,7 @@ final class TidemarkStateMachine extends BaseStateMachine {
     return transaction;
   }
 
-  /** Called on the apply thread. */
+  /** Applies a committed entry to the store. Called on the apply thread. */
   @Override
   public CompletableFuture<Message> applyTransaction(TransactionContext transaction) {
     nameThread();
@@ -230,7 +234,8 @@ final class TidemarkStateMachine extends BaseStateMachine {
   }
 
   /**
-   * Called on a gRPC thread under Ratis's server lock, so it must not wait for the apply thread.
+   * Pauses the state machine before Ratis installs a received snapshot. Called on a gRPC thread
+   * under Ratis's server lock, so it must not wait for the apply thread.
    */
   @Override
   public void pause() {

@@ -2,9 +2,9 @@ package io.tidemark.raftcore.readindex;
 
 import io.tidemark.api.errors.EtcdError;
 
-/** The outcome of a read barrier. */
+/** The outcome of waiting until the local store can serve a linearizable read. */
 public sealed interface ReadBarrierResult {
-  /** Visits each result type. */
+  /** Has one method per kind of result, so that callers must handle them all. */
   interface Visitor<R> {
     R passed(Passed passed);
 

@@ -28,7 +28,10 @@ public final class ReadIndexBatcher
    */
   private static final long RETRY_TIMEOUT_NANOS = 500_000_000;
 
-  /** One request serves any number of reads. The transport limits the number of open calls. */
+  /**
+   * Batches are unbounded, because one ReadIndex request serves any number of reads. The client
+   * transport already limits how many reads can wait.
+   */
   private static final Limits LIMITS =
       new Limits(
           /* maxWaiters= */ Integer.MAX_VALUE,
@@ -41,7 +44,7 @@ public final class ReadIndexBatcher
   private final AppliedIndexTracker appliedIndex;
   private final LongAdder slow = new LongAdder();
 
-  /** Creates a batcher whose barriers fail after {@code timeout}. */
+  /** Creates a batcher whose reads fail if they have waited for {@code timeout}. */
   public ReadIndexBatcher(
       ReadIndexSource source,
       AppliedIndexTracker appliedIndex,
@@ -71,7 +74,10 @@ public final class ReadIndexBatcher
     return slow.sum();
   }
 
-  /** Returns the number of barriers that have failed since startup. */
+  /**
+   * Returns the number of linearizable reads since startup that timed out or were still waiting at
+   * shutdown.
+   */
   public long failedReads() {
     return failedOperations();
   }

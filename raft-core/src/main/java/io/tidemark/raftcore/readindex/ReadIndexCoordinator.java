@@ -69,8 +69,8 @@ public final class ReadIndexCoordinator {
         return;
       }
       if (callId - firstCallId < 0) {
-        // This ack is for a request sent before the round began. A stream that is waiting for acks
-        // may have dropped the trigger, so trigger another heartbeat.
+        // This ack is for a request sent before the round began, so it does not count. The round's
+        // own heartbeat may have been dropped because too many were in flight: send another.
         heartbeatTarget.triggerHeartbeat();
         return;
       }
@@ -81,7 +81,10 @@ public final class ReadIndexCoordinator {
     results.run();
   }
 
-  /** Adds a new or replaced replication stream to the current round. */
+  /**
+   * Sends a heartbeat on a new or replaced replication stream, so that its follower can acknowledge
+   * the ReadIndex round in flight.
+   */
   public void onFollowerAdded(HeartbeatTarget heartbeatTarget) {
     synchronized (this) {
       Round round = current;

@@ -13,16 +13,19 @@ import org.apache.ratis.util.Timestamp;
  * If the remaining files or the following log entries were deleted in the meantime, the follower
  * would need the next snapshot, and under steady load would never catch up.
  *
- * <p>A pin no longer applies when its follower stops responding or it retains too much log.
- * Thread-safe.
+ * <p>This retention, called a pin, ends when the follower stops responding or the log grows too
+ * large. Thread-safe.
  */
 public final class SnapshotPins {
-  /** How long a pin applies after the follower's last response. One chunk may take up to 12 s. */
+  /**
+   * A follower's snapshot and log are retained for this long after its last response. Well above
+   * the 12 s that one chunk may take.
+   */
   private static final long FOLLOWER_TIMEOUT_MILLIS = 30_000;
 
   /**
-   * The log size, in addition to the snapshot's size, above which a pin is dropped. The log is
-   * normally about this large when it is purged.
+   * The log is no longer retained for a follower once it exceeds the size of that follower's
+   * snapshot by this much, which is about the log's normal size before a purge.
    */
   private static final long MAX_PINNED_LOG_BYTES = 400L << 20;
 
@@ -54,8 +57,8 @@ public final class SnapshotPins {
     }
 
     /**
-     * Keeps the follower's last entry too, because AppendEntries needs the term of the previous
-     * entry.
+     * Returns the index up to which this follower allows the log to be purged. Its last entry is
+     * kept, because AppendEntries needs the term of the previous entry.
      */
     long purgeableIndex() {
       return Math.max(index, progress.matchIndex()) - 1;
@@ -76,7 +79,7 @@ public final class SnapshotPins {
   /**
    * Returns the index up to which the log may be purged, and drops obsolete pins.
    *
-   * @param upTo the index that applies without pins
+   * @param upTo the index to purge up to if no follower needs older entries
    * @param latestSnapshotIndex the index of the latest snapshot; a follower that has reached it
    *     needs no pin
    * @param logBytes the size of the log on disk; once it exceeds the size of a snapshot, sending

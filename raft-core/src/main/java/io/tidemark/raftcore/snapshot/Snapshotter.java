@@ -60,10 +60,13 @@ public final class Snapshotter {
   /** Whether a snapshot was triggered and has not started yet. */
   private boolean requested;
 
-  /** The applied index at the last trigger. */
+  /** The applied index when a snapshot was last requested. */
   private long lastTriggerIndex = Long.MAX_VALUE;
 
-  /** The applied index at the trigger before the last. Read by the background thread. */
+  /**
+   * The applied index at the snapshot request before the last. The log is not purged beyond it, so
+   * that lagging followers can catch up. Read by the background thread.
+   */
   private volatile long previousTriggerIndex = Long.MAX_VALUE;
 
   /**
@@ -104,8 +107,8 @@ public final class Snapshotter {
   }
 
   /**
-   * Triggers a snapshot if the latest is old, because a new member receives that snapshot and every
-   * entry after it. Applies to all members, since any of them may be the leader by then. Called on
+   * Triggers a snapshot if many entries follow the latest one, because a new member would have to
+   * apply them all. Every member does this, since any of them may be the leader by then. Called on
    * the apply thread, before {@link #onApplied} for the same entry.
    */
   public void onMembersChanged() {

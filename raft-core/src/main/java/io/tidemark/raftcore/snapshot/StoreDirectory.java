@@ -77,7 +77,8 @@ public final class StoreDirectory {
         writeCurrent(1);
       }
       long generation = generationOf(currentPath());
-      // Delete old generations, and copies that a crash left unfinished.
+      // Delete all store directories but the live one: replaced stores, and copies that a crash
+      // left unfinished.
       delete(other -> other != generation);
       MvccStore store =
           MvccStore.openWithoutAutoCompaction(currentPath(), limits, member, FAILPOINTS);
@@ -104,8 +105,8 @@ public final class StoreDirectory {
   }
 
   /**
-   * Copies a snapshot to a new generation, opens it and makes it the live store. The old
-   * generation's files remain until {@link #deleteGeneration}.
+   * Copies a snapshot to a new {@code store-<n>} directory, opens it and makes it the live store.
+   * The old store's files remain until {@link #deleteGeneration}.
    */
   public MvccStore replaceWith(Path snapshot) {
     try {
@@ -125,7 +126,7 @@ public final class StoreDirectory {
     }
   }
 
-  /** Returns the generation number of the live store. */
+  /** Returns the number in the name of the live store's directory, {@code store-<n>}. */
   public long currentGeneration() {
     try {
       return generationOf(currentPath());

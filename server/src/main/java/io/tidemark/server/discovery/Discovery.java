@@ -42,7 +42,10 @@ public final class Discovery {
   private final String membersPrefix;
   private final Registration self;
 
-  /** The latest error of each endpoint since this member last found its registration. */
+  /**
+   * The last error logged for each endpoint, so that a repeated error is logged only once. Cleared
+   * whenever this member reads its own registration.
+   */
   private final Map<URI, String> failures = new LinkedHashMap<>();
 
   private Discovery(DiscoveryConfig config, String name, List<URI> peerUrls) {

@@ -61,8 +61,8 @@ final class JsonLogEncoder extends EncoderBase<ILoggingEvent> {
   }
 
   /**
-   * Returns the logger's last package and class name. Finding the source line would require a stack
-   * walk.
+   * Shortens a logger name to its last two parts, such as {@code server/Main}. etcd logs the file
+   * and line here, but that would require a stack walk.
    */
   private static String caller(String logger) {
     int simple = logger.lastIndexOf('.');

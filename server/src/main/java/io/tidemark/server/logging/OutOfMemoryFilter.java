@@ -16,12 +16,12 @@ import org.slf4j.Marker;
  * <p>Thread-safe. Allocates nothing, and filters nothing out.
  */
 final class OutOfMemoryFilter extends TurboFilter {
-  /** HotSpot's messages. */
+  /** How HotSpot's OutOfMemoryError messages begin when the heap or metaspace is exhausted. */
   private static final String[] EXHAUSTION_MESSAGES = {
     "Java heap space", "GC overhead limit exceeded", "Metaspace", "Compressed class space"
   };
 
-  /** A chain of causes can be cyclic. */
+  /** Limits the search through an exception's causes, which can form a cycle. */
   private static final int MAX_CAUSE_DEPTH = 32;
 
   private final Runnable action;

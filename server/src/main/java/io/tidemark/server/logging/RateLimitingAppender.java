@@ -33,8 +33,8 @@ final class RateLimitingAppender extends AppenderBase<ILoggingEvent> {
   static final Limit TIDEMARK_LIMIT = new Limit(50, Duration.ofSeconds(1));
 
   /**
-   * Stricter, because Ratis logs a warning for every failed RPC, and so for every heartbeat while a
-   * peer is down.
+   * The limit for lines logged by libraries. Stricter than for Tidemark's own, because Ratis logs a
+   * warning for every failed RPC, and so for every heartbeat while a peer is down.
    */
   static final Limit LIBRARY_LIMIT = new Limit(5, Duration.ofSeconds(30));
 
@@ -70,7 +70,7 @@ final class RateLimitingAppender extends AppenderBase<ILoggingEvent> {
         .offer(event);
   }
 
-  /** Writes the lines that are held back. */
+  /** Writes the lines that are waiting for the rate limit now. */
   synchronized void flush() {
     buckets.values().forEach(this::release);
   }

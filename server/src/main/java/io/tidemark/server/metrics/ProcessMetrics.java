@@ -70,7 +70,7 @@ public final class ProcessMetrics {
       addAddressSpaceLimit(out);
       addNetworkBytes(out);
     } catch (IOException noProc) {
-      // /proc exists only on Linux.
+      // Omit these metrics: /proc exists only on Linux.
     }
   }
 }

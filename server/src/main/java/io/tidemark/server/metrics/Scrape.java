@@ -50,7 +50,10 @@ public final class Scrape {
   /** Matches a member ID, which Ratis puts into the names of its per-peer metrics. */
   private static final Pattern RATIS_PEER = Pattern.compile("(?<=[._])([0-9a-f]{8,16})_");
 
-  /** A family that is missing from the file has no HELP line, which fails the tests. */
+  /**
+   * The fallback for a metric that is missing from {@code metrics.properties}. It yields no HELP
+   * line, so the tests detect the omission.
+   */
   private static final MetricDescription UNDESCRIBED = new MetricDescription("gauge", "");
 
   private final Map<String, MetricDescription> descriptions =
@@ -85,7 +88,10 @@ public final class Scrape {
     families.forEach(collected::add);
   }
 
-  /** Ratis has no help texts, and creates its metrics at run time. */
+  /**
+   * Adds a Ratis metric with a generated type and help text. Ratis creates its metrics at run time,
+   * so {@code metrics.properties} cannot list them.
+   */
   private void addRatisMetric(String ratisName, Metric metric) {
     Matcher peer = RATIS_PEER.matcher(ratisName);
     Labels labels = peer.find() ? Labels.of("peer", peer.group(1)) : Labels.EMPTY;
@@ -121,7 +127,7 @@ public final class Scrape {
       for (double quantile : QUANTILES) {
         quantiles.quantile(quantile, nanos.getValue(quantile) / NANOS_PER_SECOND);
       }
-      // Dropwizard keeps no sum; NaN omits it.
+      // A Dropwizard timer keeps no sum of its samples. Pass NaN, which omits the _sum line.
       summaries
           .computeIfAbsent(name, unused -> SummarySnapshot.builder())
           .dataPoint(
@@ -182,12 +188,13 @@ public final class Scrape {
     if (line.startsWith("#")) {
       return line;
     }
-    // In a bucket's line, the bound is the last label and the value is already an integer.
+    // Find the number to reformat: the "le" label of a histogram bucket, whose value is already an
+    // integer, and the sample value of any other line.
     boolean bucket = line.startsWith("_bucket{", line.indexOf('{') - "_bucket".length());
     int start = bucket ? line.lastIndexOf("le=\"") + "le=\"".length() : line.lastIndexOf(' ') + 1;
     int end = bucket ? line.lastIndexOf('"') : line.length();
     String number = line.substring(start, end);
-    // NaN and the infinities have no decimal point.
+    // Skip NaN and the infinities, which have no decimal point and which BigDecimal cannot parse.
     return number.contains(".")
         ? line.substring(0, start)
             + new BigDecimal(number).stripTrailingZeros().toPlainString()

@@ -25,12 +25,15 @@ public final class DataDirValidator {
 
   private static final String CTL_MAIN_CLASS = "io.tidemark.ctl.CtlMain";
 
-  /** etcd keeps these in {@code member}; etcd 2.0.0 kept them in the data directory itself. */
+  /**
+   * Subdirectories that identify etcd's data. etcd keeps them in {@code <data-dir>/member}; etcd
+   * 2.0.0 kept them in the data directory itself.
+   */
   private static final List<String> ETCD_DIRECTORIES = List.of("snap", "wal");
 
   /**
-   * The entries that an interrupted first start can leave in {@code member} before it writes {@code
-   * identity}.
+   * The files that an interrupted first start can leave in {@code <data-dir>/member} before it
+   * writes the file {@code identity}. They do not prevent another first start.
    */
   private static final Set<String> FILES_BEFORE_IDENTITY =
       Set.of("initial-cluster", "initial-cluster.new", "identity.new", "lost+found");
@@ -46,7 +49,8 @@ public final class DataDirValidator {
     Path dataDir = config.dataDir().toAbsolutePath();
     Path member = dataDir.resolve("member");
     if (dataDir.toString().codePoints().anyMatch(Character::isSupplementaryCodePoint)) {
-      // RocksDB's JNI layer passes paths as modified UTF-8, which encodes these differently.
+      // RocksDB's JNI layer passes paths as modified UTF-8, which encodes characters beyond U+FFFF
+      // differently from the UTF-8 in the file system.
       throw invalidDataDir(
           dataDir,
           "has a character beyond U+FFFF in its path, which RocksDB cannot open",
@@ -103,8 +107,9 @@ public final class DataDirValidator {
   }
 
   /**
-   * Excludes {@code lost+found} and Tidemark's own Raft log directories, because {@code --wal-dir}
-   * may be a directory or mount point named {@code wal} inside the data directory.
+   * Returns whether an entry of {@code snap} or {@code wal} may have been written by etcd. False
+   * for {@code lost+found} and Tidemark's own Raft log directories, because {@code --wal-dir} may
+   * be a directory or mount point named {@code wal} inside the data directory.
    */
   private static boolean mayBeEtcdFile(Path entry) {
     return !entry.getFileName().toString().matches("\\p{XDigit}+-\\p{XDigit}+|lost\\+found");
@@ -140,8 +145,9 @@ public final class DataDirValidator {
   }
 
   /**
-   * Chooses the target directory of an import: a sibling of the data directory, or a subdirectory
-   * if the data directory is a mount point or its parent is not writable.
+   * Chooses the directory that the error message suggests for importing etcd's data: a sibling of
+   * the data directory, or a subdirectory if the data directory is a mount point or its parent is
+   * not writable.
    */
   private static Path importTarget(Path dataDir) {
     Path directory = dataDir.normalize();

@@ -24,7 +24,8 @@ public final class MemoryValidator {
     if (heapBytes >= heapNeeded && directBytes >= directNeeded) {
       return Optional.empty();
     }
-    // The serial and parallel GCs report up to a ninth less than -Xmx.
+    // Suggest an -Xmx above the need, because the serial and parallel GCs report a maximum heap of
+    // up to a ninth less than -Xmx.
     long heapFlag = Math.max(heapBytes, heapNeeded + heapNeeded / 8);
     return Optional.of(
         String.format(

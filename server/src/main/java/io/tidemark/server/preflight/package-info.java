@@ -1,7 +1,4 @@
-/**
- * Checks and preparation before a member starts: the data directory, the JVM's memory limits and
- * the native libraries.
- */
+/** Checks the data directory and the JVM's memory limits before a member starts. */
 @NullMarked
 package io.tidemark.server.preflight;
 

@@ -28,7 +28,7 @@ public interface Authenticator {
 
   /**
    * Returns whether the token was issued at a Raft index that this member may not have applied yet.
-   * Such a token must be checked after a read barrier.
+   * Such a token must be checked after a read barrier (ReadIndex).
    */
   boolean isAheadOfAppliedIndex(Metadata headers);
 }

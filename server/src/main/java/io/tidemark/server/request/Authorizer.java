@@ -18,9 +18,9 @@ import java.util.function.Consumer;
 /**
  * Authenticates a call and then checks its permissions.
  *
- * <p>Reads are authorized only here, consistently with their read view ({@link
- * ReadHandler#openViewOrFail}). Writes are authorized again when they are applied. Thread-safe; no
- * method blocks.
+ * <p>Reads are authorized only here, against the users and roles of the store snapshot that they
+ * read ({@link ReadHandler#openViewOrFail}). Writes are authorized again when they are applied.
+ * Thread-safe; no method blocks.
  */
 public final class Authorizer {
   private final AuthStore authStore;
@@ -38,7 +38,10 @@ public final class Authorizer {
     return authStore.state();
   }
 
-  /** Returns whether the call's token can be checked only after a read barrier. */
+  /**
+   * Returns whether the call's token may come from a Raft entry that this member has not applied
+   * yet, so that it can be checked only after a read barrier (ReadIndex).
+   */
   public boolean needsReadBarrier(Metadata headers) {
     return authStore.state().isEnabled() && authenticator.isAheadOfAppliedIndex(headers);
   }

@@ -84,7 +84,10 @@ public final class BackendQuota {
     return KV_OVERHEAD_BYTES + request.getKey().size() + request.getValue().size();
   }
 
-  /** Returns the cost in bytes of the more expensive branch. */
+  /**
+   * Estimates the bytes that a transaction adds to the store: the puts of its success or its
+   * failure branch, whichever are larger.
+   */
   public static long cost(TxnRequest request) {
     return Math.max(cost(request.getSuccessList()), cost(request.getFailureList()));
   }

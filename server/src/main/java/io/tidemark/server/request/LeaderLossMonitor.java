@@ -29,7 +29,7 @@ public final class LeaderLossMonitor implements AutoCloseable {
   private final Set<TerminableStream> streams = ConcurrentHashMap.newKeySet();
   private final ScheduledThreadPoolExecutor scheduler;
 
-  /** Confined to the scheduler thread. */
+  /** The number of consecutive checks that found no leader. Confined to the scheduler thread. */
   private int missedChecks;
 
   public LeaderLossMonitor(String member, BooleanSupplier hasLeader, Duration electionTimeout) {

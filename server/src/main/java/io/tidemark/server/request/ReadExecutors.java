@@ -22,8 +22,8 @@ public final class ReadExecutors implements AutoCloseable {
   private static final int MAX_QUEUED_SCANS = 2_000;
 
   /**
-   * Extra queue capacity for {@link #reservedScans} and for submissions that race with the size
-   * check.
+   * Queue slots beyond each pool's limit. They take the tasks of {@link #reservedScans}, which
+   * bypass the limit, and tasks that pass the limit check concurrently.
    */
   private static final int RESERVED_QUEUE_SLOTS = 64;
 

@@ -24,15 +24,19 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Executes reads. A linearizable read first waits for the read barrier (ReadIndex); every read then
- * runs against a read view on a read thread.
+ * runs against a snapshot of the store ({@link ReadView}) on a thread of {@link ReadExecutors}.
  */
 public final class ReadHandler {
   /**
-   * Far longer than an applied change to users and roles takes to become visible in a read view.
+   * How long a read retries to get a store snapshot and permissions from the same applied state.
+   * They differ only briefly, while a change to users or roles is being applied.
    */
   private static final long CONSISTENT_AUTH_TIMEOUT_NANOS = 200_000_000;
 
-  /** The largest response that each read thread may hold, in addition to those being sent. */
+  /**
+   * The largest response that an ordinary read thread may build. A read that exceeds it is repeated
+   * on the single thread for oversize responses, to bound heap usage.
+   */
   private static final long MAX_RESPONSE_BYTES = Runtime.getRuntime().maxMemory() / 32;
 
   private static final long MAX_OVERSIZE_RESPONSE_BYTES = Runtime.getRuntime().maxMemory() / 4;
@@ -181,8 +185,8 @@ public final class ReadHandler {
           () -> readAndSend(required, responder, reader, MAX_OVERSIZE_RESPONSE_BYTES));
       return;
     }
-    // Under backpressure the response is dropped and read again later, because nothing would bound
-    // the memory of retained responses.
+    // If the network buffers are full, drop the response and repeat the read once they have
+    // capacity. Keeping every waiting response would take unbounded memory.
     Executor executor = maxBytes == MAX_OVERSIZE_RESPONSE_BYTES ? oversizeExecutor : scanExecutor;
     Runnable retry =
         () -> submit(executor, responder, () -> readAndSend(required, responder, reader, maxBytes));
@@ -209,7 +213,8 @@ public final class ReadHandler {
       response = reader.apply(view);
     } catch (RuntimeException | Error e) {
       if (!(e instanceof ResponseTooLargeException) || maxBytes == MAX_OVERSIZE_RESPONSE_BYTES) {
-        rangeMetrics.recordFailure(System.nanoTime() - startNanos); // not retried
+        rangeMetrics.recordFailure(
+            System.nanoTime() - startNanos); // only if it will not be retried
       }
       throw e;
     }

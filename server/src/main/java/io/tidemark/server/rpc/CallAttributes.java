@@ -25,8 +25,8 @@ public final class CallAttributes {
       Attributes.Key.create("tidemark-hang-up");
 
   /**
-   * The connection's account for response bytes in network buffers. Absent if the call has no
-   * network connection.
+   * Counts the connection's unsent response bytes against the server-wide limit. Absent if the call
+   * has no network connection.
    */
   public static final Attributes.Key<ByteSemaphore.Account> RESPONSE_ACCOUNT =
       Attributes.Key.create("tidemark-responses");

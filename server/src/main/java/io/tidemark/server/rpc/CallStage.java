@@ -7,8 +7,8 @@ public enum CallStage {
   /** Authorization, limit checks, request validation, and any work not covered by another stage. */
   HANDLING,
   /**
-   * From proposal to local apply. Once the command is applied, this time is split into {@link
-   * #QUEUE}, {@link #COMMIT} and {@link #APPLY}.
+   * From proposing a write to Raft until this member has applied it. That time is then split into
+   * {@link #QUEUE}, {@link #COMMIT} and {@link #APPLY}.
    */
   LOG,
   /** Waiting in the proposer's queue to be batched into a Raft entry. */

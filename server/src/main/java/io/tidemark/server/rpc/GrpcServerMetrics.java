@@ -25,7 +25,10 @@ public final class GrpcServerMetrics {
       Metadata.Key.of("client-api-version", Metadata.ASCII_STRING_MARSHALLER);
   private static final Pattern VERSION = Pattern.compile("\\d{1,2}\\.\\d{1,3}");
 
-  /** Bounds the cardinality of the label, whose value comes from the client. */
+  /**
+   * Maximum number of client API versions that get their own time series, because clients choose
+   * the value. Further versions are counted as "unknown".
+   */
   private static final int MAX_CLIENT_VERSIONS = 50;
 
   private static final String UNKNOWN = "unknown";

@@ -187,9 +187,9 @@ public final class MethodRegistry extends HandlerRegistry {
       this.parser = parser;
       this.handler = handler;
       this.responder = new Responder(call, headers, slowCallLogger);
-      // The request is retained until the client half-closes, so it counts against the inbound
-      // limit. The transport detects an overrun in the middle of a read, so the rejection is
-      // deferred to a later event loop task.
+      // The request is retained until the client half-closes, so keep counting it against the limit
+      // on buffered request bytes. The callback runs in the middle of a transport read, so it
+      // defers the rejection to a later event loop task.
       InboundBytesLimiter.retainUntilClose(
           () ->
               CallAttributes.eventLoop(call.getAttributes())

@@ -41,7 +41,10 @@ import org.slf4j.LoggerFactory;
 public final class ReadinessGate implements ServerInterceptor {
   private static final Logger LOG = LoggerFactory.getLogger(ReadinessGate.class);
 
-  /** Matches the default time that a write waits for a leader. */
+  /**
+   * How long a call waits for the starting member to catch up before it fails; matches the default
+   * time that a write waits for a leader.
+   */
   private static final long TIMEOUT_SECONDS = 7;
 
   /**
@@ -50,7 +53,10 @@ public final class ReadinessGate implements ServerInterceptor {
    */
   public static final int MAX_WAITING_CALLS = 256;
 
-  /** The error message for a request that is rejected while the gate is closed. */
+  /**
+   * The error message for a request that is rejected because the starting member has not caught up
+   * with a leader.
+   */
   public static final String NOT_READY =
       "etcdserver: member is not ready: it has not caught up with a leader since it started";
 
@@ -60,7 +66,7 @@ public final class ReadinessGate implements ServerInterceptor {
   private final Semaphore waitingCalls = new Semaphore(MAX_WAITING_CALLS);
   private volatile boolean open;
 
-  /** Returns a gate that is already open. */
+  /** Returns a gate that holds back no requests. */
   public static ReadinessGate alreadyOpen() {
     ReadinessGate gate = new ReadinessGate();
     gate.open();
@@ -71,7 +77,10 @@ public final class ReadinessGate implements ServerInterceptor {
     return open;
   }
 
-  /** Opens the gate and runs the waiters on the calling thread. */
+  /**
+   * Lets requests through from now on, and runs the {@link #whenOpen} callbacks on the calling
+   * thread.
+   */
   public void open() {
     List<Runnable> released;
     synchronized (this) {
@@ -119,7 +128,10 @@ public final class ReadinessGate implements ServerInterceptor {
     call.close(Status.UNAVAILABLE.withDescription(NOT_READY), new Metadata());
   }
 
-  /** Defers the handler until the gate opens. Confined to the call's event loop. */
+  /**
+   * Delays starting a call's handler until the member has caught up with a leader. Confined to the
+   * call's event loop.
+   */
   private final class WaitingCall<ReqT> extends ServerCall.Listener<ReqT> {
     private final CompletableFuture<Boolean> admitted = new CompletableFuture<>();
 

@@ -24,13 +24,19 @@ import org.slf4j.LoggerFactory;
  * race with the deadline or a cancellation.
  */
 public final class Responder extends CallStageTimer {
-  /** For a larger request, only its summary is retained for the slow request log. */
+  /**
+   * Requests up to this size are retained for the slow request log; of a larger one, only a text
+   * summary is retained, to save memory.
+   */
   private static final int MAX_RETAINED_REQUEST_BYTES = 4096;
 
   /** Responses up to this size are exempt from backpressure. */
   private static final int SMALL_RESPONSE_BYTES = 64 * 1024;
 
-  /** Responses up to this size are not accounted; the limit on open calls bounds their memory. */
+  /**
+   * Final responses up to this size do not count against the limit on unsent response bytes; the
+   * limit on open calls bounds their memory.
+   */
   private static final int UNTRACKED_RESPONSE_BYTES = 8 * 1024;
 
   private static final Logger LOG = LoggerFactory.getLogger(Responder.class);
@@ -46,18 +52,24 @@ public final class Responder extends CallStageTimer {
   @GuardedBy("lock")
   private boolean closed;
 
-  /** The request message or its summary while a unary call is being timed; otherwise null. */
+  /**
+   * The request message or its text summary, kept for the slow request log until a unary call
+   * completes; otherwise null.
+   */
   @GuardedBy("lock")
   private @Nullable Object request;
 
   @GuardedBy("lock")
   private long sentBytes;
 
-  /** Accounts for this call's bytes in network buffers. Created lazily. */
+  /** Counts this call's unsent response bytes against the server-wide limit. Created lazily. */
   @GuardedBy("lock")
   private ByteSemaphore.@Nullable Permit permit;
 
-  /** Whether the permit covers a message that the transport has not written yet. */
+  /**
+   * Whether a large response is still in network buffers, so that {@link #permit} must not be
+   * released yet.
+   */
   @GuardedBy("lock")
   private boolean unwritten;
 
@@ -74,7 +86,9 @@ public final class Responder extends CallStageTimer {
     this.slowCallLogger = slowCallLogger;
   }
 
-  /** Starts timing the call if it is unary and does not block by design. */
+  /**
+   * Starts timing a unary call, unless its method is expected to block, as Lock and Campaign are.
+   */
   void onRequest(MessageLite message) {
     MethodDescriptor<?, ?> method = call.getMethodDescriptor();
     if (method.getType() != MethodDescriptor.MethodType.UNARY
@@ -114,9 +128,9 @@ public final class Responder extends CallStageTimer {
   }
 
   /**
-   * Reserves network buffer capacity for the next message (backpressure). A caller that can
-   * recompute its response should reserve before it sends. Messages without a reservation are
-   * accounted, but never delayed.
+   * Reserves network buffer capacity for the next message (backpressure). A caller that can discard
+   * its response and compute it again later should call this before it sends. Messages sent without
+   * this call may also use up capacity, but are never delayed.
    *
    * @param bytes the expected size of the message
    * @param onReserved runs on the event loop when capacity has become available; the next attempt
@@ -151,7 +165,8 @@ public final class Responder extends CallStageTimer {
     synchronized (lock) {
       if (isOpen()) {
         writeMessage(message);
-        // The transport signals onReady after writing the message only if it is not ready now.
+        // Count the message as unsent only if the call is not ready now. Otherwise gRPC would not
+        // call onReady, which is what releases the bytes.
         if (message.size() > SMALL_RESPONSE_BYTES && !call.isReady()) {
           trackUnwritten(message);
         }
@@ -251,7 +266,10 @@ public final class Responder extends CallStageTimer {
     }
   }
 
-  /** Returns the call's permit, or null if the call has ended or has no network connection. */
+  /**
+   * Returns the call's share of the limit on unsent response bytes, or null if the call has ended
+   * or has no network connection.
+   */
   @GuardedBy("lock")
   private ByteSemaphore.@Nullable Permit permit() {
     if (done || closed) {

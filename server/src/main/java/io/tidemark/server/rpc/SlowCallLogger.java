@@ -26,7 +26,10 @@ public final class SlowCallLogger {
 
   private static final Logger LOG = LoggerFactory.getLogger(SlowCallLogger.class);
 
-  /** These RPCs wait for other clients indefinitely by design. */
+  /**
+   * RPCs that may wait indefinitely for another client to release a lock or resign, and so are
+   * never logged as slow.
+   */
   private static final Set<String> BLOCKING_METHODS =
       Set.of("v3lockpb.Lock/Lock", "v3electionpb.Election/Campaign");
 
@@ -46,12 +49,15 @@ public final class SlowCallLogger {
   public SlowCallLogger(Duration callThreshold, Duration readThreshold, MetricRegistry registry) {
     this.callThresholdNanos = callThreshold.toNanos();
     this.readThresholdNanos = readThreshold.toNanos();
-    // As in etcd, slow reads and slow entries share one counter.
+    // As in etcd, slow reads and slow applies of Raft entries share one counter.
     this.slowApplies = registry.counter("etcd_server_slow_apply_total");
     this.requestMetrics = new RequestMetrics(registry);
   }
 
-  /** Returns whether calls of this method are timed. */
+  /**
+   * Returns false for methods that are expected to block, such as Lock, whose duration is neither
+   * recorded nor logged.
+   */
   static boolean isTimed(String method) {
     return !BLOCKING_METHODS.contains(method);
   }

@@ -17,9 +17,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Holds a connection's memory accounts for large requests and responses. As the first handler in
- * the pipeline, it counts the bytes transferred on the socket, which distinguishes a slow client
- * from a stalled one.
+ * Tracks the memory that one connection's large requests and responses hold. As the first handler
+ * in the pipeline, it also counts the bytes transferred on the socket, which distinguishes a slow
+ * client from a stalled one.
  *
  * <p>Confined to the connection's event loop.
  */
@@ -57,14 +57,18 @@ final class ClientConnection extends ChannelDuplexHandler {
     return (channel instanceof HttpStreamChannel ? channel.parent() : channel).attr(KEY).get();
   }
 
-  /** Creates the admission control for the requests of one HTTP/2 stream or HTTP/1.1 connection. */
+  /**
+   * Creates the limiter that pauses the large requests of one HTTP/2 stream or HTTP/1.1 connection
+   * while memory is short.
+   */
   RequestAdmission newAdmission(RequestAdmission.Reader reader) {
     return new RequestAdmission(
         limiters, requestAccount, channel.eventLoop(), () -> readBytes, reader);
   }
 
   /**
-   * Starts tracking send progress per stream. Must be called before the connection has any streams.
+   * Starts measuring how fast the client reads each stream's responses. Must be called before the
+   * connection has any streams.
    */
   SendProgressTracker trackSendProgress(Http2ConnectionHandler http2) {
     progressTracker = SendProgressTracker.install(http2, this::writtenBytes);
@@ -72,8 +76,9 @@ final class ClientConnection extends ChannelDuplexHandler {
   }
 
   /**
-   * Returns the send progress counter for a call on this connection's channel or on one of its
-   * streams.
+   * Returns a byte count that grows while the client reads a call's responses.
+   *
+   * @param callChannel this connection's channel, or that of one of its HTTP/2 streams
    */
   LongSupplier sendProgress(Channel callChannel) {
     return progressTracker != null && callChannel instanceof HttpStreamChannel stream
@@ -107,8 +112,8 @@ final class ClientConnection extends ChannelDuplexHandler {
   }
 
   /**
-   * Returns the approximate number of bytes written to the socket. Netty's pending count includes a
-   * small overhead per buffer.
+   * Returns the number of bytes written to the socket. Approximate, because it subtracts Netty's
+   * count of queued bytes, which includes a small overhead per buffer.
    */
   private long writtenBytes() {
     ChannelOutboundBuffer pending = channel.unsafe().outboundBuffer();

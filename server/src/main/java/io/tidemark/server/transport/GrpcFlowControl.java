@@ -13,12 +13,12 @@ import io.tidemark.server.transport.limits.Http2StreamLimiter;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies {@link RequestAdmission} to the streams of a gRPC connection through HTTP/2 flow control.
- * grpc-java keeps replenishing a stream's window while a message is incomplete, so by itself it
- * applies no backpressure to unary calls. This listener reads the length prefix of each message
- * (gRPC over HTTP/2, "Length-Prefixed-Message") and withholds WINDOW_UPDATE frames while a large
- * message waits for admission. The connection window is always replenished, so a waiting stream
- * does not block other streams.
+ * Pauses large gRPC requests through HTTP/2 flow control while {@link RequestAdmission} has no
+ * memory for them. grpc-java keeps replenishing a stream's window while a message is incomplete, so
+ * by itself it applies no backpressure to unary calls. This listener reads the length prefix of
+ * each message (gRPC over HTTP/2, "Length-Prefixed-Message") and withholds WINDOW_UPDATE frames
+ * while the message waits for memory. The connection window is always replenished, so a waiting
+ * stream does not block other streams.
  *
  * <p>Confined to the connection's event loop.
  */
@@ -59,9 +59,9 @@ final class GrpcFlowControl extends Http2FrameListenerDecorator {
   }
 
   /**
-   * Makes the connection-level window practically unlimited. The stream windows already bound what
-   * a client can send, and a smaller connection window would let waiting streams block admitted
-   * ones.
+   * Makes the connection-level flow-control window practically unlimited. The stream windows
+   * already bound what a client can send, and paused streams could use up a smaller connection
+   * window and block the others.
    */
   static void openConnectionWindow(ChannelHandlerContext ctx, Http2ConnectionHandler http2) {
     changeWindow(ctx, http2, http2.connection().connectionStream(), 1 << 30);
@@ -91,10 +91,11 @@ final class GrpcFlowControl extends Http2FrameListenerDecorator {
       stream.setProperty(key, inboundStream);
     }
     inboundStream.scan(data);
-    // If the call has not requested a message, gRPC already withholds WINDOW_UPDATE frames.
+    // Unconsumed bytes from earlier frames mean that the call has not requested a message. gRPC
+    // then withholds WINDOW_UPDATE frames itself, so the stream need not be paused here.
     int unconsumed = http2.decoder().flowController().unconsumedBytes(stream);
     if (!endOfStream && unconsumed <= data.readableBytes() + padding) {
-      inboundStream.admit(); // before gRPC consumes the frame, which may replenish the window
+      inboundStream.admit(); // must pause before gRPC consumes the frame and sends a WINDOW_UPDATE
     }
     return super.onDataRead(ctx, streamId, data, padding, endOfStream);
   }
@@ -117,7 +118,7 @@ final class GrpcFlowControl extends Http2FrameListenerDecorator {
     void scan(ByteBuf data) {
       for (int offset = data.readerIndex(); offset < data.writerIndex(); ) {
         if (prefixBytes < PREFIX_BYTES) {
-          // The first byte is the compression flag.
+          // Skip the first prefix byte, the compression flag; the other four are the length.
           length = prefixBytes == 0 ? 0 : length << 8 | data.getUnsignedByte(offset);
           offset++;
           remaining = ++prefixBytes == PREFIX_BYTES ? length : 0;
@@ -158,7 +159,10 @@ final class GrpcFlowControl extends Http2FrameListenerDecorator {
       flushLater();
     }
 
-    /** Opens the window for the remainder of the message, then restores its previous size. */
+    /**
+     * Lets the client send the rest of the message at once: enlarges the flow-control window by
+     * that much, then restores its size for later messages.
+     */
     @Override
     public void onReserved() {
       int remainingBytes = (int) remaining;

@@ -79,7 +79,7 @@ final class Http2StreamRouter extends Http2FrameListenerDecorator {
         && AsciiString.contains(contentType, GRPC_CONTENT_TYPE);
   }
 
-  /** Netty's decoder calls this overload for every HEADERS frame. */
+  /** Only this overload is overridden, because Netty's decoder calls it for every HEADERS frame. */
   @Override
   public void onHeadersRead(
       ChannelHandlerContext ctx,
@@ -137,6 +137,6 @@ final class Http2StreamRouter extends Http2FrameListenerDecorator {
       return super.onDataRead(ctx, streamId, data, padding, endOfStream);
     }
     channel.receive(new DefaultHttp2DataFrame(data.retain(), endOfStream));
-    return 0; // the channel replenishes the window when its pipeline reads
+    return 0; // no bytes consumed yet; the channel replenishes the window when it reads
   }
 }

@@ -154,8 +154,8 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
     }
     Channel connection = ClientConnection.of(ctx.channel()).channel();
     long size = estimateBytes(request);
-    // One health probe at a time is exempt from the memory limit; the connection limit bounds such
-    // probes.
+    // A health probe on an otherwise idle connection is exempt from the memory limit. That is at
+    // most one per connection, so the connection limit bounds their memory.
     boolean probe = !busy && pending.isEmpty() && CallMemoryLimiter.isProbe(request.uri(), size);
     long bytes = probe ? 0 : size;
     if (!ConnectionLimiter.tryAdmitRequest(connection, request.method().equals(HttpMethod.GET))

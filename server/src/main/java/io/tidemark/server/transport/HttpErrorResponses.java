@@ -21,7 +21,10 @@ final class HttpErrorResponses {
 
   private static final Pattern VALID_HOST = Pattern.compile("[0-9A-Za-z!$%&'()*+,.:;=\\[\\]_~-]*");
 
-  /** Identical to etcd's text. */
+  /**
+   * The body of the 421 response for a host that is not in {@code --host-whitelist}; identical to
+   * etcd's.
+   */
   private static final String MISDIRECTED_MESSAGE =
       """
 

@@ -41,8 +41,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class HttpRequestLimiter extends ChannelDuplexHandler implements RequestAdmission.Reader {
   /**
-   * Each received byte extends the read timeout, so a request that arrives at least this fast on
-   * average never times out.
+   * The slowest average upload rate that never times out: every this many bytes received extend the
+   * read timeout by one second.
    */
   private static final int MIN_BYTES_PER_SECOND = 16 * 1024;
 
@@ -124,7 +124,8 @@ final class HttpRequestLimiter extends ChannelDuplexHandler implements RequestAd
    * within the idle timeout.
    */
   void onResponseSent() {
-    if (!admission.isReceiving()) { // otherwise the permit belongs to the next request
+    if (!admission
+        .isReceiving()) { // otherwise the memory held is that of the next, pipelined request
       admission.release();
     }
     scheduleTimer(timeouts.idle().toNanos(), this::closeIdle);
@@ -175,8 +176,8 @@ final class HttpRequestLimiter extends ChannelDuplexHandler implements RequestAd
   }
 
   /**
-   * Suppresses reads while paused. The aggregator requests a read whenever its body is incomplete,
-   * even with auto-read off.
+   * Drops read requests while the body waits for memory. Turning auto-read off is not enough,
+   * because {@code HttpObjectAggregator} requests a read whenever a body is incomplete.
    */
   @Override
   public void read(ChannelHandlerContext ctx) {
@@ -249,7 +250,8 @@ final class HttpRequestLimiter extends ChannelDuplexHandler implements RequestAd
     if (!countsRawBytes && !recordBytes(addedBytes)) {
       return 429;
     }
-    // A chunked body declares no length, so assume the maximum once it exceeds one window.
+    // A chunked body declares no length, so once it exceeds 64 KiB, reserve memory for the maximum
+    // body size.
     boolean unbounded = declaredBytes == 0 && bodyBytes > RequestAdmission.WINDOW_BYTES;
     admission.onBytesReceived(bodyBytes, unbounded ? maxBodyBytes : declaredBytes);
     return 0;
@@ -263,15 +265,18 @@ final class HttpRequestLimiter extends ChannelDuplexHandler implements RequestAd
     }
   }
 
-  /** Charges received bytes to the inbound budget and returns whether the request may continue. */
+  /**
+   * Counts received bytes against the server-wide limit on partially received requests, and returns
+   * whether this request may continue.
+   */
   private boolean recordBytes(int addedBytes) {
     if (!receiving) {
       beginRequest();
     }
     receivedBytes += addedBytes;
     boolean withinLimit = inboundBytes.record(addedBytes);
-    // Always accept small headers, because a health probe must get through and cannot be recognized
-    // until its headers are complete.
+    // Accept small headers even over the limit, because a health probe must get through and cannot
+    // be recognized until its headers are complete.
     return withinLimit
         || (countsRawBytes ? receivedBytes <= MAX_PROBE_HEADER_BYTES : receivedBytes == 0);
   }

@@ -98,7 +98,8 @@ final class MultiProtocolNegotiator implements InternalProtocolNegotiator.Protoc
   /** Replaces the handler of {@code ctx} with the handlers for the detected HTTP version. */
   void configurePipeline(
       boolean http2, ChannelHandlerContext ctx, GrpcHttp2ConnectionHandler grpc) {
-    // A gRPC-only listener rejects HTTP/1.1 with a GOAWAY frame.
+    // A gRPC-only listener treats every connection as HTTP/2, so an HTTP/1.1 client gets a GOAWAY
+    // frame.
     if (http2 || mode == ListenerMode.GRPC) {
       configureHttp2(ctx, grpc);
     } else {
@@ -178,8 +179,8 @@ final class MultiProtocolNegotiator implements InternalProtocolNegotiator.Protoc
   }
 
   /**
-   * Returns twice the message limit, because base64 enlarges a message by a third. The gRPC method
-   * enforces the exact limit on the decoded message.
+   * Returns the HTTP body limit: twice the gRPC message limit, because base64 in JSON enlarges a
+   * message by a third. The gRPC method enforces the exact limit on the decoded message.
    */
   private int maxBodyBytes() {
     return (int) Math.min(Integer.MAX_VALUE, config.maxMessageBytes() * 2L);

@@ -23,10 +23,10 @@ import org.slf4j.LoggerFactory;
  * Distinguishes HTTP/2 from HTTP/1.1 by the first bytes of a connection, without consuming them. A
  * request to upgrade to h2c is served as HTTP/1.1, which the protocol allows.
  *
- * <p>While the {@link ReadinessGate} is closed, the server sends an HTTP/2 client no SETTINGS frame
- * until its first request. gRPC clients wait for that frame, as they do for a starting etcd, so
- * their load balancers pick other members; HTTP probes do not wait for it. Correctness does not
- * depend on this, because the gate also checks each call.
+ * <p>Until a starting member has caught up with a leader ({@link ReadinessGate}), it sends an
+ * HTTP/2 client no SETTINGS frame before that client's first request. gRPC clients wait for that
+ * frame, as they do for a starting etcd, so their load balancers pick other members; HTTP probes do
+ * not wait for it. Correctness does not depend on this, because the gate also checks each call.
  *
  * <p>Confined to the connection's event loop.
  *
@@ -37,7 +37,10 @@ final class ProtocolDetectionHandler extends ByteToMessageDecoder {
   private static final int PREFACE_START = 'P' << 16 | 'R' << 8 | 'I';
   private static final int PREFACE_BYTES = 24;
 
-  /** Far more than the frames that clients send before their first request. */
+  /**
+   * Limit on the bytes buffered while a starting member waits for an HTTP/2 client's first request;
+   * beyond it, the connection is set up anyway. Clients normally send far less.
+   */
   private static final int MAX_BUFFERED_BYTES = 16 * 1024;
 
   private final MultiProtocolNegotiator negotiator;

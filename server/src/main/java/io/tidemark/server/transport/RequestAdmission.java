@@ -8,33 +8,35 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies backpressure to the large requests of one HTTP/2 stream or HTTP/1.1 connection. A request
- * holds no memory permit until half of its first flow-control window has arrived. Its whole
- * declared size is then reserved if possible, so that partially received requests cannot deadlock.
- * Otherwise the request continues while it can borrow spare capacity for the bytes actually
- * received. Clients that declare a large size but send little can thus exhaust the reservations but
- * cannot block other clients. The permit is held until the response is sent, which keeps the
+ * Limits the memory held by large requests (above 64 KiB) by pausing reads on one HTTP/2 stream or
+ * HTTP/1.1 connection.
+ *
+ * <p>Once about 32 KiB of a request have arrived, its whole declared size is reserved from a
+ * server-wide budget, {@link TransportLimits#maxAdmittedBytes}, so that half-received requests
+ * cannot deadlock waiting for each other's memory. If that does not fit, reading continues while
+ * the bytes actually received fit into a second, smaller budget, so clients that declare a large
+ * size but send little cannot block others. If neither fits, reading pauses. The bytes stay counted
+ * until the response is sent, or for at most 10 s after the request has arrived, which keeps the
  * proposal queue from overflowing.
  *
- * <p>Bounded by {@link TransportLimits#maxAdmittedBytes}; when that is exhausted, requests wait.
- * When more than {@link TransportLimits#maxWaitingRequests} are waiting, one from the connection
- * with the most waiters is rejected. Confined to the connection's event loop.
+ * <p>When more than {@link TransportLimits#maxWaitingRequests} requests are paused, one from the
+ * connection with the most is rejected. Confined to the connection's event loop.
  */
 final class RequestAdmission {
   /** HTTP/2's initial flow-control window. Requests up to this size are never paused. */
   static final int WINDOW_BYTES = 65_535;
 
   /**
-   * Netty replenishes a window when half of it is consumed, so admission is decided just before
-   * that point.
+   * Bytes of a request after which the server decides whether to pause it: just under half a
+   * window, the point at which Netty would send a WINDOW_UPDATE and let the client send more.
    */
   private static final int ADMISSION_THRESHOLD_BYTES =
       WINDOW_BYTES / 2 - GrpcFlowControl.PREFIX_BYTES;
 
   /**
-   * Maximum time that a permit is held after its request has arrived. Longer than the default write
-   * timeout, but keeps long-lived calls, such as locks and streams, from holding a reservation
-   * indefinitely.
+   * Maximum time that a fully received request counts against the memory budget. Longer than the
+   * default write timeout, but keeps long-lived calls, such as locks and streams, from holding the
+   * budget indefinitely.
    */
   private static final long MAX_HOLD_SECONDS = 10;
 
@@ -45,8 +47,8 @@ final class RequestAdmission {
     void resume();
 
     /**
-     * Called when the whole request is reserved, so that the client can send the remainder without
-     * further checks.
+     * Called when memory is reserved for the request's whole declared size, so that the client can
+     * send the remainder without being paused.
      */
     default void onReserved() {}
 
@@ -67,10 +69,10 @@ final class RequestAdmission {
   private @Nullable Future<?> expiry;
 
   /**
-   * Creates the admission control for one stream or connection.
+   * Creates the memory limiter for the large requests of one stream or connection.
    *
-   * @param readBytes the bytes received on the whole connection; a client may send its requests one
-   *     after another, so a single stream's progress cannot show whether the client has stalled
+   * @param readBytes the bytes received on the whole connection, used to detect a stalled client;
+   *     one stream's count would not do, because a client may send its requests one after another
    */
   RequestAdmission(
       TransportLimiters limiters,
@@ -85,7 +87,7 @@ final class RequestAdmission {
     this.permit = account.newPermit(readBytes, this::reject);
   }
 
-  /** Returns whether a request is subject to admission and has not been fully received. */
+  /** Returns whether a large request is still arriving and already holds or waits for memory. */
   boolean isReceiving() {
     return receiving;
   }
@@ -153,7 +155,10 @@ final class RequestAdmission {
     }
   }
 
-  /** Releases the permit after the response has been sent or the request was abandoned. */
+  /**
+   * Returns the request's bytes to the memory budget, after the response has been sent or the
+   * request was abandoned.
+   */
   void release() {
     if (receiving || expiry != null) { // small requests never take the semaphore's lock
       permit.release();

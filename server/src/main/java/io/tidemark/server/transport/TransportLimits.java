@@ -6,17 +6,17 @@ import io.tidemark.server.transport.limits.ConnectionLimiter;
 
 /**
  * Limits on the resources that clients can hold in one {@link TransportServer}, summed over all
- * connections.
+ * connections. A large request or response is one above 64 KiB.
  *
  * @param maxCallMemoryBytes heap held by open calls, including their headers; see {@link
  *     CallMemoryLimiter}
  * @param maxInboundBytes bytes of partially received requests, above which large requests are
  *     rejected
- * @param maxAdmittedBytes bytes reserved for large requests being received or processed; further
- *     requests share an extra 50% for the bytes they have sent, and then wait
- * @param maxWaitingRequests large requests waiting for admission; further ones are rejected
- * @param maxResponseBytes bytes of large responses in network buffers; moderately sized responses
- *     share an extra 25%, and further reads wait
+ * @param maxAdmittedBytes total declared size of the large requests being received or processed;
+ *     further requests share an extra 50% for the bytes they have sent, and then are paused
+ * @param maxWaitingRequests large requests paused for lack of memory; further ones are rejected
+ * @param maxResponseBytes bytes of large responses in network buffers; further responses share an
+ *     extra 25%, at most 1/32 of the limit per connection, and then wait
  * @param maxConnections open connections of any protocol; see {@link ConnectionLimiter}
  */
 public record TransportLimits(
@@ -30,18 +30,18 @@ public record TransportLimits(
   private static final int HEAP_BYTES_PER_CONNECTION = 64 * 1024;
 
   /**
-   * Memory held by a waiting request: its first flow-control window plus a margin for buffer
-   * overhead.
+   * Memory held by a paused request: the one flow-control window that the client could send, plus a
+   * margin for buffer overhead.
    */
   private static final int BYTES_PER_WAITING_REQUEST = RequestAdmission.WINDOW_BYTES * 3 / 2;
 
   /**
    * Derives the limits from this process's heap, direct memory and file descriptor limits.
    *
-   * <p>Inbound data gets only a quarter of direct memory, because buffers are larger than their
-   * contents, but at least twice the maximum message size, up to half of direct memory. Admitted
-   * and waiting requests together stay within that budget, and admitted requests fill at most half
-   * of the proposal queue.
+   * <p>Partially received requests get only a quarter of direct memory, because buffers are larger
+   * than their contents, but at least twice the maximum message size, up to half of direct memory.
+   * Large requests, paused or not, together stay within that budget, and those that are not paused
+   * fill at most half of the proposal queue.
    *
    * @param proposalQueueBytes the capacity of the proposal queue
    */
@@ -63,7 +63,10 @@ public record TransportLimits(
                 heapBytes / HEAP_BYTES_PER_CONNECTION));
   }
 
-  /** Returns the spare capacity for the received bytes of requests that have no reservation. */
+  /**
+   * Returns the extra budget that lets large requests keep arriving when their whole declared size
+   * does not fit into {@code maxAdmittedBytes}. Only the bytes received count against it.
+   */
   static long spareRequestBytes(long maxAdmittedBytes) {
     return maxAdmittedBytes / 2;
   }

@@ -56,7 +56,10 @@ public final class TransportServer implements AutoCloseable {
   private final TransportEventLoops eventLoops;
   private final List<Server> servers = new ArrayList<>();
 
-  /** Modified on the acceptor's event loop. */
+  /**
+   * The listening sockets. A concurrent list, because the acceptor's event loop adds to it while
+   * other threads read it.
+   */
   private final List<ServerChannel> listenerChannels = new CopyOnWriteArrayList<>();
 
   private final ChannelGroup connections =

@@ -34,8 +34,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A message has the same limits as an HTTP request. Exceeding one closes the connection: with
  * code 1009 for the message size, 1008 for the time from first to last byte, and 1013 for the
- * inbound bytes budget. Reading is paused while messages wait for {@link #poll}, so the queue holds
- * at most the messages of one read.
+ * server-wide limit on buffered request bytes. Reading is paused while messages wait for {@link
+ * #poll}, so the queue holds at most the messages of one read.
  *
  * <p>Confined to the connection's event loop.
  */
@@ -211,8 +211,8 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
 
   private void close(CloseWebSocketFrame frame) {
     discardInput();
-    // Free the decoder's buffer now: it is no longer counted, and the client may never read the
-    // Close frame.
+    // Free the decoder's buffer now: it no longer counts against the memory limit, and the
+    // connection stays open until the Close frame is written, which the client can stall.
     ctx.pipeline().remove(decoder);
     onClose.accept(ctx.writeAndFlush(frame));
   }
@@ -274,7 +274,7 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
         return;
       }
       context.fireChannelRead(bytes);
-      // this read ended one message and began the next
+      // If this read ended one message and began the next, count and time the next one.
       if (timer == null && decoder.bufferedBytes() > 0) {
         count(context, decoder.bufferedBytes());
       }

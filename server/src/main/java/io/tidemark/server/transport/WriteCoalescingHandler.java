@@ -9,9 +9,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Coalesces the small writes that the HTTP/2 codec makes between two flushes into a few buffers. A
- * Put response consists of six such writes. Each pending write holds a pooled buffer, a slice and
- * an outbound queue entry, all of which have left the CPU cache by the time they are reused.
+ * Coalesces the small writes that the HTTP/2 codec makes between two flushes into a few buffers; a
+ * Put response consists of six such writes. This avoids CPU cache misses: each separate write would
+ * hold its own pooled buffer, buffer view and outbound queue entry, which have left the cache by
+ * the time they are reused.
  *
  * <p>Write order is preserved, and the promise of each write completes with that of its buffer.
  * Holds at most one buffer, which is passed on when full. Confined to the connection's event loop.

@@ -20,9 +20,10 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies the auth commands of one log entry: writes the AUTH rows, builds the next {@link
- * AuthState} and queues token events. Each visitor method returns an error, checked in etcd's
- * order, or empty on success. The caller is responsible for authorization.
+ * Applies the auth commands of one log entry: writes users and roles to the store's AUTH table,
+ * builds the next {@link AuthState} and queues {@link TokenListener} notifications. Each visitor
+ * method returns an error, checked in etcd's order, or empty on success. The caller is responsible
+ * for authorization.
  *
  * <p>Confined to the apply thread.
  */
@@ -59,8 +60,8 @@ public final class AuthApplier implements AuthChange.Visitor<Optional<EtcdError>
   }
 
   /**
-   * Publishes the entry's auth changes and token events. Must be called just before the entry's
-   * transaction commits.
+   * Makes the log entry's auth changes visible to other threads, and reports the tokens that it
+   * issued or invalidated. Must be called just before the entry's transaction commits.
    */
   public void publish(AuthStore authStore) {
     if (state != initialState || !tokenEvents.isEmpty()) {

@@ -25,7 +25,7 @@ public final class AuthSchema {
   private static final byte USER = 1;
   private static final byte ROLE = 2;
 
-  /** The key of the status row; see {@link #encodeStatus}. */
+  /** The key of the row that holds the enabled flag and the auth revision. */
   public static final ByteString STATUS_KEY = ByteString.copyFrom(new byte[] {STATUS});
 
   private static final int STATUS_BYTES = 1 + Long.BYTES;

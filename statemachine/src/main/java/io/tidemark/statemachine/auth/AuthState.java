@@ -63,8 +63,8 @@ public final class AuthState {
   }
 
   /**
-   * Returns the log index at which this state was published or loaded. A view with a lower applied
-   * index may predate it.
+   * Returns the log index at which this state was published or loaded. A read view with a lower
+   * applied index may be older than these permissions.
    */
   public long index() {
     return index;
@@ -154,7 +154,8 @@ public final class AuthState {
     return updateRoles(map -> map.remove(name));
   }
 
-  // Copying a TreeMap is linear; copying a HashMap is not when the names collide.
+  // Uses a TreeMap, whose copy takes linear time; copying a HashMap is slower if many names have
+  // the same hash code.
   private AuthState updateUsers(Consumer<Map<String, User>> change) {
     Map<String, User> changed = new TreeMap<>(users);
     change.accept(changed);

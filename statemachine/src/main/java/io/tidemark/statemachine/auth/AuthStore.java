@@ -21,7 +21,10 @@ public final class AuthStore {
     return state;
   }
 
-  /** Sets the only token listener. Earlier token events are not replayed. */
+  /**
+   * Sets the only listener for issued and invalidated tokens. It is not told of tokens issued
+   * earlier.
+   */
   public void setTokenListener(TokenListener tokenListener) {
     listener = tokenListener;
   }

@@ -202,9 +202,9 @@ public final class PermissionChecker {
     if (authInfo.authRevision() == 0) {
       return EtcdError.USER_EMPTY;
     }
-    // Credentials can have a future auth revision if this member is behind or a backup was
-    // restored. They prove nothing about the current state; as in etcd, they are accepted for
-    // writes only.
+    // Reject credentials from an older auth revision. A newer one is possible if this member is
+    // behind or a backup was restored; as in etcd, it is accepted for writes but rejected for
+    // reads.
     if (authInfo.authRevision() < state.revision()
         || (!writing && authInfo.authRevision() > state.revision())) {
       return EtcdError.AUTH_OLD_REVISION;

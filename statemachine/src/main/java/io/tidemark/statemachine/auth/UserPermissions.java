@@ -24,7 +24,7 @@ record UserPermissions(KeyRangeSet read, KeyRangeSet write) {
             read.add(range);
             write.add(range);
           }
-          case UNRECOGNIZED -> {} // allows nothing, as in etcd
+          case UNRECOGNIZED -> {} // an unknown type grants nothing, as in etcd
         }
       }
     }

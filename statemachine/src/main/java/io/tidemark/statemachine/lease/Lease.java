@@ -4,12 +4,14 @@ package io.tidemark.statemachine.lease;
  * The replicated state of a lease.
  *
  * @param ttlSeconds the granted TTL
- * @param renewedAt lease clock time of the last renewal in milliseconds, or {@link #NOT_LOGGED}
+ * @param renewedAt time of the last renewal on the lease clock (the leader's elapsed milliseconds,
+ *     as recorded in the Raft log), or {@link #NOT_LOGGED}
  */
 public record Lease(long ttlSeconds, long renewedAt) {
   /**
-   * Marks a lease whose start time the leader has not logged yet; the member that proposes a grant
-   * does not have the leader's clock. Such a lease has its full TTL remaining at any clock value.
+   * The {@code renewedAt} of a new lease until the leader writes its start time to the Raft log.
+   * The grant carries no time, because any member may propose it and only the leader's clock
+   * counts. Until then, the lease keeps its full TTL.
    */
   public static final long NOT_LOGGED = -1;
 
@@ -20,14 +22,16 @@ public record Lease(long ttlSeconds, long renewedAt) {
     }
   }
 
-  /** Returns whether a renewal time has been logged. */
+  /**
+   * Returns whether the Raft log has recorded a start or renewal time, so that the TTL is running.
+   */
   public boolean hasLoggedRenewal() {
     return renewedAt != NOT_LOGGED;
   }
 
   /**
-   * Returns the remaining TTL in milliseconds at the given lease clock time; zero or negative if
-   * the lease has expired.
+   * Returns the remaining TTL in milliseconds when the leader's lease clock reads {@code clock};
+   * zero or negative if the lease has expired.
    */
   public long remainingMillis(long clock) {
 

@@ -8,8 +8,8 @@ import java.nio.ByteBuffer;
  * The leader's proposal to expire a lease. The expiry is checked again at apply time, so a renewal
  * that precedes it in the log wins.
  *
- * @param term the term of the leader whose clock was read; the command is rejected in an entry of
- *     another term
+ * @param term the proposing leader's Raft term; the command has no effect in an entry of another
+ *     term, because each leader has its own clock
  * @param clock lease clock time in milliseconds at which the leader detected the expiry
  * @param id the lease ID
  * @param renewedAt the time of the last renewal that the leader had seen

@@ -17,7 +17,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LeaseReader {
   /**
-   * Heap overhead per listed key, in addition to the two copies of its bytes (as read and as sent).
+   * Heap overhead charged to the response size limit for each returned key, in addition to the two
+   * copies of its bytes (as read and as sent).
    */
   private static final int KEY_OVERHEAD_BYTES = 96;
 
@@ -74,7 +75,10 @@ public final class LeaseReader {
         (key, row) -> visitor.accept(LeaseSchema.decodeId(key), LeaseSchema.decodeLease(row)));
   }
 
-  /** Returns the latest logged lease clock in milliseconds, or 0 if none has been logged. */
+  /**
+   * Returns the lease clock (the leader's elapsed milliseconds) as last recorded in the Raft log,
+   * or 0 if it never was.
+   */
   public static long clock(ReadView view) {
     ByteString row = view.tableGet(SystemTable.META, LeaseSchema.CLOCK_KEY);
     return row == null ? 0 : LeaseSchema.decodeClock(row);

@@ -7,10 +7,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The leader's lease clock and the leases renewed since it last logged the clock.
+ * The command with which the leader replicates its lease clock (the elapsed time against which TTLs
+ * are measured) and the renewals since its previous such command.
  *
- * @param term the term of the leader whose clock was read; the command is rejected in an entry of
- *     another term
+ * @param term the proposing leader's Raft term; the command has no effect in an entry of another
+ *     term, because each leader has its own clock
  * @param clock lease clock time in milliseconds; no renewal is later than this
  * @param renewals in no particular order; may be empty
  */

@@ -8,7 +8,7 @@ import java.nio.ByteBuffer;
  * Encodes lease rows, as specified in {@code docs/format.md}.
  *
  * <p>The {@code LEASE} table maps a lease ID to its TTL and last renewal time. The {@code META}
- * table holds the latest logged lease clock.
+ * table holds the lease clock: the leader's elapsed milliseconds, as last recorded in the Raft log.
  */
 public final class LeaseSchema {
   static final ByteString CLOCK_KEY = ByteString.copyFromUtf8("lease_clock");

@@ -49,27 +49,32 @@ public final class LeaseTable {
     return leases.size();
   }
 
-  /** Returns the latest logged lease clock in milliseconds, or 0 if none has been logged. */
+  /**
+   * Returns the lease clock (the leader's elapsed milliseconds) as last recorded in the Raft log,
+   * or 0 if it never was.
+   */
   public long clock() {
     return clock;
   }
 
   /**
-   * Returns whether the store was restored from a backup, in which case a newly granted lease may
-   * already have keys.
+   * Returns whether the store was restored from a backup, whose keys may refer to leases that it
+   * lacks. A lease granted with such an ID already has keys.
    */
   boolean isRestored() {
     return restored;
   }
 
-  /** Returns the cache, which is confined to the apply thread. */
+  /**
+   * Returns the cache of attached keys for leases with at most one. Confined to the apply thread.
+   */
   SingleKeyLeaseCache singleKeyCache() {
     return singleKeyCache;
   }
 
   /**
-   * Returns the lease's keys if they are cached, and otherwise an empty list. Used as a prefetch
-   * hint. Must be called on the apply thread.
+   * Returns the lease's keys if they are cached, and otherwise an empty list. Used to prefetch the
+   * keys that a revoke will delete. Must be called on the apply thread.
    */
   public List<ByteString> cachedKeys(long id) {
     List<ByteString> cached = singleKeyCache.get(id);

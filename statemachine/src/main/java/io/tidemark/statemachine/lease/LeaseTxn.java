@@ -12,9 +12,9 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Overlays the lease changes of the entry being applied on the {@link LeaseTable}. Rows are written
- * to the entry's write transaction; the table is updated only by {@link #publish}. Confined to the
- * apply thread.
+ * Reads and changes leases while one log entry is applied. Changes go to the entry's write
+ * transaction and are visible here at once, but reach the shared in-memory {@link LeaseTable} only
+ * in {@link #publish}. Confined to the apply thread.
  */
 public final class LeaseTxn {
   private final WriteTxn txn;
@@ -69,7 +69,10 @@ public final class LeaseTxn {
     return renewed;
   }
 
-  /** Advances the logged lease clock. An earlier time is ignored, so the clock is monotonic. */
+  /**
+   * Stores the leader's elapsed milliseconds, against which TTLs are measured. An earlier time is
+   * ignored, so this clock is monotonic.
+   */
   public void advanceClock(long to) {
     if (to > clock) {
       clock = to;

@@ -15,7 +15,8 @@ import io.tidemark.statemachine.kv.ResponseEncoder;
 import io.tidemark.statemachine.kv.TxnPlan;
 
 /**
- * Executes ranges and read-only transactions on a pinned view.
+ * Executes ranges and read-only transactions on an immutable snapshot of the store (a {@link
+ * ReadView}).
  *
  * <p>Requests must already be validated. For a linearizable read, the caller must complete
  * ReadIndex before taking the view. Must be called on the thread that owns the view; blocks on disk

@@ -19,7 +19,7 @@ import java.util.Iterator;
 import java.util.NoSuchElementException;
 
 /**
- * Reads a range in chunks for RangeStream, all from one pinned view at one revision.
+ * Reads a range in chunks for RangeStream, all from one snapshot of the store at one revision.
  *
  * <p>Each element is a serialized {@code RangeResponse}. Only the last one has the header, {@code
  * more} and {@code count}; merged in order, the chunks equal the unary response. The first chunk
@@ -27,16 +27,16 @@ import java.util.NoSuchElementException;
  * --max-request-bytes}. A range that is not sorted by key is returned as a single chunk, under the
  * size limit of a unary Range.
  *
- * <p>The request must be streamable (see {@code AdmissionValidator.unsupportedStreamReason}). The
- * caller owns the view and must keep it open until the last element. Confined to the thread that
- * owns the view; each element blocks on disk I/O.
+ * <p>The request must have no revision filters and no explicit sort order other than ascending by
+ * key. The caller owns the view and must keep it open until the last element. Confined to the
+ * thread that owns the view; each element blocks on disk I/O.
  */
 public final class RangeChunkIterator implements Iterator<ByteString> {
   private static final long INITIAL_CHUNK_LIMIT = 10;
 
   /**
    * A chunk that exceeds this multiple of the target size (or of 1 MiB, if that is larger) is
-   * discarded and read again with a lower limit.
+   * discarded and read again with fewer keys.
    */
   private static final long MAX_CHUNK_SIZE_FACTOR = 16;
 
@@ -58,8 +58,8 @@ public final class RangeChunkIterator implements Iterator<ByteString> {
   /**
    * Creates an iterator.
    *
-   * @param chunkBytes the target chunk size; the limit is adjusted when a chunk is under half or
-   *     over twice this size
+   * @param chunkBytes the target chunk size; the number of keys per chunk is adjusted when a chunk
+   *     is under half or over twice this size
    */
   public RangeChunkIterator(ReadView view, RangeRequest request, int chunkBytes) {
     this.view = view;
@@ -91,7 +91,7 @@ public final class RangeChunkIterator implements Iterator<ByteString> {
     }
     RangeResult chunk = readChunk();
     if (count < 0) {
-      count = chunk.count(); // only the first query covers the whole range
+      count = chunk.count(); // later queries count only the rest of the range
     }
     remaining -= chunk.size();
     finished = query.countOnly() || !chunk.more() || remaining == 0;
@@ -105,8 +105,8 @@ public final class RangeChunkIterator implements Iterator<ByteString> {
   }
 
   /**
-   * Reads one chunk, retrying with a lower limit if it is too large. The limit is based on earlier
-   * chunks, whose values may have been much smaller.
+   * Reads one chunk, retrying with fewer keys if it is too large. The number of keys is based on
+   * earlier chunks, whose values may have been much smaller.
    */
   private RangeResult readChunk() {
     while (true) {

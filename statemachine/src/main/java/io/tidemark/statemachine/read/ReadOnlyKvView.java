@@ -10,7 +10,10 @@ import io.tidemark.statemachine.kv.KvView;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** A {@link KvView} of a pinned read view. Confined to the thread that owns the view. */
+/**
+ * Adapts a {@link ReadView}, an immutable snapshot of the store, to {@link KvView}. Confined to the
+ * thread that owns the view.
+ */
 final class ReadOnlyKvView implements KvView {
   private final ReadView view;
 

@@ -20,7 +20,8 @@ final class RelayHandler extends SimpleChannelInboundHandler<ByteBuf> {
   private static final int MAX_CHUNKS = 64;
 
   /**
-   * The bytes of one socket read, copied so that an abandoned queue needs no release.
+   * The bytes of one socket read, copied to the heap so that chunks that are never forwarded leak
+   * no pooled Netty buffers.
    *
    * @param bytes the unpooled data, or an empty buffer at the end of the stream
    */
@@ -39,7 +40,10 @@ final class RelayHandler extends SimpleChannelInboundHandler<ByteBuf> {
     this.shaper = shaper;
   }
 
-  /** Forwards what is due and continues to read. May be called from any thread. */
+  /**
+   * Forwards the held data whose delay has elapsed, unless traffic is blocked, and continues to
+   * read. May be called from any thread.
+   */
   void resume() {
     source.eventLoop().execute(this::forwardDueChunks);
   }

@@ -18,9 +18,10 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * The simulated network of one cluster. Each member has a client relay and a peer relay, which keep
- * their ports while the member is down, and each ordered pair of members has its own relay. Members
- * are identified by their zero-based index. Thread-safe.
+ * The simulated network of one cluster. All traffic passes through TCP proxies ({@code TcpRelay}):
+ * one in front of each member's client port, one in front of its peer port, and one for each
+ * ordered pair of members. They keep their ports while a member is down. Members are identified by
+ * their zero-based index. Thread-safe.
  */
 public final class RelayNetwork implements AutoCloseable {
   private static final String HOST = InetAddress.getLoopbackAddress().getHostAddress();
@@ -38,7 +39,10 @@ public final class RelayNetwork implements AutoCloseable {
   @GuardedBy("this")
   private final Set<Direction> blocked = new HashSet<>();
 
-  /** The links, from dialer to listener, that carry traffic in neither direction. */
+  /**
+   * The member pairs for which connections opened by {@code from} to {@code to} carry no traffic in
+   * either direction.
+   */
   @GuardedBy("this")
   private final Set<Direction> blockedLinks = new HashSet<>();
 
@@ -211,7 +215,10 @@ public final class RelayNetwork implements AutoCloseable {
     links[to][from].backward.setDelay(delay);
   }
 
-  /** Returns the number of chunks of peer traffic that have been held back or delayed so far. */
+  /**
+   * Returns the number of socket reads of peer traffic whose data has been held back or delayed so
+   * far.
+   */
   public long affectedChunks() {
     return shapers().mapToLong(TrafficShaper::affectedChunks).sum();
   }

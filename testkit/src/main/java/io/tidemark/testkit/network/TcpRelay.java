@@ -37,7 +37,10 @@ final class TcpRelay {
   private final EventLoopGroup loop;
   private final Channel listener;
 
-  /** The handlers whose destination is open, and so one for each open channel. */
+  /**
+   * One handler for each direction of each connection, kept until the channel that it writes to
+   * closes.
+   */
   @GuardedBy("this")
   private final Set<RelayHandler> handlers = new HashSet<>();
 
@@ -84,7 +87,7 @@ final class TcpRelay {
     handlers.forEach(RelayHandler::abort);
   }
 
-  /** Opens or closes each direction. */
+  /** Sets whether data is forwarded or held back, towards the target and back to the client. */
   synchronized void setForwarding(boolean forwardOpen, boolean backwardOpen) {
     forward.setOpen(forwardOpen);
     backward.setOpen(backwardOpen);

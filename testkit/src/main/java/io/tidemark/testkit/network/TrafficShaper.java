@@ -5,8 +5,9 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 
 /**
- * The faults in one direction of a {@link TcpRelay}, shared by its connections. A change applies to
- * all data that is sent after the setter has returned. Thread-safe.
+ * Whether, and with what delay, a {@link TcpRelay} forwards data in one direction. Shared by all
+ * its connections. A change applies to all data that is sent after the setter has returned.
+ * Thread-safe.
  */
 final class TrafficShaper {
   static final Supplier<Duration> NO_DELAY = () -> Duration.ZERO;
@@ -27,7 +28,10 @@ final class TrafficShaper {
     this.delay = delay;
   }
 
-  /** Returns the delay in nanoseconds of a chunk that has just been read. */
+  /**
+   * Returns how many nanoseconds to delay the data of one socket read, and counts the read if it is
+   * delayed or held back.
+   */
   long onChunk() {
     long delayNanos = delay.get().toNanos();
     if (delayNanos > 0 || !open) {

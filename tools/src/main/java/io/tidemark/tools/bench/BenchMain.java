@@ -9,7 +9,8 @@ public final class BenchMain {
   private BenchMain() {}
 
   public static void main(String[] args) {
-    // Libraries must not log into the report. This must happen before the first logger is created.
+    // Turn off library logging, which would mix with the report. SLF4J reads this property when the
+    // first logger is created.
     System.setProperty("slf4j.provider", "org.slf4j.helpers.NOP_FallbackServiceProvider");
     System.setProperty("slf4j.internal.verbosity", "ERROR");
     System.exit(commandLine().execute(args));

@@ -26,7 +26,10 @@ public record ChaosConfig(
     int writesBetweenFaults,
     Duration thinkTime,
     Path directory) {
-  /** The think time for a run that does not share the machine with other tests. */
+  /**
+   * The mean pause between a client's requests in a run that does not share the machine with other
+   * tests.
+   */
   public static final Duration FULL_LOAD_THINK_TIME = Duration.ofMillis(8);
 
   public ChaosConfig {

@@ -88,8 +88,8 @@ public final class ChaosRunner {
         && System.nanoTime() - startNanos < config.duration().toNanos()) {
       chaosWorkload.kvWorkload().awaitChanges(config.writesBetweenFaults(), WRITE_PROGRESS_TIMEOUT);
       ScheduledFault scheduledFault = faultSchedule.next();
-      // A joining member must list all current members, so the membership must not change
-      // meanwhile.
+      // Suspend the membership workload while a member is replaced, because the new member's
+      // --initial-cluster must list exactly the current members.
       FaultRecord fault =
           scheduledFault.kind() == FaultKind.REPLACE
               ? chaosWorkload

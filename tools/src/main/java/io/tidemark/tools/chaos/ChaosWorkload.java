@@ -87,12 +87,18 @@ final class ChaosWorkload implements AutoCloseable {
     this.leaders = new LeaderPoller(members);
   }
 
-  /** Returns the highest revision that any member's event log recorder has received. */
+  /**
+   * Returns the highest revision that any member has delivered to the watch that records its
+   * events.
+   */
   private long maxObservedRevision() {
     return eventRecorders.stream().mapToLong(EventLogRecorder::lastRevision).max().orElse(0);
   }
 
-  /** Returns the highest revision that the recorders of a majority of members have received. */
+  /**
+   * Returns the highest revision that a majority of members have delivered to the watches that
+   * record their events.
+   */
   private long majorityObservedRevision() {
     return eventRecorders.stream()
         .mapToLong(EventLogRecorder::lastRevision)
@@ -112,11 +118,11 @@ final class ChaosWorkload implements AutoCloseable {
 
   /**
    * Stops all clients, then waits until the short-lived leases have expired and every member's
-   * event log is complete.
+   * watch events are recorded up to the final revision.
    */
   Result stop() {
     List<KvOperation> operations = kvWorkload.stop();
-    // Early, so that the short leases expire while the other clients stop.
+    // Stop this workload early, so that its short-lived leases expire while the other clients stop.
     List<LeaseLifetimeRecord> leases = leaseWorkload.stop();
     List<CompactionRecord> compacted = compactionWorkload.stop();
     List<MemberChangeRecord> changes = membership.stop();
@@ -139,7 +145,10 @@ final class ChaosWorkload implements AutoCloseable {
         last);
   }
 
-  /** Returns normally on timeout, because {@code LeaseChecker} reports leases that expire late. */
+  /**
+   * Waits for the short-lived leases to expire. Does not fail on timeout, because {@code
+   * LeaseChecker} reports leases that expire late.
+   */
   private void awaitShortLeasesExpired() {
     long deadline = System.nanoTime() + TimeoutScale.scale(LEASE_EXPIRY_TIMEOUT).toNanos();
     while (System.nanoTime() < deadline) {

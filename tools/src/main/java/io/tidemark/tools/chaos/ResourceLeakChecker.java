@@ -56,7 +56,8 @@ final class ResourceLeakChecker {
       collectGarbage(cluster.member(member));
       MemberMetrics metrics = cluster.metrics(member);
       Map<Resource, Long> usage = new EnumMap<>(Resource.class);
-      // Exclude the watch ring and the store's memory: both are bounded, but may still be filling
+      // Exclude the cache of recent watch events (the ring) and the store's memory: both are
+      // bounded, but may still be filling
       // up after half an hour.
       long ring = metrics.get("tidemark_watch_ring_bytes");
       long store = metrics.get("tidemark_store_memory_bytes");

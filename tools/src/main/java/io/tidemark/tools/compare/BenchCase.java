@@ -11,7 +11,8 @@ import java.util.function.BiFunction;
 import java.util.function.Function;
 
 /**
- * One row of the comparison: a workload and the members that receive its requests.
+ * One row of the table that compares Tidemark with etcd: a workload and the members that receive
+ * its requests.
  *
  * @param description the text for the results table; {@code %s} stands for the value size
  * @param valueBytes the value size, or 0 to use {@code --value-bytes}
@@ -51,7 +52,7 @@ record BenchCase(
   private static final int FANOUT_WRITERS = 4;
   private static final int QUIET_RATE = 50;
 
-  /** Puts per second: a busy cluster that is not saturated. */
+  /** The puts per second that keep a cluster busy without saturating it. */
   private static final int HALF_LOAD_RATE = 3_000;
 
   private static final int FEW_WATCHERS = 1_000;
@@ -158,7 +159,8 @@ record BenchCase(
 
   /**
    * Returns the row that runs without warm-up. It uses {@code tidemark-bench}, because etcd's
-   * benchmark tool can run for a fixed time only after the throughput has been measured.
+   * benchmark tool takes a request count, and the run needed to estimate that count would warm up
+   * the server.
    */
   static BenchCase cold() {
     return fixed(
@@ -178,8 +180,8 @@ record BenchCase(
           fixed("txn-" + n, routing, new BenchWorkload.Txn(n, false))
               .withDescription(TXN_DESCRIPTION, n));
     }
-    // etcd's benchmark tool always puts the value "data", and watches on the endpoints that it
-    // writes to.
+    // The value size and watch endpoints are fixed here: etcd's benchmark tool always puts the
+    // 4-byte value "data", and watches on the endpoints that it writes to.
     cases.add(
         watch("watch-fanout", routing, routing, FANOUT_STREAMS, FANOUT_WRITERS, 0)
             .withDescription("watch events of 4 B to 1,000 streams", FANOUT_WRITERS));

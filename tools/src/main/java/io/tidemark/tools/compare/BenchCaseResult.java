@@ -10,8 +10,8 @@ import java.util.function.ToDoubleFunction;
 import java.util.stream.Stream;
 
 /**
- * All runs of one row. The i-th etcd run and the i-th Tidemark run form a pair. Either list may be
- * empty.
+ * All runs of one benchmark case, which is one row of the results table. The i-th etcd run and the
+ * i-th Tidemark run form a pair. Either list may be empty.
  */
 record BenchCaseResult(
     BenchCase benchCase,
@@ -38,7 +38,10 @@ record BenchCaseResult(
     return metrics;
   }
 
-  /** Returns the statistics of the per-pair ratios of Tidemark to etcd. */
+  /**
+   * Divides {@code metric} of each Tidemark run by that of the matching etcd run, and returns the
+   * minimum, median and maximum.
+   */
   MinMedianMax ratio(String metric) {
     return MinMedianMax.ofRatios(values(tidemark, metric), values(etcd, metric));
   }
@@ -139,8 +142,8 @@ record BenchCaseResult(
   }
 
   /**
-   * Returns each run's ratio of background put p99 to the baseline; empty if the row has no
-   * background puts.
+   * Returns, for each run, the p99 latency of background puts during the workload divided by their
+   * p99 before it; empty if the case has no background puts.
    */
   private static List<Double> putP99Ratios(List<BenchRunResult> runs) {
     return runs.stream()

@@ -193,7 +193,7 @@ final class BenchCluster implements AutoCloseable {
     int leader = leaderIndex();
     int replaced = nextMember(leader);
     MemberProcess member = members.get(replaced);
-    // Read before the removal, because a removed member exits.
+    // Read the member's CPU time before removing it, because a removed member exits.
     removedMembersCpuSeconds += ProcessUsage.of(member.pid()).cpuSeconds();
     BenchAdminClient.removeMember(endpoints.get(leader), memberId(replaced));
     member.kill();

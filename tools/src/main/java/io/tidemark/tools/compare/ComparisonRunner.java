@@ -87,7 +87,8 @@ final class ComparisonRunner {
           benchCase, cluster, BenchPhases.of(Duration.ZERO, duration), MeasurementListener.noop());
       return;
     }
-    // Splits the warm-up into several runs, each sized from the throughput of the previous one. No
+    // etcd's benchmark tool takes a request count, so split the warm-up into several runs, each
+    // sized from the throughput of the previous one. No
     // run is planned longer than a measured run, so a wrong estimate costs little.
     long end = System.nanoTime() + duration.toNanos();
     for (long remainingNanos = duration.toNanos();

@@ -16,7 +16,7 @@ record SystemUnderTest(String name, String program) {
   static final String TIDEMARK = "tidemark";
 
   SystemUnderTest {
-    // Members run in the cluster's directory.
+    // Make relative paths absolute, because members run in the cluster's directory.
     program = program.contains("/") ? Path.of(program).toAbsolutePath().toString() : program;
   }
 

@@ -37,8 +37,8 @@ public final class DataDirInspector {
   }
 
   /**
-   * Returns the number of the current store, which changes only when the member installs a
-   * snapshot.
+   * Returns N of the RocksDB directory {@code kv/store-N} that is in use. It changes only when the
+   * member installs a snapshot.
    */
   public int currentStoreNumber() {
     try {
@@ -49,7 +49,8 @@ public final class DataDirInspector {
   }
 
   /**
-   * Returns the highest store number on disk, including an incomplete store, or 0 if there is none.
+   * Returns the highest N among the RocksDB directories {@code kv/store-N}, including an incomplete
+   * one, or 0 if there is none.
    */
   public int highestStoreNumber() {
     return names(storesDir).stream()

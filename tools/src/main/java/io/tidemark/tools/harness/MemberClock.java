@@ -29,7 +29,7 @@ import java.util.stream.Stream;
  * <p>Not thread-safe.
  */
 public final class MemberClock {
-  /** The library search roots. Debian uses a subdirectory per architecture. */
+  /** The directories searched for libfaketime. Debian uses a subdirectory per architecture. */
   private static final List<Path> LIBRARY_ROOTS =
       List.of(Path.of("/usr/lib"), Path.of("/usr/lib64"), Path.of("/usr/local/lib"));
 
@@ -86,14 +86,14 @@ public final class MemberClock {
 
   /**
    * Returns the environment variables that the member needs in addition to {@code LD_PRELOAD}.
-   * libfaketime's monotonic fix is disabled because it makes every timed wait in the JVM return
-   * immediately.
+   * libfaketime's {@code FAKETIME_FORCE_MONOTONIC_FIX} workaround is disabled because it makes
+   * every timed wait in the JVM return immediately.
    */
   Map<String, String> environment() {
     return Map.of(
         "FAKETIME_TIMESTAMP_FILE",
         file.toString(),
-        "FAKETIME_CACHE_DURATION", // in seconds; rereading on every call is too slow
+        "FAKETIME_CACHE_DURATION", // seconds; reading the file on every clock call is too slow
         "1",
         "FAKETIME_DONT_FAKE_MONOTONIC",
         "1",

@@ -40,12 +40,18 @@ public final class PowerLossSimulator {
     this.stallFile = directory.resolve(member + ".stall");
   }
 
-  /** Returns whether the library can be compiled on this machine. */
+  /**
+   * Returns whether {@code powerloss.c}, the library that members preload, can be compiled on this
+   * machine.
+   */
   public static boolean isAvailable() {
     return Compiler.AVAILABLE;
   }
 
-  /** A lazy holder, so that the trial compilation runs only once for all fault kinds. */
+  /**
+   * Holds the result of a trial compilation of {@code powerloss.c}, so that gcc runs only once, on
+   * first use.
+   */
   private static final class Compiler {
     private static final boolean AVAILABLE = canCompile();
   }
@@ -65,7 +71,9 @@ public final class PowerLossSimulator {
     }
   }
 
-  /** Compiles the library into a cluster's directory and returns its path. */
+  /**
+   * Compiles {@code powerloss.c} to a shared library in a cluster's directory and returns its path.
+   */
   static Path library(Path directory) {
     try {
       if (!compile(directory)) {
@@ -145,8 +153,8 @@ public final class PowerLossSimulator {
   }
 
   /**
-   * Deletes the member's journals, including those of earlier processes that exited without a power
-   * loss.
+   * Deletes the files in which the member's writes and fsyncs were journaled, including those of
+   * earlier processes that exited without a power loss.
    */
   private void deleteJournals() throws IOException {
     try (DirectoryStream<Path> all =

@@ -91,7 +91,10 @@ public final class ProcessCluster implements AutoCloseable {
     return network;
   }
 
-  /** Returns the value of {@code tidemark.peer.routes} that makes a member dial its relays. */
+  /**
+   * Returns the value of {@code tidemark.peer.routes} that makes a member connect to each peer
+   * through the fault-injecting proxy for that link.
+   */
   private String peerRoutes(RelayNetwork network, int dialer) {
     return IntStream.range(0, peerPorts.size())
         .filter(listener -> listener != dialer)

@@ -57,7 +57,10 @@ public final class UnsyncedWrites {
 
   private UnsyncedWrites() {}
 
-  /** Reads the journal of a process that has exited. */
+  /**
+   * Collects the writes that no fsync covered from the journal that {@code powerloss.c} kept for an
+   * exited process.
+   */
   static UnsyncedWrites of(Path journal) throws IOException {
     Map<Long, Long> syncedUpTo = new HashMap<>();
     read(
@@ -81,7 +84,7 @@ public final class UnsyncedWrites {
   private void add(long inode, Write write) {
     Deque<Write> all = writes.computeIfAbsent(inode, i -> new ArrayDeque<>());
     if (write.size() == 0) {
-      all.clear(); // A new file may reuse the inode of a deleted one.
+      all.clear(); // The file is empty, so older writes may be of a deleted file with this inode.
     }
     all.addFirst(write);
   }
@@ -104,7 +107,7 @@ public final class UnsyncedWrites {
         position += HEADER_WORDS * Long.BYTES + overwritten.length;
       }
     } catch (EOFException end) {
-      // An incomplete last record describes an operation that was never executed.
+      // End of the journal. Ignore an incomplete last record: its operation was never executed.
     }
   }
 

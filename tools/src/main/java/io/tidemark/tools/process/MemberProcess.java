@@ -64,9 +64,9 @@ public final class MemberProcess implements AutoCloseable {
   }
 
   /**
-   * Returns fixed JVM memory limits, because a member derives its buffer sizes from them and tests
-   * must behave the same on every machine. The limits are those of a small server, or the minimum
-   * that {@code --max-request-bytes} requires.
+   * Returns flags that fix the JVM's memory limits, because a member derives its buffer sizes from
+   * these limits and tests must behave the same on every machine. The limits are those of a small
+   * server, or the minimum that {@code --max-request-bytes} requires.
    */
   private String memoryFlags() {
     long requestBytes =

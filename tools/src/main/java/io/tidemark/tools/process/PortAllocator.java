@@ -12,8 +12,8 @@ import java.util.stream.Stream;
  * Allocates loopback ports that stay free while their member is down. Thread-safe.
  *
  * <p>The ports lie below the kernel's ephemeral range, so no outgoing connection takes one. Each
- * JVM allocates from a slice of its own, which it reserves by listening on the slice's first port
- * until it exits, so test JVMs can run in parallel.
+ * JVM allocates from its own range of 500 ports (a slice), which it reserves by listening on the
+ * first port until it exits, so test JVMs can run in parallel.
  */
 public final class PortAllocator {
   // This range avoids the ports that the documentation and scripts/cluster use (12379, 22379).
@@ -23,7 +23,7 @@ public final class PortAllocator {
 
   private static final ServerSocket RESERVATION = reserveSlice();
 
-  /** Offset in the slice at which the next search starts. */
+  /** Offset within this JVM's port range where the next free-port search starts. */
   @GuardedBy("PortAllocator.class")
   private static int next = 1;
 
@@ -62,7 +62,7 @@ public final class PortAllocator {
       try {
         return listen(port);
       } catch (IOException e) {
-        // Another JVM has reserved this slice.
+        // Another JVM has reserved this port range; try the next one.
       }
     }
     throw new IllegalStateException(

@@ -19,7 +19,10 @@ public final class TimeChart {
   private final Axis time;
   private final StringBuilder svg = new StringBuilder();
 
-  /** The lower edge of the last pane. It starts below the labels of the bands. */
+  /**
+   * The y coordinate of the last pane's lower edge. The initial value leaves space for the labels
+   * above the panes.
+   */
   private int bottom = 20;
 
   /** One line of a plot, with a value for each of the plot's times. */
@@ -33,7 +36,7 @@ public final class TimeChart {
     }
   }
 
-  /** A colored interval. */
+  /** A time interval, in seconds, that is drawn as a colored bar. */
   public record Span(double from, double to, String color, String tooltip) {}
 
   /** A labeled row of intervals. */

@@ -19,7 +19,10 @@ import org.jspecify.annotations.Nullable;
  * slot is a miss, never a wrong result.
  */
 public final class RevisionRing {
-  /** The heap cost of a batch that is not loaded, excluding its span. */
+  /**
+   * The heap cost of a revision that is stored without its changes, excluding the bounds of its key
+   * range.
+   */
   private static final long PLACEHOLDER_BYTES = 200;
 
   private static final int NOTIFIED_CAPACITY_DIVISOR = 8;
@@ -99,8 +102,8 @@ public final class RevisionRing {
   }
 
   /**
-   * Returns a range that encloses the keys changed by a revision, even if its batch is not loaded,
-   * or null if the revision is not in the ring.
+   * Returns a range that encloses the keys changed by a revision, even if it is stored without its
+   * changes, or null if the revision is not in the ring.
    */
   public @Nullable KeyRange keyRangeOf(long revision) {
     RevisionBatch batch = find(revision);
@@ -119,7 +122,10 @@ public final class RevisionRing {
         : PLACEHOLDER_BYTES + span.key().size() + span.rangeEnd().size();
   }
 
-  /** Returns the revision from which on every batch was appended with its changes. */
+  /**
+   * Returns the revision after the last one that was appended without its changes, or after the
+   * last reset. Later revisions may still have been evicted.
+   */
   public long loadedFromRevision() {
     return loadedFromRevision;
   }

@@ -44,7 +44,8 @@ public interface WatchHistory {
   /**
    * Iterates over revisions in ascending order. Each batch holds all matching changes of its
    * revision and may be empty. A revision whose matches exceed the memory limit is returned as
-   * {@link RevisionBatch#NOT_LOADED}. Revisions with no change in the filter's span may be skipped.
+   * {@link RevisionBatch#NOT_LOADED}. Revisions with no change in the filter's key range may be
+   * skipped.
    */
   interface BatchIterator extends AutoCloseable {
     /** Returns the next revision, or null after the snapshot's last revision. */

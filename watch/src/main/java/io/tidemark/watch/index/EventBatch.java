@@ -16,7 +16,10 @@ public final class EventBatch {
   private long bytes;
   private int revisions;
 
-  /** The lowest {@code minRev} of the registered watchers. */
+  /**
+   * The lowest {@code minRev} of the watchers that share this batch; no earlier revision needs to
+   * be added.
+   */
   private long minRev = Long.MAX_VALUE;
 
   public void registerWatcher(long watcherMinRev) {

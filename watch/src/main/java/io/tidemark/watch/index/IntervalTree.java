@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class IntervalTree<M> {
   /**
-   * Unpredictable, so that clients cannot degenerate the tree into a list by the order of their
-   * ranges.
+   * The source of treap priorities. They are random, so that clients cannot turn the tree into a
+   * list by the order in which they add ranges.
    */
   private final SplittableRandom priorities = new SplittableRandom();
 

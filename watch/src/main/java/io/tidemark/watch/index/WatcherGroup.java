@@ -57,8 +57,8 @@ public final class WatcherGroup<M> implements EventFilter {
   }
 
   /**
-   * Replaces the chain of sets for the range of {@code owner}; null removes the range from the
-   * index.
+   * Makes {@code chain} the head of the linked list of watcher sets on the range of {@code owner};
+   * null removes the range from the index.
    */
   private void setChain(WatcherSet<M> owner, @Nullable WatcherSet<M> chain) {
     IntervalNode<M> node = owner.node;
@@ -77,7 +77,8 @@ public final class WatcherGroup<M> implements EventFilter {
   }
 
   /**
-   * Adds the events of one revision, in order, to the pending lists of the sets that they match.
+   * Appends each event of one revision, in order, to the pending events of every {@link WatcherSet}
+   * that watches its key.
    *
    * @param maxMatches the limit on (change, set) pairs, which overlapping ranges multiply; one pair
    *     per change is always allowed, so that a single set never exceeds it
@@ -106,7 +107,10 @@ public final class WatcherGroup<M> implements EventFilter {
     return matchedSets;
   }
 
-  /** Returns the number of (change, set) pairs in the last {@link #match}. */
+  /**
+   * Returns how many (change, watcher set) pairs the last {@link #match} found, as a measure of its
+   * work.
+   */
   public long matches() {
     return matches;
   }
@@ -161,7 +165,7 @@ public final class WatcherGroup<M> implements EventFilter {
     return watchers;
   }
 
-  /** Returns the first set in the chain of each key and each range. */
+  /** Returns, for each watched key and range, the head of its linked list of watcher sets. */
   private List<WatcherSet<M>> chains() {
     List<WatcherSet<M>> chains = new ArrayList<>(keyWatchers.values());
     List<IntervalNode<M>> nodes = new ArrayList<>();

@@ -54,7 +54,10 @@ public final class WatcherSet<M> {
     return noPut == spec.noPut() && noDelete == spec.noDelete() && prevKv == spec.prevKv();
   }
 
-  /** Returns the set in {@code chain} that has the spec's options, or null if there is none. */
+  /**
+   * Returns the set with the spec's filters and {@code prev_kv} option in the linked list that
+   * starts at {@code chain}, or null if there is none.
+   */
   static <M> @Nullable WatcherSet<M> find(@Nullable WatcherSet<M> chain, WatchSpec spec) {
     for (WatcherSet<M> set = chain; set != null; set = set.next) {
       if (set.hasSameOptions(spec)) {
@@ -90,7 +93,7 @@ public final class WatcherSet<M> {
     return (M) watchers[slot];
   }
 
-  /** Adds a watcher and returns its slot. */
+  /** Adds a watcher and returns its index in this set. */
   public int add(M watcher) {
     if (size == watchers.length) {
       watchers = Arrays.copyOf(watchers, size + Math.max(1, size / 2));
@@ -145,7 +148,7 @@ public final class WatcherSet<M> {
     return pendingBytes;
   }
 
-  /** Returns and clears the pending events. */
+  /** Returns and clears the events that were matched to this set since the last call. */
   public List<EncodedEvent> takePending() {
     List<EncodedEvent> events = pending;
     pending = List.of();

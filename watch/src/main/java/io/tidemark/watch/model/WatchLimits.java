@@ -30,8 +30,8 @@ public record WatchLimits(
     long fragmentBytes,
     Duration progressInterval) {
   /**
-   * A batch of at most this size may be queued even if the shared budget is exhausted, so the
-   * transport must accept it immediately.
+   * An event batch of at most this size may enter an empty send queue even if the memory limit for
+   * all streams is exhausted, so the transport must take it immediately.
    */
   public static final int SMALL_BATCH_BYTES = 1024;
 
@@ -74,8 +74,9 @@ public record WatchLimits(
   }
 
   /**
-   * Returns the limit on (change, watcher set) pairs in one dispatcher iteration or catch-up task.
-   * It bounds both the duration of that step and its heap use, which no queue accounts for yet.
+   * Returns how many (change, watcher set) matches one dispatcher iteration or catch-up task may
+   * produce. This bounds the duration of that step, and the heap used by events that are not queued
+   * yet and so count toward no queue limit.
    */
   public long maxMatches() {
     return maxBatchBytes;

@@ -23,8 +23,8 @@ public sealed interface WatchStreamRequest {
   }
 
   /**
-   * A create request that the transport has already rejected, queued so that its response keeps its
-   * position.
+   * A create request that the transport has already rejected, queued so that create responses stay
+   * in request order.
    */
   record Reject(String reason) implements WatchStreamRequest {
     @Override

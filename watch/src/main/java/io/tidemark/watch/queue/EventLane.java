@@ -10,9 +10,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The lower-priority lane of a {@link WatchSendQueue}, which holds events, progress notifications
- * and server-side cancellations. It is FIFO per watcher and round-robin between watchers, and
- * progress barriers divide it into segments. Its bytes count toward both the stream's limit and the
- * shared {@link SendQueueBudget}.
+ * and server-side cancellations. It is FIFO per watcher and round-robin between watchers, except
+ * that no message overtakes a stream-wide progress notification (a barrier). Its bytes count toward
+ * both the stream's limit and the shared {@link SendQueueBudget}.
  *
  * <p>Guarded by the lock of the owning {@link WatchSendQueue}.
  */
@@ -31,7 +31,10 @@ final class EventLane {
   private int events;
   private int items;
 
-  /** The number of non-empty watcher queues, used to compute the fair share. */
+  /**
+   * The number of watchers with queued messages, among which the last quarter of the stream's byte
+   * limit is divided.
+   */
   private int nonEmptyQueues;
 
   /**
@@ -46,7 +49,10 @@ final class EventLane {
    */
   private @Nullable WatcherQueue queuingFragments;
 
-  /** The watcher whose large batch was rejected. No other watcher's batch is admitted before it. */
+  /**
+   * The watcher whose large batch did not fit, or null. Other watchers' batches are rejected until
+   * it is queued, so that they cannot starve it.
+   */
   private @Nullable WatcherQueue reservedFor;
 
   private long reservedBytes;
@@ -54,7 +60,8 @@ final class EventLane {
   /**
    * Creates an empty lane.
    *
-   * @param onCapacity called when the shared budget has capacity again after it rejected a batch
+   * @param onCapacity called when a batch that was rejected by the memory limit for all streams may
+   *     be retried
    */
   EventLane(WatchSendQueue.Limits limits, Runnable onCapacity) {
     this.onCapacity = onCapacity;
@@ -67,7 +74,10 @@ final class EventLane {
     return bytes;
   }
 
-  /** Returns whether the transport has no message to take; barriers may remain. */
+  /**
+   * Returns whether no watcher's message can be sent now. Stream-wide progress notifications may
+   * still be queued.
+   */
   boolean hasNoMessages() {
     return items == 0 || (sendingFragments != null && sendingFragments.head == null);
   }
@@ -77,15 +87,16 @@ final class EventLane {
   }
 
   /**
-   * Returns whether a fragment sequence is being sent, so that the next message must come from this
-   * lane.
+   * Returns whether the last message sent was a fragment, so that the rest of its batch must be
+   * sent before any other response.
    */
   boolean isSendingFragments() {
     return sendingFragments != null;
   }
 
   /**
-   * Returns whether a batch may be queued now. May reserve the lane for a rejected batch.
+   * Returns whether a batch may be queued now. After rejecting a large or incomplete batch, rejects
+   * those of other watchers until this watcher's is queued.
    *
    * @param incomplete whether the batch ends with a fragment whose continuation is offered later
    * @param consumerWaiting whether the transport's last poll returned null
@@ -100,21 +111,23 @@ final class EventLane {
       return false;
     }
     if (incomplete && queuingFragments == null && items > 0) {
-      reservedFor = queue; // The first fragment waits for an empty lane.
+      // Wait until all queued messages are sent, because nothing else can be sent between this
+      // fragment and the last one.
+      reservedFor = queue;
       reservedBytes = maxBytes;
       return false;
     }
     if (fits(queue, batchBytes, additionalEvents, consumerWaiting)) {
       return true;
     }
-    // A small batch fits once the queue has drained; a large one needs a reservation, or other
-    // watchers would starve it.
+    // A small batch fits once the queue has drained. For a large one, block the other watchers, or
+    // they would keep refilling the queue and starve it.
     reservedFor = batchBytes > maxBytes / 4 ? queue : null;
     reservedBytes = batchBytes;
     return false;
   }
 
-  /** Returns whether the lane has drained to its low watermark, so that victims may retry. */
+  /** Returns whether enough queued bytes have been sent for blocked watchers (victims) to retry. */
   boolean hasDrained() {
     return hasNoMessages()
         || (reservedFor == null
@@ -125,9 +138,9 @@ final class EventLane {
   private boolean fits(
       WatcherQueue queue, long batchBytes, int additionalEvents, boolean consumerWaiting) {
     if (hasNoMessages()) {
-      // An empty lane must eventually admit even a batch that exceeds every limit, so it may
-      // overcommit the budget while the transport is waiting. The transport takes a small batch
-      // immediately, but may have to leave a larger one queued.
+      // With nothing queued, even a batch above every limit must be accepted eventually, so it may
+      // exceed the memory limit for all streams while the transport is waiting. A small batch is
+      // sent at once; a larger one may stay queued, so it needs the budget's approval.
       return budget.fits(batchBytes, additionalEvents)
           || (consumerWaiting
               && (batchBytes <= WatchLimits.SMALL_BATCH_BYTES || budget.tryOvercommit(onCapacity)));
@@ -135,15 +148,16 @@ final class EventLane {
     if (bytes + batchBytes > maxBytes || !budget.fits(batchBytes, additionalEvents)) {
       return false;
     }
-    // The last quarter is reserved for watchers within their fair share, so that a busy watcher
-    // cannot starve them.
+    // The last quarter of the byte limit is divided equally among the watchers with queued
+    // messages, so that a busy watcher cannot starve the others.
     long fairShare = maxBytes / 4 / Math.max(1, nonEmptyQueues);
     return bytes + batchBytes <= maxBytes / 4 * 3 || queue.bytes + batchBytes <= fairShare;
   }
 
   void append(WatcherQueue queue, WatchMessage message, long size, int count) {
     if (reservedFor == queue) {
-      reservedFor = null; // The reservation is used, or the watcher has ended.
+      // Unblock the other watchers: the awaited batch has arrived, or its watcher has ended.
+      reservedFor = null;
     }
     LaneSegment open = progressBarriers.openSegment();
     if (queue.head == null) {
@@ -174,8 +188,8 @@ final class EventLane {
    */
   boolean replaceProgress(WatcherQueue queue, WatchMessage.Progress message) {
     Item last = queue.tail;
-    // A notification ahead of a barrier is kept: raising its revision would make the barrier's
-    // revision appear to go backwards.
+    // Do not replace a notification that precedes a stream-wide one: the client would see the
+    // higher revision first, and progress would appear to go backwards.
     if (last == null
         || last.laneSegment != progressBarriers.openSegment()
         || !(last.message instanceof WatchMessage.Progress)) {
@@ -228,7 +242,8 @@ final class EventLane {
       }
       Item item = queue.headIn(first);
       if (item == null) {
-        first.roundRobin.removeFirst(); // The queue was purged.
+        // The watcher was canceled and its messages were discarded.
+        first.roundRobin.removeFirst();
         continue;
       }
       boolean coalesce =

@@ -3,9 +3,9 @@ package io.tidemark.watch.queue;
 import java.util.ArrayDeque;
 
 /**
- * A part of an {@link EventLane} that ends in a stream-wide progress notification (a barrier) or is
- * still open. Watchers are served round-robin within a segment, and no message overtakes its
- * barrier.
+ * The queued messages between two stream-wide progress notifications, or after the last one.
+ * Watchers are served round-robin within a segment, and its closing notification is sent after all
+ * its messages and before any of the next segment.
  *
  * <p>Guarded by the lock of the owning {@link WatchSendQueue}.
  */
@@ -14,15 +14,18 @@ final class LaneSegment {
   static final long QUANTUM_BYTES = 64 << 10;
 
   /**
-   * The watcher queues with messages in this segment. A purged queue is skipped when it reaches the
-   * front.
+   * The watchers with messages in this segment, in sending order. One whose messages were discarded
+   * is skipped when it reaches the front.
    */
   final ArrayDeque<WatcherQueue> roundRobin = new ArrayDeque<>(4);
 
   int items;
   boolean closed;
 
-  /** The revision of the closing progress notification, or 0 if there is none or it was dropped. */
+  /**
+   * The revision of the stream-wide progress notification that follows this segment's messages, or
+   * 0 if there is none or it was dropped.
+   */
   long progressRevision;
 
   /**

@@ -3,8 +3,9 @@ package io.tidemark.watch.queue;
 import java.util.ArrayDeque;
 
 /**
- * The segments of an {@link EventLane}. Each stream-wide progress notification is a barrier that
- * closes a segment. The last segment is always open.
+ * Keeps stream-wide progress notifications in order with a stream's other messages. Each
+ * notification is a barrier: it ends a segment of queued messages, all of which are sent before it.
+ * New messages go to the last segment, which has no barrier yet.
  *
  * <p>Guarded by the lock of the owning {@link WatchSendQueue}.
  */
@@ -15,12 +16,15 @@ final class ProgressBarriers {
     segments.add(new LaneSegment());
   }
 
-  /** Returns the segment to append to. */
+  /**
+   * Returns the segment for new messages, which follows all queued stream-wide progress
+   * notifications.
+   */
   LaneSegment openSegment() {
     return segments.getLast();
   }
 
-  /** Returns the segment to send from, which is the open one if there is no barrier. */
+  /** Returns the oldest segment, whose messages are sent next. */
   LaneSegment firstSegment() {
     return segments.getFirst();
   }
@@ -30,8 +34,8 @@ final class ProgressBarriers {
   }
 
   /**
-   * Adds a barrier after all queued messages. If no message follows the last barrier, raises that
-   * barrier's revision instead.
+   * Queues a stream-wide progress notification after all queued messages. If the last thing queued
+   * is already one, raises its revision instead.
    */
   void add(long revision) {
     LaneSegment open = segments.getLast();
@@ -46,16 +50,19 @@ final class ProgressBarriers {
     segments.addLast(new LaneSegment());
   }
 
-  /** Removes the first barrier and returns its revision, or 0 if its notification was dropped. */
+  /**
+   * Removes the oldest segment and returns the revision of the progress notification that ends it,
+   * or 0 if that was dropped.
+   */
   long removeFirst() {
     return segments.removeFirst().progressRevision;
   }
 
   /**
-   * Removes the barriers that have no message ahead of them, and drops the notifications of the
-   * others.
+   * Cancels all queued stream-wide progress notifications.
    *
-   * @return the highest revision of the removed barriers, or 0
+   * @return the highest revision among those with no message ahead of them, which the caller may
+   *     still send, or 0
    */
   long flushOrDrop() {
     long newest = 0;

@@ -7,8 +7,9 @@ import java.util.concurrent.atomic.AtomicLong;
 /**
  * The memory budget shared by the send queues of all streams of a member.
  *
- * <p>The limit is soft: a stream whose queue is empty may overcommit while usage is within 150% of
- * it. Blocked streams are notified when usage falls to the low watermark of 125%. Thread-safe.
+ * <p>The limit is soft: a stream whose queue is empty may still queue one batch while usage is
+ * within 150% of the limit. Blocked streams are notified when usage falls to the low watermark of
+ * 125%. Thread-safe.
  */
 public final class SendQueueBudget {
   /** The heap overhead of an event beyond its encoded bytes: three objects and a list slot. */
@@ -30,7 +31,7 @@ public final class SendQueueBudget {
   }
 
   /**
-   * Returns whether one more batch, of any size, may be queued.
+   * Returns whether a stream with an empty queue may exceed the limit by one batch of any size.
    *
    * @param onCapacity called when a rejected caller should retry, and possibly spuriously; must not
    *     block

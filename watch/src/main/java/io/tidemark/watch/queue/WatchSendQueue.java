@@ -57,7 +57,10 @@ public final class WatchSendQueue {
   @GuardedBy("this")
   private boolean consumerWaiting = true;
 
-  /** Whether a victim is waiting for {@code onDrained}. */
+  /**
+   * Whether a watcher is blocked by backpressure, so that {@code onDrained} must be called when
+   * there is capacity again.
+   */
   @GuardedBy("this")
   private boolean victimWaiting;
 
@@ -81,7 +84,10 @@ public final class WatchSendQueue {
     addControlMessage(message, true, null);
   }
 
-  /** Queues a control message that belongs to no watcher. */
+  /**
+   * Queues a response that belongs to no watcher, such as a rejected create request, ahead of all
+   * queued events.
+   */
   public void enqueueControl(WatchMessage message) {
     addControlMessage(message, false, null);
   }
@@ -237,9 +243,9 @@ public final class WatchSendQueue {
   }
 
   /**
-   * Returns whether an unsynced watcher should become a victim instead of reading more; if so,
-   * {@code onDrained} is called later. Within the shared budget, a watcher with nothing queued is
-   * not blocked by the backlog of other watchers.
+   * Returns whether an unsynced watcher should stop reading history (become a victim) because too
+   * much is queued; if so, {@code onDrained} is called later. A watcher with nothing queued is
+   * stopped only by the memory limit for all streams.
    */
   public synchronized boolean applyBackpressure(WatcherQueue queue) {
     boolean hasOwnBacklog = queue.head != null && lane.bytes() > maxBytes / 2;
@@ -262,7 +268,7 @@ public final class WatchSendQueue {
     return control.size();
   }
 
-  /** Returns the bytes queued in the event lane. */
+  /** Returns the bytes queued, excluding the responses to create and cancel requests. */
   public synchronized long bytes() {
     return lane.bytes();
   }
@@ -282,8 +288,8 @@ public final class WatchSendQueue {
   }
 
   /**
-   * Adds a stream-wide progress notification to the control lane, replacing the last message if
-   * that is also one.
+   * Queues a stream-wide progress notification with the create and cancel responses, which are sent
+   * before events. Replaces the last of them if that is also a progress notification.
    */
   @GuardedBy("this")
   private void addProgressToControl(long revision) {

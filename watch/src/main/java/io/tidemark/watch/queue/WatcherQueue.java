@@ -30,14 +30,17 @@ public final class WatcherQueue {
   @Nullable Item tail;
   long bytes;
 
-  /** The bytes sent in the current round-robin quantum. */
+  /** The bytes sent since this watcher's round-robin turn began. */
   long sentBytes;
 
   public WatcherQueue(long watchId) {
     this.watchId = watchId;
   }
 
-  /** Appends an item and returns whether it is this queue's first item in its segment. */
+  /**
+   * Appends an item. Returns true if it is this watcher's first in its {@link LaneSegment}, in
+   * which case the caller must add the watcher to that segment's round-robin.
+   */
   boolean add(Item item) {
     Item last = tail;
     tail = item;

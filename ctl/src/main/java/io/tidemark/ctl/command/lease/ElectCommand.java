@@ -69,7 +69,8 @@ public final class ElectCommand implements Callable<Integer> {
   }
 
   private void observe(ClusterConnection clusterConnection, Printer printer) {
-    // Checks connectivity first. Observe sends nothing while there is no leader, so a wrong
+    // Checks connectivity first. The Observe RPC sends nothing while the election has no leader, so
+    // a wrong
     // endpoint would be retried forever.
     var unused =
         clusterConnection
@@ -93,7 +94,7 @@ public final class ElectCommand implements Callable<Integer> {
     while (leaders.hasNext()) {
       LeaderResponse leader = leaders.next();
       if (leader.getKv().getModRevision() <= printedRevision) {
-        continue; // every new stream starts with the current leader
+        continue; // already printed: a reopened stream repeats the current leader
       }
       printedRevision = leader.getKv().getModRevision();
       printer.range(

@@ -32,7 +32,7 @@ final class LeaseSession implements AutoCloseable {
   private final Thread keepAliveThread;
   private final Thread shutdownHook;
 
-  /** Guarded by this. */
+  /** The process that runs under the lease; null until it is started. Guarded by this. */
   private @Nullable Process childProcess;
 
   /** Whether the shutdown hook has started. Guarded by this. */
@@ -131,7 +131,7 @@ final class LeaseSession implements AutoCloseable {
     lost.countDown();
   }
 
-  /** Runs on the shutdown hook thread. */
+  /** The shutdown hook: waits for the child process, if any, to exit and then revokes the lease. */
   private void onShutdown() {
     Process running;
     synchronized (this) {
@@ -157,7 +157,7 @@ final class LeaseSession implements AutoCloseable {
                       .withCommandTimeout(LeaseGrpc.newBlockingStub(clusterConnection.channel()))
                       .leaseRevoke(LeaseRevokeRequest.newBuilder().setID(id).build()));
     } catch (StatusRuntimeException ignored) {
-      // The lease expires on its own without keep-alives.
+      // A failed revoke is harmless: without keep-alives, the lease expires on its own.
     }
   }
 }

@@ -86,7 +86,7 @@ public final class LockCommand implements Callable<Integer> {
     ProcessBuilder builder = new ProcessBuilder(args.subList(1, args.size())).inheritIO();
     builder.environment().put("ETCD_LOCK_KEY", lockResponse.getKey().toStringUtf8());
     builder.environment().put("ETCD_LOCK_REV", Long.toString(revision));
-    // Restores the user's LC_ALL, which the launcher overrides for this JVM only.
+    // Gives the child process the user's LC_ALL, which the launcher script overrode for this JVM.
     String locale = System.getProperty("tidemark.caller.lc.all");
     if (locale != null) {
       builder.environment().compute("LC_ALL", (name, current) -> locale.isEmpty() ? null : locale);

@@ -145,7 +145,8 @@ public final class EndpointCommand {
         error = formatAlarms(alarms.getAlarmsList());
         return new EndpointHealth(clientEndpoint.text(), Duration.ofNanos(elapsed), error);
       } catch (StatusRuntimeException e) {
-        // PERMISSION_DENIED still comes from a healthy member. UNIMPLEMENTED means that the read
+        // Two errors count as healthy. PERMISSION_DENIED shows that the member serves requests.
+        // UNIMPLEMENTED means that the read
         // succeeded and the member does not support the Alarm RPC.
         boolean responded =
             e.getStatus().getCode() == Status.Code.PERMISSION_DENIED

@@ -22,8 +22,8 @@ public final class SnapshotCommand {
   }
 
   /**
-   * Converts an I/O error to a command error. Includes the exception class if the message may be
-   * only a path.
+   * Converts an I/O error to a command error. Includes the exception class for errors such as
+   * {@code NoSuchFileException}, whose message is only a path.
    */
   static CommandException toCommandException(IOException e) {
     String message = e.getMessage();

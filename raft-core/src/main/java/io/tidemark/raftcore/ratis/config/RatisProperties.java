@@ -108,7 +108,9 @@ public final class RatisProperties {
   private static void configureLog(RaftProperties p, RaftMemberConfig config) {
     RaftLimits limits = config.limits();
     RaftServerConfigKeys.Log.setLogMetadataEnabled(p, false);
-    RaftServerConfigKeys.Log.setAppendEntriesComposeEnabled(p, false); // required for safety
+    // Required for safety: otherwise Ratis appends on another thread, where TermFenceInterceptor
+    // cannot keep messages of different terms apart.
+    RaftServerConfigKeys.Log.setAppendEntriesComposeEnabled(p, false);
     RaftServerConfigKeys.Log.setForceSyncNum(p, 1024);
     RaftServerConfigKeys.Log.setSegmentSizeMax(p, size(limits.segmentBytes()));
     RaftServerConfigKeys.Log.setPreallocatedSize(p, size(limits.preallocatedBytes()));

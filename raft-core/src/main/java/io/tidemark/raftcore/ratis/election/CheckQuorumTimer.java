@@ -17,7 +17,10 @@ final class CheckQuorumTimer {
   private final Duration timeout;
   private final long heartbeatNanos;
 
-  /** The time allowed for responses to arrive; at least two heartbeat intervals. */
+  /**
+   * How long quorum checks are suspended after a process pause or a step-down request, so that
+   * responses can arrive. At least two heartbeat intervals.
+   */
   private final long graceNanos;
 
   private long leaderTerm = -1;
@@ -36,7 +39,8 @@ final class CheckQuorumTimer {
   }
 
   /**
-   * Returns whether to check the quorum on this tick; false during a grace period.
+   * Returns whether to check the quorum on this tick; false shortly after the start of a term, a
+   * process pause or a step-down request.
    *
    * @param term the term in which this member is the leader
    */
@@ -44,7 +48,8 @@ final class CheckQuorumTimer {
     boolean wasPaused = now - lastTickNanos > heartbeatNanos + graceNanos;
     lastTickNanos = now;
     if (term != leaderTerm) {
-      // A new leader may not have opened its streams to the followers yet.
+      // Skip checks for one timeout, because a new leader may not have opened its streams to the
+      // followers yet.
       leaderTerm = term;
       graceEndNanos = now + timeout.toNanos();
     }
@@ -54,7 +59,10 @@ final class CheckQuorumTimer {
     return now - graceEndNanos >= 0;
   }
 
-  /** Starts a grace period, because the step-down is asynchronous. */
+  /**
+   * Suspends quorum checks briefly, so that the asynchronous step-down is not requested again while
+   * it is in progress.
+   */
   void onQuorumLost(long now) {
     graceEndNanos = now + graceNanos;
   }

@@ -29,7 +29,10 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe; the state is guarded by this object's lock.
  */
 public final class PreVoteThrottle implements ServerInterceptor {
-  /** Allows one retry, because the first grant may have reached the candidate too late. */
+  /**
+   * A candidate is throttled after this many granted pre-votes in a term. Two, because the first
+   * may have reached it too late.
+   */
   private static final int MAX_GRANTS_PER_TERM = 2;
 
   private static final Status THROTTLED =

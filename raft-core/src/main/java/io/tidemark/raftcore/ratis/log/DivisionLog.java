@@ -18,7 +18,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reports statistics of a Ratis division's log: size, start index and entries replayed at startup.
+ * Reports statistics of this member's Raft log: size, start index and entries replayed at startup.
  * Thread-safe.
  */
 public final class DivisionLog implements SnapshotMetrics.LogStats {
@@ -36,7 +36,7 @@ public final class DivisionLog implements SnapshotMetrics.LogStats {
   /**
    * Creates the view of a log that is not open yet.
    *
-   * @param groupDir the division's storage directory
+   * @param groupDir Ratis's storage directory for the Raft group
    */
   public DivisionLog(RaftServer.Division division, SnapshotStorage snapshots, Path groupDir) {
     this.division = division;

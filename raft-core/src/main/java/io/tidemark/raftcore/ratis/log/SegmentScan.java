@@ -45,7 +45,8 @@ record SegmentScan(long lastIndex, int end, Tail tail) {
     int header = Math.min(bytes.length, HEADER_BYTES);
     int matching = SegmentedRaftLogFormat.matchHeader(bytes, 0, header);
     if (matching < HEADER_BYTES) {
-      // Ratis fsyncs the header before it writes a record, so none can follow a torn one.
+      // The header is incomplete. Ratis fsyncs it before writing any record, so anything but zeros
+      // after it is corruption.
       Tail tail = isZero(bytes, matching, bytes.length) ? Tail.EMPTY : Tail.CORRUPT;
       return new SegmentScan(firstIndex - 1, 0, tail);
     }
@@ -91,8 +92,8 @@ record SegmentScan(long lastIndex, int end, Tail tail) {
   }
 
   /**
-   * Classifies an invalid record as torn if, in any sector that it spans, all bytes from the
-   * record's first byte in that sector to the end of the sector are zero.
+   * Classifies an invalid record as torn if one of the sectors that it spans looks unwritten, that
+   * is, all zeros (from the record's start on, in its first sector). Otherwise it is corrupt.
    */
   private static Tail classifyInvalid(byte[] bytes, int from, int to) {
     for (int offset = from; offset < to; ) {

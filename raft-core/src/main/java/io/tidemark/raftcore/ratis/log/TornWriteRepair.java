@@ -57,8 +57,8 @@ public final class TornWriteRepair {
         Path newest = segments.get(segments.size() - 1).getPath();
         long first = LogRecovery.firstIndex(newest);
         last = repairSegment(newest, first, appliedIndex, durableIndex);
-        // A killed process may have left entries that are not fsynced, and this member will
-        // acknowledge every entry that it finds.
+        // Fsync first: a killed process may have left entries only in the page cache, and this
+        // member will acknowledge every entry that it finds.
         DurableFiles.fsyncFile(newest);
         if (last < LogRecovery.lastIndexByName(newest)) {
           // Finish an interrupted truncation: Ratis truncates a segment first and renames it

@@ -11,7 +11,10 @@ import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
 
-/** Reports the role, term and quorum of a Ratis division. Thread-safe. */
+/**
+ * Reports this member's role, term and quorum from its Ratis division, the server object of one
+ * Raft group. Thread-safe.
+ */
 public final class DivisionLeadership implements LeadershipView {
   private final RaftServer.Division division;
   private final LogAppenderRegistry appenders;

@@ -33,7 +33,7 @@ public final class DurableMatchIndexInterceptor implements ServerInterceptor {
    */
   private volatile LongSupplier flushIndex = () -> RaftLog.INVALID_LOG_INDEX;
 
-  /** Attaches the log of the started division. Until then, no entry is acknowledged. */
+  /** Sets the Raft log once Ratis has started. Until then, no entry is acknowledged. */
   public void attach(RaftLog log) {
     this.flushIndex = log::getFlushIndex;
   }

@@ -25,7 +25,10 @@ final class Inflights {
 
   static final int MAX_REQUESTS = 8;
 
-  /** A soft limit: the request that exceeds it is still sent. */
+  /**
+   * No further request is sent while this many bytes are in flight. The request that crosses the
+   * limit is still sent.
+   */
   static final long MAX_BYTES = 8 << 20;
 
   /** An unacknowledged request; {@code timer} measures the time since it was sent. */

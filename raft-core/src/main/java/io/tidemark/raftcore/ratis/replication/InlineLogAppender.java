@@ -177,7 +177,8 @@ public final class InlineLogAppender extends GrpcLogAppender {
     }
     openStream.close();
     sendSnapshot(snapshot);
-    // Back off even after a success; the next stream probes the follower's log.
+    // Back off even after a successful transfer. The next stream then finds out with a heartbeat
+    // where the follower's log ends.
     replicationBackoff.recordFailure();
     return true;
   }
@@ -326,7 +327,8 @@ public final class InlineLogAppender extends GrpcLogAppender {
     if (reply.getResult() == AppendEntriesReplyProto.AppendResult.INCONSISTENCY) {
       getFollower().setNextIndex(getNextIndexForInconsistency(firstIndex, reply.getNextIndex()));
     }
-    // Ignore heartbeats: they are more frequent than the longest backoff, which would never end.
+    // Do not back off for rejected heartbeats: they recur faster than the longest backoff ends, so
+    // entries would never be sent.
     if (!reply.getIsHearbeat()) {
       replicationBackoff.recordFailure();
     }
@@ -351,7 +353,10 @@ public final class InlineLogAppender extends GrpcLogAppender {
     return !disconnected;
   }
 
-  /** See {@link Inflights#extraTimeoutMillis}. */
+  /**
+   * Returns how many milliseconds to add to the follower's response timeout for the bytes in flight
+   * to it.
+   */
   long extraTimeoutMillis() {
     ReplicationStream openStream = stream;
     return openStream == null ? 0 : openStream.extraTimeoutMillis();

@@ -64,7 +64,10 @@ final class ReplicationStream implements StreamObserver<AppendEntriesReplyProto>
   @GuardedBy("this")
   private long firstValidCallId;
 
-  /** The time of the last response to entries, or of the first send after an idle period. */
+  /**
+   * When the wait for the follower's next response to entries began: at its last one, or at the
+   * first send after an idle period. Used to detect a stalled stream.
+   */
   @GuardedBy("this")
   private long waitingSinceNanos;
 
@@ -200,7 +203,7 @@ final class ReplicationStream implements StreamObserver<AppendEntriesReplyProto>
   private void send(
       StreamObserver<AppendEntriesRequestProto> stream, AppendEntriesRequestProto request) {
     if (!appender.isRunning()) {
-      return; // the request may contain entries of a newer leader
+      return; // no longer the leader, so the entries may be a newer leader's
     }
     CodeInjectionForTesting.execute(
         GrpcServicesImpl.GRPC_SEND_SERVER_REQUEST, appender.getServer().getId(), null, request);

@@ -28,8 +28,8 @@ import org.apache.ratis.thirdparty.io.grpc.Status;
  */
 public final class TermFenceInterceptor implements ServerInterceptor {
   /**
-   * Short, because the waiting thread may be an event loop. On a timeout the call is aborted and
-   * the sender retries.
+   * How long a message waits for those of another term before its call is aborted and the sender
+   * retries. Short, because the waiting thread may be an event loop.
    */
   private static final long WAIT_TIMEOUT_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
@@ -56,8 +56,8 @@ public final class TermFenceInterceptor implements ServerInterceptor {
 
   /**
    * Checks that Ratis appends entries on the thread that delivers the request. With {@code
-   * append-entries.compose.enabled}, it appends them on its own pool, after the request has left
-   * the fence.
+   * append-entries.compose.enabled}, it appends them on its own pool, when this interceptor no
+   * longer holds back messages of other terms.
    *
    * @throws IllegalArgumentException if that property is enabled
    */
@@ -77,7 +77,8 @@ public final class TermFenceInterceptor implements ServerInterceptor {
 
       @Override
       public void onMessage(ReqT message) {
-        // AppendEntries of a stale term needs no fence: Ratis rejects it under its lock and returns
+        // AppendEntries of a stale term need not wait for messages of other terms: Ratis rejects it
+        // under its lock and returns
         // the current term to the sender.
         if (message instanceof AppendEntriesRequestProto entries
             && entries.getLeaderTerm() >= currentTerm.getAsLong()) {
@@ -94,7 +95,8 @@ public final class TermFenceInterceptor implements ServerInterceptor {
       }
 
       /**
-       * Fences RequestVote here, because gRPC invokes the handler of a unary call on half-close.
+       * Makes a RequestVote wait for messages of other terms here, because gRPC invokes the handler
+       * of a unary call on half-close.
        */
       @Override
       public void onHalfClose() {

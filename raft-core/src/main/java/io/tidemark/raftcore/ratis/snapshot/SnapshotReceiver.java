@@ -49,7 +49,8 @@ public final class SnapshotReceiver implements ServerInterceptor {
       RaftServerProtocolServiceGrpc.getInstallSnapshotMethod().getFullMethodName();
 
   /**
-   * The number of 1 MiB chunks awaiting an fsync at which the next chunk waits without a timeout.
+   * With this many 1 MiB chunks not yet fsynced, the next chunk waits for the fsync however long it
+   * takes, which bounds the dirty pages.
    */
   private static final int MAX_UNSYNCED_CHUNKS = 64;
 
@@ -102,8 +103,8 @@ public final class SnapshotReceiver implements ServerInterceptor {
     }
     return new SimpleForwardingServerCallListener<>(delegate) {
       /**
-       * The kernel reports a writeback error only once, so all later chunks of the call are
-       * dropped.
+       * Set after an I/O failure, to drop all later chunks of the call. The kernel reports a
+       * writeback error only once, so a later fsync could falsely succeed.
        */
       private boolean fsyncFailed;
 
@@ -130,7 +131,8 @@ public final class SnapshotReceiver implements ServerInterceptor {
         try {
           // The last chunk moves the snapshot into place, so it waits for all earlier fsyncs.
           awaitFsync(snapshotChunk.getDone() || unsyncedChunks == MAX_UNSYNCED_CHUNKS);
-          // The directory exists only if Ratis has accepted earlier chunks from this sender.
+          // Before the install, truncate log entries that conflict with the snapshot, but only if
+          // Ratis has accepted this transfer's earlier chunks, which created the directory.
           if (snapshotChunk.getDone() && Files.exists(tempDir)) {
             logTruncator.truncateConflicting(TermIndex.valueOf(snapshotChunk.getTermIndex()));
           }

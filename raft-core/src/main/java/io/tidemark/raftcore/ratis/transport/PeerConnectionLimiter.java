@@ -46,16 +46,25 @@ import org.slf4j.LoggerFactory;
 public final class PeerConnectionLimiter implements ProtocolNegotiator {
   private static final Logger LOG = LoggerFactory.getLogger(PeerConnectionLimiter.class);
 
-  /** Enough for a TLS handshake and the first HTTP/2 frames. */
+  /**
+   * The bytes that a connection may send before it has named this Raft group. Enough for a TLS
+   * handshake and the first HTTP/2 frames.
+   */
   private static final int MAX_UNIDENTIFIED_BYTES = 64 << 10;
 
-  /** Added for each frame, since gRPC keeps objects even for a frame of one byte. */
+  /**
+   * Counted against a connection's byte limit for each HTTP/2 frame, since gRPC keeps objects even
+   * for a frame of one byte.
+   */
   private static final int FRAME_OVERHEAD_BYTES = 128;
 
   private static final int MAX_UNIDENTIFIED_STREAMS = 32;
   private static final int MAX_STREAMS = 4096;
 
-  /** A member has completed its handshake and identified itself well within this time. */
+  /**
+   * A connection that has not named this Raft group within this time is evicted ahead of newer
+   * ones. A member needs far less.
+   */
   private static final long STALE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   private final ProtocolNegotiator delegate;
@@ -64,7 +73,7 @@ public final class PeerConnectionLimiter implements ProtocolNegotiator {
   private final ByteBuf groupBytes;
   private final Set<Connection> identified = new HashSet<>();
 
-  /** Ordered by accept time, oldest first. */
+  /** The connections that have not sent this Raft group's ID yet, oldest first. */
   private final Set<Connection> unidentified = new LinkedHashSet<>();
 
   /**
@@ -114,10 +123,11 @@ public final class PeerConnectionLimiter implements ProtocolNegotiator {
   }
 
   /**
-   * Selects the connection to evict: the oldest unidentified one if it is stale, or else the oldest
-   * from the host with the most, so that a flood does not interrupt the handshake of a member on
-   * another host. Identified connections may be half-open, so the longest idle one is evicted once
-   * they hold more than three quarters of the quota.
+   * Selects the connection to evict. Among those that have not named this Raft group, it is the
+   * oldest if that is over 5 s old, or else the oldest from the host with the most, so that a flood
+   * does not interrupt the handshake of a member on another host. The others may be half-open, so
+   * the longest idle of them is evicted instead once they hold more than three quarters of the
+   * quota.
    */
   private Connection selectVictim() {
     if (identified.size() > 3 * unidentified.size()) {
@@ -151,7 +161,9 @@ public final class PeerConnectionLimiter implements ProtocolNegotiator {
     public void channelRead(ChannelHandlerContext ctx, Object message) {
       int bytes = ((ByteBuf) message).readableBytes();
       lastReadNanos = System.nanoTime();
-      ctx.fireChannelRead(message); // first, because these bytes may identify the connection
+      // Pass the bytes on before counting them: they may name the Raft group, which lifts the byte
+      // limit.
+      ctx.fireChannelRead(message);
       charge(bytes);
     }
 
@@ -204,8 +216,8 @@ public final class PeerConnectionLimiter implements ProtocolNegotiator {
   }
 
   /**
-   * Identifies a connection from its HTTP/2 frames and enforces its limits. Once a limit is
-   * exceeded, drops the remaining frames of the same read.
+   * Looks for this Raft group's ID in a connection's HTTP/2 frames, and enforces the connection's
+   * limits. Once a limit is exceeded, drops the remaining frames of the same read.
    */
   private final class FrameInspector extends Http2FrameListenerDecorator {
     private final GrpcHttp2ConnectionHandler grpc;
@@ -247,8 +259,8 @@ public final class PeerConnectionLimiter implements ProtocolNegotiator {
     public int onDataRead(
         ChannelHandlerContext ctx, int streamId, ByteBuf data, int padding, boolean endOfStream)
         throws Http2Exception {
-      // Search the raw bytes: a leader's first request can be megabytes long and would exceed the
-      // limit before it is parsed.
+      // Search the raw bytes for the group ID: a leader's first request can be megabytes long and
+      // would exceed the byte limit before it is parsed.
       if (!connection.isIdentified && ByteBufUtil.indexOf(groupBytes, data) >= 0) {
         connection.identify();
       }

@@ -28,7 +28,10 @@ import org.jspecify.annotations.Nullable;
 public final class PeerNameResolverProvider extends NameResolverProvider {
   static final String SCHEME = "member";
 
-  /** Set for a channel to one peer URL, which needs no address book. */
+  /**
+   * Carries the address for a channel that dials a fixed peer URL instead of looking a member up in
+   * an address book.
+   */
   private static final NameResolver.Args.Key<PeerNameResolver.Endpoint> ENDPOINT =
       NameResolver.Args.Key.create("tidemark-peer-endpoint");
 
@@ -44,7 +47,8 @@ public final class PeerNameResolverProvider extends NameResolverProvider {
   private PeerNameResolverProvider() {}
 
   /**
-   * Returns a target for a member that does not name the dialer, so that all members can use it.
+   * Returns the gRPC target {@code member:///<id>}, which omits the dialing member, so that every
+   * member can use it.
    */
   public static String sharedTarget(String memberId) {
     return SCHEME + ":///" + memberId;

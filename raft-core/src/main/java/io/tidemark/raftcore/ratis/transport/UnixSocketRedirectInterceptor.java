@@ -34,7 +34,10 @@ final class UnixSocketRedirectInterceptor implements ClientInterceptor {
   private static final NameResolver.Args.Key<UnixSocketRedirectInterceptor> REDIRECT =
       NameResolver.Args.Key.create("tidemark-unix-redirect");
 
-  /** The second channel has this interceptor too, and must not redirect again. */
+  /**
+   * Marks a call as already redirected, because the Unix socket channel has this interceptor too
+   * and must not redirect it again.
+   */
   private static final CallOptions.Key<Boolean> REDIRECTED =
       CallOptions.Key.createWithDefault("tidemark-unix-redirected", false);
 
@@ -87,14 +90,18 @@ final class UnixSocketRedirectInterceptor implements ClientInterceptor {
     if (channel == null) {
       return next.newCall(method, options);
     }
-    // Callers can reset only the first channel's backoff, so reset the second channel's here.
+    // Callers see only the TCP channel and cannot reset the Unix socket channel's reconnect
+    // backoff, so reset it here.
     if (channel.getState(false) == ConnectivityState.TRANSIENT_FAILURE) {
       channel.resetConnectBackoff();
     }
     return channel.newCall(method, options.withOption(REDIRECTED, true));
   }
 
-  /** The peer of one name resolver, and the second channel once it is needed. */
+  /**
+   * Holds the Unix socket channel to one peer. The channel is built on first use and closed with
+   * the TCP channel's name resolver.
+   */
   final class Target {
     private final BooleanSupplier usesUnixSockets;
     private @Nullable EventLoopGroup loop;
@@ -115,7 +122,8 @@ final class UnixSocketRedirectInterceptor implements ClientInterceptor {
                 // Unset the TCP options, or Netty would log warnings.
                 .withOption(ChannelOption.SO_KEEPALIVE, null)
                 .withOption(EpollChannelOption.TCP_USER_TIMEOUT, null)
-                // The second channel's resolver must not replace this target.
+                // Give the new channel's resolver a dummy interceptor to attach to, or it would
+                // replace this Target.
                 .setNameResolverArg(REDIRECT, new UnixSocketRedirectInterceptor(builder))
                 .build();
       }

@@ -36,7 +36,7 @@ public final class CommitNotificationInterceptor implements ServerInterceptor {
 
   private volatile RaftServer.@Nullable Division division;
 
-  /** Starts handling notifications. Must be called after the division has started. */
+  /** Starts handling notifications. Must be called after Ratis has started. */
   public void attach(RaftServer.Division startedDivision) {
     this.division = startedDivision;
   }

@@ -117,7 +117,9 @@ public final class RatisServerCloser {
     } finally {
       logClosed.countDown();
     }
-    Thread.interrupted(); // clears an interrupt from unblock()
+    // Clear any interrupt that unblock() sent to break the deadlock, so that it does not disturb
+    // the rest of the shutdown.
+    Thread.interrupted();
     try {
       server.close();
     } catch (IOException e) {

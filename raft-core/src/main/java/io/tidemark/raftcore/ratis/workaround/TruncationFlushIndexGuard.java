@@ -49,7 +49,10 @@ public final class TruncationFlushIndexGuard {
   @GuardedBy("this")
   private final Queue<Long> pendingTruncations = new ArrayDeque<>();
 
-  /** The minimum of {@link #pendingTruncations}. */
+  /**
+   * The lowest index that a pending truncation removes. Entries from here on must not be reported
+   * as fsynced.
+   */
   private volatile long firstStaleIndex = NO_TRUNCATION;
 
   public TruncationFlushIndexGuard(
@@ -88,7 +91,10 @@ public final class TruncationFlushIndexGuard {
     lowerDurableIndex(firstIndex - 1);
   }
 
-  /** Synchronized so that a flush cannot undo what {@link #onTruncateQueued} has lowered. */
+  /**
+   * Records the fsynced index, capped below any pending truncation. Synchronized so that it cannot
+   * raise the index that {@link #onTruncateQueued} has just lowered.
+   */
   private synchronized void advanceDurableIndex(long index) {
     try {
       durableIndex.advance(Math.min(index, firstStaleIndex - 1));
@@ -136,7 +142,7 @@ public final class TruncationFlushIndexGuard {
         new IOException("the Raft log has not been truncated at entry " + staleIndex);
     if (truncation != null && staleIndex == snapshot.getIndex()) {
       events.onFatalError(
-          // The log worker only logs a failed truncation, and reports it as complete.
+          // Report it here: the log worker only logs a failed truncation, and marks it as complete.
           "writing the log", failure);
     }
     throw failure;
@@ -167,7 +173,8 @@ public final class TruncationFlushIndexGuard {
     @Override
     public long get() {
       long lastValidIndex =
-          // Read the cap first: a truncation lowers the flush index before it lifts the cap.
+          // Read firstStaleIndex before the flush index. A finished truncation lowers the flush
+          // index and then clears firstStaleIndex, so the other order could miss both.
           firstStaleIndex - 1;
       return Math.min(lastValidIndex, flushed.get());
     }

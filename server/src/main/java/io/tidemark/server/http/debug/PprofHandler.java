@@ -45,7 +45,8 @@ public final class PprofHandler implements AutoCloseable {
   private static final Duration SAMPLE_PERIOD = Duration.ofMillis(20);
 
   /**
-   * An allowlist, because other JFR events expose the process's environment variables and flags.
+   * The only JFR events recorded in a profile, because others expose the process's environment
+   * variables and flags.
    */
   private static final List<String> JFR_EVENTS =
       List.of(

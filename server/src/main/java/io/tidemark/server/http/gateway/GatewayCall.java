@@ -48,7 +48,10 @@ final class GatewayCall extends ServerCall<RawRequest, CompositeMessage> impleme
   private static final Logger LOG = LoggerFactory.getLogger(GatewayCall.class);
   private static final int DEFAULT_READY_THRESHOLD_BYTES = 64 * 1024;
 
-  /** Requests may be nested 100 levels deep, and a response adds levels for its results. */
+  /**
+   * Protobuf recursion limit for parsing a response. Above the 100 levels allowed in a request,
+   * because the response to a nested Txn adds levels for its results.
+   */
   private static final int MAX_RESPONSE_DEPTH = 200;
 
   /** Unary responses of at least this size are encoded to JSON off the event loop. */
@@ -78,8 +81,8 @@ final class GatewayCall extends ServerCall<RawRequest, CompositeMessage> impleme
   private @Nullable CompositeMessage unaryResponse;
 
   /**
-   * Lines produced before the transport supplied the sink. They count against the ready threshold
-   * like later lines.
+   * JSON lines of a streaming response, queued until the transport starts the HTTP body. They count
+   * as unsent bytes for {@link #isReady}.
    */
   private final Deque<ByteString> pendingLines = new ArrayDeque<>();
 
@@ -205,7 +208,10 @@ final class GatewayCall extends ServerCall<RawRequest, CompositeMessage> impleme
     return !cancelled && unsentBytes.get() < readyThresholdBytes;
   }
 
-  /** Must be called before the first message is sent. */
+  /**
+   * Sets the unsent bytes at which {@link #isReady} turns false. Must be called before the first
+   * message is sent.
+   */
   @Override
   public void setOnReadyThreshold(int bytes) {
     readyThresholdBytes = bytes;

@@ -15,13 +15,19 @@ import org.jspecify.annotations.Nullable;
  * the value of the exponent, so one request could otherwise tie up a CPU. Stateless.
  */
 final class JsonNumberValidator {
-  /** Longer than any valid number, even with trailing decimal zeros, and than any enum name. */
+  /**
+   * Maximum characters in a numeric or enum value; more than any enum name or valid number needs,
+   * even with trailing decimal zeros.
+   */
   private static final int MAX_LENGTH = 100;
 
   /** Maximum number of characters in an exponent, including its sign. */
   private static final int MAX_EXPONENT_LENGTH = 3;
 
-  /** Maximum message nesting; above the parser's own limit. */
+  /**
+   * Message nesting at which validation stops. Protobuf's parser has a lower limit, so it rejects
+   * such a request anyway.
+   */
   private static final int MAX_DEPTH = 128;
 
   private JsonNumberValidator() {}
@@ -32,12 +38,12 @@ final class JsonNumberValidator {
    */
   static void validate(String json, Descriptor type) throws BadRequestException {
     JsonReader reader = new JsonReader(new StringReader(json));
-    reader.setLenient(true); // like protobuf's parser
+    reader.setLenient(true); // accept the same non-standard JSON as protobuf's parser
     try {
       visitValue(reader, type, null, 0);
     } catch (IOException | IllegalStateException | NumberFormatException malformed) {
-      // The parser detects malformed JSON too, before it evaluates any value, and gives a better
-      // error message.
+      // Ignored: protobuf's parser detects malformed JSON too, before it evaluates any value, and
+      // gives a better error message.
     }
   }
 

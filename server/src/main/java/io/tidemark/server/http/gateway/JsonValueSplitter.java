@@ -8,7 +8,10 @@ import org.jspecify.annotations.Nullable;
  * finds the boundaries of values and does not validate them. Not thread-safe.
  */
 final class JsonValueSplitter {
-  /** Above the nesting depth of any message that the parser accepts. */
+  /**
+   * JSON nesting beyond which a body is rejected; deeper than any message that protobuf's parser
+   * accepts.
+   */
   private static final int MAX_DEPTH = 256;
 
   private final ByteString body;

@@ -19,7 +19,7 @@ final class WebSocketHandshake {
   private static final String ACCEPT_GUID = "258EAFA5-E914-47DA-95CA-C5AB0DC85B11";
   private static final String PROTOCOL_HEADER = "sec-websocket-protocol";
 
-  /** 16 bytes in base64. */
+  /** A valid {@code Sec-WebSocket-Key}: 16 bytes in base64. */
   private static final Pattern KEY = Pattern.compile("[A-Za-z0-9+/]{22}==");
 
   private static final Pattern TOKEN_COOKIE = Pattern.compile("(?:^|;) *token=\"?([^;\"]*)");

@@ -211,7 +211,7 @@ public final class AuthService {
         });
   }
 
-  /** Runs on a password hashing thread. */
+  /** Hashes the password and proposes the change. Runs on a password hashing thread. */
   private void hashAndPropose(
       String password, Responder responder, Function<String, AuthChange> change) {
     if (!PasswordHasher.isWithinLengthLimit(password)) {

@@ -55,7 +55,10 @@ final class AuthenticateHandler {
     }
   }
 
-  /** Runs on {@code current}, and starts again on another executor if the hash requires that. */
+  /**
+   * Verifies the password and issues a token. {@code current} is the executor running this call;
+   * the check moves to another one if the bcrypt cost of the user's hash requires it.
+   */
   private void checkPassword(Executor current, AuthenticateRequest request, Responder responder) {
     AuthState state = authorizer.authState();
     if (!state.isEnabled()) {

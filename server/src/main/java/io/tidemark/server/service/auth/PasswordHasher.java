@@ -37,12 +37,18 @@ final class PasswordHasher implements AutoCloseable {
   private static final Pattern WELL_FORMED_HASH =
       Pattern.compile("\\$2[abxy]\\$(0[4-9]|[12]\\d|3[01])\\$[./A-Za-z0-9]{53}");
 
-  /** A verification at this cost takes about a second. */
+  /**
+   * The highest bcrypt cost that is always verified on the shared pool rather than on the thread
+   * for slow hashes. A verification at this cost takes about a second.
+   */
   private static final int MAX_POOL_COST = 14;
 
   private static final int MAX_QUEUED = 1_000;
 
-  /** Small, because a queued login retains its request, possibly for hours. */
+  /**
+   * The queue limit of the thread for high-cost hashes. Small, because a queued login retains its
+   * request, possibly for hours.
+   */
   private static final int MAX_QUEUED_SLOW = 8;
 
   private static final BCrypt.Verifyer VERIFIER =
@@ -80,7 +86,7 @@ final class PasswordHasher implements AutoCloseable {
         DaemonThreads.numberedFactory(namePrefix));
   }
 
-  /** Returns the pool, on which {@link #hash} must run. */
+  /** Returns the shared bcrypt thread pool, on which {@link #hash} must run. */
   Executor executor() {
     return executor;
   }

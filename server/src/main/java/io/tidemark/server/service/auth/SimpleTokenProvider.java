@@ -34,7 +34,9 @@ final class SimpleTokenProvider implements TokenProvider, TokenListener {
   private final LongSupplier appliedIndex;
   private final ConcurrentHashMap<ByteString, Session> sessions = new ConcurrentHashMap<>();
 
-  /** Confined to the apply thread. */
+  /**
+   * The number of tokens issued since expired ones were last evicted. Confined to the apply thread.
+   */
   private int issuedSinceEviction;
 
   private static final class Session {
@@ -107,7 +109,7 @@ final class SimpleTokenProvider implements TokenProvider, TokenListener {
     sessions.clear();
   }
 
-  /** Visible for testing. */
+  /** Returns the number of stored tokens. Visible for testing. */
   int size() {
     return sessions.size();
   }

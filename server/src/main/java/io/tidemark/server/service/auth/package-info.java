@@ -4,7 +4,7 @@
  *
  * <p>Passwords are hashed and verified on dedicated threads, never on an event loop or the apply
  * thread. Permission checks belong to the {@code request} package, which delegates them to the
- * state machine. Used only by {@code Member}'s wiring.
+ * state machine. Used only by {@code MemberWiring}.
  */
 @NullMarked
 package io.tidemark.server.service.auth;

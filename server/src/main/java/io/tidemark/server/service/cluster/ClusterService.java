@@ -127,7 +127,10 @@ public final class ClusterService {
         responder);
   }
 
-  /** Checks for the root role before the leader validates the change. */
+  /**
+   * Proposes a membership change. Checks for the root role first, so that the leader validates only
+   * authorized changes.
+   */
   private void changeMembers(MemberChange change, Responder responder) {
     authorizer.authorizeThen(
         responder,

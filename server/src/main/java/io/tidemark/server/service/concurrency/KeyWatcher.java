@@ -13,8 +13,8 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs at most one watch at a time on the keys of a wait queue. Messages are delivered to the
- * listener sequentially on a read thread, and no further message is polled after {@link #stop}.
+ * Runs at most one watch at a time on the keys of a lock or an election. Messages are delivered to
+ * the listener sequentially on a read thread, and no further message is polled after {@link #stop}.
  * Thread-safe.
  */
 final class KeyWatcher implements AutoCloseable {

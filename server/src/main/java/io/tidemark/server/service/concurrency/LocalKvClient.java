@@ -128,8 +128,8 @@ final class LocalKvClient {
   }
 
   /**
-   * Attaches the last authorized user with the current auth revision, which the state machine
-   * checks on apply.
+   * Attaches the user of this call's last authorized write to a command. Uses the current auth
+   * revision, because the state machine rejects a command with an older one.
    */
   private Command withLastAuthInfo(Command command) {
     AuthInfo authInfo = lastAuthInfo;
@@ -191,7 +191,7 @@ final class LocalKvClient {
         dependencies.authorizer(), requireCall().headers(), requireCall().attributes());
   }
 
-  /** Returns the executor for wait queue reads. */
+  /** Returns the executor for reading the keys of a lock or an election. */
   Executor executor() {
     return executor;
   }

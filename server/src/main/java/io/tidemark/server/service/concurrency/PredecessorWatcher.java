@@ -27,7 +27,8 @@ final class PredecessorWatcher implements KeyWatcher.Listener, AutoCloseable {
     this.client = client;
     this.prefix = prefix;
     this.createRevision = createRevision;
-    // Events only wake the call, which then reads the queue with the client's permissions.
+    // The watch needs no authorization: its events never reach the client, and only trigger a read
+    // of the waiters' keys with the client's permissions.
     this.keyWatcher = new KeyWatcher(client, WatchAuthorizer.ALLOW_ALL, this, () -> true);
   }
 

@@ -18,12 +18,15 @@ import io.tidemark.mvcc.model.KeyRange;
 final class WaitQueueKeys {
   private WaitQueueKeys() {}
 
-  /** Returns the key prefix of a queue. */
+  /** Returns {@code name/}, the prefix of all waiters' keys for a lock or an election. */
   static ByteString prefix(ByteString name) {
     return name.concat(ByteString.copyFromUtf8("/"));
   }
 
-  /** Returns a lease's key in a queue. A negative lease ID has a minus sign, as in Go. */
+  /**
+   * Returns a waiter's key, {@code name/<lease ID in hex>}. A negative lease ID has a minus sign,
+   * as in Go.
+   */
   static ByteString key(ByteString name, long lease) {
     return prefix(name).concat(ByteString.copyFromUtf8(Long.toString(lease, 16)));
   }

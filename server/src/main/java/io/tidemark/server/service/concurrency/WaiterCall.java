@@ -29,8 +29,8 @@ abstract class WaiterCall {
   private final boolean sharesKey;
 
   /**
-   * The state needed to leave the queue; null before the key is enqueued and after the call has
-   * succeeded or been dequeued.
+   * What is needed to delete this call's key and stop its wait. Null before the key is written, and
+   * after the call has succeeded or given up.
    */
   @GuardedBy("this")
   private @Nullable QueueEntry entry;
@@ -128,7 +128,8 @@ abstract class WaiterCall {
   }
 
   /**
-   * Cancels the cleanup of the key, because the call is about to succeed.
+   * Ensures that the call's key is not deleted when the call ends. Called just before responding,
+   * because the key now represents the client's lock or leadership.
    *
    * @return false if the call has already ended or been dequeued
    */
@@ -145,8 +146,9 @@ abstract class WaiterCall {
   }
 
   /**
-   * Leaves the queue if the call is in it. The future completes after the first attempt to delete
-   * the key.
+   * Stops waiting and deletes the call's key, unless the call never began to wait and another call
+   * with the same lease may be using the key. The future completes after the first attempt to
+   * delete the key.
    */
   final CompletableFuture<Void> dequeue() {
     QueueEntry removed;

@@ -59,8 +59,8 @@ final class WaiterExecutor implements Executor {
       }
     } finally {
       activeWorkers.decrementAndGet();
-      // This also covers tasks that were added after the last poll, while all worker slots were
-      // taken.
+      // Reschedule if tasks remain. This includes a task added after the last poll, for which
+      // execute() started no worker because MAX_WORKERS were still active.
       if (!queue.isEmpty()) {
         scheduleDrain();
       }

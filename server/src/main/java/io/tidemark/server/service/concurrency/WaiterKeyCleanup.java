@@ -75,8 +75,8 @@ record WaiterKeyCleanup(
   }
 
   /**
-   * Retries if the auth revision changed while the command was in flight, or if its Raft entry
-   * exceeded the apply budget.
+   * Retries if the auth revision changed while the command was in flight, or if the commands
+   * batched into its Raft entry together exceeded the limit of {@code ApplyBudget}.
    */
   @Override
   public RetryDecision rejected(CommandResult.Rejected rejected) {

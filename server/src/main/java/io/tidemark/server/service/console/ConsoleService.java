@@ -26,8 +26,8 @@ import io.tidemark.server.rpc.Responder;
 import java.util.List;
 
 /**
- * Implements {@code tidemarkpb.Console}. Reads are serializable by design, because the console
- * shows the state of the member that it is connected to.
+ * Implements {@code tidemarkpb.Console}. Reads are serializable rather than linearizable, because
+ * the console shows the state of the member that it is connected to.
  */
 public final class ConsoleService {
   private static final int MAX_VERSIONS = 100;
@@ -64,7 +64,10 @@ public final class ConsoleService {
         .add(ConsoleGrpc.getHistoryMethod(), HistoryRequest.parser(), this::history);
   }
 
-  /** Any authenticated user may see the metrics, but only root may see which keys are watched. */
+  /**
+   * Responds with the status of every member. Any authenticated user may see it, but only root may
+   * see which keys are watched.
+   */
   private void members(MembersRequest request, Responder responder) {
     authorizer.authorizeThen(
         responder,

@@ -1,7 +1,7 @@
 /**
  * Implements the standard {@code grpc.health.v1.Health} service.
  *
- * <p>The status is local to the member and is not replicated. Used only by {@code Member}.
+ * <p>The status is local to the member and is not replicated. Used only by {@code MemberWiring}.
  * Callbacks run on event loops and do not block.
  */
 @NullMarked

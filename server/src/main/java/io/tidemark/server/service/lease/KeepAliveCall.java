@@ -115,7 +115,7 @@ final class KeepAliveCall extends ServerCall.Listener<RawRequest>
     execute(() -> end(status));
   }
 
-  /** May be called from any thread. */
+  /** Schedules sending the completed responses on the event loop. May be called from any thread. */
   private void scheduleFlush() {
     if (flushScheduled.compareAndSet(false, true)) {
       execute(

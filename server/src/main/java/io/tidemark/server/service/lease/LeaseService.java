@@ -110,7 +110,10 @@ public final class LeaseService implements AutoCloseable {
     openStreams.forEach(call -> call.terminate(stopped));
   }
 
-  /** As in etcd, the maximum TTL is checked on apply, after the alarms. */
+  /**
+   * Proposes a lease grant. The maximum TTL is not checked here: as in etcd, it is checked on
+   * apply, so that an active alarm is reported first.
+   */
   private void grant(LeaseGrantRequest request, Responder responder) {
     if (quota.checkAvailable(BackendQuota.LEASE_COST, responder::fail)) {
       writeHandler.propose(grantFactory.create(request), responder);

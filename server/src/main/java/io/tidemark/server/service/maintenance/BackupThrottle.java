@@ -4,7 +4,8 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Limits the CPU usage of a backup. While clients are writing, the backup works in 1 ms slices and
- * pauses several times as long, because each write needs about a dozen threads to be scheduled.
+ * pauses several times as long, because each write passes through about a dozen threads, any of
+ * which could have to wait for the CPU.
  *
  * <p>The data that a backup pins cannot be reclaimed until it ends, so the pauses shrink over a few
  * minutes. A small store is backed up with little impact, and a large one takes about three times
@@ -15,8 +16,8 @@ final class BackupThrottle {
   private static final long MAX_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
   /**
-   * The store counts as idle after this long without a write; such infrequent writes are barely
-   * affected.
+   * After this long without a write the backup stops pausing, because it barely affects such
+   * infrequent writes.
    */
   private static final long IDLE_THRESHOLD_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
@@ -35,7 +36,7 @@ final class BackupThrottle {
   private long lastWriteNanos;
 
   /**
-   * Starts the first work slice.
+   * Creates the throttle of a backup that starts now.
    *
    * @param revision the store's current revision
    */

@@ -111,7 +111,7 @@ public final class HashRpcHandler implements AutoCloseable {
                 () -> seconds.time(() -> computeHash(responder, openCursor, toResponse))));
   }
 
-  /** Runs on the hash thread. */
+  /** Hashes a snapshot of the store and responds. Runs on the hash thread. */
   private void computeHash(
       Responder responder,
       Function<ReadView, KvHashCursor> openCursor,

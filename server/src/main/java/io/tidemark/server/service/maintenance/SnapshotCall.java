@@ -72,7 +72,8 @@ final class SnapshotCall {
           .addKeyValue("took", GoDuration.formatMillis(System.nanoTime() - startNanos))
           .log("successfully sent database snapshot to client");
     } catch (CallEndedException callEndedException) {
-      // The client has disconnected, or the code that ended the call has already sent the status.
+      // No status needs to be sent: the client has disconnected, or the code that ended the call
+      // has already sent the status.
       LOG.atWarn()
           .addKeyValue("remaining-bytes", remainingBytes)
           .log("stopped sending database snapshot to client");

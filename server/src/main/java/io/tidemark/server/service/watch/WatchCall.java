@@ -42,9 +42,9 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
   private static final long RECHECK_INTERVAL_MILLIS = 10;
 
   /**
-   * Sent by etcd's Go client, which reassembles fragments whether or not it requested them. Another
-   * client might mistake a fragment for a whole revision, and lose events when it resumes after
-   * that revision.
+   * Identifies etcd's Go client, which reassembles fragmented watch responses even if it did not
+   * request them. Only calls with this header get unrequested fragments: another client might
+   * mistake a fragment for a whole revision, and lose events when it resumes after that revision.
    */
   private static final Metadata.Key<String> CLIENT_API_VERSION =
       Metadata.Key.of("client-api-version", Metadata.ASCII_STRING_MARSHALLER);
@@ -60,8 +60,8 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
   private boolean requestsPaused;
 
   /**
-   * Whether a recheck timer is pending. One timer is enough, even if requests are resumed and
-   * paused again before it fires.
+   * Whether a timer is pending that checks if reading client requests can resume. One timer is
+   * enough, even if reading is resumed and paused again before it fires.
    */
   private boolean recheckScheduled;
 
@@ -155,10 +155,11 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
   }
 
   /**
-   * Suppresses scheduling of this call, so that its events are batched. If this returns true, the
-   * caller must enqueue the call later.
+   * Holds back this call's next send, so that more events accumulate for one response. If this
+   * returns true, the caller must enqueue the call later.
    *
-   * @return false if the call is already scheduled or has a backlog
+   * @return false if the call already has a send scheduled, or has events waiting for the transport
+   *     to become ready
    */
   boolean tryDefer() {
     return !hasBacklog && sendScheduled.compareAndSet(false, true);
@@ -203,8 +204,8 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
       lastSize = response.size();
       sent += lastSize;
     }
-    // The JSON gateway expands messages asynchronously, so the transport may be not ready although
-    // this run sent nothing.
+    // Check readiness even if nothing was sent above: the JSON gateway converts messages
+    // asynchronously, so an earlier message may have filled the transport since.
     boolean notReady = !closed && !call.isReady();
     if (notReady) {
       budgetAccount.onNotReady(lastSize);
@@ -233,8 +234,8 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
   }
 
   /**
-   * Polls for capacity, because a request that produces no response frees its slot without a
-   * notification.
+   * Checks again shortly whether the stream accepts client requests. This must poll, because the
+   * stream gives no notification when it finishes a request that has no response.
    */
   private void scheduleRecheck() {
     recheckScheduled = true;

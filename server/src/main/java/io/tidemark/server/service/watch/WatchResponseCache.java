@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
  * Caches the last encoded watch response of one event loop. Streams that receive the same events in
  * succession, as the watchers of one range do, share a response whose bytes are assembled once.
  *
- * <p>Confined to that event loop. Retains the last event batch until the scheduler has served all
- * ready calls.
+ * <p>Confined to that event loop. Retains the last event batch until {@link WatchSendScheduler} has
+ * served all calls that are waiting to send.
  */
 final class WatchResponseCache {
   private final WatchResponseEncoder encoder;
@@ -30,7 +30,7 @@ final class WatchResponseCache {
         : encoder.encode(message);
   }
 
-  /** Drops the cached response, once no ready call is left to share it. */
+  /** Drops the cached response, once no call that could share it is waiting to send. */
   void clear() {
     lastEvents = null;
     lastResponse = null;

@@ -23,13 +23,13 @@ import org.slf4j.LoggerFactory;
  * call, however slowly its client reads.
  *
  * <p>When the budget is exhausted, a large response stays in its stream's queue and its call waits.
- * Waiters are served in FIFO order, so that a large response is never starved. Waiters whose
- * connection has used up its share are skipped, so a client that does not read delays only itself,
- * unless its streams fill all the queues.
+ * Waiters are served in FIFO order, so that a large response is never starved. One connection may
+ * use a quarter of the budget. Beyond that its waiters are skipped, so a client that does not read
+ * delays only itself, unless its unsent events use up the memory that all streams' queues share.
  *
- * <p>Small responses are sent immediately, unless <i>blocked</i> calls, whose transport is not
- * ready, together hold as many bytes as the limit. In that case all but tiny responses are treated
- * as large. If a client leaves a response unread for too long while other calls wait for capacity,
+ * <p>Responses of up to 64 KiB are sent immediately, unless the calls whose transport is not ready
+ * together buffer as many bytes as the budget. Then only responses of up to 1 KiB bypass the
+ * budget. If a client leaves a response unread for too long while other calls wait for capacity,
  * its connection is closed.
  *
  * <p>Thread-safe.
@@ -140,8 +140,8 @@ final class WatchSendBudget {
   }
 
   /**
-   * Returns a waiter that can proceed now, or null. When that call stops waiting, it wakes the next
-   * one.
+   * Returns a waiting call that can send now, or null. Only one is woken at a time; it wakes the
+   * next when it has finished sending.
    */
   private synchronized @Nullable Account nextToWake() {
     return smallWaiters.isEmpty() || mustSmallResponsesWait()
@@ -149,7 +149,10 @@ final class WatchSendBudget {
         : smallWaiters.iterator().next();
   }
 
-  /** Returns the first eligible waiter if its response fits in the budget, otherwise null. */
+  /**
+   * Returns the first waiting call that is within the per-connection limit, if its response also
+   * fits in the total budget; otherwise null.
+   */
   @GuardedBy("this")
   private @Nullable Account nextGrantable() {
     Account first = firstEligible();
@@ -158,7 +161,9 @@ final class WatchSendBudget {
         : null;
   }
 
-  /** Returns the first waiter whose response fits in its connection's share, or null. */
+  /**
+   * Returns the first waiting call whose response fits within the per-connection limit, or null.
+   */
   @GuardedBy("this")
   private @Nullable Account firstEligible() {
     for (Account account : waiters) {
@@ -190,18 +195,24 @@ final class WatchSendBudget {
     private final Runnable onCapacity;
     private final BooleanSupplier hasQueued;
 
-    /** The size of the waiting response. Guarded by the budget's lock. */
+    /** The size of the response that this call is waiting to send. Guarded by the budget's lock. */
     private long requestedBytes;
 
     private long unwrittenBytes;
 
-    /** This call's contribution to {@link #blockedBytes}. */
+    /**
+     * The estimated bytes of small responses that this call buffers while its transport is not
+     * ready. {@link #blockedBytes} is the sum over all calls.
+     */
     private long blockingBytes;
 
-    /** The read timeout, which is pending while the call has unwritten or blocking bytes. */
+    /**
+     * The timer that disconnects a client whose unread responses hold up other calls. Pending while
+     * this call has buffered bytes counted against it.
+     */
     private @Nullable Future<?> deadline;
 
-    /** Whether this account may be among the budget's waiters. */
+    /** Whether this call may be in {@link #waiters}. If not, {@link #pause} can skip the lock. */
     private boolean queued;
 
     private boolean denied;
@@ -220,7 +231,7 @@ final class WatchSendBudget {
     public boolean test(long size) {
       if (size <= WatchLimits.SMALL_BATCH_BYTES
           || (size <= SMALL_RESPONSE_BYTES && !mustSmallResponsesWait())) {
-        denied = false; // a larger request may just have been denied
+        denied = false; // clears an earlier denial of a larger size
         return true;
       }
       queued = true;
@@ -254,7 +265,8 @@ final class WatchSendBudget {
       deadline = null;
       Runnable closeConnection = connection.get(CallAttributes.CLOSE_CONNECTION);
       boolean blocksOthers = isExhausted() && (unwrittenBytes > 0 || mustSmallResponsesWait());
-      // An unread large response also stalls the queues of the connection's other calls.
+      // When the memory shared by all streams' event queues is used up, this client also holds up
+      // others if it has queued events, or an unread large response that stalls its other calls.
       blocksOthers |= queuesFull.getAsBoolean() && (unwrittenBytes > 0 || hasQueued.getAsBoolean());
       if (closeConnection != null && blocksOthers) {
         LOG.info("closed the connection of a client that does not read its watch responses");

@@ -14,19 +14,28 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * there is a lot of data. Each call is queued at most once.
  */
 final class WatchSendScheduler {
-  /** Limits one run, because nothing that it sends leaves the network buffers before it ends. */
+  /**
+   * The bytes that one event loop task may send before it yields. Netty writes nothing to the
+   * sockets until the task ends, so all of them stay buffered.
+   */
   static final long MAX_BYTES_PER_RUN = 4 << 20;
 
   /**
-   * A run with at least this many small sends is a large fan-out, and the next sends of those calls
-   * are delayed for batching.
+   * If one event loop task sends small responses to at least this many calls, their next sends are
+   * delayed so that more events share a response.
    */
   static final int FAN_OUT_THRESHOLD_CALLS = 64;
 
-  /** From this size on, the per-message overhead is negligible, so batching gains nothing. */
+  /**
+   * Only calls that sent fewer bytes than this are delayed to batch their events. For larger sends
+   * the per-message overhead is negligible.
+   */
   private static final long SMALL_SEND_BYTES = 32 << 10;
 
-  /** The batching delay, as a multiple of the time that it took to serve the fan-out. */
+  /**
+   * After sending to many calls at once, their next sends are delayed by this multiple of the time
+   * that the sending took.
+   */
   private static final int BATCH_DELAY_FACTOR = 10;
 
   private static final long MAX_BATCH_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(25);
@@ -41,7 +50,7 @@ final class WatchSendScheduler {
     this.responseCache = new WatchResponseCache(encoder);
   }
 
-  /** Must be called on the event loop. */
+  /** Returns the cache that this event loop's calls share. Must be called on the event loop. */
   WatchResponseCache responseCache() {
     return responseCache;
   }
@@ -77,7 +86,7 @@ final class WatchSendScheduler {
       }
       sent += bytes;
       if (sent >= MAX_BYTES_PER_RUN) {
-        scheduleRun(); // continue after the queued write tasks
+        scheduleRun(); // continue after Netty has written to the sockets
         return;
       }
     }
@@ -95,7 +104,8 @@ final class WatchSendScheduler {
    */
   private void delayForBatching(List<WatchCall> calls, long startNanos) {
     calls.removeIf(call -> !call.tryDefer());
-    // Measure the time after the queued write tasks have run, because they are most of the work.
+    // Measure the elapsed time in a new task, so that it includes the socket writes already queued
+    // on the event loop. They are most of the work.
     eventLoop.execute(
         () -> {
           long nanos =

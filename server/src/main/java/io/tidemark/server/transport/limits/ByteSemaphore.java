@@ -14,18 +14,19 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An asynchronous semaphore that applies backpressure to large messages in one direction, across
- * all client connections. Waiters do not block a thread; they are called back on their connection's
- * event loop.
+ * An asynchronous semaphore that limits the memory held by large requests, or by large responses,
+ * across all client connections. Each connection has an {@link Account}, and each message holds its
+ * bytes through a {@link Permit}. Waiters do not block a thread; they are called back on their
+ * connection's event loop.
  *
- * <p>Fairness: connections are served round-robin, and the waiters of one connection in FIFO order.
- * A connection reserves at most half of the capacity. A message of any size is granted when nothing
- * else is reserved.
+ * <p>A message normally <i>reserves</i> its whole size from the capacity. Connections are served
+ * round-robin, and the waiters of one connection in FIFO order. A connection's second and later
+ * reservations must keep it within half of the capacity. A message of any size is granted when
+ * nothing else is reserved.
  *
- * <p>Spare capacity: reservations are based on sizes that clients declare and may be held for a
- * long time. A permit without a reservation may therefore <i>borrow</i> the bytes that it needs to
- * continue, ahead of other connections' waiters. The spare capacity is additional to the capacity
- * and is never reserved.
+ * <p>Reservations are based on sizes that clients declare and may be held for a long time. A
+ * message that cannot reserve may therefore <i>borrow</i>: it takes only the bytes that it needs
+ * now from a separate pool, the <i>spare capacity</i>, ahead of other connections' waiters.
  *
  * <p>Stalled clients: a connection with a message that makes no progress is closed after 5 minutes,
  * after 5 seconds if there are waiters, or after 2 seconds if more than twice the capacity is in
@@ -45,7 +46,8 @@ public final class ByteSemaphore {
   private static final int SLOW_BYTES_PER_CHECK = 256 * 1024;
 
   /**
-   * The minimum transfer that counts as progress; large enough that keepalive pings do not qualify.
+   * The bytes that a client must transfer within the timeout to not count as stalled; large enough
+   * that keepalive pings do not qualify.
    */
   private static final int PROGRESS_BYTES = 1024;
 
@@ -55,7 +57,9 @@ public final class ByteSemaphore {
   private final long spare;
   private final long sparePerAccount;
 
-  /** Accounts with waiters, in the order in which they are served. */
+  /**
+   * The connections that have messages waiting for bytes, in the order in which they are served.
+   */
   @GuardedBy("this")
   private final Set<Account> waiting = new LinkedHashSet<>();
 
@@ -68,11 +72,14 @@ public final class ByteSemaphore {
   @GuardedBy("this")
   private long used;
 
-  /** Bytes borrowed from the spare capacity; not included in {@link #used}. */
+  /**
+   * Bytes taken from the spare pool by messages that could not reserve their whole size; not
+   * included in {@link #used}.
+   */
   @GuardedBy("this")
   private long spareUsed;
 
-  /** One direction of a client connection. */
+  /** The semaphore's view of a client connection, in one direction: requests or responses. */
   public interface Link {
     /** Returns the connection's event loop, on which the other methods are called. */
     ScheduledExecutorService eventLoop();
@@ -89,9 +96,10 @@ public final class ByteSemaphore {
   /**
    * Creates a semaphore.
    *
-   * @param capacity the bytes available for reservations
-   * @param spare the additional bytes available for borrowing
-   * @param sparePerAccount the maximum bytes that one connection may borrow
+   * @param capacity the bytes from which messages reserve their whole size
+   * @param spare a separate pool of bytes for messages that cannot reserve, which take only what
+   *     they need to continue
+   * @param sparePerAccount the maximum bytes that one connection may take from {@code spare}
    */
   public ByteSemaphore(long capacity, long spare, long sparePerAccount) {
     this.capacity = capacity;
@@ -100,19 +108,19 @@ public final class ByteSemaphore {
   }
 
   /**
-   * Creates the account of a new connection. The account need not be closed, but its permits must
-   * be released.
+   * Creates the record of what a new connection holds and waits for. It need not be closed, but
+   * every permit created from it must be released.
    */
   public Account newAccount(Link link) {
     return new Account(link);
   }
 
-  /** Returns the number of waiting permits. */
+  /** Returns the number of messages that are waiting for bytes. */
   public synchronized int waiters() {
     return waiters;
   }
 
-  /** Returns the bytes held by all permits, including borrowed bytes. */
+  /** Returns the bytes held by all messages, including those taken from the spare pool. */
   public synchronized long usedBytes() {
     return used + spareUsed;
   }
@@ -177,7 +185,10 @@ public final class ByteSemaphore {
     private final Link link;
     private final Set<Permit> queue = new LinkedHashSet<>();
 
-    /** The permits whose progress depends on the client, oldest first. */
+    /**
+     * The permits of the messages that the client is currently sending or reading, oldest first.
+     * Only these are checked for stalls.
+     */
     private final Set<Permit> transfers = new LinkedHashSet<>();
 
     private long held;
@@ -191,16 +202,19 @@ public final class ByteSemaphore {
       this.link = link;
     }
 
-    /** Creates an empty permit whose progress is measured on the whole connection. */
+    /**
+     * Creates a permit that holds no bytes yet. Its message counts as stalled only if the whole
+     * connection transfers too little.
+     */
     public Permit newPermit() {
       return newPermit(link::transferredBytes, () -> {});
     }
 
     /**
-     * Creates an empty permit. Both callbacks run on the event loop.
+     * Creates a permit that holds no bytes yet. Both callbacks run on the event loop.
      *
-     * @param progress a byte count that grows while the client transfers this permit's message;
-     *     must not block
+     * @param progress a byte count that grows while the client transfers this permit's message,
+     *     used to detect a stalled client; must not block
      * @param onRejected runs if {@link #limitWaiters} rejects the permit
      */
     public Permit newPermit(LongSupplier progress, Runnable onRejected) {
@@ -232,8 +246,8 @@ public final class ByteSemaphore {
     }
 
     /**
-     * Suspends stall detection until {@code work} completes, because the server rather than the
-     * client causes the delay.
+     * Stops checking this connection for a stalled client until {@code work} completes, because the
+     * server rather than the client causes the delay.
      */
     public void suspendChecksDuring(CompletionStage<?> work) {
       addSuspensions(1);
@@ -333,7 +347,10 @@ public final class ByteSemaphore {
       this.onRejected = onRejected;
     }
 
-    /** Returns whether the whole message is reserved, rather than borrowing or waiting. */
+    /**
+     * Returns whether the message's whole size is reserved; false while it waits or only uses the
+     * spare pool.
+     */
     public boolean isReserved() {
       synchronized (ByteSemaphore.this) {
         return reserved;
@@ -341,8 +358,9 @@ public final class ByteSemaphore {
     }
 
     /**
-     * Reserves {@code size} bytes or, failing that, borrows {@code neededNow} bytes, unless this
-     * permit already has either. A waiter that calls again keeps its place in the queue.
+     * Reserves the message's whole {@code size} or, failing that, takes {@code neededNow} bytes
+     * from the spare pool, unless this permit already has either. A waiter that calls again keeps
+     * its place in the queue.
      *
      * @param onGranted runs on the event loop if the bytes are granted later; may still run after
      *     {@link #release}
@@ -381,7 +399,10 @@ public final class ByteSemaphore {
       granted.forEach(Permit::notifyGranted);
     }
 
-    /** Starts stall detection for this permit's message. */
+    /**
+     * Starts checking that the client keeps sending or reading this permit's message. If it stalls,
+     * its connection is closed.
+     */
     public void beginTransfer() {
       boolean first;
       synchronized (ByteSemaphore.this) {
@@ -397,7 +418,9 @@ public final class ByteSemaphore {
       }
     }
 
-    /** Stops stall detection for this permit, but keeps its bytes. */
+    /**
+     * Stops checking whether the client has stalled on this permit's message, but keeps its bytes.
+     */
     public void endTransfer() {
       synchronized (ByteSemaphore.this) {
         account.transfers.remove(this);

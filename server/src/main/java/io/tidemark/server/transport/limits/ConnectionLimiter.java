@@ -28,22 +28,29 @@ public final class ConnectionLimiter extends ChannelInboundHandlerAdapter {
   private static final int MAX_OVERFLOW_CONNECTIONS = 24;
 
   /**
-   * Lower than the overflow limit, because an evicted connection keeps its file descriptor until it
-   * has closed.
+   * Maximum connections beyond the quota that have not sent a request yet; one more evicts the
+   * oldest. Lower than {@link #MAX_OVERFLOW_CONNECTIONS}, because an evicted connection still
+   * counts against that limit until it has closed.
    */
   private static final int MAX_UNSERVED_CONNECTIONS = 16;
 
   private static final long REQUEST_TIMEOUT_SECONDS = 2;
   private static final long RESPONSE_TIMEOUT_SECONDS = 10;
 
-  /** Whether a request has been served. Set only on overflow connections. */
+  /**
+   * Whether the connection has used its one allowed request. Set only on connections accepted
+   * beyond the quota.
+   */
   private static final AttributeKey<Boolean> SERVED =
       AttributeKey.valueOf(ConnectionLimiter.class, "SERVED");
 
   private final ConnectionQuota quota;
   private final Semaphore overflowPermits = new Semaphore(MAX_OVERFLOW_CONNECTIONS);
 
-  /** Overflow connections, oldest first. Served and closed ones are removed at the next accept. */
+  /**
+   * Connections beyond the quota that have sent no request, oldest first: the candidates for
+   * eviction. Those since served or closed are removed when the next one is added.
+   */
   private final Queue<Channel> unserved = new ConcurrentLinkedQueue<>();
 
   public ConnectionLimiter(ConnectionQuota quota) {
@@ -55,7 +62,10 @@ public final class ConnectionLimiter extends ChannelInboundHandlerAdapter {
     return connection.hasAttr(SERVED);
   }
 
-  /** Returns whether a request may be served. An overflow connection is allowed only one GET. */
+  /**
+   * Returns whether a request may be served. A connection accepted beyond the quota is allowed only
+   * one GET.
+   */
   public static boolean tryAdmitRequest(Channel connection, boolean isGet) {
     return !isOverflow(connection) || (isGet && !connection.attr(SERVED).getAndSet(true));
   }
@@ -70,7 +80,7 @@ public final class ConnectionLimiter extends ChannelInboundHandlerAdapter {
       acceptOverflow(ctx, connection);
     } else {
       quota.recordRejection(connection.remoteAddress());
-      connection.unsafe().closeForcibly(); // the channel has no event loop yet
+      connection.unsafe().closeForcibly(); // close() needs an event loop; none is assigned yet
     }
   }
 
@@ -98,8 +108,9 @@ public final class ConnectionLimiter extends ChannelInboundHandlerAdapter {
   }
 
   /**
-   * Closes the oldest connection and pauses accepting until that is done. New connections wait in
-   * the listen backlog meanwhile, so they cannot evict a probe before its request has been read.
+   * Closes {@code oldest} unless it has sent a request by now, and pauses accepting until that is
+   * done. New connections wait in the listen backlog meanwhile, so they cannot evict a health probe
+   * before its request has been read.
    */
   private static void evict(Channel listener, Channel oldest) {
     listener.config().setAutoRead(false);

@@ -29,7 +29,10 @@ public final class Http2StreamLimiter extends Http2FrameListenerDecorator {
   /** The per-field overhead that HTTP/2 uses to compute header list sizes. */
   private static final int HEADER_FIELD_OVERHEAD_BYTES = 32;
 
-  /** The number of health probes per connection that may be open beyond the limit. */
+  /**
+   * The number of health probes per connection that may be open while the heap limit for open calls
+   * is exhausted.
+   */
   private static final int MAX_PROBE_STREAMS = 4;
 
   private final Http2ConnectionHandler http2;
@@ -67,7 +70,7 @@ public final class Http2StreamLimiter extends Http2FrameListenerDecorator {
             });
   }
 
-  /** Netty's decoder calls this overload for every HEADERS frame. */
+  /** Only this overload is overridden, because Netty's decoder calls it for every HEADERS frame. */
   @Override
   public void onHeadersRead(
       ChannelHandlerContext ctx,
@@ -152,7 +155,10 @@ public final class Http2StreamLimiter extends Http2FrameListenerDecorator {
     reset(ctx, streamId, Http2Error.NO_ERROR);
   }
 
-  /** Rejects a gRPC call that has already started. */
+  /**
+   * Fails a started gRPC call with "too many requests", or only resets its stream if response
+   * headers were already sent.
+   */
   public static void rejectCall(
       ChannelHandlerContext ctx, Http2ConnectionHandler http2, Http2Stream stream) {
     Http2Error errorCode = Http2Error.ENHANCE_YOUR_CALM;

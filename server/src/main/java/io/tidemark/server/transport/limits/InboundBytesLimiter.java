@@ -60,8 +60,8 @@ public final class InboundBytesLimiter extends ServerStreamTracer {
   }
 
   /**
-   * Charges a received chunk and returns whether the budget still holds. The chunk is charged in
-   * either case.
+   * Counts a received chunk against the server-wide limit and returns false if that is now
+   * exceeded. The chunk is counted in either case.
    */
   public boolean record(long addedBytes) {
     long cost = addedBytes + FRAME_OVERHEAD_BYTES;
@@ -128,8 +128,8 @@ public final class InboundBytesLimiter extends ServerStreamTracer {
     }
 
     /**
-     * Creates a limiter for a WebSocket. WebSockets bypass request admission, so together they may
-     * use only a quarter of the budget.
+     * Creates a limiter for a WebSocket. Unlike large HTTP and gRPC requests, WebSocket messages
+     * are not paused when memory is short, so together they may use only a quarter of the budget.
      */
     public InboundBytesLimiter newWebSocketLimiter() {
       return new InboundBytesLimiter(this, true);

@@ -32,7 +32,7 @@ public final class SendProgressTracker extends Http2FrameListenerDecorator {
   private final Http2ConnectionHandler http2;
   private final LongSupplier writtenBytes;
 
-  /** The sum of a stream's window increments. */
+  /** Key of the stream property that sums the WINDOW_UPDATE increments received for the stream. */
   private final Http2Connection.PropertyKey creditKey;
 
   private SendProgressTracker(Http2ConnectionHandler http2, LongSupplier writtenBytes) {
@@ -55,15 +55,16 @@ public final class SendProgressTracker extends Http2FrameListenerDecorator {
   }
 
   /**
-   * Returns the progress counter of a gRPC call. Clients cannot forge the stream ID header, because
-   * the last value wins and the server appends its own.
+   * Returns a byte count that grows while the client reads a gRPC call's responses. Clients cannot
+   * forge the header that identifies the call's stream, because the server appends its own value
+   * and the last one wins.
    */
   public LongSupplier forCall(Metadata headers) {
     String streamId = headers.get(STREAM_ID);
     return streamId == null ? writtenBytes : forStream(Integer.parseInt(streamId));
   }
 
-  /** Returns a byte count that grows while the stream makes progress. */
+  /** Returns a byte count that grows while the client reads the stream's responses. */
   public LongSupplier forStream(int streamId) {
     return new LongSupplier() {
       private long advanced;
@@ -99,7 +100,10 @@ public final class SendProgressTracker extends Http2FrameListenerDecorator {
     super.onWindowUpdateRead(ctx, streamId, increment);
   }
 
-  /** Netty's decoder calls this overload for every HEADERS frame. */
+  /**
+   * Appends the stream ID to the request headers. Netty's decoder calls this overload for every
+   * HEADERS frame.
+   */
   @Override
   public void onHeadersRead(
       ChannelHandlerContext ctx,

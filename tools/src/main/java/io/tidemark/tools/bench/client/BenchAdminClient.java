@@ -26,7 +26,7 @@ import java.util.function.Function;
  * RPC completes or times out, and throws {@link BenchException} on failure.
  */
 public final class BenchAdminClient {
-  /** The key does not need to exist. */
+  /** The key that {@link #read} requests. It does not need to exist. */
   private static final ByteString PROBE_KEY = ByteString.copyFromUtf8("k");
 
   private static final Duration ADMIN_TIMEOUT = Duration.ofMinutes(2);

@@ -124,7 +124,8 @@ public final class BenchChannelPool implements AutoCloseable {
   @Override
   public void close() {
     managedChannels.forEach(ManagedChannel::shutdownNow);
-    // A channel that is still connecting needs its event loop to finish shutting down.
+    // Wait for the channels before stopping the event loops: a channel that is still connecting
+    // needs its event loop to terminate.
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(CLOSE_TIMEOUT_SECONDS);
     try {
       for (ManagedChannel channel : managedChannels) {

@@ -32,7 +32,8 @@ public final class BenchException extends RuntimeException {
     if (failure instanceof AccessDeniedException denied) {
       return denied.getFile() + ": permission denied";
     }
-    // The message of an exception that only wraps another is that of the cause with its class name.
+    // An exception that only wraps another has the cause's class name in its message, so describe
+    // the cause instead.
     if (cause != null && cause.toString().equals(failure.getMessage())) {
       return describe(cause);
     }

@@ -31,14 +31,14 @@ public record BenchReport(
   public record Interval(double seconds, long operations, long errors, double p99Millis) {}
 
   /**
-   * Note key: the p99 latency of background puts during the workload, divided by their baseline
-   * p99.
+   * The key in {@code notes} for the p99 latency of background puts during the workload, divided by
+   * their p99 before it.
    */
   public static final String P99_RATIO = "put_p99_ratio";
 
   /**
-   * Note key: the revisions that a watcher had not reached when it timed out. Absent if it caught
-   * up.
+   * The key in {@code notes} for the number of revisions that a watcher had not reached when it
+   * timed out. Absent if it caught up.
    */
   public static final String REVISIONS_LEFT = "revisions_left";
 

@@ -40,7 +40,10 @@ public final class LatencyRecorder {
     increment(errors, text);
   }
 
-  /** Increments a named counter for an outcome that is neither a success nor an error. */
+  /**
+   * Increments a named counter for an outcome that is neither a success nor an error, such as a
+   * transaction conflict.
+   */
   public void incrementNote(String name) {
     increment(notes, name);
   }

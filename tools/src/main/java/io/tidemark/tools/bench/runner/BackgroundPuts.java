@@ -35,8 +35,8 @@ final class BackgroundPuts {
   }
 
   /**
-   * Starts the puts and blocks while measuring their baseline latency. The measurement listener is
-   * notified only of later measurements.
+   * Starts the puts and blocks while measuring their baseline latency. The listener in {@code
+   * config} is not notified of this baseline measurement.
    */
   static BackgroundPuts start(BenchChannelPool benchChannelPool, BenchConfig config, int rate)
       throws InterruptedException {

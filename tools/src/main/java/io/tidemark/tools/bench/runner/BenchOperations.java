@@ -191,7 +191,8 @@ final class BenchOperations {
     @Override
     public UnaryCall firstCall() {
       responseCount = 0;
-      // The ID is not derived from the seed, because an aborted run may have left leases with the
+      // The lease ID is not derived from the benchmark's random seed, because an aborted run may
+      // have left leases with the
       // same IDs behind.
       lease = ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE);
       return new UnaryCall(

@@ -45,12 +45,13 @@ public final class BenchRunner {
   private static final int MAX_FILL_TXN_PUTS = 100;
 
   /**
-   * Stays below the servers' default request limit of 1.5 MiB. A larger value is sent on its own
-   * and needs a server with a higher limit.
+   * The maximum value bytes per transaction of {@link #fill}, below the servers' default request
+   * limit of 1.5 MiB. A larger value is sent on its own and needs a server with a higher limit.
    */
   private static final int MAX_FILL_TXN_BYTES = 1 << 20;
 
-  // Pipelining lets the member batch several transactions into one log entry and one fsync.
+  // Filling the key space is pipelined, so that the member can batch several transactions into one
+  // log entry and one fsync.
   private static final int MAX_FILL_TXNS_IN_FLIGHT = 16;
   private static final Duration FILL_TIMEOUT = Duration.ofSeconds(20);
   private static final long CREATE_TIMEOUT_NANOS = 30_000_000_000L;

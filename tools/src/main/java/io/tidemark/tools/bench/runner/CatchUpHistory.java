@@ -29,10 +29,7 @@ import java.util.SplittableRandom;
  * <p>Methods block. Confined to the benchmark thread.
  */
 final class CatchUpHistory {
-  /**
-   * The history is reused only if the revisions written after it are at most its length divided by
-   * this value.
-   */
+  /** The history is rewritten once the revisions written after it exceed 1/20 of its length. */
   private static final int STALENESS_DIVISOR = 20;
 
   private static final Duration CALL_TIMEOUT = Duration.ofSeconds(20);

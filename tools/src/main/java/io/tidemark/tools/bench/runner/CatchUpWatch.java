@@ -7,7 +7,10 @@ import java.util.concurrent.atomic.LongAdder;
 
 /** A watch that counts events and is complete when it receives the put with {@link #END_MARKER}. */
 final class CatchUpWatch extends CountingWatch {
-  /** The timestamp value that marks the last put of the history. */
+  /**
+   * Stored in place of the timestamp in a put's value, to mark the last event that the watch must
+   * receive.
+   */
   static final long END_MARKER = -1;
 
   private final LongAdder events = new LongAdder();

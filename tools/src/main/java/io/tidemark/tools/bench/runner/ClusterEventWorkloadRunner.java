@@ -46,7 +46,10 @@ final class ClusterEventWorkloadRunner {
     }
   }
 
-  /** Returns a listener that also releases the event thread when the measurement starts. */
+  /**
+   * Wraps the configured listener so that the cluster event begins only when the measurement
+   * starts.
+   */
   private MeasurementListener startSignalingListener() {
     return new MeasurementListener() {
       @Override

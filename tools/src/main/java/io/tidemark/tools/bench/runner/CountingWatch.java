@@ -50,7 +50,7 @@ abstract class CountingWatch extends ClientCall.Listener<byte[]> {
   /** Handles a serialized watch response. Called on the event loop. */
   abstract void onResponse(byte[] message) throws IOException;
 
-  /** Opens the watch with unbounded inbound demand and returns its call. */
+  /** Opens the watch, requests all its responses without backpressure, and returns its call. */
   final ClientCall<?, ?> open(BenchChannelPool benchChannelPool, WatchCreateRequest request)
       throws InterruptedException {
     ClientCall<?, ?> call = openPaused(benchChannelPool, 0, request);
@@ -119,7 +119,10 @@ abstract class CountingWatch extends ClientCall.Listener<byte[]> {
     return lastMatchNanos;
   }
 
-  /** Handles the {@code created} and {@code canceled} flags of a response. */
+  /**
+   * Unblocks the thread that opens the watch on a created response, and records an error on a
+   * canceled one.
+   */
   final void recordFlags(boolean isCreated, boolean isCanceled) {
     if (isCreated) {
       created.countDown();

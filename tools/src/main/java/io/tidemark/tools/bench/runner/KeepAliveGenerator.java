@@ -47,7 +47,9 @@ final class KeepAliveGenerator {
   private volatile boolean stopped;
   private @Nullable ScheduledFuture<?> tickFuture;
 
-  /** The number of keep-alives scheduled so far. Accessed only by the tick task. */
+  /**
+   * The number of keep-alives scheduled so far. Accessed only by the periodic {@link #tick} task.
+   */
   private long dueCount;
 
   /**

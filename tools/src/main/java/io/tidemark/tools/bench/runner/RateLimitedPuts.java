@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * A pool of writers that put timestamped values at a fixed total rate. If all writers are busy, a
  * put is sent late and its latency is measured from its scheduled time, as in {@link ClientLoops}.
- * Only the delay of one scheduler tick is excluded. The timestamp in the value is the start time of
- * the latency measurement.
+ * A periodic timer sends the puts, so up to one timer period of that delay is not counted. Each
+ * value carries the time from which its latency is measured.
  *
  * <p>{@link #start} and {@link #stop} are called by the benchmark thread; the writers run on the
  * event loops.
@@ -43,12 +43,12 @@ final class RateLimitedPuts {
   /** Puts scheduled after this time are not sent. Null until {@link #stop} is called. */
   private volatile @Nullable Long endNanos;
 
-  /** Whether sending has ended. */
+  /** Whether the last put has been sent. Responses may still be outstanding. */
   private volatile boolean stopped;
 
   private @Nullable ScheduledFuture<?> tickFuture;
 
-  /** The number of puts sent so far. Accessed only by the tick task. */
+  /** The number of puts sent so far. Accessed only by the periodic {@link #tick} task. */
   private long sentCount;
 
   RateLimitedPuts(

@@ -34,8 +34,8 @@ final class WatchWorkloadRunner {
   private static final Duration MAX_REPLAY_TIME = Duration.ofMinutes(10);
 
   /**
-   * The time limit for one watcher. etcd is slow to catch up, because it reads all remaining
-   * revisions for every 1,000 events that it sends.
+   * How long one watcher may take to replay the history. etcd is slow to catch up, because it reads
+   * all remaining revisions for every 1,000 events that it sends.
    */
   private static final Duration CATCH_UP_TIMEOUT = Duration.ofSeconds(30);
 
@@ -92,7 +92,10 @@ final class WatchWorkloadRunner {
     }
   }
 
-  /** Stalls the streams for the configured duration, then measures how they catch up. */
+  /**
+   * Stops reading the watch streams for the configured duration while puts continue, then measures
+   * how they catch up.
+   */
   BenchReport runStall(BenchWorkload.WatchStall workload) throws InterruptedException {
     try (BenchChannelPool benchChannelPool = new BenchChannelPool(config.benchTarget());
         BenchChannelPool stalled =
@@ -142,9 +145,10 @@ final class WatchWorkloadRunner {
   }
 
   /**
-   * Replays the history with one watcher after another until the configured duration has elapsed,
-   * because a single watcher may finish before there are enough puts for a p99. One operation is
-   * one replayed revision. The latency is that of background puts, compared with their baseline.
+   * Has one watcher after another catch up from an old revision until the configured duration has
+   * elapsed, because a single watcher may finish before there are enough puts for a p99. One
+   * operation is one replayed revision. The latency is that of background puts, compared with their
+   * baseline.
    */
   BenchReport runBehind(BenchWorkload.WatchBehind workload) throws InterruptedException {
     try (BenchChannelPool benchChannelPool = new BenchChannelPool(config.benchTarget())) {

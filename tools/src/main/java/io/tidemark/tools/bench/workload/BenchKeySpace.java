@@ -15,7 +15,10 @@ public final class BenchKeySpace {
   private static final int KEY_DIGITS = 9;
   private static final int POOL_BYTES = 1 << 20;
 
-  /** A prime larger than any key space size, and therefore coprime to it. */
+  /**
+   * The multiplier that spreads hot keys over the key space. As a prime larger than any key space
+   * size, it never maps two popularity ranks to the same key.
+   */
   private static final long SCATTER_PRIME = 2_147_483_647;
 
   private final String prefix;
@@ -88,12 +91,15 @@ public final class BenchKeySpace {
     return key(zipf ? scatter(zipfRank(random.nextDouble())) : random.nextInt(size));
   }
 
-  /** Maps a uniform sample to a log-uniformly distributed rank; rank 0 is the most popular. */
+  /**
+   * Maps a uniform sample in [0, 1) to a key's popularity rank (0 is the most popular),
+   * approximating a Zipf distribution.
+   */
   private int zipfRank(double uniform) {
     return (int) Math.min(Math.pow(size + 1.0, uniform) - 1, size - 1);
   }
 
-  /** Maps each rank to a distinct key index, so that hot keys are not adjacent. */
+  /** Maps each popularity rank to a distinct key index, so that hot keys are not adjacent. */
   private int scatter(int rank) {
     return (int) (rank * SCATTER_PRIME % size);
   }

@@ -22,7 +22,10 @@ import java.util.Map;
  * lease expiry must not depend on the wall clock.
  */
 public final class LeaseChecker {
-  /** The lease clock's logging interval (1 s), one election (3 s) and a margin (2 s). */
+  /**
+   * How late a lease may expire: the interval at which the leader writes its elapsed lease time to
+   * the Raft log (1 s), plus one election (3 s) and a margin (2 s).
+   */
   private static final Duration MAX_EXPIRY_DELAY =
       TimeoutScale.scale(Duration.ofSeconds(1 + 3 + 2));
 

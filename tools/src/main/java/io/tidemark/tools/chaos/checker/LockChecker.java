@@ -22,12 +22,15 @@ import java.util.TreeMap;
  * log n).
  */
 public final class LockChecker {
-  /** The revisions during which a key was in the wait queue; {@code deleted} is exclusive. */
+  /** The revisions during which a client's lock key existed; {@code deleted} is exclusive. */
   private record KeyLifetime(long created, long deleted) {}
 
   private final Map<String, NavigableMap<Long, KeyLifetime>> byKey = new HashMap<>();
 
-  /** Maps a create revision to the revision by which all keys created up to then were deleted. */
+  /**
+   * Maps a lock key's create revision to the revision by which that key and all older ones had been
+   * deleted, which is the earliest at which the next waiter may acquire the lock.
+   */
   private final NavigableMap<Long, Long> deletedByRevision = new TreeMap<>();
 
   private LockChecker(EventLog log, String prefix) {

@@ -12,8 +12,8 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 
 /**
- * The cluster's event log, merged from the event logs recorded on each member. The first recording
- * of a revision is the reference, and all others must equal it.
+ * All watch events of a run in revision order, merged from the events recorded on each member. The
+ * first recording of a revision is the reference, and all others must equal it.
  *
  * @param log the merged events
  * @param firstSeenNanos for each revision, the time at which any recorder first received it

@@ -39,7 +39,10 @@ public final class RecordingFile {
   /** The first line of a file. */
   public record Header(int version, long seed, int members, long startNanos, long endNanos) {}
 
-  /** A list of {@link RunRecording}, and the field name of its records in the file. */
+  /**
+   * One of the lists in a {@link RunRecording}, such as its faults. {@code name} is the JSON field
+   * under which each element is written.
+   */
   private record Section<T>(String name, Class<T> type, Function<RunRecording, List<T>> records) {}
 
   private static final List<Section<?>> SECTIONS =

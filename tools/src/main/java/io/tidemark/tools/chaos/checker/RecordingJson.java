@@ -134,7 +134,10 @@ final class RecordingJson {
     }
   }
 
-  /** Writes one character per byte, so that keys and values are both exact and searchable. */
+  /**
+   * Encodes keys and values as ISO-8859-1 strings, which preserves every byte and, unlike Base64,
+   * keeps ASCII text searchable.
+   */
   private static final class KeyValueAdapter implements Adapter<KeyValue> {
     @Override
     public JsonElement serialize(KeyValue kv, Type type, JsonSerializationContext context) {

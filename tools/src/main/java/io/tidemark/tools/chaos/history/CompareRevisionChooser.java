@@ -12,7 +12,10 @@ import java.util.Map;
  * previous mod revision instead, which only a stale replica would accept. Thread-safe.
  */
 final class CompareRevisionChooser {
-  /** The state of a key in the response at {@code revision}; a mod revision of 0 means absent. */
+  /**
+   * A key's mod revision (0 if absent) as seen in the response at {@code revision}, and the mod
+   * revision seen before it.
+   */
   private record Observed(long revision, long modRevision, long previousModRevision) {}
 
   private static final Observed UNOBSERVED = new Observed(0, 0, 0);

@@ -36,8 +36,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Checks a history of key-value operations for linearizability. Unlike Porcupine or Knossos, it
- * does not search for a linearization: revisions give the order, and the store's event log gives
- * the state at each revision. It verifies that:
+ * does not search for a linearization: revisions give the order, and the event log (all watch
+ * events in revision order) gives the state at each revision. It verifies that:
  *
  * <ol>
  *   <li>every acknowledged write is the event at its revision, and every event is caused by exactly
@@ -159,8 +159,8 @@ public final class HistoryChecker {
   }
 
   /**
-   * Attributes each delete event to the acknowledged delete with its revision, or else to the
-   * earliest unattributed indeterminate delete of its key.
+   * Finds the operation that caused each delete event: the acknowledged delete with that revision,
+   * or else the earliest unmatched delete of that key whose outcome is unknown.
    */
   private void attributeDeletes() {
     Map<Long, KvOperation> acknowledged = new HashMap<>();
@@ -193,7 +193,7 @@ public final class HistoryChecker {
     long revision = event.getKv().getModRevision();
     KvOperation writer = writerByRevision.get(revision);
     if (writer != null && writer.request() instanceof KvRequest.Txn) {
-      return; // See checkTxnEffect.
+      return; // checkTxnEffect verifies a transaction's deletes.
     }
     String key = key(event.getKv());
     KvOperation origin = acknowledged.get(revision);

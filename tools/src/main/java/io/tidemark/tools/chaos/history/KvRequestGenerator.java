@@ -17,7 +17,8 @@ final class KvRequestGenerator {
   private static final int TXN_KEYS = 2;
 
   /**
-   * Reads at a past revision go back either a short distance, or far enough to hit a compaction.
+   * A read at a past revision goes back by up to this many revisions, or by up to {@link
+   * #OLD_REVISIONS} so that it may hit a compacted one.
    */
   private static final int RECENT_REVISIONS = 20;
 

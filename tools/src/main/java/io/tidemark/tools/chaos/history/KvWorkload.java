@@ -116,8 +116,8 @@ public final class KvWorkload implements AutoCloseable {
           switch (mix) {
             case READS -> generator.get(false);
             case PUTS -> generator.put();
-            // After a failure the member may have restarted. A serializable read observes the state
-            // that it recovered.
+            // After a failure the member may have restarted. Send a serializable read, so that the
+            // checker sees whether its revision went backwards.
             case EVERYTHING -> failed ? generator.get(true) : generator.next(revision);
           };
       Optional<KvResult.Success> success = recordingClient.execute(kvRequest).success();

@@ -10,8 +10,8 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.LongSupplier;
 
 /**
- * A client that compacts the store every few seconds, at a recent revision that has already been
- * recorded.
+ * A client that compacts the store every few seconds, at a recent revision whose watch events have
+ * already been recorded, so that the checkers lose none.
  */
 public final class CompactionWorkload implements AutoCloseable {
   private final List<MemberClient> members;

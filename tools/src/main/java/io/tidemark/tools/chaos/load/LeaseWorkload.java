@@ -26,7 +26,10 @@ import java.util.concurrent.atomic.AtomicLong;
  * have leases to compare at the end.
  */
 public final class LeaseWorkload implements AutoCloseable {
-  /** The key prefix for short leases. */
+  /**
+   * The prefix of the keys attached to the short-lived leases, which are left to expire during the
+   * run.
+   */
   private static final String PREFIX = "life/";
 
   private static final long FIRST_ID = 0x20_0000;
@@ -51,7 +54,10 @@ public final class LeaseWorkload implements AutoCloseable {
     longLeaseWorker.start();
   }
 
-  /** Ignores the responses, because these leases are only compared between members at the end. */
+  /**
+   * Grants a lease that outlives the run, then revokes it, renews it or attaches a key. Ignores the
+   * responses, because these leases are only compared between members at the end.
+   */
   private void changeLongLease(int worker, Random random) {
     long id = 1L + random.nextInt(LONG_LEASES);
     grant(randomClient(random), id, LONG_TTL_SECONDS + (long) random.nextInt(LONG_TTL_SECONDS));
@@ -63,7 +69,10 @@ public final class LeaseWorkload implements AutoCloseable {
     longLeaseWorker.sleep(RETRY_DELAY);
   }
 
-  /** Returns whether a lease ID belongs to a short lease. */
+  /**
+   * Returns whether a lease ID belongs to a short-lived lease, as opposed to one that outlives the
+   * run.
+   */
   public static boolean isShort(long id) {
     return id >= FIRST_ID;
   }
@@ -79,7 +88,7 @@ public final class LeaseWorkload implements AutoCloseable {
     String key = PREFIX + id;
     if (!put(randomClient(random), key, id)) {
       workers.sleep(RETRY_DELAY);
-      return; // The put is indeterminate, so this lease cannot be checked.
+      return; // The key may or may not exist, so its deletion cannot show the lease's expiry.
     }
     long lastAttemptNanos = System.nanoTime();
     long notFoundNanos = 0;

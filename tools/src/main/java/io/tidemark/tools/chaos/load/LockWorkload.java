@@ -36,7 +36,8 @@ public final class LockWorkload implements AutoCloseable {
   private static final Duration RETRY_DELAY = Duration.ofMillis(100);
 
   /**
-   * One in this many acquisitions holds the lock for seconds, as long as a member may be paused.
+   * One in this many acquisitions holds the lock for 1 to 3 s, so that a hold can span a fault such
+   * as a paused member.
    */
   private static final int LONG_HOLD_ONE_IN = 5;
 

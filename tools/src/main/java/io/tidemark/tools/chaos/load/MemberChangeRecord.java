@@ -20,10 +20,13 @@ public record MemberChangeRecord(
   /** A linearizable {@code MemberList}. */
   public static final String LIST = "list";
 
-  /** The request succeeded and, for a list, reflected the acknowledged change. */
+  /**
+   * The outcome of a request that succeeded and, for a member list, reflected the preceding add or
+   * remove.
+   */
   public static final String DONE = "done";
 
-  /** The member list did not reflect the acknowledged change. */
+  /** The outcome of a member list that did not reflect the preceding acknowledged add or remove. */
   public static final String WRONG = "wrong";
 
   /** Returns whether the operation succeeded with the expected result. */

@@ -27,7 +27,10 @@ public final class MembershipWorkload implements AutoCloseable {
   private final List<MemberClient> members;
   private final URI learnerUrl;
 
-  /** Held during each add-remove cycle and by {@link #runWithStableMembership}. */
+  /**
+   * Held while a learner is added and removed again, so that {@link #runWithStableMembership} can
+   * suspend membership changes by taking it.
+   */
   private final ReentrantLock membershipLock = new ReentrantLock();
 
   private final WorkerPool workers;

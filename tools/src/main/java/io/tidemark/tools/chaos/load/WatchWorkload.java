@@ -25,7 +25,10 @@ public final class WatchWorkload implements AutoCloseable {
   private static final int MAX_REVISIONS_AHEAD = 200;
   private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
 
-  /** Longer than any fault that stalls a member without closing its streams. */
+  /**
+   * How long to wait for a stream's watches to reach the member's revision. Longer than any fault
+   * that stalls a member without closing its streams.
+   */
   private static final Duration CATCH_UP_TIMEOUT = Duration.ofSeconds(30);
 
   private final Queue<WatchRecording> watchRecordings = new ConcurrentLinkedQueue<>();

@@ -27,7 +27,10 @@ final class ClockJumpFault implements Fault {
   private final int target;
   private final Duration jump;
 
-  /** Requires a cluster with fake clocks. */
+  /**
+   * Requires a cluster started with {@code ClusterSpec.withFakeClocks}, which makes the members'
+   * wall clocks adjustable.
+   */
   ClockJumpFault(ProcessCluster cluster, int target, Random random) {
     this.cluster = cluster;
     this.target = target;

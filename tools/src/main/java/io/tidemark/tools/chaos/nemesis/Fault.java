@@ -20,8 +20,8 @@ interface Fault {
   boolean forcesElection();
 
   /**
-   * Returns evidence that the fault took effect, or an empty string if there is none. Called before
-   * {@link #heal}.
+   * Returns a description of an observation that proves that the fault took effect, or an empty
+   * string if there is none. Called before {@link #heal}.
    */
   String evidence();
 
@@ -29,7 +29,8 @@ interface Fault {
   void heal();
 
   /**
-   * Completes the evidence once all members have recovered.
+   * Extends the description of the fault's effect with what can be observed only after all members
+   * have recovered.
    *
    * @param evidence the result of {@link #evidence}
    * @return the final evidence, or an empty string if an effect expected after recovery is missing

@@ -50,7 +50,8 @@ public final class Nemesis {
         scheduledFault.role() == ScheduledFault.Role.LEADER
             ? leader
             : randomFollower(leader, random);
-    // A leader on the bridge would still reach every member, so choose a follower instead.
+    // The target of a BRIDGE partition stays connected to both halves. A leader in that position
+    // would be unaffected, so choose a follower instead.
     boolean bridge = scheduledFault.kind() == FaultKind.BRIDGE && target == leader;
     Fault fault =
         createFault(scheduledFault, bridge ? randomFollower(leader, random) : target, random);

@@ -18,8 +18,8 @@ final class NetworkFault implements Fault {
   private static final Duration RETRANSMIT_DELAY = Duration.ofMillis(200);
 
   /**
-   * How long to wait for affected traffic. Connections that a follower opens carry only a health
-   * probe every few seconds.
+   * How long to wait for the fault to block or delay some traffic. Connections that a follower
+   * opens carry only a health probe every few seconds.
    */
   private static final Duration TRAFFIC_TIMEOUT = TimeoutScale.scale(Duration.ofSeconds(15));
 
@@ -60,8 +60,8 @@ final class NetworkFault implements Fault {
   }
 
   /**
-   * Does not force an election, because a leader replicates and receives forwarded requests over
-   * connections that it opened.
+   * Blackholes connections to the target's peer port. This forces no election, because a leader
+   * replicates and receives forwarded requests over connections that it opened.
    */
   static Fault blockInbound(ProcessCluster cluster, int target) {
     return new NetworkFault(
@@ -115,7 +115,10 @@ final class NetworkFault implements Fault {
                     }));
   }
 
-  /** TCP exposes packet loss only as latency, so a lost chunk waits for its retransmission. */
+  /**
+   * Simulates packet loss on all peer links by delaying random chunks of data, because TCP
+   * retransmission turns loss into latency.
+   */
   static Fault loss(ProcessCluster cluster, Random random) {
     double probability = 0.02 + random.nextDouble() * 0.15;
     long seed = random.nextLong();

@@ -16,7 +16,9 @@ import java.util.Set;
  * purged their Raft logs past its last entry, so that it can catch up only from a snapshot.
  */
 final class SnapshotInstallFault implements Fault {
-  /** The key prefix of the writes. */
+  /**
+   * The key prefix of the large values that are written to make the members purge their Raft logs.
+   */
   private static final String PREFIX = "bulk/";
 
   private static final int WRITERS = 4;
@@ -57,8 +59,8 @@ final class SnapshotInstallFault implements Fault {
             "the Raft log of m" + other + " to be purged past index " + lastIndex,
             TIMEOUT,
             () -> {
-              // Keep this result: a second call could return 0 if a segment is deleted during the
-              // scan.
+              // Save the index for evidence(): reading it again could return 0 if a segment is
+              // deleted during the scan.
               firstLogIndex = DataDirInspector.of(cluster, other).firstLogIndex();
               return firstLogIndex > lastIndex + MARGIN_ENTRIES;
             });

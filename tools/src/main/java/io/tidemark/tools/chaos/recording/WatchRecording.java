@@ -32,7 +32,10 @@ public record WatchRecording(
 
   /** Why a stream was opened. */
   public enum Purpose {
-    /** Opened by {@link EventLogRecorder} to record part of the event log. */
+    /**
+     * Opened by {@link EventLogRecorder} to record all events, which the checkers use as their
+     * reference.
+     */
     EVENT_LOG,
     /** Opened by an ordinary workload client. */
     CLIENT
@@ -61,8 +64,8 @@ public record WatchRecording(
   }
 
   /**
-   * Returns the revision up to which a watch has been reported complete, or 0 if it was not
-   * created.
+   * Returns the revision that a watch has reached according to its start revision, events and
+   * progress notifications, or 0 if it was not created.
    */
   private long progressRevision(WatchCreateRequest request) {
     boolean created = false;

@@ -117,7 +117,10 @@ public final class HtmlReport {
             .toList());
   }
 
-  /** Returns a span for each sequence of a member's samples with the same leader and no gap. */
+  /**
+   * Returns the chart row that shows which leader a member reported over time. A new interval
+   * starts when the leader changes or samples are missing.
+   */
   private Lane leaderLane(int member) {
     List<LeaderPoller.Sample> samples =
         run.leaderSamples().stream()
