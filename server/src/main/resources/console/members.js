@@ -37,6 +37,8 @@ function card(member, cluster) {
       stat("Applied index", count(member.applied), "Highest Raft log index applied to this member's store"),
       stat("Revision", count(member.revision), "Current revision of this member's key-value store"),
       stat("DB size in use", size(member.bytesInUse), `DB size: ${count(member.bytes)} bytes`),
+      stat("Version", member.version, "Tidemark version of this member"),
+      stat("Feature level", count(member.featureLevel), `This member supports levels up to ${member.maxFeatureLevel}`),
       stat("Round-trip time", member.id === cluster.self ? "–" : `${member.roundTrip.toFixed(1)} ms`, "Measured over the peer port from the member that serves this console"),
     ),
     h(

@@ -40,6 +40,14 @@ public record TidemarkVersion(String server, String cluster) {
     return new TidemarkVersion(server, server.replaceFirst("\\.[0-9]+$", ".0"));
   }
 
+  /**
+   * Returns the storage version for {@code endpoint status}. Tidemark's version and the feature
+   * level are appended as build metadata, which comparisons of semantic versions ignore.
+   */
+  public String storage(int featureLevel) {
+    return cluster + "+tidemark." + TIDEMARK + ".level." + featureLevel;
+  }
+
   private static Properties load() {
     try (InputStream in = TidemarkVersion.class.getResourceAsStream("version.properties")) {
       Properties versions = new Properties();

@@ -42,7 +42,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class MvccStore implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(MvccStore.class);
-  // The reported size is never zero, because clients divide by it.
+  // Added to the reported database size so that it is never zero, because clients divide by it.
   private static final long EMPTY_STORE_BYTES = 16 * 1024;
 
   private static final long DELETION_BATCH_BYTES = 1 << 20;
@@ -57,7 +57,10 @@ public final class MvccStore implements AutoCloseable {
   private final AtomicLong openViews = new AtomicLong();
   private final Object lifecycleLock = new Object();
 
-  /** Held while RocksDB is ahead of {@link #state} because deferred deletions are running. */
+  /**
+   * Held while a large deletion is written in several batches, during which RocksDB is ahead of
+   * {@link #state}. A checkpoint waits for it before reporting its position.
+   */
   private final Object deletionLock = new Object();
 
   @GuardedBy("lifecycleLock")
@@ -74,7 +77,7 @@ public final class MvccStore implements AutoCloseable {
   private final RecentWriteCache recentWrites = new RecentWriteCache();
   private final SerializedWriteBatch writeBatch = new SerializedWriteBatch(4096);
   private @Nullable WriteTxn activeTxn;
-  private long maxSupersededBytes = WriteTxn.MAX_SUPERSEDED_BYTES;
+  private long defaultMaxSupersededBytes = 16L << 20;
   private long deletionBatchBytes = DELETION_BATCH_BYTES;
   private Runnable onDeletionBatch = () -> {};
 
@@ -112,8 +115,8 @@ public final class MvccStore implements AutoCloseable {
 
   /**
    * Opens or creates the store in {@code directory} and starts its background threads. Blocks on
-   * disk I/O; the time does not depend on the number of keys, unless a deferred deletion has to
-   * run.
+   * disk I/O; the time does not depend on the number of keys, unless an interrupted large deletion
+   * has to be finished first.
    *
    * @param memberName used in thread names
    */
@@ -146,7 +149,7 @@ public final class MvccStore implements AutoCloseable {
         listener);
   }
 
-  /** Visible for testing: opens the store with a custom count index configuration. */
+  /** Visible for testing: opens the store with custom parameters for the index that counts keys. */
   static MvccStore open(
       Path directory, MvccLimits limits, String memberName, CountIndexConfig indexConfig) {
     return create(
@@ -225,6 +228,11 @@ public final class MvccStore implements AutoCloseable {
    * @param index must be greater than the applied index
    */
   public WriteTxn begin(long term, long index) {
+    return begin(term, index, defaultMaxSupersededBytes);
+  }
+
+  /** Like {@link #begin(long, long)}, with the threshold of {@link WriteTxn#isFull()} in bytes. */
+  public WriteTxn begin(long term, long index, long maxSupersededBytes) {
     checkNextIndex(index);
     WriteTxn txn =
         new WriteTxn(
@@ -238,8 +246,8 @@ public final class MvccStore implements AutoCloseable {
   }
 
   /**
-   * Advances the applied index over an entry that has no commands. Must be called on the apply
-   * thread.
+   * Advances the applied index past a Raft entry that writes nothing to the store. Must be called
+   * on the apply thread.
    */
   public void advance(long term, long index) {
     checkNextIndex(index);
@@ -267,8 +275,8 @@ public final class MvccStore implements AutoCloseable {
           backend.checkpoint(target);
         });
     synchronized (deletionLock) {
-      // A checkpoint taken during a deferred deletion is complete, but its position must not be
-      // reported before that entry is applied.
+      // Wait for a large deletion that is still being written. The checkpoint already contains its
+      // Raft entry, whose index must not be reported before the entry is applied.
       return positionOf(target);
     }
   }
@@ -426,8 +434,9 @@ public final class MvccStore implements AutoCloseable {
       throw new StorageException("the store is unusable after an earlier failure", previousFailure);
     }
     if (hasDeferredDeletions) {
-      // New views share this snapshot until the state changes, so none sees a partial deletion.
-      // After a failure it stays open for the same reason.
+      // The deletion takes several write batches. Hold a view open, so that new readers share its
+      // snapshot and never see a partial deletion. After a failure it stays open for the same
+      // reason.
       ReadView before = view();
       synchronized (deletionLock) {
         flushScheduler.recordWrite(writer.write(next), commands);
@@ -515,11 +524,11 @@ public final class MvccStore implements AutoCloseable {
   }
 
   /**
-   * Visible for testing: lowers the deferral threshold and the deletion batch size, and sets a
-   * callback that runs after each batch.
+   * Visible for testing: sets the size above which a transaction defers its deletions, the size of
+   * the write batches that then carry them out, and a callback that runs after each batch.
    */
   void setDeletionLimits(long supersededBytes, long batchBytes, Runnable onBatch) {
-    maxSupersededBytes = supersededBytes;
+    defaultMaxSupersededBytes = supersededBytes;
     deletionBatchBytes = batchBytes;
     onDeletionBatch = onBatch;
   }

@@ -33,8 +33,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The write transaction for one Raft entry; the counterpart of etcd's {@code TxnWrite}. An entry
- * holds any number of commands, and all changes of one command share one new revision. Reads see
- * the transaction's own writes.
+ * holds any number of commands (requests such as a put or a txn), and all changes of one command
+ * share one new revision. Reads see the transaction's own writes.
  *
  * <p>Memory use does not grow with the number of deleted keys. Once the transaction {@linkplain
  * #isFull() is full}, further deletions are recorded as {@link DeferredDeletion}s, and the current
@@ -44,12 +44,6 @@ import org.jspecify.annotations.Nullable;
  * them all. Confined to the apply thread.
  */
 public final class WriteTxn implements AutoCloseable {
-  /**
-   * The threshold of {@link #isFull()}. It determines which commands an entry applies, so it must
-   * be the same on all members and is not configurable.
-   */
-  static final long MAX_SUPERSEDED_BYTES = 16L << 20;
-
   private final MvccStore store;
   private final long maxSupersededBytes;
   private final StoreState baseState;
@@ -63,8 +57,8 @@ public final class WriteTxn implements AutoCloseable {
   private final List<DeferredDeletion> deferred = new ArrayList<>();
 
   /**
-   * A range that encloses the keys of {@link #deferred}, or null if the current command has
-   * deferred nothing.
+   * A range that encloses the keys whose deletion the current command has postponed until the
+   * commit, or null if there are none.
    */
   private @Nullable KeyRange deferredSpan;
 
@@ -133,9 +127,9 @@ public final class WriteTxn implements AutoCloseable {
   }
 
   /**
-   * Returns whether the versions that this transaction has replaced or deleted total 16 MiB or
-   * more, in which case no further command may be started. The result depends only on the store's
-   * content and the commands.
+   * Returns whether the versions that this transaction has replaced or deleted have reached its
+   * threshold, in which case no further command may be started. The result depends only on the
+   * store's content and the commands.
    */
   public boolean isFull() {
     return supersededBytes >= maxSupersededBytes;
@@ -373,14 +367,18 @@ public final class WriteTxn implements AutoCloseable {
     keys.add(key, chain, version);
   }
 
-  /** Deletes keys in ascending order, and collects consecutive deferred ones into one record. */
+  /**
+   * Deletes keys in ascending order. A run of consecutive keys whose deletion is postponed until
+   * the commit is recorded as one {@link DeferredDeletion}.
+   */
   private final class Deleter {
     private final long lease;
     private final int firstSub = nextSub;
 
     /**
-     * The last key that was not deferred. Using it as the start key costs no memory, because the
-     * transaction already holds it.
+     * The start key of the next {@link DeferredDeletion}: the last key that was deleted
+     * immediately, or else the start of the range. The transaction already holds that key, so it
+     * costs no memory.
      */
     private ByteString from;
 

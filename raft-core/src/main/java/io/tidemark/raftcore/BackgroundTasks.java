@@ -13,12 +13,14 @@ import io.tidemark.raftcore.corruption.BackgroundHasher;
 import io.tidemark.raftcore.corruption.CorruptionChecker;
 import io.tidemark.raftcore.corruption.HashCheckContext;
 import io.tidemark.raftcore.failpoint.Failpoint;
+import io.tidemark.raftcore.membership.FeatureLevelMonitor;
 import io.tidemark.raftcore.membership.LearnerAutoPromoter;
 import io.tidemark.raftcore.peer.PeerClient;
 import io.tidemark.raftcore.propose.ProposalResult;
 import io.tidemark.raftcore.propose.Proposer;
 import io.tidemark.raftcore.ratis.RatisNode;
 import io.tidemark.statemachine.command.Command;
+import io.tidemark.statemachine.feature.SupportedLevels;
 import io.tidemark.statemachine.member.MemberChange;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -27,11 +29,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * Runs a member's periodic maintenance: auto-compaction, KV hashing, the corruption check and
- * automatic learner promotion. Also runs maintenance on request. Thread-safe.
+ * Runs a member's periodic maintenance: auto-compaction, KV hashing, the corruption check,
+ * automatic learner promotion and raising the feature level. Also runs maintenance on request.
+ * Thread-safe.
  */
 public final class BackgroundTasks {
   private static final long PROMOTION_CHECK_MILLIS = 1_000;
+  private static final long FEATURE_LEVEL_CHECK_MILLIS = 500;
   private static final long RPC_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final RaftMemberConfig config;
@@ -63,7 +67,17 @@ public final class BackgroundTasks {
     this.hasher = new BackgroundHasher(replica::view, executors.hash, errorHandler);
   }
 
-  void start() {
+  void start(StatusReporter statusReporter) {
+    FeatureLevelMonitor levelMonitor =
+        new FeatureLevelMonitor(
+            SupportedLevels.OF_PROCESS,
+            new FeatureLevelMonitor.Dependencies(
+                node.group()::isLeaderReady,
+                replica::clusterVersion,
+                statusReporter::clusterStatus,
+                proposer::propose,
+                executors.timer));
+    executors.schedulePeriodic(FEATURE_LEVEL_CHECK_MILLIS, levelMonitor::tick);
     CorruptionChecker checker =
         new CorruptionChecker(
             config.name(), config.backgroundTasks(), hashCheckContext, System::nanoTime);

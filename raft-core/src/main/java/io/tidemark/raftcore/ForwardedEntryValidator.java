@@ -6,6 +6,7 @@ import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.command.CommandBatch;
 import io.tidemark.statemachine.command.EntryCodec;
 import io.tidemark.statemachine.command.EntryFormatException;
+import io.tidemark.statemachine.feature.SupportedLevels;
 
 /**
  * Validates a proposal forwarded by a peer before the leader appends it to the log. A committed
@@ -21,8 +22,8 @@ final class ForwardedEntryValidator {
   /**
    * Checks that the entry may be appended.
    *
-   * @throws EntryFormatException if the entry is too large or malformed, or contains something that
-   *     only the leader may propose
+   * @throws EntryFormatException if the entry is too large or malformed, contains something that
+   *     only the leader may propose, or raises the feature level beyond what this member supports
    */
   static void validate(ByteString bytes) {
     if (bytes.size() > RaftLimits.MAX_ENTRY_BYTES) {
@@ -40,6 +41,12 @@ final class ForwardedEntryValidator {
       validate(wrapper.command());
     } else if (command instanceof Command.RenewLeases || command instanceof Command.ExpireLease) {
       throw new EntryFormatException("only the leader renews and expires leases");
+    } else if (command instanceof Command.RaiseFeatureLevel raise
+        && SupportedLevels.OF_PROCESS
+            .find(raise.level())
+            .filter(level -> level.release().equals(raise.release()))
+            .isEmpty()) {
+      throw new EntryFormatException("this member does not support feature level " + raise.level());
     }
   }
 }

@@ -10,6 +10,7 @@ import io.tidemark.raftcore.apply.LocalReplica;
 import io.tidemark.raftcore.concurrent.Futures;
 import io.tidemark.raftcore.config.PeerInfo;
 import io.tidemark.raftcore.config.RaftMemberConfig;
+import io.tidemark.raftcore.datadir.FeatureLevelFile;
 import io.tidemark.raftcore.datadir.MembersFile;
 import io.tidemark.raftcore.membership.ConfChangeValidator;
 import io.tidemark.raftcore.membership.ConfChangeWaiter;
@@ -27,6 +28,7 @@ import io.tidemark.raftcore.readindex.NotLeaderException;
 import io.tidemark.statemachine.command.BatchId;
 import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.command.EntryCodec;
+import io.tidemark.statemachine.feature.FeatureLevel;
 import io.tidemark.statemachine.member.MemberChange;
 import io.tidemark.statemachine.member.MemberTable;
 import java.io.IOException;
@@ -61,6 +63,7 @@ final class MembershipManager implements ClusterAdmin {
   private final SelfRemovalMonitor removalMonitor;
   private final ConfChangeWaiter confChangeWaiter;
   private final MembersFile file;
+  private final FeatureLevelFile levelFile;
   private final MembershipLogger log;
   private volatile List<Member> members = List.of();
 
@@ -93,6 +96,7 @@ final class MembershipManager implements ClusterAdmin {
     this.group = node.group();
     this.health = new PeerHealthTracker(group, config.electionTimeout(), System::nanoTime);
     this.file = MembersFile.open(config.dataDirectory().resolve("member"), config.initialMembers());
+    this.levelFile = FeatureLevelFile.open(config.dataDirectory().resolve("member"));
     long self = config.memberId();
     this.reconciler =
         new ConfStateReconciler(self, group, () -> members, this::isRunning, executors.timer);
@@ -145,8 +149,8 @@ final class MembershipManager implements ClusterAdmin {
 
   /**
    * Propagates the loaded table to the members file, the address book and the Ratis configuration,
-   * and starts the shutdown if this member was removed. Called on the apply thread; may block on
-   * disk I/O.
+   * records the feature level, and starts the shutdown if this member was removed. Called on the
+   * apply thread; may block on disk I/O.
    */
   void propagate() {
     try (ReadView view = replica.view()) {
@@ -154,6 +158,7 @@ final class MembershipManager implements ClusterAdmin {
         removalMonitor.markRemoved();
       }
     }
+    levelFile.update(replica.clusterVersion().level());
     if (isLoaded()) {
       file.update(
           replica.applied().index(),
@@ -306,6 +311,7 @@ final class MembershipManager implements ClusterAdmin {
    * {@code id}.
    */
   DescribeClusterResponse describe(long id) {
+    FeatureLevel level = replica.clusterVersion().level();
     try (ReadView view = replica.view()) {
       return DescribeClusterResponse.newBuilder()
           .setClusterId(config.clusterId())
@@ -314,6 +320,8 @@ final class MembershipManager implements ClusterAdmin {
           .setInConfiguration(group.confState().contains(id))
           .addAllMembers(MemberTable.members(view))
           .addAllInitialMembers(MemberTable.initialMembers(view))
+          .setFeatureLevel(level.number())
+          .setFeatureLevelRelease(level.release())
           .build();
     }
   }

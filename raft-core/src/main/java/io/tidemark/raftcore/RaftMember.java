@@ -243,6 +243,7 @@ public final class RaftMember implements AutoCloseable {
             incarnationId,
             config.limits(),
             RaftLimits.MAX_ENTRY_BYTES,
+            command -> replica.clusterVersion().level().allows(command),
             config.requestTimeout(),
             leaderClient,
             executors.completion,
@@ -494,6 +495,7 @@ public final class RaftMember implements AutoCloseable {
           .addKeyValue("name", config.name())
           .addKeyValue("client-urls", config.clientUrls())
           .addKeyValue("cluster-id", Long.toHexString(config.clusterId()))
+          .addKeyValue("feature-level", replica.clusterVersion().level().number())
           .log("published local member to cluster through raft");
       applyLatency.enableLogging();
       published.countDown();
@@ -513,7 +515,7 @@ public final class RaftMember implements AutoCloseable {
     long tick = Math.max(20, Math.min(100, config.electionTimeout().toMillis() / 10));
     executors.schedulePeriodic(tick, this::tick);
     membership.start();
-    backgroundTasks.start();
+    backgroundTasks.start(statusReporter);
     executors.schedulePeriodicLeaseTask(Lessor.TICK_MILLIS, lessor::tick);
     executors.schedulePeriodic(
         config.heartbeatInterval().toMillis(), node.leadershipTransfers()::checkQuorum);

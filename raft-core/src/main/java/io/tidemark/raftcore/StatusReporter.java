@@ -4,12 +4,14 @@ import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.api.tidemarkpb.MemberStatus;
 import io.tidemark.api.tidemarkpb.MemberView;
 import io.tidemark.api.tidemarkpb.WatcherStats;
+import io.tidemark.clusterconfig.TidemarkVersion;
 import io.tidemark.raftcore.apply.LocalReplica;
 import io.tidemark.raftcore.config.RaftMemberConfig;
 import io.tidemark.raftcore.peer.PeerClient;
 import io.tidemark.raftcore.ratis.RatisNode;
 import io.tidemark.raftcore.ratis.replication.LeaderCommitTracker;
 import io.tidemark.raftcore.readindex.AppliedIndexTracker;
+import io.tidemark.statemachine.feature.SupportedLevels;
 import io.tidemark.watch.SlowWatcherInfo;
 import io.tidemark.watch.WatchableStore;
 import io.tidemark.watch.model.WatchStats;
@@ -149,6 +151,10 @@ public final class StatusReporter {
         .setDbSizeInUse(status.dbSizeInUse())
         .setIsLearner(status.isLearner())
         .setWatchers(watcherStats(status, slowest))
+        .setVersion(TidemarkVersion.TIDEMARK)
+        .setFeatureLevel(replica.clusterVersion().level().number())
+        .setMinFeatureLevel(SupportedLevels.OF_PROCESS.min().number())
+        .setMaxFeatureLevel(SupportedLevels.OF_PROCESS.max().number())
         .build();
   }
 

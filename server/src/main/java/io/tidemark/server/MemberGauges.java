@@ -5,6 +5,7 @@ import io.tidemark.clusterconfig.types.MemberIds;
 import io.tidemark.raftcore.RaftMember;
 import io.tidemark.raftcore.RaftStatus;
 import io.tidemark.server.metrics.Scrape;
+import io.tidemark.statemachine.feature.SupportedLevels;
 import io.tidemark.watch.model.WatchStats;
 import java.util.function.BooleanSupplier;
 
@@ -46,6 +47,10 @@ final class MemberGauges {
         "etcd_debugging_mvcc_slow_watcher_total", watchStats.unsynced() + watchStats.victims());
     scrape.add("etcd_debugging_mvcc_pending_events_total", watchStats.pendingEvents());
     scrape.add("etcd_debugging_mvcc_events_total", watchStats.events());
+    scrape.add("tidemark_build_info", 1, "version", TidemarkVersion.TIDEMARK);
+    scrape.add("tidemark_feature_level", raft.store().clusterVersion().level().number());
+    scrape.add("tidemark_min_feature_level", SupportedLevels.OF_PROCESS.min().number());
+    scrape.add("tidemark_max_feature_level", SupportedLevels.OF_PROCESS.max().number());
     scrape.add("tidemark_leader_commit_index", status.leaderCommitIndex());
     scrape.add("tidemark_leader_commit_age_milliseconds", status.leaderCommitAge().toMillis());
     scrape.add("tidemark_watch_synced_watchers", watchStats.synced());

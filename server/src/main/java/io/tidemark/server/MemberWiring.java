@@ -90,13 +90,19 @@ final class MemberWiring {
   private final ResourceCloser closer = new ResourceCloser();
   private final ReadinessGate readiness = new ReadinessGate();
 
-  /** Set before the first connection is accepted. */
+  /**
+   * Whether this member is a learner. A placeholder until the Raft member has started, which is
+   * before the first client connection is accepted.
+   */
   private volatile BooleanSupplier isLearner = () -> false;
 
-  /** Set with {@link #isLearner}. Also true during a leadership transfer. */
+  /**
+   * Whether this member has a leader or a leadership transfer is in progress. A placeholder until
+   * the Raft member has started.
+   */
   private volatile BooleanSupplier hasLeader = () -> false;
 
-  // Read by the metrics endpoint.
+  // Null until the ports are bound. Volatile because the metrics endpoint reads them.
   private volatile @Nullable TransportServer transport;
   private volatile @Nullable TransportServer metricsTransport;
 
@@ -202,7 +208,8 @@ final class MemberWiring {
     ServingState servingState = new ServingState();
     ReadExecutors readExecutors = new ReadExecutors(config.name());
     closer.add("read executors", readExecutors);
-    // Closed after the replica, so that clients still get responses to the last writes.
+    // Components close in reverse order. Add the transport before the Raft member, so that clients
+    // still get responses to the last writes.
     closer.add("client transport", this::closeTransport);
 
     // As in etcd, bind the ports and read the key files before writing to the data directory. A
@@ -405,8 +412,7 @@ final class MemberWiring {
             authorizer, readHandler, writeHandler, readExecutors, responseHeaders, clusterConfig)
         .register(methodRegistry);
     MaintenanceService.ServerInfo serverInfo =
-        new MaintenanceService.ServerInfo(
-            version.server(), version.cluster(), config.limits().quotaBackendBytes());
+        new MaintenanceService.ServerInfo(version, config.limits().quotaBackendBytes());
     new MaintenanceService(
             new MaintenanceService.Dependencies(
                 authorizer,
@@ -516,7 +522,10 @@ final class MemberWiring {
       LOG.atInfo().addKeyValue("path", "/debug/pprof").log("pprof is enabled");
     }
     router
-        .addGet("/version", new VersionHandler(version.server(), version.cluster(), hasLeader))
+        .addGet(
+            "/version",
+            new VersionHandler(
+                version, hasLeader, () -> raft.store().clusterVersion().level().number()))
         .addGet("/tidemark/status", new StatusHandler(raft::status, readiness::isOpen));
   }
 

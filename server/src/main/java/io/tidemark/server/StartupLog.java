@@ -7,6 +7,7 @@ import io.tidemark.clusterconfig.model.MemberUrls;
 import io.tidemark.clusterconfig.model.SecurityConfig;
 import io.tidemark.clusterconfig.model.TlsInfo;
 import io.tidemark.raftcore.config.RaftMemberConfig;
+import io.tidemark.statemachine.feature.SupportedLevels;
 import java.net.URI;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -67,6 +68,8 @@ final class StartupLog {
         LOG.atInfo()
             .addKeyValue("etcd-version", version.server())
             .addKeyValue("tidemark-version", TidemarkVersion.TIDEMARK)
+            .addKeyValue("min-feature-level", SupportedLevels.OF_PROCESS.min().number())
+            .addKeyValue("max-feature-level", SupportedLevels.OF_PROCESS.max().number())
             .addKeyValue("java-version", System.getProperty("java.version"))
             .addKeyValue("os", System.getProperty("os.name"))
             .addKeyValue("arch", System.getProperty("os.arch"))

@@ -15,7 +15,7 @@ import java.util.List;
  * @param batches the revisions that the entry created, in ascending order; already visible to reads
  * @param compactRevision the new compact revision if this entry changed it, otherwise 0
  * @param leases the entry's lease changes
- * @param membersChanged whether the entry changed the member table
+ * @param membersChanged whether the entry changed the member table or the feature level
  */
 public record AppliedEntry(
     BatchId id,

@@ -1,7 +1,6 @@
 package io.tidemark.statemachine;
 
 import com.google.protobuf.ByteString;
-import io.tidemark.api.etcdserverpb.DowngradeInfo;
 import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.api.etcdserverpb.MemberListResponse;
 import io.tidemark.mvcc.MvccStore;
@@ -22,10 +21,13 @@ import io.tidemark.statemachine.command.CommandBatch;
 import io.tidemark.statemachine.command.CommandResult;
 import io.tidemark.statemachine.command.EntryCodec;
 import io.tidemark.statemachine.command.EntryFormatException;
+import io.tidemark.statemachine.feature.ApplyLimits;
+import io.tidemark.statemachine.feature.ClusterVersion;
+import io.tidemark.statemachine.feature.ClusterVersionApplier;
+import io.tidemark.statemachine.feature.SupportedLevels;
 import io.tidemark.statemachine.kv.KvCounters;
 import io.tidemark.statemachine.lease.LeaseTable;
 import io.tidemark.statemachine.lease.LeaseTxn;
-import io.tidemark.statemachine.member.DowngradeSchema;
 import io.tidemark.statemachine.member.InitialCluster;
 import io.tidemark.statemachine.member.MemberApplier;
 import io.tidemark.statemachine.member.MemberTable;
@@ -39,11 +41,11 @@ import java.util.Set;
  * EtcdServer}.
  *
  * <p>Deterministic: the same entries applied to the same state produce the same results, revisions
- * and store contents on every member. An entry's changes and the applied index (etcd's consistent
- * index) are written in one atomic batch, so replay after a crash neither repeats nor skips an
- * entry.
+ * and store contents on every member, whatever its build: the rules are those of the feature level
+ * in the store. An entry's changes and the applied index (etcd's consistent index) are written in
+ * one atomic batch, so replay after a crash neither repeats nor skips an entry.
  *
- * <p>Confined to the apply thread, except for {@link #alarms}, {@link #downgradeInfo} and {@link
+ * <p>Confined to the apply thread, except for {@link #alarms}, {@link #clusterVersion} and {@link
  * #leases}. Blocks on disk reads and on one write per entry. Any exception is fatal: the failed
  * entry has not changed the store, and this instance must not be used again. After a snapshot
  * replaces the store, create a new instance, which reloads the leases.
@@ -58,7 +60,8 @@ public final class KvStateMachine {
   private final CommandObserver observer;
   private final ProposalDeduplicator deduplicator;
   private volatile ActiveAlarms activeAlarms;
-  private volatile DowngradeInfo downgradeInfo;
+  private final SupportedLevels supportedLevels;
+  private volatile ClusterVersion clusterVersion;
   private final LeaseTable leases;
   private boolean needsBootstrap;
 
@@ -70,28 +73,40 @@ public final class KvStateMachine {
    * @param authStore is loaded with this store's users and roles and receives every later change
    */
   public KvStateMachine(MvccStore store, InitialCluster initialCluster, AuthStore authStore) {
-    this(store, initialCluster, authStore, new KvCounters(), CommandObserver.NONE);
+    this(
+        store,
+        initialCluster,
+        authStore,
+        SupportedLevels.OF_PROCESS,
+        new KvCounters(),
+        CommandObserver.NONE);
   }
 
   /**
    * Creates a state machine that reports applied commands to {@code counters} and {@code observer}.
+   *
+   * @throws IllegalStateException if the feature level of the store is not supported
    */
   public KvStateMachine(
       MvccStore store,
       InitialCluster initialCluster,
       AuthStore authStore,
+      SupportedLevels supportedLevels,
       KvCounters counters,
       CommandObserver observer) {
+    this.supportedLevels = supportedLevels;
     this.counters = counters;
     this.observer = observer;
     this.store = store;
     this.initialCluster = initialCluster;
     this.authStore = authStore;
     try (ReadView view = store.view()) {
+      // Load the level first, because the other tables may have a format that this build does not
+      // know.
+      this.clusterVersion = ClusterVersion.load(view, supportedLevels);
       authStore.load(view);
       this.activeAlarms = ActiveAlarms.load(view);
       this.deduplicator = ProposalDeduplicator.load(view);
-      this.downgradeInfo = DowngradeSchema.load(view);
     }
     this.leases = LeaseTable.load(store);
     this.needsBootstrap = store.applied().equals(AppliedPosition.INITIAL);
@@ -109,6 +124,7 @@ public final class KvStateMachine {
    *
    * @param entry the output of {@link EntryCodec#encode}
    * @throws EntryFormatException if this version cannot decode the entry
+   * @throws IllegalStateException if the entry raises the feature level beyond the supported range
    */
   public AppliedEntry apply(long term, long index, ByteString entry) {
     BatchId id = EntryCodec.peekId(entry);
@@ -123,14 +139,17 @@ public final class KvStateMachine {
           : AppliedEntry.skipped(id);
     }
     CommandBatch decoded = EntryCodec.decode(entry);
-    try (WriteTxn txn = store.begin(term, index)) {
+    ApplyLimits limits = clusterVersion.level().limits();
+    try (WriteTxn txn = store.begin(term, index, limits.maxSupersededBytes())) {
       bootstrapIfNeeded(txn);
       txn.prefetch(PrefetchKeyCollector.collect(decoded.commands(), leases));
       AuthApplier auth = new AuthApplier(txn, index, authStore.state());
       AlarmApplier alarmApplier = new AlarmApplier(txn, activeAlarms);
       LeaseTxn leaseTxn = new LeaseTxn(txn, leases);
+      ClusterVersionApplier versionApplier =
+          new ClusterVersionApplier(txn, supportedLevels, clusterVersion);
       CommandApplier applier =
-          new CommandApplier(term, txn, leaseTxn, auth, alarmApplier, counters);
+          new CommandApplier(term, txn, leaseTxn, auth, alarmApplier, versionApplier, counters);
       List<CommandResult> results = new ArrayList<>(decoded.commands().size());
       observer.entryStarted();
       for (Command command : decoded.commands()) {
@@ -139,15 +158,18 @@ public final class KvStateMachine {
         observer.commandApplied(command, result);
       }
       Set<Long> removed = applier.members().removedIds();
-      ProposalDeduplicator.persist(txn, id, results);
+      ProposalDeduplicator.persist(txn, id, results, limits);
       removed.forEach(member -> ProposalDeduplicator.deleteMemberRows(txn, member));
       auth.publish(authStore);
-      boolean membersChanged = needsBootstrap || applier.members().hasChanges();
+      boolean membersChanged =
+          needsBootstrap
+              || applier.members().hasChanges()
+              || versionApplier.version().level().number() != clusterVersion.level().number();
       List<RevisionBatch> batches = txn.commit();
       deduplicator.markApplied(id);
       removed.forEach(deduplicator::markRemoved);
       activeAlarms = alarmApplier.alarms();
-      downgradeInfo = applier.downgrade().orElse(downgradeInfo);
+      clusterVersion = versionApplier.version();
       needsBootstrap = false;
       return new AppliedEntry(
           id, results, batches, applier.compactRevision(), leaseTxn.publish(), membersChanged);
@@ -159,9 +181,9 @@ public final class KvStateMachine {
     return activeAlarms;
   }
 
-  /** Returns the cluster's downgrade status as of the last applied entry. Thread-safe. */
-  public DowngradeInfo downgradeInfo() {
-    return downgradeInfo;
+  /** Returns the feature level and downgrade status as of the last applied entry. Thread-safe. */
+  public ClusterVersion clusterVersion() {
+    return clusterVersion;
   }
 
   /**

@@ -7,6 +7,7 @@ import io.tidemark.mvcc.WriteTxn;
 import io.tidemark.mvcc.model.SystemTable;
 import io.tidemark.statemachine.command.BatchId;
 import io.tidemark.statemachine.command.CommandResult;
+import io.tidemark.statemachine.feature.ApplyLimits;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -31,11 +32,11 @@ import org.jspecify.annotations.Nullable;
  * <p>Confined to the apply thread, except for {@link #results}, which is thread-safe.
  */
 public final class ProposalDeduplicator {
-  /** The number of sequence numbers tracked per member. */
+  /**
+   * The number of sequence numbers tracked per member. It defines the keys of the BATCH table, and
+   * is the same at every feature level.
+   */
   public static final int WINDOW_SIZE = 64;
-
-  /** If a batch's results are larger than this, only the fact that it was applied is stored. */
-  static final int MAX_RESULT_BYTES = 64 << 10;
 
   private static final int ROW_HEADER_BYTES = 2 * Long.BYTES;
 
@@ -91,13 +92,15 @@ public final class ProposalDeduplicator {
     return memberWindow.sequences[slot(id)] == id.sequence() ? Status.APPLIED : Status.NEW;
   }
 
-  /** Writes the batch's ID and results as part of the entry's transaction. */
-  static void persist(WriteTxn txn, BatchId id, List<CommandResult> results) {
+  /**
+   * Writes the batch's ID and, unless they are too large, its results in the entry's transaction.
+   */
+  static void persist(WriteTxn txn, BatchId id, List<CommandResult> results, ApplyLimits limits) {
     if (id.sequence() < 0) {
       return;
     }
     int size = CommandResultCodec.size(results);
-    boolean resultsFit = size <= MAX_RESULT_BYTES;
+    boolean resultsFit = size <= limits.maxStoredResultBytes();
     ByteBuffer row = ByteBuffer.allocate(ROW_HEADER_BYTES + (resultsFit ? size : 0));
     row.putLong(id.incarnation()).putLong(id.sequence());
     if (resultsFit) {

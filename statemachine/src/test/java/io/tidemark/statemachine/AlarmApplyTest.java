@@ -15,7 +15,8 @@ import io.tidemark.api.etcdserverpb.TxnRequest;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.command.CommandResult;
-import io.tidemark.statemachine.member.DowngradeSchema;
+import io.tidemark.statemachine.feature.ClusterVersion;
+import io.tidemark.statemachine.feature.SupportedLevels;
 import io.tidemark.statemachine.testing.TestRequests;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -130,14 +131,16 @@ class AlarmApplyTest {
   void downgradeInfoSurvivesRestart() {
     DowngradeInfo info =
         DowngradeInfo.newBuilder().setEnabled(true).setTargetVersion("3.6.0").build();
-    fixture.apply(new Command.Downgrade(info));
+    fixture.apply(new Command.Downgrade(1, info));
     fixture.reopen();
     try (ReadView view = fixture.store().view()) {
-      assertEquals(info, DowngradeSchema.load(view));
+      assertEquals(info, ClusterVersion.load(view, SupportedLevels.IMPLEMENTED).downgrade());
     }
-    fixture.apply(new Command.Downgrade(DowngradeInfo.getDefaultInstance()));
+    fixture.apply(new Command.Downgrade(1, DowngradeInfo.getDefaultInstance()));
     try (ReadView view = fixture.store().view()) {
-      assertEquals(DowngradeInfo.getDefaultInstance(), DowngradeSchema.load(view));
+      assertEquals(
+          DowngradeInfo.getDefaultInstance(),
+          ClusterVersion.load(view, SupportedLevels.IMPLEMENTED).downgrade());
     }
   }
 

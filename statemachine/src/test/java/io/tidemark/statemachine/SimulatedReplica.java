@@ -140,7 +140,7 @@ final class SimulatedReplica implements AutoCloseable {
       }
     }
     state.add(stateMachine.alarms().all());
-    state.add(stateMachine.downgradeInfo());
+    state.add(stateMachine.clusterVersion());
     state.add(stateMachine.leases().clock());
     Map<Long, Lease> leases = new TreeMap<>(); // sorted, because the lease table is unordered
     stateMachine.leases().forEach(leases::put);

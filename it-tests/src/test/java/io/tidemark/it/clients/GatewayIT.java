@@ -333,17 +333,11 @@ class GatewayIT {
     assertEquals(expected, actual, body);
   }
 
-  /**
-   * Runs after all other requests, because enabling a downgrade makes etcd change its storage
-   * version.
-   */
   @Test
   @Order(8)
   void downgrade() throws Exception {
     tokens = Map.of();
     String path = "/v3/maintenance/downgrade";
-    assertSameResponse(200, path, "{'action':'VALIDATE','version':'3.6.0'}");
-    assertSameResponse(200, path, "{'action':'VALIDATE','version':'3.6'}");
     assertSameError(
         400,
         "etcdserver: wrong downgrade target version format",
@@ -356,16 +350,16 @@ class GatewayIT {
         "{'action':'ENABLE','version':'3.5'}");
     assertSameError(500, "etcdserver: unknown method", path, "{'action':7,'version':'3.6'}");
     assertSameResponse(200, path, "{'action':'CANCEL'}");
-    assertSameResponse(200, path, "{'action':'ENABLE','version':'3.6'}");
-    // From here on, etcd's responses depend on the progress of its downgrade, so only Tidemark is
-    // checked.
-    JsonResponse again = fetchJson(tidemark, path, "{'action':'ENABLE','version':'3.6'}");
+    // The valid targets are each product's own releases, so only Tidemark is checked from here on.
+    assertEquals(400, fetchJson(tidemark, path, "{'action':'ENABLE','version':'3.6'}").status());
+    assertEquals(200, fetchJson(tidemark, path, "{'action':'ENABLE','version':'0.1.0'}").status());
+    JsonResponse again = fetchJson(tidemark, path, "{'action':'ENABLE','version':'0.1'}");
     assertEquals(400, again.status());
     assertEquals(
         "etcdserver: cluster has a downgrade job in progress",
         again.body().getAsJsonObject().get("message").getAsString());
     assertEquals(200, fetchJson(tidemark, path, "{'action':'CANCEL'}").status());
-    assertEquals(200, fetchJson(tidemark, path, "{'action':'VALIDATE','version':'3.6'}").status());
+    assertEquals(200, fetchJson(tidemark, path, "{'action':'VALIDATE','version':'0.1'}").status());
   }
 
   /** Checks only the framing of the snapshot stream, because the two files differ. */

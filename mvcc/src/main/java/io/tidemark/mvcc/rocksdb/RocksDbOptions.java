@@ -29,13 +29,16 @@ final class RocksDbOptions implements AutoCloseable {
   // A lookup through the data block hash index scans at most this many records.
   private static final int LATEST_BLOCK_RESTART_INTERVAL = 4;
   private static final int BLOOM_BITS_PER_KEY = 10;
-  // A fraction of the memtable size, which gives at least 40 bits per key at flush time.
+  // The size of the memtable Bloom filter as a fraction of the memtable; at least 40 bits per key
+  // at flush time.
   private static final double MEMTABLE_BLOOM_RATIO = 0.01;
   private static final int MAX_WRITE_BUFFERS = 6;
-  // RocksDB must never stall the apply thread; the proposer applies backpressure instead.
+  // Used as the L0 slowdown and stop triggers, and high enough not to be reached: RocksDB must
+  // never stall the apply thread. Backpressure is applied to proposals instead.
   private static final int L0_FILES_UNLIMITED = 1_000;
   private static final int L0_COMPACTION_TRIGGER = 4;
-  // Keys in history arrive in random order, so each L0 compaction rewrites the whole level below.
+  // Compact the history column family less often: its keys arrive in random order, so each L0
+  // compaction rewrites the whole level below.
   private static final int L0_COMPACTION_TRIGGER_HISTORY = 8;
 
   private static final long UNLIMITED_RATE = 1L << 40;
@@ -80,8 +83,8 @@ final class RocksDbOptions implements AutoCloseable {
                 .setSkipStatsUpdateOnDbOpen(true)
                 .setRateLimiter(rateLimiter)
                 .setBytesPerSync(1024 * 1024)
-                // Otherwise a disk that is slower than the rate limit queues up whole files, and
-                // Raft log fsyncs wait behind them for seconds.
+                // Wait for each range sync. Otherwise a disk that is slower than the rate limit
+                // queues up whole files, and Raft log fsyncs wait behind them for seconds.
                 .setStrictBytesPerSync(true)
                 .setInfoLogLevel(InfoLogLevel.WARN_LEVEL)
                 .setKeepLogFileNum(3)
@@ -96,7 +99,7 @@ final class RocksDbOptions implements AutoCloseable {
    * @param autoCompaction whether auto-compaction is enabled from the start
    */
   static RocksDbOptions create(MvccLimits limits, boolean autoCompaction) {
-    // The constructors of the option objects call into the native library.
+    // Load the native library first, because the constructors of the option objects call into it.
     RocksDB.loadLibrary();
     return new RocksDbOptions(limits, autoCompaction);
   }
@@ -154,6 +157,9 @@ final class RocksDbOptions implements AutoCloseable {
       BloomFilter bloom) {
     BlockBasedTableConfig tableConfig =
         new BlockBasedTableConfig()
+            // A newer RocksDB may default to a format that the previous release cannot read after a
+            // rollback.
+            .setFormatVersion(7)
             .setBlockCache(cache)
             .setBlockSize(family == ColumnFamily.KEYS ? KEYS_BLOCK_BYTES : BLOCK_BYTES)
             .setCacheIndexAndFilterBlocks(true)
@@ -174,7 +180,8 @@ final class RocksDbOptions implements AutoCloseable {
     }
     ColumnFamilyOptions options = new ColumnFamilyOptions();
     if (family == ColumnFamily.LATEST) {
-      // Every overwrite looks up its key, which is usually in none of the memtables.
+      // Use a memtable Bloom filter, because every overwrite looks up its key, which is usually in
+      // none of the memtables.
       options
           .setMemtablePrefixBloomSizeRatio(MEMTABLE_BLOOM_RATIO)
           .setMemtableWholeKeyFiltering(true);

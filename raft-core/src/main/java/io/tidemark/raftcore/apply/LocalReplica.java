@@ -3,7 +3,6 @@ package io.tidemark.raftcore.apply;
 import com.google.protobuf.ByteString;
 import io.tidemark.api.etcdserverpb.AlarmMember;
 import io.tidemark.api.etcdserverpb.AlarmType;
-import io.tidemark.api.etcdserverpb.DowngradeInfo;
 import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.clusterconfig.types.GoDuration;
 import io.tidemark.mvcc.MvccStore;
@@ -25,6 +24,8 @@ import io.tidemark.statemachine.alarm.ActiveAlarms;
 import io.tidemark.statemachine.auth.AuthStore;
 import io.tidemark.statemachine.command.BatchId;
 import io.tidemark.statemachine.command.CommandResult;
+import io.tidemark.statemachine.feature.ClusterVersion;
+import io.tidemark.statemachine.feature.SupportedLevels;
 import io.tidemark.statemachine.kv.KvCounters;
 import io.tidemark.statemachine.lease.LeaseTable;
 import io.tidemark.statemachine.member.InitialCluster;
@@ -69,7 +70,9 @@ public final class LocalReplica implements LocalStore, CheckpointSource, LeaseSt
     this.metrics = metrics;
     this.store = storeDirectory.open();
     try {
-      this.stateMachine = new KvStateMachine(store, initialCluster, authStore, counters, reporter);
+      this.stateMachine =
+          new KvStateMachine(
+              store, initialCluster, authStore, SupportedLevels.OF_PROCESS, counters, reporter);
     } catch (RuntimeException | Error e) {
       store.close(); // release the lock so that the store can be reopened
       throw e;
@@ -82,9 +85,29 @@ public final class LocalReplica implements LocalStore, CheckpointSource, LeaseSt
    */
   public AppliedEntry apply(long term, long index, ByteString entry) {
     ActiveAlarms before = alarms();
+    ClusterVersion versionBefore = clusterVersion();
     AppliedEntry applied = stateMachine.apply(term, index, entry);
+    logVersionChanges(versionBefore);
     logAlarmChanges(before);
     return applied;
+  }
+
+  private void logVersionChanges(ClusterVersion before) {
+    ClusterVersion after = clusterVersion();
+    if (after.level().number() != before.level().number()) {
+      LOG.atInfo()
+          .addKeyValue("from", before.level().number())
+          .addKeyValue("to", after.level().number())
+          .addKeyValue("minimum-tidemark-version", after.level().release())
+          .log("raised the feature level");
+    }
+    if (!after.downgrade().equals(before.downgrade())) {
+      LOG.atInfo()
+          .addKeyValue("enabled", after.downgrade().getEnabled())
+          .addKeyValue("target-version", after.downgrade().getTargetVersion())
+          .addKeyValue("feature-level", after.level().number())
+          .log("updated the downgrade status");
+    }
   }
 
   private void logAlarmChanges(ActiveAlarms before) {
@@ -139,12 +162,15 @@ public final class LocalReplica implements LocalStore, CheckpointSource, LeaseSt
     metrics.recordInstallStarted();
     MvccStore old = store;
     ActiveAlarms alarmsBefore = alarms();
+    ClusterVersion versionBefore = clusterVersion();
     LOG.atInfo()
         .addKeyValue("current-applied-index", old.applied().index())
         .log("applying snapshot");
     long retired = storeDirectory.currentGeneration();
     MvccStore restored = storeDirectory.replaceWith(snapshot);
-    stateMachine = new KvStateMachine(restored, initialCluster, authStore, counters, reporter);
+    stateMachine =
+        new KvStateMachine(
+            restored, initialCluster, authStore, SupportedLevels.OF_PROCESS, counters, reporter);
     store = restored;
     old.close();
     Futures.logFailure(old.released().thenRun(() -> storeDirectory.deleteGeneration(retired)));
@@ -158,6 +184,7 @@ public final class LocalReplica implements LocalStore, CheckpointSource, LeaseSt
         .addKeyValue("took", GoDuration.formatMillis(System.nanoTime() - startNanos))
         .log("applied snapshot");
     logAlarmChanges(alarmsBefore);
+    logVersionChanges(versionBefore);
   }
 
   @Override
@@ -181,8 +208,8 @@ public final class LocalReplica implements LocalStore, CheckpointSource, LeaseSt
   }
 
   @Override
-  public DowngradeInfo downgradeInfo() {
-    return stateMachine.downgradeInfo();
+  public ClusterVersion clusterVersion() {
+    return stateMachine.clusterVersion();
   }
 
   @Override

@@ -1,8 +1,8 @@
 package io.tidemark.raftcore.apply;
 
-import io.tidemark.api.etcdserverpb.DowngradeInfo;
 import io.tidemark.statemachine.alarm.ActiveAlarms;
 import io.tidemark.statemachine.auth.AuthStore;
+import io.tidemark.statemachine.feature.ClusterVersion;
 import io.tidemark.statemachine.kv.KvCounters;
 import io.tidemark.watch.history.HistorySource;
 import java.util.concurrent.CompletableFuture;
@@ -24,8 +24,8 @@ public interface LocalStore extends HistorySource {
   /** Returns the active alarms as of the last applied entry. */
   ActiveAlarms alarms();
 
-  /** Returns the downgrade status as of the last applied entry. */
-  DowngradeInfo downgradeInfo();
+  /** Returns the feature level and the downgrade status as of the last applied entry. */
+  ClusterVersion clusterVersion();
 
   /**
    * Returns the counts of KV operations since startup. Installing a snapshot does not reset them.

@@ -7,6 +7,7 @@ import io.tidemark.clusterconfig.types.PeerUrlMatcher;
 import io.tidemark.raftcore.config.PeerAddressMapper;
 import io.tidemark.raftcore.config.PeerInfo;
 import io.tidemark.raftcore.config.RaftMemberConfig;
+import io.tidemark.raftcore.datadir.FeatureLevelFile;
 import io.tidemark.raftcore.datadir.MemberIdentityFile;
 import io.tidemark.raftcore.datadir.MembersFile;
 import io.tidemark.raftcore.datadir.RecoveryAdvice;
@@ -18,6 +19,8 @@ import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -178,6 +181,12 @@ public final class ClusterBootstrap {
             .findFirst()
             .orElse(responses.get(0));
     Member self = findLocalMember(cluster, matcher);
+    DescribeClusterResponse newest =
+        Collections.max(responses, Comparator.comparing(DescribeClusterResponse::getFeatureLevel));
+    FeatureLevelFile.requireSupported(
+        "join cluster " + Long.toHexString(newest.getClusterId()),
+        newest.getFeatureLevel(),
+        newest.getFeatureLevelRelease());
     LOG.atInfo()
         .addKeyValue("name", configured.name())
         .addKeyValue("cluster-id", Long.toHexString(cluster.getClusterId()))

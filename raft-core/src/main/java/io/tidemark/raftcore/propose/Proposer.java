@@ -24,6 +24,7 @@ import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -35,9 +36,10 @@ import org.slf4j.LoggerFactory;
  * <p>An idle proposer sends immediately; while entries are in flight, the next batch fills up (see
  * {@link BatchingPolicy}). After a failed attempt or a leader change, an entry is resent as soon as
  * there is a leader. The state machine's {@link ProposalDeduplicator} discards duplicates, and the
- * proposer never runs ahead of its deduplication window. A command that times out completes as
- * {@code NotStarted} if it cannot be in any log, and as {@code Unknown} otherwise. A command that
- * was rejected only because its entry exceeded the apply budget is proposed again.
+ * proposer limits the sequence numbers in flight to the range that it remembers. A command that
+ * times out completes as {@code NotStarted} if it cannot be in any log, and as {@code Unknown}
+ * otherwise. A command that was rejected only because its entry exceeded the limit on apply work
+ * ({@code ApplyBudget}) is proposed again.
  *
  * <p>The queue is bounded in bytes; when it is full, proposals are rejected with "too many
  * requests" (backpressure). Thread-safe; {@link #propose} does not block. Futures complete in apply
@@ -50,6 +52,7 @@ public final class Proposer implements Proposals {
   private final long incarnation;
   private final RaftLimits limits;
   private final long maxEntryBytes;
+  private final Predicate<ByteString> isAllowed;
   private final ProposalTransport transport;
   private final Executor completionExecutor;
   private final WriteMetrics metrics;
@@ -91,8 +94,11 @@ public final class Proposer implements Proposals {
    * Creates a proposer, which sends nothing until {@link #start} is called.
    *
    * @param name the member's name, used in the thread name
-   * @param incarnationId the member ID and incarnation of this run; the sequence number is ignored
+   * @param incarnationId identifies this member and this run of its process; the sequence number is
+   *     ignored
    * @param maxEntryBytes the size of the largest entry that a leader accepts
+   * @param isAllowed tests whether the applied feature level has the kind of an encoded command.
+   *     The level is never lowered, so such a command follows the raise in the log.
    * @param errorHandler notified if the proposer thread dies; later commands are accepted but never
    *     sent
    */
@@ -101,6 +107,7 @@ public final class Proposer implements Proposals {
       BatchId incarnationId,
       RaftLimits limits,
       long maxEntryBytes,
+      Predicate<ByteString> isAllowed,
       Duration timeout,
       ProposalTransport transport,
       Executor completionExecutor,
@@ -110,6 +117,7 @@ public final class Proposer implements Proposals {
     this.incarnation = incarnationId.incarnation();
     this.limits = limits;
     this.maxEntryBytes = maxEntryBytes;
+    this.isAllowed = isAllowed;
     this.deadlines = new ProposalDeadlines(timeout);
     this.batchingPolicy = new BatchingPolicy(limits, queue, inFlight);
     this.transport = transport;
@@ -136,6 +144,9 @@ public final class Proposer implements Proposals {
     try {
       if (closed) {
         return reject(EtcdError.STOPPED);
+      }
+      if (!isAllowed.test(encoded)) {
+        return reject(EtcdError.NOT_CAPABLE);
       }
       if (EntryCodec.overheadBytes() + encoded.size() > maxEntryBytes) {
         return reject(EtcdError.REQUEST_TOO_LARGE);
@@ -344,8 +355,8 @@ public final class Proposer implements Proposals {
   }
 
   /**
-   * Wakes the proposer thread if a batch can be formed now, or later while the thread is not
-   * already in a timed wait.
+   * Wakes the proposer thread if a batch can be formed now. If one can be formed only after a
+   * delay, wakes the thread to start a timed wait, unless it is in one already.
    */
   @GuardedBy("lock")
   private void signalIfReady() {
@@ -369,7 +380,7 @@ public final class Proposer implements Proposals {
   private void send(ProposalBatch batch) {
     String leader = transport.leader();
     if (leader == null) {
-      return; // retried on the next leader event or tick
+      return; // retried when a leader is elected or on the next tick
     }
     ByteString entry = encode(batch);
     long now = System.nanoTime();
@@ -414,8 +425,8 @@ public final class Proposer implements Proposals {
   }
 
   /**
-   * Returns the encoded entry, sealing the batch on first use. Only the proposer thread calls this,
-   * so either the commands' bytes or the cached entry is present.
+   * Returns the batch as a Raft entry, which is encoded on first use and cached for retries. Only
+   * the proposer thread calls this, so no other call can be halfway through encoding it.
    */
   private ByteString encode(ProposalBatch batch) {
     List<ByteString> encoded;
@@ -446,7 +457,8 @@ public final class Proposer implements Proposals {
     batch.state = ProposalBatch.State.FINISHED;
     batch.entry = null;
     for (PendingProposal proposal : batch.proposals) {
-      proposal.done |= proposal.batch == batch; // unless it was requeued
+      // A proposal that was requeued no longer belongs to this batch and stays pending.
+      proposal.done |= proposal.batch == batch;
     }
     signalIfReady();
   }

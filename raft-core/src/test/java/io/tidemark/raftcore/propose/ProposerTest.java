@@ -15,16 +15,19 @@ import io.tidemark.raftcore.metrics.WriteMetrics;
 import io.tidemark.raftcore.peer.SubmitResult;
 import io.tidemark.statemachine.AppliedEntry;
 import io.tidemark.statemachine.ProposalDeduplicator;
+import io.tidemark.statemachine.auth.AuthInfo;
 import io.tidemark.statemachine.command.BatchId;
 import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.command.CommandBatch;
 import io.tidemark.statemachine.command.CommandResult;
 import io.tidemark.statemachine.command.EntryCodec;
+import io.tidemark.statemachine.feature.FeatureLevel;
 import io.tidemark.statemachine.lease.LeaseChanges;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -42,12 +45,33 @@ class ProposerTest {
   private final FakeLeader fakeLeader = new FakeLeader();
   private final BlockingQueue<Throwable> errors = new LinkedBlockingQueue<>();
   private @Nullable Proposer proposer;
+  private FeatureLevel level = FeatureLevel.LEVEL_1;
 
   @AfterEach
   void stop() {
     if (proposer != null) {
       proposer.stop();
     }
+  }
+
+  @Test
+  void rejectsCommandKindsOfALaterFeatureLevel() throws Exception {
+    Proposer proposer = start(Duration.ofSeconds(30));
+    Command put = new Command.Put(PutRequest.getDefaultInstance());
+    Command authenticated = new Command.Authenticated(new AuthInfo("user", 1), put);
+    ProposalResult rejected = new ProposalResult.NotStarted(EtcdError.NOT_CAPABLE);
+    level = new FeatureLevel(0, "0.0", Set.of(32), level.limits());
+    assertEquals(rejected, proposer.propose(put).get());
+    assertEquals(rejected, proposer.propose(authenticated).get());
+    level = new FeatureLevel(0, "0.0", Set.of(1), level.limits());
+    assertEquals(rejected, proposer.propose(authenticated).get());
+
+    level = FeatureLevel.LEVEL_1;
+    CompletableFuture<ProposalResult> result = proposer.propose(authenticated);
+    SentEntry entry = fakeLeader.next();
+    assertEquals(List.of(authenticated), entry.commandBatch.commands());
+    entry.applyAndRespond(proposer);
+    assertDone(result);
   }
 
   @Test
@@ -307,6 +331,7 @@ class ProposerTest {
             new BatchId(1, 2, 0),
             limits,
             ENTRY_BYTES,
+            command -> level.allows(command),
             timeout,
             fakeLeader,
             Runnable::run,

@@ -174,21 +174,28 @@ final class BackendQuotaTest {
         Status.Code.INVALID_ARGUMENT,
         "etcdserver: wrong downgrade target version format",
         () -> downgrade(DowngradeAction.VALIDATE, "three"));
-    for (String target : List.of("3.7", "3.5.0", "4.6", "3.8")) {
+    for (String target : List.of("3.7", "3.5.0", "4.6", "3.8", "0.0", "0.999")) {
       assertRejected(
           Status.Code.INVALID_ARGUMENT,
           "etcdserver: invalid downgrade target version",
           () -> downgrade(DowngradeAction.ENABLE, target));
     }
-    assertEquals("3.7", downgrade(DowngradeAction.VALIDATE, "3.6").getVersion());
+    for (DowngradeAction action : List.of(DowngradeAction.VALIDATE, DowngradeAction.ENABLE)) {
+      assertRejected(
+          Status.Code.FAILED_PRECONDITION,
+          "tidemark: cannot downgrade to etcd 3.6, which cannot read Tidemark's data; give a Tidemark"
+              + " release such as 0.1, or move to etcd by restoring a snapshot",
+          () -> downgrade(action, "3.6"));
+    }
+    assertEquals("3.7", downgrade(DowngradeAction.VALIDATE, "0.1").getVersion());
     assertEquals(false, status().getDowngradeInfo().getEnabled());
-    assertEquals("3.7", downgrade(DowngradeAction.ENABLE, "3.6.9").getVersion());
+    assertEquals("3.7", downgrade(DowngradeAction.ENABLE, "0.1.9").getVersion());
     assertEquals(true, status().getDowngradeInfo().getEnabled());
-    assertEquals("3.6.0", status().getDowngradeInfo().getTargetVersion());
+    assertEquals("0.1.0", status().getDowngradeInfo().getTargetVersion());
     assertRejected(
         Status.Code.FAILED_PRECONDITION,
         "etcdserver: cluster has a downgrade job in progress",
-        () -> downgrade(DowngradeAction.ENABLE, "3.6"));
+        () -> downgrade(DowngradeAction.ENABLE, "0.1"));
     for (int attempt = 0; attempt < 2; attempt++) {
       assertEquals("3.7", downgrade(DowngradeAction.CANCEL, "").getVersion());
       assertEquals(false, status().getDowngradeInfo().getEnabled());

@@ -61,6 +61,11 @@ record AlarmGuard(ActiveAlarms activeAlarms) implements Command.Visitor<Optional
   }
 
   @Override
+  public Optional<EtcdError> raiseFeatureLevel(Command.RaiseFeatureLevel raise) {
+    return Optional.empty();
+  }
+
+  @Override
   public Optional<EtcdError> downgrade(Command.Downgrade downgrade) {
     return Optional.empty();
   }

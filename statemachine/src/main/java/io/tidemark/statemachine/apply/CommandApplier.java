@@ -3,17 +3,17 @@ package io.tidemark.statemachine.apply;
 import com.google.protobuf.ByteString;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.AlarmResponse;
-import io.tidemark.api.etcdserverpb.DowngradeInfo;
 import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.mvcc.WriteTxn;
-import io.tidemark.mvcc.model.SystemTable;
 import io.tidemark.statemachine.alarm.AlarmApplier;
 import io.tidemark.statemachine.auth.AuthApplier;
 import io.tidemark.statemachine.auth.AuthInfo;
 import io.tidemark.statemachine.auth.PermissionChecker;
 import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.command.CommandResult;
+import io.tidemark.statemachine.feature.ApplyLimits;
+import io.tidemark.statemachine.feature.ClusterVersionApplier;
 import io.tidemark.statemachine.kv.ApplyBudget;
 import io.tidemark.statemachine.kv.KvCounters;
 import io.tidemark.statemachine.kv.KvView;
@@ -21,7 +21,6 @@ import io.tidemark.statemachine.kv.ResponseEncoder;
 import io.tidemark.statemachine.kv.TxnPlan;
 import io.tidemark.statemachine.kv.TxnValidator;
 import io.tidemark.statemachine.lease.LeaseTxn;
-import io.tidemark.statemachine.member.DowngradeSchema;
 import io.tidemark.statemachine.member.MemberApplier;
 import io.tidemark.statemachine.request.RequestValidator;
 import java.util.List;
@@ -47,16 +46,16 @@ public final class CommandApplier implements Command.Visitor<CommandResult> {
    */
   private final KvView boundedView;
 
-  private final ApplyBudget budget = new ApplyBudget();
+  private final ApplyBudget budget;
   private final LeaseTxn leases;
   private final LeaseApplier leaseApplier;
   private final AuthApplier auth;
   private final AlarmApplier alarms;
+  private final ClusterVersionApplier clusterVersion;
   private final MemberApplier members;
   private final KvApplier kvApplier;
   private final KvCounters counters;
   private long compactRevision;
-  private @Nullable DowngradeInfo downgrade;
 
   public CommandApplier(
       long term,
@@ -64,13 +63,17 @@ public final class CommandApplier implements Command.Visitor<CommandResult> {
       LeaseTxn leases,
       AuthApplier auth,
       AlarmApplier alarms,
+      ClusterVersionApplier clusterVersion,
       KvCounters counters) {
+    ApplyLimits limits = clusterVersion.version().level().limits();
+    this.clusterVersion = clusterVersion;
+    this.budget = new ApplyBudget(limits);
     this.counters = counters;
     this.txn = txn;
     this.kvView = new WriteTxnKvView(txn, Long.MAX_VALUE);
-    this.boundedView = new WriteTxnKvView(txn, ApplyBudget.MAX_RESPONSE_BYTES);
+    this.boundedView = new WriteTxnKvView(txn, limits.maxResponseBytes());
     this.leases = leases;
-    this.leaseApplier = new LeaseApplier(term, leases, kvView, counters);
+    this.leaseApplier = new LeaseApplier(term, limits, leases, kvView, counters);
     this.auth = auth;
     this.alarms = alarms;
     this.members = new MemberApplier(txn);
@@ -112,11 +115,6 @@ public final class CommandApplier implements Command.Visitor<CommandResult> {
   /** Returns the compact revision set by a command of this entry, or 0 if none did. */
   public long compactRevision() {
     return compactRevision;
-  }
-
-  /** Returns the downgrade status set by a command of this entry, if any. */
-  public Optional<DowngradeInfo> downgrade() {
-    return Optional.ofNullable(downgrade);
   }
 
   /** Returns the applier that holds this entry's membership changes. */
@@ -237,10 +235,19 @@ public final class CommandApplier implements Command.Visitor<CommandResult> {
   }
 
   @Override
+  public CommandResult raiseFeatureLevel(Command.RaiseFeatureLevel raise) {
+    return clusterVersion
+        .raise(raise)
+        .map(CommandApplier::rejected)
+        .orElseGet(() -> success(ByteString.EMPTY));
+  }
+
+  @Override
   public CommandResult downgrade(Command.Downgrade command) {
-    txn.tablePut(SystemTable.META, DowngradeSchema.KEY, command.info().toByteString());
-    downgrade = command.info();
-    return success(ResponseEncoder.headerOnly(kvView.revision()));
+    return clusterVersion
+        .downgrade(command)
+        .map(CommandApplier::rejected)
+        .orElseGet(() -> success(ResponseEncoder.headerOnly(kvView.revision())));
   }
 
   @Override

@@ -93,6 +93,11 @@ public record CommandAuthorizer(PermissionChecker checker)
   }
 
   @Override
+  public Optional<EtcdError> raiseFeatureLevel(Command.RaiseFeatureLevel raise) {
+    return Optional.empty();
+  }
+
+  @Override
   public Optional<EtcdError> downgrade(Command.Downgrade downgrade) {
     return Optional.ofNullable(checker.checkAdmin());
   }

@@ -8,13 +8,13 @@ import io.tidemark.api.etcdserverpb.LeaseGrantResponse;
 import io.tidemark.api.etcdserverpb.LeaseRevokeResponse;
 import io.tidemark.api.etcdserverpb.ResponseHeader;
 import io.tidemark.statemachine.command.CommandResult;
+import io.tidemark.statemachine.feature.ApplyLimits;
 import io.tidemark.statemachine.kv.KvCounters;
 import io.tidemark.statemachine.kv.KvView;
 import io.tidemark.statemachine.lease.Lease;
 import io.tidemark.statemachine.lease.LeaseExpiry;
 import io.tidemark.statemachine.lease.LeaseRenewals;
 import io.tidemark.statemachine.lease.LeaseTxn;
-import io.tidemark.statemachine.request.RequestValidator;
 import java.nio.ByteBuffer;
 
 /**
@@ -22,12 +22,7 @@ import java.nio.ByteBuffer;
  * apply thread.
  */
 final class LeaseApplier {
-  /**
-   * Once lease expiry has deleted this many keys in one entry, further expiries must be retried in
-   * a later entry.
-   */
-  private static final int MAX_EXPIRED_KEYS_PER_ENTRY = 2048;
-
+  private final ApplyLimits limits;
   private final long term;
 
   private final LeaseTxn leases;
@@ -36,7 +31,8 @@ final class LeaseApplier {
   private final KvCounters counters;
   private int expiredKeys;
 
-  LeaseApplier(long term, LeaseTxn leases, KvView kvView, KvCounters counters) {
+  LeaseApplier(long term, ApplyLimits limits, LeaseTxn leases, KvView kvView, KvCounters counters) {
+    this.limits = limits;
 
     this.counters = counters;
     this.term = term;
@@ -46,9 +42,8 @@ final class LeaseApplier {
   }
 
   CommandResult grant(LeaseGrantRequest request) {
-    EtcdError error = RequestValidator.validateLeaseGrant(request);
-    if (error != null) {
-      return new CommandResult.Rejected(error);
+    if (request.getTTL() > limits.maxLeaseTtlSeconds()) {
+      return new CommandResult.Rejected(EtcdError.LEASE_TTL_TOO_LARGE);
     }
     long id = request.getID();
     if (id == 0) {
@@ -96,7 +91,7 @@ final class LeaseApplier {
 
   /**
    * Applies a lease expiry. Rejects it with "too many requests" once the entry has reached {@link
-   * #MAX_EXPIRED_KEYS_PER_ENTRY}.
+   * ApplyLimits#maxExpiredKeys}.
    */
   CommandResult expire(LeaseExpiry expiry) {
     if (expiry.term() != term) {
@@ -107,7 +102,7 @@ final class LeaseApplier {
     if (lease == null || !expiry.isValidFor(lease)) {
       return new CommandResult.Rejected(EtcdError.LEASE_NOT_FOUND);
     }
-    if (expiredKeys >= MAX_EXPIRED_KEYS_PER_ENTRY) {
+    if (expiredKeys >= limits.maxExpiredKeys()) {
       return new CommandResult.Rejected(EtcdError.TOO_MANY_REQUESTS);
     }
     int deleted = leases.revoke(expiry.id(), true);

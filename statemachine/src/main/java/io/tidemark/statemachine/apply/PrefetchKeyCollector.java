@@ -104,6 +104,11 @@ public final class PrefetchKeyCollector implements Command.Visitor<PrefetchKeyCo
   }
 
   @Override
+  public PrefetchKeyCollector raiseFeatureLevel(Command.RaiseFeatureLevel raise) {
+    return this;
+  }
+
+  @Override
   public PrefetchKeyCollector downgrade(Command.Downgrade downgrade) {
     return this;
   }

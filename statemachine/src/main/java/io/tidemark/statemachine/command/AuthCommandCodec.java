@@ -58,6 +58,14 @@ final class AuthCommandCodec implements AuthChange.Visitor<ByteString> {
     return UnsafeByteOperations.unsafeWrap(bytes);
   }
 
+  /** Returns the kind of the command that {@link #encode(AuthInfo, ByteString)} has wrapped. */
+  static byte innerKind(ByteString wrapped) {
+    int offset = CommandCodec.HEADER_BYTES + Long.BYTES;
+    int userBytes =
+        wrapped.substring(offset, offset + Integer.BYTES).asReadOnlyByteBuffer().getInt();
+    return wrapped.byteAt(offset + Integer.BYTES + userBytes);
+  }
+
   static Command decode(byte kind, ByteString message) throws InvalidProtocolBufferException {
     return switch (kind) {
       case AUTHENTICATED -> decodeAuthenticated(message);

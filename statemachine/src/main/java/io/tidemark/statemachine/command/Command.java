@@ -52,6 +52,8 @@ public sealed interface Command {
 
     R downgrade(Downgrade downgrade);
 
+    R raiseFeatureLevel(RaiseFeatureLevel raise);
+
     R leaseGrant(LeaseGrant grant);
 
     R leaseRevoke(LeaseRevoke revoke);
@@ -188,19 +190,53 @@ public sealed interface Command {
   }
 
   /**
-   * Records the cluster's downgrade status and target version.
+   * Enables or cancels a downgrade, which holds the feature level.
    *
-   * @param info already validated by the proposing member
+   * @param level the feature level against which the proposing member validated the target version
    */
-  record Downgrade(DowngradeInfo info) implements Command {
+  record Downgrade(int level, DowngradeInfo info) implements Command {
     @Override
     public ByteString encode() {
-      return CommandCodec.encode(CommandCodec.DOWNGRADE, info);
+      return CommandCodec.encode(
+          CommandCodec.DOWNGRADE, CommandCodec.withLevel(level, info.toByteString()));
     }
 
     @Override
     public <R> R accept(Visitor<R> visitor) {
       return visitor.downgrade(this);
+    }
+  }
+
+  /**
+   * Raises the feature level, once the leader has found that all members support it. Every release
+   * must be able to decode this command, so its encoding never changes.
+   *
+   * @param release the first release that supports the level, which an older build cannot know
+   */
+  record RaiseFeatureLevel(int level, String release) implements Command {
+    /**
+     * Decodes the output of {@link #message}.
+     *
+     * @throws IllegalArgumentException if the message is truncated
+     */
+    public static RaiseFeatureLevel decode(ByteString message) {
+      return new RaiseFeatureLevel(
+          CommandCodec.level(message), message.substring(Integer.BYTES).toStringUtf8());
+    }
+
+    /** Returns the level (4 bytes, big-endian), followed by the release in UTF-8. */
+    public ByteString message() {
+      return CommandCodec.withLevel(level, ByteString.copyFromUtf8(release));
+    }
+
+    @Override
+    public ByteString encode() {
+      return CommandCodec.encode(CommandCodec.RAISE_FEATURE_LEVEL, message());
+    }
+
+    @Override
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.raiseFeatureLevel(this);
     }
   }
 

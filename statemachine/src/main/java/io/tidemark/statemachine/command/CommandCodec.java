@@ -27,7 +27,8 @@ import java.nio.ByteBuffer;
  * Encodes one command within a log entry: kind (1 byte), length (4 bytes, big-endian) and the
  * serialized message.
  *
- * <p>The kind values are part of the log format and must never be changed or reused.
+ * <p>The kind values are part of the log format and must never be changed or reused. A new kind
+ * needs a new feature level.
  */
 final class CommandCodec {
   static final byte PUT = 1;
@@ -43,6 +44,7 @@ final class CommandCodec {
   static final byte MEMBER_UPDATE = 11;
   static final byte MEMBER_PROMOTE = 12;
   static final byte AUTO_COMPACT = 13;
+  static final byte RAISE_FEATURE_LEVEL = 14;
   static final byte LEASE_GRANT = 16;
   static final byte LEASE_REVOKE = 17;
   static final byte RENEW_LEASES = 18;
@@ -89,7 +91,10 @@ final class CommandCodec {
         case PUBLISH_MEMBER -> new Command.PublishMember(parse(Member.parser(), message));
         case ALARM -> new Command.Alarm(parse(AlarmRequest.parser(), message));
         case RAISE_ALARM -> new Command.RaiseAlarm(parse(AlarmMember.parser(), message));
-        case DOWNGRADE -> new Command.Downgrade(parse(DowngradeInfo.parser(), message));
+        case DOWNGRADE ->
+            new Command.Downgrade(
+                level(message), parse(DowngradeInfo.parser(), message.substring(Integer.BYTES)));
+        case RAISE_FEATURE_LEVEL -> Command.RaiseFeatureLevel.decode(message);
         case MEMBER_ADD, MEMBER_REMOVE, MEMBER_UPDATE, MEMBER_PROMOTE ->
             new Command.ChangeMembers(MemberCommandCodec.decode(kind, message));
         case LEASE_GRANT -> new Command.LeaseGrant(parse(LeaseGrantRequest.parser(), message));
@@ -102,6 +107,20 @@ final class CommandCodec {
       throw new EntryFormatException(
           "unreadable command of kind " + kind + ": " + e.getMessage(), e);
     }
+  }
+
+  /** Prefixes a message with a feature level (4 bytes, big-endian). */
+  static ByteString withLevel(int level, ByteString message) {
+    return ByteString.copyFrom(ByteBuffer.allocate(Integer.BYTES).putInt(level).array())
+        .concat(message);
+  }
+
+  /** Reads the prefix that {@link #withLevel} wrote. */
+  static int level(ByteString message) {
+    if (message.size() < Integer.BYTES) {
+      throw new IllegalArgumentException("the feature level is truncated");
+    }
+    return message.asReadOnlyByteBuffer().getInt();
   }
 
   static <T> T parse(Parser<T> parser, ByteString message) throws InvalidProtocolBufferException {

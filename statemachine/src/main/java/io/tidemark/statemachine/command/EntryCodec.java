@@ -92,6 +92,17 @@ public final class EntryCodec {
     return readId(header(entry));
   }
 
+  /**
+   * Returns the kind of a command or, for a {@link Command.Authenticated}, of the command in it.
+   *
+   * @param command the result of {@link Command#encode()}
+   */
+  public static int unwrappedKind(ByteString command) {
+    return command.byteAt(0) == AuthCommandCodec.AUTHENTICATED
+        ? AuthCommandCodec.innerKind(command)
+        : command.byteAt(0);
+  }
+
   private static ByteBuffer header(ByteString entry) {
     // The buffer of a substring starts at its offset in the array; positions must start at 0.
     ByteBuffer in = entry.asReadOnlyByteBuffer().slice();

@@ -77,6 +77,11 @@ public final class EntrySummary {
     }
 
     @Override
+    public String raiseFeatureLevel(Command.RaiseFeatureLevel raise) {
+      return "feature level " + raise.level();
+    }
+
+    @Override
     public String downgrade(Command.Downgrade downgrade) {
       return "downgrade";
     }

@@ -10,6 +10,7 @@ import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.mvcc.model.RangeQuery;
 import io.tidemark.mvcc.model.ResponseTooLargeException;
 import io.tidemark.mvcc.model.RevisionException;
+import io.tidemark.statemachine.feature.ApplyLimits;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.function.LongPredicate;
@@ -29,16 +30,13 @@ public final class TxnValidator implements TxnPlan.Step.Visitor<Boolean> {
    */
   private static final long KV_OVERHEAD_BYTES = 200;
 
-  /**
-   * The maximum number of keys that a transaction's ranges may scan. A range that needs a full scan
-   * can read many keys and return few, and it blocks all other writes meanwhile; this limit bounds
-   * the stall to a few seconds.
-   */
-  static final long MAX_SCANNED_KEYS = 4_000_000;
+  /** The size of the largest value that a member accepts, whatever its flags. */
+  private static final long MAX_VALUE_BYTES = 16L << 20;
 
   /** The cost of counting the keys between two deleted ranges, in scanned keys. */
   private static final long GAP_SCAN_COST = 16;
 
+  private final ApplyLimits limits;
   private final KvView before;
   private final LongPredicate leaseExists;
 
@@ -46,7 +44,6 @@ public final class TxnValidator implements TxnPlan.Step.Visitor<Boolean> {
   private @Nullable KeyRange widestOpenEndedDelete;
 
   private long scannedKeys;
-  private long replacedBytes;
   private long keptValueBytes;
   private long deletes;
   private long responseBytes;
@@ -61,7 +58,8 @@ public final class TxnValidator implements TxnPlan.Step.Visitor<Boolean> {
 
   private @Nullable EtcdError error;
 
-  private TxnValidator(KvView before, LongPredicate leaseExists) {
+  private TxnValidator(ApplyLimits limits, KvView before, LongPredicate leaseExists) {
+    this.limits = limits;
     this.before = before;
     this.leaseExists = leaseExists;
   }
@@ -70,14 +68,16 @@ public final class TxnValidator implements TxnPlan.Step.Visitor<Boolean> {
    * Validates a plan and, if it is valid, reserves its response size in {@code budget}.
    *
    * @param before the state before the transaction; its ranges may throw above {@link
-   *     ApplyBudget#MAX_RESPONSE_BYTES}
+   *     ApplyLimits#maxResponseBytes}
    * @param leaseExists tests whether a lease ID exists
    * @return the first error, or null if all steps can be executed
    */
   public static @Nullable EtcdError validate(
       TxnPlan plan, KvView before, LongPredicate leaseExists, ApplyBudget budget) {
-    TxnValidator validator = new TxnValidator(before, leaseExists);
-    validator.nested(plan);
+    TxnValidator validator = new TxnValidator(budget.limits(), before, leaseExists);
+    if (validator.nested(plan)) {
+      validator.checkReplacedBytes();
+    }
     return validator.error != null
         ? validator.error
         : budget.tryReserve(validator.responseBytes + validator.rangeReads * validator.putBytes);
@@ -102,11 +102,9 @@ public final class TxnValidator implements TxnPlan.Step.Visitor<Boolean> {
     KeyRange key = KeyRange.single(request.getKey());
     if (error == null && request.getIgnoreValue()) {
       // Check before adding, so that a single value of any size is allowed.
-      error =
-          keptValueBytes > ApplyBudget.MAX_KEPT_VALUE_BYTES ? EtcdError.REQUEST_TOO_LARGE : null;
+      error = keptValueBytes > limits.maxKeptValueBytes() ? EtcdError.REQUEST_TOO_LARGE : null;
       keptValueBytes += before.valueBytes(key, Long.MAX_VALUE);
     }
-    checkReplacedBytes(key, putBytesByKey.size() + 1);
     boolean fits =
         error == null && (!request.getPrevKv() || checkResponseSize(RangeQuery.of(key, 0)));
     long bytes = KV_OVERHEAD_BYTES + request.getKey().size() + request.getValue().size();
@@ -132,21 +130,22 @@ public final class TxnValidator implements TxnPlan.Step.Visitor<Boolean> {
     if (!query.range().isSingle()) {
       scannedKeys += deletes * GAP_SCAN_COST;
     }
-    error = scannedKeys > MAX_SCANNED_KEYS ? EtcdError.REQUEST_TOO_LARGE : null;
+    error = scannedKeys > limits.maxScannedKeys() ? EtcdError.REQUEST_TOO_LARGE : null;
     return error == null;
   }
 
-  /**
-   * Enforces {@link ApplyBudget#MAX_REPLACED_BYTES} once the transaction has enough puts to be able
-   * to exceed it.
-   */
-  private void checkReplacedBytes(KeyRange range, long keys) {
-    if (error != null || keys <= ApplyBudget.SIZE_CHECK_KEY_THRESHOLD) {
+  /** Reads the overwritten values only if there are enough puts to exceed the limit. */
+  private void checkReplacedBytes() {
+    long remaining = limits.maxReplacedBytes();
+    if (putBytesByKey.size() * MAX_VALUE_BYTES <= remaining) {
       return;
     }
-    replacedBytes += before.valueBytes(range, ApplyBudget.MAX_REPLACED_BYTES - replacedBytes);
-    if (replacedBytes > ApplyBudget.MAX_REPLACED_BYTES) {
-      error = EtcdError.REQUEST_TOO_LARGE;
+    for (ByteString key : putBytesByKey.keySet()) {
+      remaining -= before.valueBytes(KeyRange.single(key), remaining);
+      if (remaining < 0) {
+        error = EtcdError.REQUEST_TOO_LARGE;
+        return;
+      }
     }
   }
 
@@ -166,7 +165,7 @@ public final class TxnValidator implements TxnPlan.Step.Visitor<Boolean> {
       responseBytes = Long.MAX_VALUE / 2;
     }
     error =
-        responseBytes + rangeReads * putBytes > ApplyBudget.MAX_RESPONSE_BYTES
+        responseBytes + rangeReads * putBytes > limits.maxResponseBytes()
             ? EtcdError.REQUEST_TOO_LARGE
             : null;
     return error == null;

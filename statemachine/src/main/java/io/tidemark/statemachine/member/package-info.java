@@ -1,7 +1,7 @@
 /**
- * Replicated cluster metadata: the cluster ID, the initial, current and removed members, the
- * downgrade status, and the rules for membership changes. The Raft configuration follows the member
- * table, which only the apply thread changes.
+ * Replicated cluster metadata: the cluster ID, the initial, current and removed members, and the
+ * rules for membership changes. The Raft configuration follows the member table, which only the
+ * apply thread changes.
  */
 @NullMarked
 package io.tidemark.statemachine.member;

@@ -3,7 +3,6 @@ package io.tidemark.statemachine.request;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.Compare;
 import io.tidemark.api.etcdserverpb.DeleteRangeRequest;
-import io.tidemark.api.etcdserverpb.LeaseGrantRequest;
 import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.api.etcdserverpb.RequestOp;
@@ -20,7 +19,6 @@ import org.jspecify.annotations.Nullable;
  * harm.
  */
 public final class RequestValidator {
-  private static final long MAX_LEASE_TTL_SECONDS = 9_000_000_000L;
 
   private RequestValidator() {}
 
@@ -49,10 +47,6 @@ public final class RequestValidator {
 
   public static @Nullable EtcdError validateDeleteRange(DeleteRangeRequest request) {
     return request.getKey().isEmpty() ? EtcdError.EMPTY_KEY : null;
-  }
-
-  public static @Nullable EtcdError validateLeaseGrant(LeaseGrantRequest request) {
-    return request.getTTL() > MAX_LEASE_TTL_SECONDS ? EtcdError.LEASE_TTL_TOO_LARGE : null;
   }
 
   /** Validates a transaction without limiting its number of operations. */

@@ -23,6 +23,7 @@ import io.tidemark.api.etcdserverpb.Compare.CompareTarget;
 import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.etcdserverpb.RequestOp;
 import io.tidemark.api.mvccpb.KeyValue;
+import io.tidemark.statemachine.feature.FeatureLevel;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -166,7 +167,10 @@ final class TxnPlanTest {
 
   private @Nullable EtcdError validate(RequestOp... operations) {
     return TxnValidator.validate(
-        TxnPlan.of(txn(operations), keys), keys, id -> id == 7, new ApplyBudget());
+        TxnPlan.of(txn(operations), keys),
+        keys,
+        id -> id == 7,
+        new ApplyBudget(FeatureLevel.LEVEL_1.limits()));
   }
 
   @Test
@@ -220,6 +224,8 @@ final class TxnPlanTest {
         TxnPlan.of(
             txn(List.of(absent("a")), List.of(op(rangeAt("a", 99))), List.of(op(range("a")))),
             keys);
-    assertNull(TxnValidator.validate(plan, keys, id -> false, new ApplyBudget()));
+    assertNull(
+        TxnValidator.validate(
+            plan, keys, id -> false, new ApplyBudget(FeatureLevel.LEVEL_1.limits())));
   }
 }

@@ -10,6 +10,7 @@ import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.mvcc.model.RangeQuery;
 import io.tidemark.mvcc.model.RangeResult;
+import io.tidemark.statemachine.feature.FeatureLevel;
 import io.tidemark.statemachine.testing.TestRequests;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -78,7 +79,7 @@ final class TxnValidatorTest {
   @Test
   void limitsReplacedBytesPerTxn() {
     List<TxnPlan.Step> puts = new ArrayList<>();
-    for (int key = 0; key < 836; key++) { // the first 300 puts are not checked
+    for (int key = 0; key < 536; key++) {
       puts.add(new TxnPlan.Step.Put(TestRequests.put("" + key, "")));
     }
     assertNull(validate(new FakeKvView(1), puts));
@@ -92,7 +93,7 @@ final class TxnValidatorTest {
     RangeRequest all = TestRequests.range("a", TestRequests.OPEN_END);
     RangeRequest filtered = all.toBuilder().setMinModRevision(9).build();
     RangeRequest sorted = all.toBuilder().setSortOrder(RangeRequest.SortOrder.DESCEND).build();
-    FakeKvView half = new FakeKvView(TxnValidator.MAX_SCANNED_KEYS / 2);
+    FakeKvView half = new FakeKvView(FeatureLevel.LEVEL_1.limits().maxScannedKeys() / 2);
     assertNull(validate(half, all, all, all, filtered, sorted));
     assertEquals(EtcdError.REQUEST_TOO_LARGE, validate(half, filtered, sorted, filtered));
   }
@@ -104,7 +105,10 @@ final class TxnValidatorTest {
 
   private static @Nullable EtcdError validate(KvView before, List<TxnPlan.Step> steps) {
     return TxnValidator.validate(
-        new TxnPlan(true, steps), before, lease -> true, new ApplyBudget());
+        new TxnPlan(true, steps),
+        before,
+        lease -> true,
+        new ApplyBudget(FeatureLevel.LEVEL_1.limits()));
   }
 
   /** Each new key may appear in every range response, with its revisions and protobuf tags. */
@@ -120,6 +124,10 @@ final class TxnValidatorTest {
     TxnPlan plan = new TxnPlan(true, steps);
     assertEquals(
         EtcdError.REQUEST_TOO_LARGE,
-        TxnValidator.validate(plan, new FakeKvView(0), lease -> true, new ApplyBudget()));
+        TxnValidator.validate(
+            plan,
+            new FakeKvView(0),
+            lease -> true,
+            new ApplyBudget(FeatureLevel.LEVEL_1.limits())));
   }
 }

@@ -46,7 +46,8 @@ public final class RandomCommands {
     return switch (random.nextInt(4)) {
       case 0 -> nextMemberChange();
       case 1 -> new Command.PublishMember(member().setName("n" + random.nextInt(3)).build());
-      case 2 -> new Command.Downgrade(DowngradeInfo.newBuilder().setEnabled(nextBoolean()).build());
+      case 2 ->
+          new Command.Downgrade(1, DowngradeInfo.newBuilder().setEnabled(nextBoolean()).build());
       default -> nextAuthChange();
     };
   }

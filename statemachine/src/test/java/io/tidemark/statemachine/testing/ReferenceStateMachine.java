@@ -153,6 +153,11 @@ public final class ReferenceStateMachine implements Command.Visitor<CommandResul
   }
 
   @Override
+  public CommandResult raiseFeatureLevel(Command.RaiseFeatureLevel raise) {
+    throw new UnsupportedOperationException("the model has no feature levels");
+  }
+
+  @Override
   public CommandResult downgrade(Command.Downgrade downgrade) {
     throw new UnsupportedOperationException();
   }

@@ -1,20 +1,28 @@
 package io.tidemark.server.http.probes;
 
 import io.tidemark.api.json.JsonText;
+import io.tidemark.clusterconfig.TidemarkVersion;
 import io.tidemark.server.http.HttpHandler;
 import io.tidemark.server.http.ServerHttpRequest;
 import io.tidemark.server.http.ServerHttpResponse;
+import io.tidemark.statemachine.feature.SupportedLevels;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
+import java.util.function.IntSupplier;
 
-/** Serves {@code /version}, with the same response body as etcd. */
+/**
+ * Serves {@code /version}, with etcd's fields followed by Tidemark's version and feature levels.
+ */
 public final class VersionHandler implements HttpHandler {
-  private final String serverVersion;
-  private final String clusterVersion;
+  private final TidemarkVersion version;
+  private final IntSupplier featureLevel;
   private final BooleanSupplier decided;
 
-  /** Once the cluster has had a leader, its version stays decided. */
+  /**
+   * Whether a request has seen the cluster with a leader, so that losing the leader does not turn
+   * the reported version back to "not_decided".
+   */
   private volatile boolean wasDecided;
 
   /**
@@ -22,9 +30,10 @@ public final class VersionHandler implements HttpHandler {
    *
    * @param decided whether the cluster has formed and therefore has a version
    */
-  public VersionHandler(String serverVersion, String clusterVersion, BooleanSupplier decided) {
-    this.serverVersion = serverVersion;
-    this.clusterVersion = clusterVersion;
+  public VersionHandler(
+      TidemarkVersion version, BooleanSupplier decided, IntSupplier featureLevel) {
+    this.version = version;
+    this.featureLevel = featureLevel;
     this.decided = decided;
   }
 
@@ -35,9 +44,13 @@ public final class VersionHandler implements HttpHandler {
     String body =
         JsonText.object(
             json -> {
-              json.name("etcdserver").value(serverVersion);
-              json.name("etcdcluster").value(known ? clusterVersion : "not_decided");
-              json.name("storage").value(known ? clusterVersion : "unknown");
+              json.name("etcdserver").value(version.server());
+              json.name("etcdcluster").value(known ? version.cluster() : "not_decided");
+              json.name("storage").value(known ? version.cluster() : "unknown");
+              json.name("tidemark").value(TidemarkVersion.TIDEMARK);
+              json.name("featureLevel").value(featureLevel.getAsInt());
+              json.name("minFeatureLevel").value(SupportedLevels.OF_PROCESS.min().number());
+              json.name("maxFeatureLevel").value(SupportedLevels.OF_PROCESS.max().number());
             });
     return CompletableFuture.completedFuture(ServerHttpResponse.json(200, body));
   }

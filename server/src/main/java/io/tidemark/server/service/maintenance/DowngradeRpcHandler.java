@@ -7,6 +7,7 @@ import io.tidemark.api.etcdserverpb.DowngradeInfo;
 import io.tidemark.api.etcdserverpb.DowngradeRequest;
 import io.tidemark.api.etcdserverpb.DowngradeResponse;
 import io.tidemark.api.etcdserverpb.MaintenanceGrpc;
+import io.tidemark.clusterconfig.TidemarkVersion;
 import io.tidemark.raftcore.apply.LocalStore;
 import io.tidemark.server.request.Authorizer;
 import io.tidemark.server.request.RequiredPermission;
@@ -16,17 +17,21 @@ import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.rpc.Responder;
 import io.tidemark.statemachine.command.Command;
+import io.tidemark.statemachine.feature.ClusterVersion;
+import io.tidemark.statemachine.feature.FeatureLevel;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Handles {@code Maintenance.Downgrade}: validates, enables or cancels a downgrade by one minor
- * version. The downgrade is recorded and reported, but does not affect the on-disk format.
+ * Handles {@code Maintenance.Downgrade}. The target is a Tidemark release. It is valid if that
+ * release supports the cluster's feature level, so that any member can be restarted with it.
+ * Enabling the downgrade holds the level until the downgrade is cancelled. Unlike etcd's cluster
+ * version, the level is never lowered. Thread-safe.
  */
 public final class DowngradeRpcHandler {
   private static final Pattern VERSION =
-      Pattern.compile("(\\d{1,9})\\.(\\d{1,9})(?:\\.(\\d{1,9}))?");
+      Pattern.compile("(\\d{1,9})\\.(\\d{1,9})(?:\\.\\d{1,9}(?:-[\\w.-]+)?)?");
   private static final Status UNKNOWN_METHOD =
       Status.UNKNOWN.withDescription("etcdserver: unknown method");
 
@@ -34,27 +39,47 @@ public final class DowngradeRpcHandler {
   private final LocalStore store;
   private final WriteHandler writeHandler;
   private final ResponseHeaders responseHeaders;
-  private final Matcher clusterVersionParts;
+  private final MinorVersion etcdVersion;
+
+  private record MinorVersion(int major, int minor) {
+    static Optional<MinorVersion> parse(String version) {
+      Matcher parts = VERSION.matcher(version);
+      return parts.matches()
+          ? Optional.of(
+              new MinorVersion(Integer.parseInt(parts.group(1)), Integer.parseInt(parts.group(2))))
+          : Optional.empty();
+    }
+
+    static MinorVersion of(String validVersion) {
+      return parse(validVersion).orElseThrow();
+    }
+
+    boolean isBefore(MinorVersion other) {
+      return major != other.major ? major < other.major : minor < other.minor;
+    }
+
+    @Override
+    public String toString() {
+      return major + "." + minor;
+    }
+  }
 
   /**
    * Creates the handler.
    *
-   * @param clusterVersion the cluster version in the form {@code x.y.z}
+   * @param etcdVersion the etcd cluster version that this member reports, in the form {@code x.y.z}
    */
   public DowngradeRpcHandler(
       Authorizer authorizer,
       LocalStore store,
       WriteHandler writeHandler,
       ResponseHeaders responseHeaders,
-      String clusterVersion) {
+      String etcdVersion) {
     this.authorizer = authorizer;
     this.store = store;
     this.writeHandler = writeHandler;
     this.responseHeaders = responseHeaders;
-    this.clusterVersionParts = VERSION.matcher(clusterVersion);
-    if (!clusterVersionParts.matches()) {
-      throw new IllegalArgumentException("invalid cluster version: " + clusterVersion);
-    }
+    this.etcdVersion = MinorVersion.of(etcdVersion);
   }
 
   public void register(MethodRegistry methodRegistry) {
@@ -69,68 +94,61 @@ public final class DowngradeRpcHandler {
 
   private void dispatch(DowngradeRequest request, Responder responder) {
     switch (request.getAction()) {
-      case VALIDATE -> authorizer.afterReadBarrier(responder, () -> validate(request, responder));
-      case ENABLE -> authorizer.afterReadBarrier(responder, () -> enable(request, responder));
-      case CANCEL -> propose(DowngradeInfo.getDefaultInstance(), responder);
+      case VALIDATE, ENABLE ->
+          authorizer.afterReadBarrier(responder, () -> validateOrEnable(request, responder));
+      case CANCEL -> propose(store.clusterVersion(), DowngradeInfo.getDefaultInstance(), responder);
       case UNRECOGNIZED -> responder.fail(UNKNOWN_METHOD);
     }
   }
 
-  private void validate(DowngradeRequest request, Responder responder) {
-    validateTarget(request.getVersion())
-        .ifPresentOrElse(
-            responder::fail,
-            () ->
-                responder.sendAndClose(
-                    CompositeMessage.of(
-                        DowngradeResponse.newBuilder()
-                            .setHeader(responseHeaders.build(store.revision()))
-                            .setVersion(clusterVersion())
-                            .build())));
+  private void validateOrEnable(DowngradeRequest request, Responder responder) {
+    ClusterVersion current = store.clusterVersion();
+    FeatureLevel level = current.level();
+    MinorVersion target = MinorVersion.parse(request.getVersion()).orElse(null);
+    if (target == null) {
+      responder.fail(EtcdError.WRONG_DOWNGRADE_VERSION_FORMAT);
+    } else if (target.equals(new MinorVersion(etcdVersion.major, etcdVersion.minor - 1))) {
+      // etcd accepts this target, so its error for an invalid target would not explain the
+      // rejection.
+      reject(
+          responder,
+          "cannot downgrade to etcd %s, which cannot read Tidemark's data; give a Tidemark release such as %s, or move to etcd by restoring a snapshot"
+              .formatted(target, level.release()));
+    } else if (target.isBefore(MinorVersion.of(FeatureLevel.LEVEL_1.release()))
+        || MinorVersion.of(TidemarkVersion.TIDEMARK).isBefore(target)) {
+      responder.fail(EtcdError.INVALID_DOWNGRADE_TARGET_VERSION);
+    } else if (target.isBefore(MinorVersion.of(level.release()))) {
+      reject(
+          responder,
+          "cannot downgrade to %1$s: the cluster is at feature level %2$d, which needs Tidemark %3$s or later; save a snapshot and restore it with Tidemark %1$s instead"
+              .formatted(target, level.number(), level.release()));
+    } else if (current.downgrade().getEnabled()) {
+      responder.fail(EtcdError.DOWNGRADE_IN_PROCESS);
+    } else if (request.getAction() == DowngradeRequest.DowngradeAction.ENABLE) {
+      propose(
+          current,
+          DowngradeInfo.newBuilder().setEnabled(true).setTargetVersion(target + ".0").build(),
+          responder);
+    } else {
+      responder.sendAndClose(
+          CompositeMessage.of(
+              response().setHeader(responseHeaders.build(store.revision())).build()));
+    }
   }
 
-  private void enable(DowngradeRequest request, Responder responder) {
-    Optional<EtcdError> rejection = validateTarget(request.getVersion());
-    if (rejection.isPresent()) {
-      responder.fail(rejection.get());
-      return;
-    }
-    propose(
-        DowngradeInfo.newBuilder()
-            .setEnabled(true)
-            .setTargetVersion(clusterVersionParts.group(1) + "." + previousMinor() + ".0")
-            .build(),
-        responder);
+  private static void reject(Responder responder, String reason) {
+    responder.fail(Status.FAILED_PRECONDITION.withDescription("tidemark: " + reason));
   }
 
-  private Optional<EtcdError> validateTarget(String targetVersion) {
-    Matcher target = VERSION.matcher(targetVersion);
-    if (!target.matches()) {
-      return Optional.of(EtcdError.WRONG_DOWNGRADE_VERSION_FORMAT);
-    }
-    boolean oneBelow =
-        target.group(1).equals(clusterVersionParts.group(1))
-            && Integer.parseInt(target.group(2)) == previousMinor();
-    if (!oneBelow) {
-      return Optional.of(EtcdError.INVALID_DOWNGRADE_TARGET_VERSION);
-    }
-    return store.downgradeInfo().getEnabled()
-        ? Optional.of(EtcdError.DOWNGRADE_IN_PROCESS)
-        : Optional.empty();
-  }
-
-  private void propose(DowngradeInfo info, Responder responder) {
-    ByteString version =
-        DowngradeResponse.newBuilder().setVersion(clusterVersion()).build().toByteString();
+  private void propose(ClusterVersion current, DowngradeInfo info, Responder responder) {
+    ByteString version = response().build().toByteString();
     writeHandler.propose(
-        new Command.Downgrade(info), responder, response -> response.concat(version));
+        new Command.Downgrade(current.level().number(), info),
+        responder,
+        header -> header.concat(version));
   }
 
-  private int previousMinor() {
-    return Integer.parseInt(clusterVersionParts.group(2)) - 1;
-  }
-
-  private String clusterVersion() {
-    return clusterVersionParts.group(1) + "." + clusterVersionParts.group(2);
+  private DowngradeResponse.Builder response() {
+    return DowngradeResponse.newBuilder().setVersion(etcdVersion.toString());
   }
 }

@@ -16,6 +16,7 @@ import io.tidemark.api.etcdserverpb.MoveLeaderRequest;
 import io.tidemark.api.etcdserverpb.MoveLeaderResponse;
 import io.tidemark.api.etcdserverpb.StatusRequest;
 import io.tidemark.api.etcdserverpb.StatusResponse;
+import io.tidemark.clusterconfig.TidemarkVersion;
 import io.tidemark.clusterconfig.types.GoDuration;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.raftcore.BackgroundTasks;
@@ -36,6 +37,7 @@ import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.rpc.Responder;
 import io.tidemark.statemachine.alarm.ActiveAlarms;
 import io.tidemark.statemachine.command.Command;
+import io.tidemark.statemachine.feature.ClusterVersion;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -71,11 +73,10 @@ public final class MaintenanceService {
   /**
    * The static information in a Status response.
    *
-   * @param version the server version, {@code x.y.z}
-   * @param storageVersion the storage version, {@code x.y.0}
+   * @param version the versions to report
    * @param quotaBytes the backend quota; never 0
    */
-  public record ServerInfo(String version, String storageVersion, long quotaBytes) {}
+  public record ServerInfo(TidemarkVersion version, long quotaBytes) {}
 
   /** The components that the service uses. */
   public record Dependencies(
@@ -144,11 +145,12 @@ public final class MaintenanceService {
 
   private void status(Responder responder) {
     RaftStatus status = statusReporter.status();
+    ClusterVersion clusterVersion = store.clusterVersion();
     StatusResponse.Builder response =
         StatusResponse.newBuilder()
             .setHeader(responseHeaders.build(status.appliedRevision()))
-            .setVersion(serverInfo.version())
-            .setStorageVersion(serverInfo.storageVersion())
+            .setVersion(serverInfo.version().server())
+            .setStorageVersion(serverInfo.version().storage(clusterVersion.level().number()))
             .setDbSize(Math.max(1, status.dbSize()))
             .setDbSizeInUse(status.dbSizeInUse())
             .setDbSizeQuota(serverInfo.quotaBytes())
@@ -157,7 +159,7 @@ public final class MaintenanceService {
             .setRaftIndex(status.commitIndex())
             .setRaftAppliedIndex(status.appliedIndex())
             .setIsLearner(status.isLearner())
-            .setDowngradeInfo(store.downgradeInfo());
+            .setDowngradeInfo(clusterVersion.downgrade());
     if (status.leaderId() == 0) {
       response.addErrors(NO_LEADER);
     }

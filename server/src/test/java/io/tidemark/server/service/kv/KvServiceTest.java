@@ -32,6 +32,7 @@ import io.tidemark.api.etcdserverpb.TxnResponse;
 import io.tidemark.api.healthpb.HealthCheckRequest;
 import io.tidemark.api.healthpb.HealthCheckResponse;
 import io.tidemark.api.healthpb.HealthGrpc;
+import io.tidemark.clusterconfig.TidemarkVersion;
 import io.tidemark.server.testing.SingleMemberCluster;
 import java.nio.file.Path;
 import java.util.Iterator;
@@ -217,7 +218,8 @@ final class KvServiceTest {
     StatusResponse status =
         MaintenanceGrpc.newBlockingStub(server.channel).status(StatusRequest.getDefaultInstance());
     assertEquals("3.7.1", status.getVersion());
-    assertEquals("3.7.0", status.getStorageVersion());
+    assertEquals(
+        "3.7.0+tidemark." + TidemarkVersion.TIDEMARK + ".level.1", status.getStorageVersion());
     assertEquals(status.getHeader().getMemberId(), status.getLeader());
     assertTrue(status.getDbSize() > 0);
     assertTrue(status.hasDowngradeInfo());

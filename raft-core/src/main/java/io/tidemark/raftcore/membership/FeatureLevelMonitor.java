@@ -1,0 +1,116 @@
+package io.tidemark.raftcore.membership;
+
+import io.tidemark.api.tidemarkpb.MemberView;
+import io.tidemark.raftcore.concurrent.Futures;
+import io.tidemark.statemachine.command.Command;
+import io.tidemark.statemachine.feature.ClusterVersion;
+import io.tidemark.statemachine.feature.FeatureLevel;
+import io.tidemark.statemachine.feature.SupportedLevels;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * On the leader, proposes the next feature level once every voter and learner reports that it
+ * supports it, and otherwise logs what prevents this. Compare etcd's {@code
+ * monitorClusterVersions}.
+ *
+ * <p>All members are asked each time, because a member that is down may return with an older build.
+ * Nothing is sent while the cluster is at the leader's highest level. Confined to the executor.
+ */
+public final class FeatureLevelMonitor {
+  private static final Logger LOG = LoggerFactory.getLogger(FeatureLevelMonitor.class);
+
+  private final SupportedLevels supported;
+  private final Dependencies dependencies;
+  private boolean inFlight;
+  private String loggedReason = "";
+
+  /**
+   * The parts of the member that the monitor uses. Their futures never complete exceptionally.
+   *
+   * @param clusterVersion supplies the last applied cluster version
+   * @param clusterStatus requests the current status of all members
+   * @param executor the single thread on which {@link #tick} is called
+   */
+  public record Dependencies(
+      BooleanSupplier isLeader,
+      Supplier<ClusterVersion> clusterVersion,
+      Supplier<CompletableFuture<List<MemberView>>> clusterStatus,
+      Function<Command, CompletableFuture<?>> propose,
+      Executor executor) {}
+
+  public FeatureLevelMonitor(SupportedLevels supported, Dependencies dependencies) {
+    this.supported = supported;
+    this.dependencies = dependencies;
+  }
+
+  /** Starts a check, unless one is in flight. Does not block. */
+  public void tick() {
+    if (inFlight || !dependencies.isLeader.getAsBoolean()) {
+      return;
+    }
+    ClusterVersion current = dependencies.clusterVersion.get();
+    FeatureLevel next = supported.find(current.level().number() + 1).orElse(null);
+    if (next == null) {
+      return;
+    }
+    if (current.downgrade().getEnabled()) {
+      logReason(
+          next,
+          "a downgrade to "
+              + current.downgrade().getTargetVersion()
+              + " is enabled; `downgrade cancel` allows the upgrade to finish");
+      return;
+    }
+    inFlight = true;
+    Futures.logFailure(
+        dependencies
+            .clusterStatus
+            .get()
+            .thenComposeAsync(members -> raiseIfSupported(next, members), dependencies.executor)
+            .whenCompleteAsync((result, failure) -> inFlight = false, dependencies.executor));
+  }
+
+  private CompletableFuture<?> raiseIfSupported(FeatureLevel next, List<MemberView> members) {
+    String reason =
+        members.stream()
+            .filter(member -> member.getStatus().getMaxFeatureLevel() < next.number())
+            .map(FeatureLevelMonitor::describe)
+            .collect(Collectors.joining("; "));
+    if (!reason.isEmpty()) {
+      logReason(next, reason);
+    } else if (!members.isEmpty()) {
+      return dependencies.propose.apply(
+          new Command.RaiseFeatureLevel(next.number(), next.release()));
+    }
+    return CompletableFuture.completedFuture(null);
+  }
+
+  private static String describe(MemberView member) {
+    String name = "member " + Long.toHexString(member.getMember().getID());
+    return member.hasStatus()
+        ? name
+            + " runs Tidemark "
+            + member.getStatus().getVersion()
+            + ", which supports levels up to "
+            + member.getStatus().getMaxFeatureLevel()
+        : name + " did not respond";
+  }
+
+  private void logReason(FeatureLevel next, String reason) {
+    if (!reason.equals(loggedReason)) {
+      loggedReason = reason;
+      LOG.atInfo()
+          .addKeyValue("next-level", next.number())
+          .addKeyValue("reason", reason)
+          .log("not raising the feature level yet");
+    }
+  }
+}

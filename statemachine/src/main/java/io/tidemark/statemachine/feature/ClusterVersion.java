@@ -1,0 +1,44 @@
+package io.tidemark.statemachine.feature;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.tidemark.api.etcdserverpb.DowngradeInfo;
+import io.tidemark.mvcc.ReadView;
+import io.tidemark.mvcc.model.SystemTable;
+import io.tidemark.statemachine.command.Command;
+
+/**
+ * The feature level and the downgrade status of the cluster, as stored in the META table.
+ * Immutable.
+ *
+ * @param level the level at which the next entry is applied
+ * @param downgrade while it is enabled, the level is not raised
+ */
+public record ClusterVersion(FeatureLevel level, DowngradeInfo downgrade) {
+  /** The key of the command that last raised the level. The row is absent at level 1. */
+  static final ByteString LEVEL_KEY = ByteString.copyFromUtf8("feature_level");
+
+  /** The key of the downgrade status. The row is absent if no downgrade was ever requested. */
+  static final ByteString DOWNGRADE_KEY = ByteString.copyFromUtf8("downgrade");
+
+  /**
+   * Reads the cluster version from a store.
+   *
+   * @throws IllegalStateException if the level is not supported, or a row is corrupt
+   */
+  public static ClusterVersion load(ReadView view, SupportedLevels supported) {
+    ByteString levelRow = view.tableGet(SystemTable.META, LEVEL_KEY);
+    Command.RaiseFeatureLevel stored =
+        levelRow == null
+            ? new Command.RaiseFeatureLevel(1, FeatureLevel.LEVEL_1.release())
+            : Command.RaiseFeatureLevel.decode(levelRow);
+    FeatureLevel level = supported.require(stored.level(), stored.release());
+    ByteString downgradeRow = view.tableGet(SystemTable.META, DOWNGRADE_KEY);
+    try {
+      return new ClusterVersion(
+          level, DowngradeInfo.parseFrom(downgradeRow == null ? ByteString.EMPTY : downgradeRow));
+    } catch (InvalidProtocolBufferException e) {
+      throw new IllegalStateException("unreadable downgrade row in the META table", e);
+    }
+  }
+}

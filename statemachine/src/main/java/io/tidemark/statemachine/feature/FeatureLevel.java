@@ -1,0 +1,48 @@
+package io.tidemark.statemachine.feature;
+
+import com.google.protobuf.ByteString;
+import io.tidemark.statemachine.command.EntryCodec;
+import java.util.Set;
+
+/**
+ * The rules by which entries are applied while the cluster is at one level. Immutable. Once a level
+ * has been released, its rules never change.
+ *
+ * @param number 1 for the first level, and consecutive from there
+ * @param release the first release that supports this level, as {@code major.minor}
+ * @param commandKinds the kinds of commands that may be proposed; see {@code docs/format.md}
+ * @param limits the limits that are checked at apply time
+ */
+public record FeatureLevel(
+    int number, String release, Set<Integer> commandKinds, ApplyLimits limits) {
+  /** The level of a new cluster, and of one that was restored from a backup. */
+  public static final FeatureLevel LEVEL_1 =
+      new FeatureLevel(
+          1,
+          "0.1",
+          Set.of(
+              1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 16, 17, 18, 19, 32, 33, 34, 35, 36, 37,
+              38, 39, 40, 41, 42, 43, 44),
+          new ApplyLimits(
+              /* maxResponseBytes= */ 32L << 20,
+              /* maxSupersededBytes= */ 16L << 20,
+              /* maxReplacedBytes= */ 512L << 20,
+              /* maxKeptValueBytes= */ 16L << 20,
+              /* maxScannedKeys= */ 4_000_000,
+              /* maxExpiredKeys= */ 2048,
+              /* maxStoredResultBytes= */ 64 << 10,
+              /* maxLeaseTtlSeconds= */ 9_000_000_000L));
+
+  public FeatureLevel {
+    commandKinds = Set.copyOf(commandKinds);
+  }
+
+  /**
+   * Returns whether an encoded command may be proposed at this level. A command of a later level
+   * must stay out of the log, because it would stop every member that cannot decode it.
+   */
+  public boolean allows(ByteString command) {
+    return commandKinds.contains((int) command.byteAt(0))
+        && commandKinds.contains(EntryCodec.unwrappedKind(command));
+  }
+}

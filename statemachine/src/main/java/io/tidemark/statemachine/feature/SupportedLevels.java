@@ -1,0 +1,78 @@
+package io.tidemark.statemachine.feature;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The range of feature levels that a build can apply. Immutable.
+ *
+ * @param levels consecutive levels in ascending order; not empty
+ */
+public record SupportedLevels(List<FeatureLevel> levels) {
+  /** The levels that this build implements. */
+  public static final SupportedLevels IMPLEMENTED =
+      new SupportedLevels(List.of(FeatureLevel.LEVEL_1));
+
+  /**
+   * The levels that members in this JVM support. Upgrade tests set the system property {@code
+   * tidemark.unsafeTestLevel} to simulate a later release; see {@link #withTestLevel}.
+   */
+  public static final SupportedLevels OF_PROCESS =
+      Boolean.getBoolean("tidemark.unsafeTestLevel") ? IMPLEMENTED.withTestLevel() : IMPLEMENTED;
+
+  public SupportedLevels {
+    levels = List.copyOf(levels);
+  }
+
+  public FeatureLevel min() {
+    return levels.get(0);
+  }
+
+  public FeatureLevel max() {
+    return levels.get(levels.size() - 1);
+  }
+
+  /** Returns the level with this number, or empty if it is not supported. */
+  public Optional<FeatureLevel> find(int number) {
+    return levels.stream().filter(level -> level.number() == number).findFirst();
+  }
+
+  /**
+   * Returns the level with this number.
+   *
+   * @param release the first release that supports the level, for the error message
+   * @throws IllegalStateException if the level is not supported; the message names both versions
+   */
+  public FeatureLevel require(int number, String release) {
+    return find(number)
+        .orElseThrow(
+            () ->
+                new IllegalStateException(
+                    "the cluster is at feature level %d (Tidemark %s), but this build supports only levels %d (Tidemark %s) to %d (Tidemark %s); start this member with Tidemark %s or a later release that supports level %d"
+                        .formatted(
+                            number,
+                            release,
+                            min().number(),
+                            min().release(),
+                            max().number(),
+                            max().release(),
+                            release,
+                            number)));
+  }
+
+  /**
+   * For tests only: adds the level of an imaginary release 99.0, which limits the TTL of a lease to
+   * one day. No release can use a data directory that has reached this level.
+   */
+  public SupportedLevels withTestLevel() {
+    List<FeatureLevel> extended = new ArrayList<>(levels);
+    extended.add(
+        new FeatureLevel(
+            max().number() + 1,
+            "99.0",
+            max().commandKinds(),
+            max().limits().withMaxLeaseTtlSeconds(86_400)));
+    return new SupportedLevels(extended);
+  }
+}
