@@ -145,14 +145,14 @@ public final class Proposer implements Proposals {
       if (closed) {
         return reject(EtcdError.STOPPED);
       }
-      if (!isAllowed.test(encoded)) {
-        return reject(EtcdError.NOT_CAPABLE);
-      }
       if (EntryCodec.overheadBytes() + encoded.size() > maxEntryBytes) {
         return reject(EtcdError.REQUEST_TOO_LARGE);
       }
       if (queue.bytes() + encoded.size() > limits.queueBytes()) {
         return reject(EtcdError.TOO_MANY_REQUESTS);
+      }
+      if (!isAllowed.test(encoded)) {
+        return reject(EtcdError.NOT_CAPABLE);
       }
       PendingProposal proposal = deadlines.register(encoded, callbackExecutor);
       queue.add(proposal);

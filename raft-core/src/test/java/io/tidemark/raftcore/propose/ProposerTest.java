@@ -289,7 +289,7 @@ class ProposerTest {
         new ProposalResult.NotStarted(EtcdError.REQUEST_TOO_LARGE),
         proposer.propose(ByteString.copyFrom(new byte[largest + 1])).get(1, TimeUnit.SECONDS));
     assertEquals(new ProposerStats(0, 0), proposer.stats());
-    ByteString fits = ByteString.copyFrom(new byte[largest]);
+    ByteString fits = put("").concat(ByteString.copyFrom(new byte[largest])).substring(0, largest);
     fakeLeader.present = false;
     assertFalse(proposer.propose(fits).isDone());
     assertEquals(1, proposer.stats().commands());
