@@ -20,6 +20,7 @@ import io.tidemark.api.etcdserverpb.DeleteRangeResponse;
 import io.tidemark.api.etcdserverpb.HashKVRequest;
 import io.tidemark.api.etcdserverpb.HashKVResponse;
 import io.tidemark.api.etcdserverpb.KVGrpc;
+import io.tidemark.api.etcdserverpb.LeaseGrpc;
 import io.tidemark.api.etcdserverpb.MaintenanceGrpc;
 import io.tidemark.api.etcdserverpb.MemberAddRequest;
 import io.tidemark.api.etcdserverpb.MemberAddResponse;
@@ -116,6 +117,12 @@ public final class MemberClient implements AutoCloseable {
   /** Returns a stub for the Auth service, whose deadline starts now. */
   public AuthGrpc.AuthBlockingStub auth() {
     return AuthGrpc.newBlockingStub(interceptedChannel)
+        .withDeadlineAfter(timeout.toNanos(), TimeUnit.NANOSECONDS);
+  }
+
+  /** Returns a stub for the Lease service, whose deadline starts now. */
+  public LeaseGrpc.LeaseBlockingStub lease() {
+    return LeaseGrpc.newBlockingStub(interceptedChannel)
         .withDeadlineAfter(timeout.toNanos(), TimeUnit.NANOSECONDS);
   }
 

@@ -1,5 +1,6 @@
 package io.tidemark.tools.harness;
 
+import io.tidemark.tools.process.MemberProcess;
 import io.tidemark.tools.process.MemberSpec;
 import io.tidemark.tools.process.Product;
 import java.nio.file.Path;
@@ -9,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 
 /**
@@ -184,7 +186,12 @@ public record ClusterSpec(
    * in index order.
    */
   public ProcessCluster start(UnaryOperator<MemberSpec> adjust) {
-    return ProcessCluster.start(this, adjust);
+    return startAfter(member -> member.setSpec(adjust.apply(member.spec())));
+  }
+
+  /** Starts the cluster like {@link #start()}, first passing each member to {@code prepare}. */
+  public ProcessCluster startAfter(Consumer<MemberProcess> prepare) {
+    return ProcessCluster.start(this, prepare);
   }
 
   /** Returns the home of an installed JDK with the given feature version, if there is one. */

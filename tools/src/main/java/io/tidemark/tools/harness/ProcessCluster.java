@@ -23,7 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.function.UnaryOperator;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -104,11 +104,11 @@ public final class ProcessCluster implements AutoCloseable {
   }
 
   /** Starts all members and waits until each serves requests. */
-  static ProcessCluster start(ClusterSpec clusterSpec, UnaryOperator<MemberSpec> adjust) {
+  static ProcessCluster start(ClusterSpec clusterSpec, Consumer<MemberProcess> prepare) {
     ProcessCluster cluster = new ProcessCluster(clusterSpec);
     RunningClusters.add(cluster);
     try {
-      cluster.members.forEach(member -> member.setSpec(adjust.apply(member.spec())));
+      cluster.members.forEach(prepare);
       clusterSpec.snapshot().ifPresent(cluster::restoreAll);
       cluster.members.forEach(MemberProcess::start);
       for (int i = 0; i < clusterSpec.members(); i++) {

@@ -25,9 +25,9 @@ public final class MemberProcess implements AutoCloseable {
 
   private static final String READY_LINE = "ready to serve client requests";
 
-  private final Supplier<String> program;
   private final boolean testJvmFlags;
   private final Path logFile;
+  private volatile Supplier<String> program;
   private volatile MemberSpec spec;
   private volatile @Nullable Process process;
   private volatile @Nullable OutputLog log;
@@ -61,6 +61,11 @@ public final class MemberProcess implements AutoCloseable {
   /** Sets the spec for the next start. */
   public void setSpec(MemberSpec next) {
     spec = next;
+  }
+
+  /** Sets the executable for the next start, such as the launcher of another release. */
+  public void setProgram(Path executable) {
+    program = executable::toString;
   }
 
   /**

@@ -1,0 +1,81 @@
+package io.tidemark.it.upgrade;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.tidemark.tools.process.ExternalCommand;
+import io.tidemark.tools.process.ExternalCommand.Result;
+import io.tidemark.tools.process.MemberProcess;
+import io.tidemark.tools.process.Product;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Map;
+
+/**
+ * A build of Tidemark that members can be started with.
+ *
+ * @param root the source tree in which it was built
+ * @param version the Tidemark version that its launcher prints
+ * @param hasTestLevel whether it supports one more feature level than it implements
+ */
+record Build(Path root, String version, boolean hasTestLevel) {
+  private static final Duration TIMEOUT = Duration.ofMinutes(15);
+
+  /** Returns the build under test. */
+  static Build current() {
+    return of(Product.repositoryRoot());
+  }
+
+  /** Exports a Git revision and builds it, unless an earlier run has done so. Blocks. */
+  static Build ofRevision(String revision) throws IOException {
+    ExternalCommand git = ExternalCommand.of("git").inDirectory(Product.repositoryRoot());
+    Result parsed = git.withArgs("rev-parse", "--verify", revision + "^{commit}").run(TIMEOUT);
+    assertEquals(
+        0,
+        parsed.exitCode(),
+        () ->
+            "cannot find commit %s; this test needs the Git history, so run `git fetch --unshallow` in a shallow clone: %s"
+                .formatted(revision, parsed.err()));
+    String commit = parsed.out().strip();
+    Path root = Product.repositoryRoot().resolve("it-tests/target/releases").resolve(commit);
+    Path marker = root.resolve("built");
+    if (Files.notExists(marker)) {
+      Path archive = Files.createDirectories(root).resolve("source.tar");
+      run(git.withArgs("archive", "--output=" + archive, commit));
+      run(ExternalCommand.of("tar", "-xf", archive.toString()).inDirectory(root));
+      run(
+          ExternalCommand.of("mvn", "-q", "-B", "-Pquick", "-Dmaven.test.skip=true")
+              .withArgs("-pl", "dist", "-am", "package")
+              .inDirectory(root));
+      Files.createFile(marker);
+    }
+    return of(root);
+  }
+
+  private static Build of(Path root) {
+    String text = run(ExternalCommand.of(root.resolve("scripts/tidemark").toString(), "--version"));
+    return new Build(root, text.substring(text.lastIndexOf(' ')).strip(), false);
+  }
+
+  private static String run(ExternalCommand command) {
+    Result result = command.run(TIMEOUT);
+    assertEquals(0, result.exitCode(), result::describe);
+    return result.out();
+  }
+
+  Build withTestLevel() {
+    return new Build(root, version, true);
+  }
+
+  /** Makes a member use this build from its next start on. */
+  void install(MemberProcess member) {
+    String flags = MemberProcess.JVM_FLAGS + " -Dtidemark.unsafeTestLevel=" + hasTestLevel;
+    member.setProgram(root.resolve("scripts/tidemark"));
+    member.setSpec(member.spec().withEnvironment(Map.of("TIDEMARK_JVM_FLAGS", flags)));
+  }
+
+  ExternalCommand tidemarkctl(String... arguments) {
+    return ExternalCommand.of(root.resolve("scripts/tidemarkctl").toString()).withArgs(arguments);
+  }
+}
