@@ -22,6 +22,8 @@ import io.tidemark.statemachine.command.BatchId;
 import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.command.CommandResult;
 import io.tidemark.statemachine.command.EntryCodec;
+import io.tidemark.statemachine.feature.SupportedLevels;
+import io.tidemark.statemachine.kv.KvCounters;
 import io.tidemark.statemachine.member.InitialCluster;
 import io.tidemark.statemachine.testing.TestRequests;
 import java.io.IOException;
@@ -39,6 +41,7 @@ import java.util.stream.Stream;
  * time.
  */
 final class StateMachineFixture implements AutoCloseable {
+  /** Must not change, because the store hashes of the {@link ApplyCorpus} include it. */
   static final InitialCluster INITIAL_CLUSTER =
       new InitialCluster(
           0xc1L,
@@ -49,18 +52,30 @@ final class StateMachineFixture implements AutoCloseable {
   private final Path directory;
   private final List<RevisionBatch> published = new ArrayList<>();
   private final AuthStore authStore = new AuthStore();
+  private final SupportedLevels levels;
   private MvccStore store;
   private KvStateMachine stateMachine;
   private long index = -1;
 
   StateMachineFixture() {
+    this(SupportedLevels.IMPLEMENTED);
+  }
+
+  StateMachineFixture(SupportedLevels levels) {
+    this.levels = levels;
     try {
       directory = Files.createTempDirectory("machine");
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
     store = MvccStore.open(directory, MvccLimits.defaults());
-    stateMachine = new KvStateMachine(store, INITIAL_CLUSTER, authStore);
+    stateMachine = newStateMachine(store, authStore, levels);
+  }
+
+  static KvStateMachine newStateMachine(
+      MvccStore store, AuthStore authStore, SupportedLevels levels) {
+    return new KvStateMachine(
+        store, INITIAL_CLUSTER, authStore, levels, new KvCounters(), CommandObserver.NONE);
   }
 
   MvccStore store() {
@@ -88,7 +103,7 @@ final class StateMachineFixture implements AutoCloseable {
   void reopen() {
     store.close();
     store = MvccStore.open(directory, MvccLimits.defaults());
-    stateMachine = new KvStateMachine(store, INITIAL_CLUSTER, authStore);
+    stateMachine = newStateMachine(store, authStore, levels);
   }
 
   AppliedEntry apply(Command... commands) {

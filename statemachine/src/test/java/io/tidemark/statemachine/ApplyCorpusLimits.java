@@ -1,0 +1,337 @@
+package io.tidemark.statemachine;
+
+import static io.tidemark.api.errors.EtcdError.EMPTY_KEY;
+import static io.tidemark.api.errors.EtcdError.REQUEST_TOO_LARGE;
+import static io.tidemark.api.errors.EtcdError.TOO_MANY_REQUESTS;
+import static io.tidemark.statemachine.ApplyCorpusCommands.attach;
+import static io.tidemark.statemachine.ApplyCorpusCommands.expire;
+import static io.tidemark.statemachine.ApplyCorpusCommands.grantLease;
+import static io.tidemark.statemachine.ApplyCorpusCommands.key;
+import static io.tidemark.statemachine.ApplyCorpusCommands.raiseAlarm;
+import static io.tidemark.statemachine.ApplyCorpusCommands.remove;
+import static io.tidemark.statemachine.ApplyCorpusCommands.renew;
+import static io.tidemark.statemachine.ApplyCorpusCommands.revokeLease;
+import static io.tidemark.statemachine.ApplyCorpusCommands.transaction;
+import static io.tidemark.statemachine.ApplyCorpusCommands.write;
+import static io.tidemark.statemachine.ApplyCorpusSection.MALFORMED;
+import static io.tidemark.statemachine.ApplyCorpusSection.NO_RESULTS;
+import static io.tidemark.statemachine.ApplyCorpusSection.OK;
+import static io.tidemark.statemachine.testing.TestRequests.OPEN_END;
+import static io.tidemark.statemachine.testing.TestRequests.bytes;
+import static io.tidemark.statemachine.testing.TestRequests.delete;
+import static io.tidemark.statemachine.testing.TestRequests.exists;
+import static io.tidemark.statemachine.testing.TestRequests.op;
+import static io.tidemark.statemachine.testing.TestRequests.put;
+import static io.tidemark.statemachine.testing.TestRequests.range;
+import static io.tidemark.statemachine.testing.TestRequests.txn;
+
+import com.google.protobuf.ByteString;
+import io.tidemark.api.etcdserverpb.AlarmType;
+import io.tidemark.api.etcdserverpb.PutRequest;
+import io.tidemark.api.etcdserverpb.RangeRequest;
+import io.tidemark.api.etcdserverpb.RequestOp;
+import io.tidemark.api.etcdserverpb.TxnRequest;
+import io.tidemark.statemachine.command.BatchId;
+import io.tidemark.statemachine.command.Command;
+import io.tidemark.statemachine.member.MemberChange;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+
+/**
+ * The scenarios from which {@link ApplyCorpusGenerator} records each limit, exactly at its bound
+ * and one unit beyond it. They assume that the limits on bytes are multiples of 8 MiB.
+ */
+final class ApplyCorpusLimits {
+  static final Map<String, Consumer<ApplyCorpusSection>> SECTIONS =
+      Map.of(
+          "max-response-bytes",
+          ApplyCorpusLimits::responseBytes,
+          "max-range-bytes",
+          ApplyCorpusLimits::rangeBytes,
+          "max-superseded-bytes",
+          ApplyCorpusLimits::supersededBytes,
+          ApplyCorpus.REPLACED_BYTES,
+          ApplyCorpusLimits::replacedBytes,
+          "max-kept-value-bytes",
+          ApplyCorpusLimits::keptValueBytes,
+          "max-scanned-keys",
+          ApplyCorpusLimits::scannedKeys,
+          "max-expired-keys",
+          ApplyCorpusLimits::expiredKeys,
+          "max-stored-result-bytes",
+          ApplyCorpusLimits::storedResultBytes,
+          "max-message-depth",
+          ApplyCorpusLimits::messageDepth,
+          "deduplication",
+          ApplyCorpusLimits::deduplication);
+
+  private static final int MIB = 1 << 20;
+
+  /** The size in a response of a one-byte key with a value of about 1 MiB, without the value. */
+  private static final int ENCODED_KV_BYTES = 17;
+
+  private ApplyCorpusLimits() {}
+
+  private static void responseBytes(ApplyCorpusSection log) {
+    int mebibytes = (int) (log.limits().maxResponseBytes() / MIB);
+    RequestOp exact = op(range("a"));
+    RequestOp larger = op(range("b"));
+    log.accept(
+        "a takes 1 MiB in a response, and b one byte more",
+        write(sized("a", MIB - ENCODED_KV_BYTES)),
+        write(sized("b", MIB - ENCODED_KV_BYTES + 1)),
+        write("c", "1"));
+    log.reject(
+        "a transaction over the limit",
+        REQUEST_TOO_LARGE,
+        transaction(repeat(exact, mebibytes - 1, larger)));
+    log.entry(
+        "a transaction at the limit leaves no byte for prev_kv",
+        List.of(OK, TOO_MANY_REQUESTS, TOO_MANY_REQUESTS, OK),
+        transaction(repeat(exact, mebibytes)),
+        write(key("c").setPrevKv(true)),
+        remove(delete("c").toBuilder().setPrevKv(true).build()),
+        write("c", "2"));
+    log.entry(
+        "an entry over the limit, a transaction over it, and the entry at it",
+        List.of(OK, TOO_MANY_REQUESTS, REQUEST_TOO_LARGE, OK),
+        transaction(repeat(exact, mebibytes - 1)),
+        transaction(larger),
+        transaction(repeat(larger, mebibytes)),
+        transaction(exact));
+
+    // A read is charged for the transaction's own puts: key, value and 200 bytes each.
+    for (RangeRequest read : List.of(range("p"), range("x", "y"))) {
+      String name =
+          read.getRangeEnd().isEmpty() ? "reads of an own put" : "ranges after an own put";
+      List<RequestOp> reads = repeat(op(read.toBuilder().setCountOnly(true).build()), mebibytes);
+      reads.add(0, op(sized("p", MIB - 200).build()));
+      log.reject(name + ", over the limit", REQUEST_TOO_LARGE, transaction(reads));
+      reads.set(0, op(sized("p", MIB - 201).build()));
+      log.accept(name + ", at the limit", transaction(reads));
+    }
+  }
+
+  /** Each pair of ranges shares its large keys, and differs in a key at one end. */
+  private static void rangeBytes(ApplyCorpusSection log) {
+    int half = (int) (log.limits().maxResponseBytes() / MIB / 2);
+    int value = MIB - ENCODED_KV_BYTES - 1;
+    fill(log, "m", half - 1, value, 0);
+    // The sorter charges 164 bytes per row besides its key and value.
+    int sorted = half * MIB - (half - 1) * (164 + 2 + value) - (164 + 1);
+    log.accept(
+        "the ends of the sorted ranges", write(sized("l", sorted)), write(sized("n", sorted + 1)));
+    log.reject(
+        "a sorted range over half the limit", REQUEST_TOO_LARGE, transaction(descending("m", "o")));
+    log.accept("a sorted range at half the limit", transaction(descending("l", "n")));
+
+    fill(log, "o", half - 2, value, 0);
+    // The encoder keeps 60 bytes in reserve.
+    int last = 3 * MIB - (2 * sorted + 1) - 3 * ENCODED_KV_BYTES - 60;
+    log.accept(
+        "the ends of the unsorted ranges", write(sized("k", last)), write(sized("p", last + 1)));
+    log.reject(
+        "one range over the limit",
+        REQUEST_TOO_LARGE,
+        transaction(op(range("l", "q"))),
+        remove(delete("l", "q").toBuilder().setPrevKv(true).build()));
+    log.accept("one range at the limit", transaction(op(range("k", "p"))));
+  }
+
+  private static void supersededBytes(ApplyCorpusSection log) {
+    int mebibytes = (int) (log.limits().maxSupersededBytes() / MIB);
+    log.accept("a lease", grantLease(1, 60));
+    fill(log, "a", mebibytes - 1, MIB, 0);
+    // A deletion is charged its value, twice its key and 768 bytes.
+    int rest = MIB - (mebibytes - 1) * (768 + 2 * 2) - 1;
+    log.accept("the remainder", write(sized("b", rest)), write("c", "1"));
+    log.entry(
+        "one byte below the limit a command starts; at the limit none does",
+        List.of(OK, OK, OK, TOO_MANY_REQUESTS, TOO_MANY_REQUESTS),
+        remove(delete("a", "b")),
+        write("b", ""),
+        write("c", ""),
+        write("d", ""),
+        raiseAlarm(AlarmType.NOSPACE));
+
+    fill(log, "e", mebibytes, MIB, 0);
+    log.accept(
+        "keys beyond the limit", write("f", "1"), attach("g", 1), write("h", "1"), write("i", "1"));
+    log.entry(
+        "deferred deletion around a key that is put again",
+        List.of(OK, TOO_MANY_REQUESTS),
+        transaction(op(delete("e", OPEN_END)), op(put("h", "2")), op(range("a", "z"))),
+        write("d", ""));
+
+    fill(log, "j", mebibytes, MIB, 1);
+    log.accept("attached keys beyond the limit", attach("k", 1), write("l", "1"), attach("m", 1));
+    log.entry(
+        "deferred deletion of the keys of a lease",
+        List.of(OK, TOO_MANY_REQUESTS),
+        revokeLease(1),
+        write("d", ""));
+  }
+
+  private static void replacedBytes(ApplyCorpusSection log) {
+    List<RequestOp> puts = new ArrayList<>();
+    for (String key :
+        fill(log, "a", (int) (log.limits().maxReplacedBytes() / (8 * MIB)), 8 * MIB, 0)) {
+      puts.add(op(put(key, "")));
+    }
+    log.accept("one more byte", write("b", "1"));
+    puts.add(op(put("b", "")));
+    log.reject("over the limit", REQUEST_TOO_LARGE, transaction(puts));
+    log.accept("at the limit", transaction(puts.subList(0, puts.size() - 1)));
+  }
+
+  /** The value that crosses the limit is still allowed, so it takes one more put to be rejected. */
+  private static void keptValueBytes(ApplyCorpusSection log) {
+    List<RequestOp> puts = new ArrayList<>();
+    for (String key : fill(log, "a", (int) (log.limits().maxKeptValueBytes() / MIB), MIB, 0)) {
+      puts.add(op(key(key).setIgnoreValue(true).build()));
+    }
+    log.accept("two keys of one byte", write("b", "1"), write("c", "1"));
+    puts.add(op(key("b").setIgnoreValue(true).build()));
+    puts.add(op(key("c").setIgnoreValue(true).build()));
+    log.reject("a put over the limit", REQUEST_TOO_LARGE, transaction(puts));
+    log.accept("a put at the limit", transaction(puts.subList(0, puts.size() - 1)));
+  }
+
+  /** A range is charged 16 keys for each earlier delete, and a sorted range also its own keys. */
+  private static void scannedKeys(ApplyCorpusSection log) {
+    long limit = log.limits().maxScannedKeys();
+    int deletes = (int) Math.sqrt(limit / 16.0);
+    List<RequestOp> operations = repeat(op(delete("d")), deletes);
+    operations.addAll(repeat(op(range("x", "y")), (int) (limit / (16L * deletes))));
+    operations.addAll(repeat(descending("a", ""), (int) (limit % (16L * deletes))));
+    log.accept("a key to scan", write("a", "1"));
+    log.accept("at the limit", transaction(operations));
+    operations.add(descending("a", ""));
+    log.reject("over the limit", REQUEST_TOO_LARGE, transaction(operations));
+  }
+
+  private static void expiredKeys(ApplyCorpusSection log) {
+    List<RequestOp> puts = new ArrayList<>();
+    for (int i = 1; i < log.limits().maxExpiredKeys(); i++) {
+      ByteString key = ByteString.copyFrom(new byte[] {(byte) (i >> 8), (byte) i});
+      puts.add(op(PutRequest.newBuilder().setKey(key).setLease(1).build()));
+    }
+    log.accept(
+        "three leases",
+        grantLease(1, 1),
+        grantLease(2, 1),
+        grantLease(3, 1),
+        renew(1, 0),
+        renew(2, 0),
+        renew(3, 0));
+    log.accept(
+        "the first has one key less than the limit",
+        attach("b", 2),
+        attach("c", 3),
+        transaction(puts));
+    log.entry(
+        "one key below the limit a lease expires; at the limit none does",
+        List.of(OK, OK, TOO_MANY_REQUESTS),
+        expire(1, 1_000, 0),
+        expire(2, 1_000, 0),
+        expire(3, 1_000, 0));
+    log.accept("the next entry starts from zero", expire(3, 1_000, 0));
+  }
+
+  private static void storedResultBytes(ApplyCorpusSection log) {
+    // The result of a put with prev_kv takes 38 bytes besides the previous value.
+    int value = log.limits().maxStoredResultBytes() - 38;
+    Command atLimit = write(key("a").setPrevKv(true));
+    Command overLimit = write(key("b").setPrevKv(true));
+    log.accept("previous values", write(sized("a", value)), write(sized("b", value + 1)));
+    log.entry("results at the limit", new BatchId(5, 1, 0), List.of(OK), atLimit);
+    log.entry("results over the limit", new BatchId(5, 1, 1), List.of(OK), overLimit);
+    log.entry("duplicate at the limit", new BatchId(5, 1, 0), List.of(OK), atLimit);
+    log.entry("duplicate over the limit", new BatchId(5, 1, 1), List.of(NO_RESULTS), overLimit);
+  }
+
+  private static void messageDepth(ApplyCorpusSection log) {
+    log.entry(
+        "201 nested messages",
+        List.of(MALFORMED),
+        nest(txn(List.of(exists("a")), List.of(), List.of())));
+    log.accept("200 nested messages", nest(txn()));
+  }
+
+  private static Command nest(TxnRequest innermost) {
+    TxnRequest request = innermost;
+    for (int depth = 0; depth < 200; depth += 2) {
+      request = txn(op(request));
+    }
+    return new Command.Txn(request);
+  }
+
+  private static void deduplication(ApplyCorpusSection log) {
+    int window = ProposalDeduplicator.WINDOW_SIZE;
+    Command put = write("a", "1");
+    List<String> ok = List.of(OK);
+    List<String> skipped = List.of(NO_RESULTS);
+    log.entry("sequence 0", new BatchId(5, 2, 0), List.of(OK, EMPTY_KEY), put, write("", ""));
+    log.entry("its duplicate", new BatchId(5, 2, 0), List.of(OK, EMPTY_KEY), put, write("", ""));
+    log.entry("the last sequence of its window", new BatchId(5, 2, window - 1), ok, put);
+    log.entry(
+        "duplicate of the oldest in the window",
+        new BatchId(5, 2, 0),
+        List.of(OK, EMPTY_KEY),
+        put,
+        write("", ""));
+    log.entry("move the window", new BatchId(5, 2, window + 1), ok, put);
+    log.entry("another member", new BatchId(-5, 1, 0), ok, put);
+    log.entry("negative sequence", new BatchId(5, 1, -1), ok, put);
+    log.entry("negative sequence, applied again", new BatchId(5, 1, -1), ok, put);
+    log.entry(
+        "remove the other member",
+        new BatchId(5, 2, window),
+        ok,
+        new Command.ChangeMembers(new MemberChange.Remove(-5, false)));
+    log.entry("new, just outside the window", new BatchId(5, 2, 1), skipped, put);
+    log.entry("new, the oldest in the window", new BatchId(5, 2, 2), ok, put);
+    log.entry("duplicate outside the window", new BatchId(5, 2, 0), skipped, put);
+    log.entry("duplicate in the window", new BatchId(5, 2, window - 1), ok, put);
+    log.entry("duplicate of the removed member", new BatchId(-5, 1, 0), skipped, put);
+    log.entry("new incarnation of the removed member", new BatchId(-5, 2, 1), skipped, put);
+    log.entry("new incarnation", new BatchId(5, 3, 0), ok, put);
+    log.entry("new, of the old incarnation", new BatchId(5, 2, window + 2), skipped, put);
+    log.entry("duplicate of the old incarnation", new BatchId(5, 2, window + 1), skipped, put);
+  }
+
+  /** Creates keys of two bytes, in entries of at most 8 MiB, and returns them. */
+  private static List<String> fill(
+      ApplyCorpusSection log, String prefix, int count, int valueBytes, long lease) {
+    List<String> keys = IntStream.range(0, count).mapToObj(i -> prefix + (char) i).toList();
+    int perEntry = 8 * MIB / valueBytes;
+    for (int from = 0; from < count; from += perEntry) {
+      log.accept(
+          "large values",
+          keys.stream()
+              .skip(from)
+              .limit(perEntry)
+              .map(key -> write(sized(key, valueBytes).setLease(lease)))
+              .toArray(Command[]::new));
+    }
+    return keys;
+  }
+
+  private static PutRequest.Builder sized(String key, int valueBytes) {
+    return key(key).setValue(bytes("v".repeat(valueBytes)));
+  }
+
+  private static RequestOp descending(String key, String end) {
+    return op(range(key, end).toBuilder().setSortOrder(RangeRequest.SortOrder.DESCEND).build());
+  }
+
+  private static List<RequestOp> repeat(RequestOp operation, int count, RequestOp... more) {
+    List<RequestOp> operations = new ArrayList<>(Collections.nCopies(count, operation));
+    operations.addAll(List.of(more));
+    return operations;
+  }
+}
