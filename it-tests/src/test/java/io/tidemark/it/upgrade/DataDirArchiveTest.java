@@ -1,0 +1,185 @@
+package io.tidemark.it.upgrade;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+
+import com.google.protobuf.ByteString;
+import io.tidemark.api.etcdserverpb.AuthUserListRequest;
+import io.tidemark.api.etcdserverpb.HashKVResponse;
+import io.tidemark.api.etcdserverpb.LeaseTimeToLiveRequest;
+import io.tidemark.api.etcdserverpb.LeaseTimeToLiveResponse;
+import io.tidemark.api.etcdserverpb.RangeRequest;
+import io.tidemark.api.mvccpb.KeyValue;
+import io.tidemark.clusterconfig.ConfigResult;
+import io.tidemark.clusterconfig.MemberConfigReader;
+import io.tidemark.server.Member;
+import io.tidemark.statemachine.feature.SupportedLevels;
+import io.tidemark.tools.client.MemberClient;
+import io.tidemark.tools.client.WatchProbe;
+import io.tidemark.tools.harness.ReplicaStates;
+import io.tidemark.tools.process.Await;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipInputStream;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/**
+ * Starts a member on the data directory that was checked in for each feature level. Each is that of
+ * a killed single member: revisions up to 7 are in the store, and later changes only in the Raft
+ * log. {@link DataDirArchiveGenerator} writes the archive of a new level.
+ */
+final class DataDirArchiveTest {
+  private static final ByteString ALL_KEYS = ByteString.copyFrom(new byte[] {0});
+  private static final String DENIED = "PERMISSION_DENIED etcdserver: permission denied";
+
+  static IntStream levels() {
+    return SupportedLevels.IMPLEMENTED.levels().stream().mapToInt(level -> level.number());
+  }
+
+  @ParameterizedTest(name = "level {0}")
+  @MethodSource("levels")
+  void opensTheDataDirectory(int level, @TempDir Path dataDir) throws Exception {
+    unzip(archiveName(level), dataDir);
+    try (Member member = start(dataDir);
+        MemberClient anonymous = MemberClient.connect(member.clientPorts().get(0))) {
+      MemberClient root = anonymous.login("root", "root");
+      assertKeysAndHistory(root);
+      HashKVResponse hash = root.hashKv(0).orThrow();
+      assertEquals(9, hash.getHashRevision());
+      assertEquals(3, hash.getCompactRevision());
+      assertEquals(1330764013, hash.getHash());
+      assertLease(root, 1, 3600);
+      assertLease(root, 2, 7200);
+
+      assertEquals(
+          List.of("alice", "bob", "root"),
+          root.auth().userList(AuthUserListRequest.getDefaultInstance()).getUsersList());
+      assertEquals(
+          "INVALID_ARGUMENT etcdserver: user name is empty", anonymous.get("a").describe());
+      MemberClient alice = anonymous.login("alice", "alice");
+      assertEquals(1, alice.get("a").orThrow().getCount());
+      assertEquals(DENIED, alice.put("a", "5").describe());
+      MemberClient bob = anonymous.login("bob", "bob");
+      assertEquals(DENIED, bob.get("a").describe());
+      assertEquals(10, bob.put("b", "2").orThrow().getHeader().getRevision());
+    }
+  }
+
+  private static void assertKeysAndHistory(MemberClient client) {
+    assertEquals(
+        List.of(
+            "a=4 create=2 mod=9 version=4 lease=0",
+            "leased/1=x create=7 mod=7 version=1 lease=1",
+            "leased/2=y create=8 mod=8 version=1 lease=2"),
+        keysAt(client, 0));
+    assertEquals(
+        List.of("a=2 create=2 mod=3 version=2 lease=0", "b=1 create=4 mod=4 version=1 lease=0"),
+        keysAt(client, 4));
+    assertEquals(
+        "OUT_OF_RANGE etcdserver: mvcc: required revision has been compacted",
+        client.range(allKeys(2)).describe());
+    try (WatchProbe watch = client.watch()) {
+      watch.create(ReplicaStates.watchAllFrom(4));
+      watch.awaitRevision(0, 9);
+      assertEquals(
+          List.of(
+              "PUT b=1 create=4 mod=4 version=1 lease=0",
+              "PUT a=3 create=2 mod=5 version=3 lease=0",
+              "DELETE b= create=0 mod=6 version=0 lease=0",
+              "PUT leased/1=x create=7 mod=7 version=1 lease=1",
+              "PUT leased/2=y create=8 mod=8 version=1 lease=2",
+              "PUT a=4 create=2 mod=9 version=4 lease=0"),
+          watch.events(0).stream().map(e -> e.getType() + " " + describe(e.getKv())).toList());
+    }
+  }
+
+  private static void assertLease(MemberClient client, long id, long ttlSeconds) {
+    LeaseTimeToLiveResponse lease =
+        client
+            .lease()
+            .leaseTimeToLive(LeaseTimeToLiveRequest.newBuilder().setID(id).setKeys(true).build());
+    assertEquals(ttlSeconds, lease.getGrantedTTL());
+    assertEquals(List.of(ByteString.copyFromUtf8("leased/" + id)), lease.getKeysList());
+  }
+
+  private static List<String> keysAt(MemberClient client, long revision) {
+    return client.range(allKeys(revision)).orThrow().getKvsList().stream()
+        .map(DataDirArchiveTest::describe)
+        .toList();
+  }
+
+  private static RangeRequest allKeys(long revision) {
+    return RangeRequest.newBuilder()
+        .setKey(ALL_KEYS)
+        .setRangeEnd(ALL_KEYS)
+        .setRevision(revision)
+        .build();
+  }
+
+  private static String describe(KeyValue kv) {
+    return "%s=%s create=%d mod=%d version=%d lease=%d"
+        .formatted(
+            kv.getKey().toStringUtf8(),
+            kv.getValue().toStringUtf8(),
+            kv.getCreateRevision(),
+            kv.getModRevision(),
+            kv.getVersion(),
+            kv.getLease());
+  }
+
+  static String archiveName(int level) {
+    return "level-" + level + ".zip";
+  }
+
+  /**
+   * Starts a single member on free ports, and waits until it is at the highest feature level. It
+   * advertises the default URLs, which nothing dials.
+   */
+  static Member start(Path dataDir, String... moreFlags) throws Exception {
+    List<String> flags = new ArrayList<>(List.of(moreFlags));
+    flags.add("--data-dir=" + dataDir);
+    flags.add("--listen-client-urls=http://127.0.0.1:0");
+    flags.add("--advertise-client-urls=http://localhost:2379");
+    flags.add("--listen-peer-urls=http://127.0.0.1:0");
+    flags.add("--bcrypt-cost=4");
+    ConfigResult result = MemberConfigReader.read(flags.toArray(String[]::new), Map.of());
+    Member member = Member.start(assertInstanceOf(ConfigResult.Valid.class, result).config());
+    member.ready().get();
+    Await.until(
+        "the highest feature level",
+        Duration.ofSeconds(60),
+        () ->
+            member
+                .raft()
+                .store()
+                .clusterVersion()
+                .level()
+                .equals(SupportedLevels.IMPLEMENTED.max()));
+    return member;
+  }
+
+  private static void unzip(String name, Path directory) throws IOException {
+    InputStream archive = DataDirArchiveTest.class.getResourceAsStream(name);
+    assertNotNull(archive, name + " is missing; write it with DataDirArchiveGenerator");
+    try (ZipInputStream zip = new ZipInputStream(archive)) {
+      for (ZipEntry entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
+        if (entry.isDirectory()) {
+          Files.createDirectories(directory.resolve(entry.getName()));
+        } else {
+          Files.copy(zip, directory.resolve(entry.getName()));
+        }
+      }
+    }
+  }
+}
