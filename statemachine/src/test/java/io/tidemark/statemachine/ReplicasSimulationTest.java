@@ -13,9 +13,10 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * A deterministic simulation in which three replicas apply one log with every kind of command: KV,
- * transaction, lease, compaction, membership, auth and alarm. Replicas progress independently,
- * crash between writes, restart, receive entries that they have already applied, and install each
- * other's snapshots. Every entry must have the same effect on every replica and on every replay.
+ * transaction, lease, compaction, membership, auth, alarm and feature level. Replicas progress
+ * independently, crash between writes, restart, receive entries that they have already applied, and
+ * install each other's snapshots. Every entry must have the same effect on every replica and on
+ * every replay.
  *
  * <p>The simulation is single-threaded and the seed determines each step. {@code -Dreplicas.seed=n}
  * runs one seed; {@code -Dreplicas.seeds=n} runs n seeds.

@@ -9,6 +9,7 @@ import io.tidemark.mvcc.hash.KvHash;
 import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.mvcc.model.SystemTable;
 import io.tidemark.statemachine.auth.AuthStore;
+import io.tidemark.statemachine.feature.SupportedLevels;
 import io.tidemark.statemachine.lease.Lease;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -21,6 +22,8 @@ import java.util.TreeMap;
  * crashes and can install another replica's snapshot.
  */
 final class SimulatedReplica implements AutoCloseable {
+  private static final SupportedLevels LEVELS = SupportedLevels.IMPLEMENTED.withTestLevel();
+
   private final Path directory;
   private final SimulatedLog log;
   private AuthStore authStore = new AuthStore();
@@ -33,7 +36,7 @@ final class SimulatedReplica implements AutoCloseable {
     this.directory = directory;
     this.log = log;
     this.store = openStore();
-    this.stateMachine = new KvStateMachine(store, StateMachineFixture.INITIAL_CLUSTER, authStore);
+    this.stateMachine = StateMachineFixture.newStateMachine(store, authStore, LEVELS);
   }
 
   private Path storeDir() {
@@ -97,7 +100,7 @@ final class SimulatedReplica implements AutoCloseable {
   private void open() {
     store = openStore();
     authStore = new AuthStore();
-    stateMachine = new KvStateMachine(store, StateMachineFixture.INITIAL_CLUSTER, authStore);
+    stateMachine = StateMachineFixture.newStateMachine(store, authStore, LEVELS);
   }
 
   /** Replaces the store with a checkpoint of {@code other}, if that replica is ahead. */
@@ -109,7 +112,7 @@ final class SimulatedReplica implements AutoCloseable {
     other.store.checkpoint(storeDir());
     MvccStore old = store;
     store = openStore();
-    stateMachine = new KvStateMachine(store, StateMachineFixture.INITIAL_CLUSTER, authStore);
+    stateMachine = StateMachineFixture.newStateMachine(store, authStore, LEVELS);
     old.close();
     verifyState();
   }

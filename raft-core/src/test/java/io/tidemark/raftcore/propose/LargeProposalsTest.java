@@ -18,6 +18,7 @@ import io.tidemark.raftcore.peer.ReverseStreamRegistry;
 import io.tidemark.raftcore.peer.SubmitResult;
 import io.tidemark.raftcore.ratis.RatisNode;
 import io.tidemark.raftcore.testing.TestCluster;
+import io.tidemark.statemachine.auth.AuthInfo;
 import io.tidemark.statemachine.command.BatchId;
 import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.command.EntryCodec;
@@ -116,14 +117,22 @@ class LargeProposalsTest {
     BatchId id = new BatchId(7, 1, 1);
     // An invalid client request must be accepted here; it is rejected individually at apply time.
     Command badUrl = new Command.ChangeMembers(new MemberChange.Update(7, List.of("no url")));
-    ByteString valid = EntryCodec.encode(id, List.of(badUrl.encode(), put(1).encode()));
+    // A leader that has stepped down forwards its raise like any other proposal.
+    Command raise = new Command.RaiseFeatureLevel(1, "0.1");
+    ByteString valid =
+        EntryCodec.encode(id, List.of(badUrl.encode(), raise.encode(), put(1).encode()));
     Command leaderOnly = new Command.RenewLeases(new LeaseRenewals(1, -1, List.of()));
+    Command unsupported = new Command.RaiseFeatureLevel(2, "99.0");
     List<ByteString> invalid =
         List.of(
             ByteString.copyFromUtf8("garbage"),
             valid.substring(0, valid.size() - 1),
             EntryCodec.encode(id, List.of(ByteString.copyFrom(new byte[] {-1, 0, 0, 0, 0}))),
             EntryCodec.encode(id, List.of(leaderOnly.encode())),
+            EntryCodec.encode(id, List.of(unsupported.encode())),
+            EntryCodec.encode(
+                id, List.of(new Command.Authenticated(new AuthInfo("u", 1), unsupported).encode())),
+            EntryCodec.encode(id, List.of(new Command.RaiseFeatureLevel(1, "99.0").encode())),
             EntryCodec.encode(new BatchId(7, 1, -1), List.of(put(1).encode())),
             EntryCodec.encode(id, List.of(put(RaftLimits.MAX_ENTRY_BYTES).encode())));
     try (TestCluster cluster = new TestCluster(directory, 1).startAll()) {

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import com.google.protobuf.ByteString;
+import io.tidemark.api.etcdserverpb.DowngradeInfo;
 import io.tidemark.api.etcdserverpb.LeaseGrantRequest;
 import io.tidemark.api.etcdserverpb.LeaseRevokeRequest;
 import io.tidemark.api.etcdserverpb.Member;
@@ -38,7 +39,10 @@ final class EntryCodecTest {
           new Command.LeaseRevoke(LeaseRevokeRequest.newBuilder().setID(9).build()),
           new Command.RenewLeases(
               new LeaseRenewals(3, 0x102, List.of(new LeaseRenewals.Renewal(9, 0x101)))),
-          new Command.ExpireLease(new LeaseExpiry(3, 0x102, -2, 0x101)));
+          new Command.ExpireLease(new LeaseExpiry(3, 0x102, -2, 0x101)),
+          new Command.Downgrade(
+              1, DowngradeInfo.newBuilder().setEnabled(true).setTargetVersion("0.1").build()),
+          new Command.RaiseFeatureLevel(0x102, "99.0"));
 
   /** The encoding specified in docs/format.md. Changing it requires a new format version. */
   private static final String GOLDEN =
@@ -46,7 +50,7 @@ final class EntryCodecTest {
           + "0102030405060708" // member id
           + "fffffffffffffffe" // incarnation
           + "0000000000000003" // sequence
-          + "0000000e" // count
+          + "00000010" // count
           + "01" // put
           + "00000006"
           + "0a016b120176"
@@ -89,7 +93,15 @@ final class EntryCodecTest {
           + "0000000000000003000000000000010200000000000000090000000000000101"
           + "13" // expire lease
           + "00000020"
-          + "00000000000000030000000000000102fffffffffffffffe0000000000000101";
+          + "00000000000000030000000000000102fffffffffffffffe0000000000000101"
+          + "08" // downgrade
+          + "0000000b"
+          + "00000001" // level
+          + "08011203302e31"
+          + "0e" // raise feature level
+          + "00000008"
+          + "00000102" // level
+          + "39392e30";
 
   private static ByteString golden() {
     return hex(GOLDEN);
@@ -179,6 +191,10 @@ final class EntryCodecTest {
     for (String command :
         List.of(
             "01" + "00000002" + "0a05",
+            "08" + "00000003" + "000000",
+            "08" + "00000005" + "0000000108",
+            "0e" + "00000000",
+            "0e" + "00000003" + "000000",
             "09" + "00000004" + "01000000",
             "09" + "00000005" + "0200000001",
             "0a" + "00000008" + "0100000000000000",

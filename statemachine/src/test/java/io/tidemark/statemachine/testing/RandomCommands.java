@@ -39,15 +39,14 @@ public final class RandomCommands {
   }
 
   /**
-   * Returns a membership, downgrade, user or role command that does not affect KV and lease
+   * Returns a membership, cluster version, user or role command that does not affect KV and lease
    * commands.
    */
   public Command nextMetadataCommand() {
     return switch (random.nextInt(4)) {
       case 0 -> nextMemberChange();
       case 1 -> new Command.PublishMember(member().setName("n" + random.nextInt(3)).build());
-      case 2 ->
-          new Command.Downgrade(1, DowngradeInfo.newBuilder().setEnabled(nextBoolean()).build());
+      case 2 -> nextClusterVersionChange();
       default -> nextAuthChange();
     };
   }
@@ -74,6 +73,15 @@ public final class RandomCommands {
           new Command.Authenticated(
               new AuthInfo(pick(USERS), random.nextInt(30)), nextKvOrLeaseCommand());
     };
+  }
+
+  /** A raise succeeds once per log, so it is rare enough not to do so in the first entries. */
+  private Command nextClusterVersionChange() {
+    int level = 1 + random.nextInt(2);
+    return random.nextInt(8) == 0
+        ? new Command.RaiseFeatureLevel(level, "99.0")
+        : new Command.Downgrade(
+            level, DowngradeInfo.newBuilder().setEnabled(nextBoolean()).build());
   }
 
   private Command nextMemberChange() {
