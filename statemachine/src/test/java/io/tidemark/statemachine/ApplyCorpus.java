@@ -51,8 +51,8 @@ final class ApplyCorpus {
   static final String REPLACED_BYTES = "max-replaced-bytes";
 
   static final String CHANGED =
-      "A change of apply behaviour needs a new feature level: members of different releases would"
-          + " diverge on the same log. Keep the old behaviour at the existing levels, add a"
+      "A change of apply behavior needs a new feature level: members of different releases would"
+          + " diverge on the same log. Keep the old behavior at the existing levels, add a"
           + " FeatureLevel, and run ApplyCorpusGenerator for it. Never edit a released corpus.";
 
   private static final HexFormat HEX = HexFormat.of();

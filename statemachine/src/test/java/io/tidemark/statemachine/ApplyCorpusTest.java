@@ -76,6 +76,7 @@ final class ApplyCorpusTest {
 
   @ParameterizedTest(name = "level {0}, {1}")
   @MethodSource("gateSections")
+  @Tag("slow")
   void entriesHaveTheRecordedOutcomes(int level, String section) throws IOException {
     ApplyCorpus.replay(BUILD.find(level).orElseThrow(), section, BUILD, false);
   }
@@ -156,6 +157,7 @@ final class ApplyCorpusTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"max-scanned-keys", "max-stored-result-bytes", "leases"})
+  @Tag("slow")
   void aLimitThatIsOffByOneFailsTheReplay(String section) {
     assertDetectsOffByOne(section);
   }
