@@ -6,6 +6,7 @@ import io.tidemark.mvcc.model.MvccLimits;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -19,6 +20,7 @@ class ConcurrentFlushTest {
    * The flush after a put includes column families that the next flush does not, and their memtable
    * IDs are lower.
    */
+  @Tag("slow")
   @Test
   void aCheckpointHasTheNewestEntry() {
     try (MvccStore store = MvccStore.open(directory.resolve("db"), MvccLimits.defaults())) {

@@ -21,6 +21,7 @@ import java.util.Random;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -41,6 +42,7 @@ class KeyCountTest {
 
   private long index;
 
+  @Tag("slow")
   @Test
   void countsMatchASortedSet() throws Exception {
     open();
@@ -76,6 +78,7 @@ class KeyCountTest {
   /**
    * One revision creates, and another deletes, more keys than the rollup builder holds in memory.
    */
+  @Tag("slow")
   @Test
   void aRevisionMayHoldVeryManyKeys() throws Exception {
     open();

@@ -43,6 +43,7 @@ class MvccLifecycleTest {
 
   @TempDir Path directory;
 
+  @Tag("slow")
   @Test
   void repeatedOpenAndCloseStopsAllThreads() {
     for (int i = 1; i <= 30; i++) {
@@ -70,6 +71,7 @@ class MvccLifecycleTest {
   /**
    * Any leaked RocksDB object keeps the whole instance alive, which shows as open files or threads.
    */
+  @Tag("slow")
   @Test
   void reopeningLeaksNoFilesOrThreads() throws IOException {
     assertReopeningDoesNotLeak(20);

@@ -21,7 +21,6 @@ import net.jqwik.api.Combinators;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
-import net.jqwik.api.ShrinkingMode;
 import net.jqwik.api.Tag;
 import net.jqwik.api.Tuple;
 
@@ -39,7 +38,7 @@ class MvccModelTest {
   // Batches of three rows and a reclaim threshold of one byte exercise every compaction path.
   private static final MvccLimits LIMITS = MvccLimits.defaults().withCompactionThresholds(3, 1);
 
-  @Property(tries = 30, seed = "1", shrinking = ShrinkingMode.BOUNDED)
+  @Property(seed = "1")
   void matchesReferenceModel(
       @ForAll("steps") List<ModelStep> steps, @ForAll("queryLists") List<RangeQuery> queries)
       throws IOException {
@@ -68,7 +67,7 @@ class MvccModelTest {
   }
 
   @Tag("long")
-  @Property(tries = 600, shrinking = ShrinkingMode.BOUNDED)
+  @Property(tries = 600)
   void matchesReferenceModelOverManyHistories(
       @ForAll("steps") List<ModelStep> steps, @ForAll("queryLists") List<RangeQuery> queries)
       throws IOException {

@@ -27,7 +27,6 @@ import net.jqwik.api.Arbitrary;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
-import net.jqwik.api.ShrinkingMode;
 
 /**
  * Compares the state machine with the reference model. Random commands must produce the same
@@ -46,7 +45,7 @@ final class KvStateMachineProperties {
     return CommandArbitraries.ranges().list().ofSize(60);
   }
 
-  @Property(tries = 40, seed = "1", shrinking = ShrinkingMode.BOUNDED)
+  @Property(seed = "1")
   void behavesLikeTheModel(
       @ForAll("entries") List<List<Command>> entries, @ForAll("ranges") List<RangeRequest> ranges) {
     ReferenceStateMachine model = new ReferenceStateMachine();

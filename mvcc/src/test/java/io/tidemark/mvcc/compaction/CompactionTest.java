@@ -34,6 +34,7 @@ import java.util.Random;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -264,6 +265,7 @@ class CompactionTest {
    * A few copies of the values would exceed the test's heap, so deletion and compaction must buffer
    * only some of them.
    */
+  @Tag("slow")
   @Test
   void compactsLargeRangeDeleteInBoundedMemory() throws Exception {
     ByteString value = ByteString.copyFrom(new byte[3 * 512 * 1024]);
