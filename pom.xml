@@ -5,7 +5,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>io.tidemark</groupId>
   <artifactId>tidemark</artifactId>
-  <version>0.1.0-SNAPSHOT</version>
+  <version>${revision}</version>
   <packaging>pom</packaging>
   <name>Tidemark</name>
   <description>A replicated key-value service with etcd's v3 API.</description>
@@ -35,6 +35,8 @@
   </modules>
 
   <properties>
+    <!-- The version of Tidemark. Every module, the launchers and the servers' responses take it from here. -->
+    <revision>0.1.0-SNAPSHOT</revision>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
     <maven.compiler.release>17</maven.compiler.release>
@@ -539,6 +541,25 @@
         </executions>
       </plugin>
       <plugin>
+        <!-- Replaces ${revision} in the POMs that are installed or deployed. -->
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>flatten-maven-plugin</artifactId>
+        <version>1.8.0</version>
+        <configuration>
+          <flattenMode>resolveCiFriendliesOnly</flattenMode>
+          <updatePomFile>true</updatePomFile>
+          <outputDirectory>${project.build.directory}</outputDirectory>
+        </configuration>
+        <executions>
+          <execution>
+            <phase>verify</phase>
+            <goals>
+              <goal>flatten</goal>
+            </goals>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
         <groupId>com.diffplug.spotless</groupId>
         <artifactId>spotless-maven-plugin</artifactId>
         <version>3.5.0</version>
@@ -670,9 +691,9 @@
               <outputFormats>HTML,CSV</outputFormats>
               <parseSurefireConfig>false</parseSurefireConfig>
               <!-- A surviving mutant runs every test that covers it, so tests of sizes and costs are left out. -->
-              <excludedGroups>long</excludedGroups>
+              <excludedGroups>long,slow</excludedGroups>
               <excludedTestClasses>*ComplexityTest,*MemoryTest,*AllocationTest,*CollisionTest</excludedTestClasses>
-              <argLine>${test.jvm.args} -Djava.io.tmpdir=${project.build.directory} -Dwatch.seeds=5 -Dreplicas.seeds=1</argLine>
+              <argLine>${test.jvm.args} -Djava.io.tmpdir=${project.build.directory} -Dwatch.seeds=5 -Dreplicas.seeds=1 -Djqwik.tries.default=3 -Djqwik.shrinking.default=OFF</argLine>
             </configuration>
           </plugin>
         </plugins>

@@ -6,7 +6,7 @@
   <parent>
     <groupId>io.tidemark</groupId>
     <artifactId>tidemark</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>${revision}</version>
   </parent>
   <artifactId>tidemark-cluster-config</artifactId>
   <name>Tidemark cluster configuration</name>

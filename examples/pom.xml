@@ -9,7 +9,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>io.tidemark.examples</groupId>
   <artifactId>tidemark-examples</artifactId>
-  <version>0.1.0-SNAPSHOT</version>
+  <version>1</version>
   <name>Tidemark examples</name>
 
   <properties>

@@ -66,9 +66,15 @@ class LauncherIT {
   @Test
   void versionComesFromTheBuildAndNeedsNoJvm() throws IOException {
     Matcher pom =
-        Pattern.compile("<version>(.*?)</version>")
+        Pattern.compile("<revision>(.*?)</revision>")
             .matcher(Files.readString(Product.repositoryRoot().resolve("pom.xml")));
     assertTrue(pom.find());
+    for (String consumer : List.of("examples/pom.xml", "docs/embedding.md")) {
+      assertTrue(
+          Files.readString(Product.repositoryRoot().resolve(consumer))
+              .contains("version>" + pom.group(1) + "<"),
+          consumer + " must depend on the version in pom.xml");
+    }
     Result result =
         tidemark("--version").env(Map.of("TIDEMARK_JAVA_HOME", "/nowhere")).run(TIMEOUT);
     assertEquals(0, result.exitCode(), result::describe);
