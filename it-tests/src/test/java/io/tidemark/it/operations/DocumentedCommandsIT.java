@@ -68,6 +68,7 @@ class DocumentedCommandsIT {
       Map.ofEntries(
           Map.entry("tour.md", "holding the lock\n"),
           Map.entry("operations.md", "Snapshot saved at backup.db\n"),
+          Map.entry("upgrading.md", "Downgrade cancel success"),
           Map.entry("membership.md", ", started, n4, "),
           Map.entry("disaster-recovery.md", "\ngreeting\nhello\n"),
           Map.entry(MIGRATION_PAGE, "\ngreeting\nhello\n"));
