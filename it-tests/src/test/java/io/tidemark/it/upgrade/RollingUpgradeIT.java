@@ -21,7 +21,6 @@ import io.tidemark.it.support.ClustersExtension;
 import io.tidemark.it.support.TidemarkctlRunner;
 import io.tidemark.statemachine.feature.FeatureLevel;
 import io.tidemark.statemachine.feature.SupportedLevels;
-import io.tidemark.tools.chaos.ChaosConfig;
 import io.tidemark.tools.client.MemberMetrics;
 import io.tidemark.tools.harness.ClusterSpec;
 import io.tidemark.tools.harness.DataDirInspector;
@@ -103,7 +102,7 @@ class RollingUpgradeIT {
       startCluster(Build.ofRevision(commit));
       assertEquals(release, oldBuild.version() + " " + oldLevel.number() + " " + commit);
     }
-    upgrade(seed, ChaosConfig.FULL_LOAD_THINK_TIME);
+    upgrade(seed, Duration.ofMillis(25));
   }
 
   /** Starts the cluster on the old build, and selects a build with a higher level. */
@@ -224,7 +223,10 @@ class RollingUpgradeIT {
           return leaderFiles.firstLogIndex() > missingIndex;
         });
     start(member, build);
-    assertTrue(cluster.metrics(member).get("tidemark_snapshot_installs_total") > 0);
+    Await.until(
+        "m" + member + " to install a snapshot",
+        TIMEOUT,
+        () -> cluster.metrics(member).get("tidemark_snapshot_installs_total") > 0);
   }
 
   /**

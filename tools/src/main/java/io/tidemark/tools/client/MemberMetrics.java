@@ -1,5 +1,6 @@
 package io.tidemark.tools.client;
 
+import io.tidemark.tools.process.TimeoutScale;
 import java.io.IOException;
 import java.net.HttpURLConnection;
 import java.net.URI;
@@ -9,7 +10,9 @@ import java.util.Map;
 
 /** An immutable snapshot of a member's {@code /metrics} endpoint. */
 public final class MemberMetrics {
-  private static final int TIMEOUT_MILLIS = 5_000;
+  /** The first scrape of a member loads many classes, which takes seconds on a busy machine. */
+  private static final int TIMEOUT_MILLIS =
+      (int) TimeoutScale.scale(MemberClient.DEFAULT_TIMEOUT).toMillis();
 
   private final Map<String, Double> samples;
 
