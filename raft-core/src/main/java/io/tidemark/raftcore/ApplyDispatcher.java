@@ -36,7 +36,10 @@ final class ApplyDispatcher implements ApplyListener {
   private final LeaseMetrics leaseMetrics;
   private volatile @Nullable Targets targets;
 
-  /** The components that cannot be constructed before the node. */
+  /**
+   * The components that are notified of applied entries but need the Ratis node, and are therefore
+   * supplied later through {@link #bind}.
+   */
   record Targets(
       MembershipManager membership, Lessor lessor, Proposer proposer, Snapshotter snapshotter) {}
 

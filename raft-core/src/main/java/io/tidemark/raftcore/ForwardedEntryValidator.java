@@ -42,10 +42,7 @@ final class ForwardedEntryValidator {
     } else if (command instanceof Command.RenewLeases || command instanceof Command.ExpireLease) {
       throw new EntryFormatException("only the leader renews and expires leases");
     } else if (command instanceof Command.RaiseFeatureLevel raise
-        && SupportedLevels.OF_PROCESS
-            .find(raise.level())
-            .filter(level -> level.release().equals(raise.release()))
-            .isEmpty()) {
+        && SupportedLevels.OF_PROCESS.find(raise.level(), raise.release()).isEmpty()) {
       throw new EntryFormatException("this member does not support feature level " + raise.level());
     }
   }

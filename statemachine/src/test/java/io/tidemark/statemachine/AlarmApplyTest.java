@@ -2,6 +2,7 @@ package io.tidemark.statemachine;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import com.google.protobuf.ByteString;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.AlarmMember;
 import io.tidemark.api.etcdserverpb.AlarmRequest;
@@ -112,6 +113,15 @@ class AlarmApplyTest {
     fixture.apply(new Command.RaiseAlarm(mine), new Command.RaiseAlarm(mine));
     assertEquals(List.of(mine), fixture.stateMachine().alarms().all());
     assertEquals(EtcdError.NO_SPACE, fixture.applyExpectingError(put()));
+  }
+
+  @Test
+  void unknownFieldsAreNotPartOfAnAlarm() throws Exception {
+    AlarmMember alarm = alarm(3, AlarmType.NOSPACE);
+    ByteString unknownField = ByteString.fromHex("f87f01");
+    fixture.apply(new Command.RaiseAlarm(alarm.toBuilder().mergeFrom(unknownField).build()));
+    assertEquals(List.of(alarm), applyAlarm(AlarmAction.DEACTIVATE, 3, AlarmType.NOSPACE));
+    assertEquals(List.of(), fixture.stateMachine().alarms().all());
   }
 
   @Test

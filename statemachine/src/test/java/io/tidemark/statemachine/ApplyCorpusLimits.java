@@ -121,8 +121,8 @@ final class ApplyCorpusLimits {
     int half = (int) (log.limits().maxResponseBytes() / MIB / 2);
     int value = MIB - ENCODED_KV_BYTES - 1;
     fill(log, "m", half - 1, value, 0);
-    // The sorter charges 164 bytes per row besides its key and value.
-    int sorted = half * MIB - (half - 1) * (164 + 2 + value) - (164 + 1);
+    // The sorter charges 128 bytes per row besides its key and value.
+    int sorted = half * MIB - (half - 1) * (128 + 2 + value) - (128 + 1);
     log.accept(
         "the ends of the sorted ranges", write(sized("l", sorted)), write(sized("n", sorted + 1)));
     log.reject(

@@ -97,8 +97,9 @@ final class RangeSorter {
       }
     }
 
+    /** Decides whether a transaction is rejected, so it must not depend on the row format. */
     long bytes() {
-      return OBJECT_OVERHEAD_BYTES + key.length + (long) buffer.length;
+      return OBJECT_OVERHEAD_BYTES + key.length + (long) valueLength;
     }
 
     @Override

@@ -75,8 +75,8 @@ public final class Lessor {
   private static final long MAX_CATCH_UP_NANOS = 10 * EXPIRY_INTERVAL_NANOS;
 
   /**
-   * Expiries are deferred after the lease thread has stalled. A pause must exceed at least this to
-   * count as a stall, so that the normal gap between two ticks does not.
+   * Expiries are deferred after the lease thread has stalled. A shorter pause than this never
+   * counts as a stall, which excludes the normal gap between two ticks.
    */
   private static final long MIN_STALL_NANOS = TimeUnit.MILLISECONDS.toNanos(3 * TICK_MILLIS);
 

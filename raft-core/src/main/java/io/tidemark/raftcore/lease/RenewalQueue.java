@@ -11,8 +11,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
 
 /**
- * Queues the renewal requests that wait for the leader's next lease entry, one batch per request.
- * Every renewal is logged, so etcd's periodic {@code LeaseCheckpoint} is not needed.
+ * Queues lease renewal requests until the leader writes them to the Raft log. The lease IDs of one
+ * request form a batch. Every renewal is replicated, so etcd's periodic {@code LeaseCheckpoint} is
+ * not needed.
  *
  * <p>Holds at most 524,288 lease IDs; when full, it rejects the request and the requesting member
  * retries. Thread-safe.

@@ -2,7 +2,9 @@ package io.tidemark.server.rpc;
 
 import com.codahale.metrics.MetricRegistry;
 import com.google.protobuf.ByteString;
+import com.google.protobuf.DiscardUnknownFieldsParser;
 import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.Message;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
 import io.grpc.HandlerRegistry;
@@ -69,10 +71,14 @@ public final class MethodRegistry extends HandlerRegistry {
     this.requestMarshaller = new RawRequestMarshaller(maxMessageBytes);
   }
 
-  /** Registers a unary or server-streaming method. */
-  public <ReqT extends MessageLite> MethodRegistry add(
+  /**
+   * Registers a unary or server-streaming method. Unknown fields of its requests are discarded. In
+   * the Raft log, they would change the outcome on members of a later release that knows them.
+   */
+  public <ReqT extends Message> MethodRegistry add(
       MethodDescriptor<ReqT, ?> method, Parser<ReqT> parser, RequestHandler<ReqT> handler) {
     String name = method.getFullMethodName();
+    Parser<ReqT> discarding = DiscardUnknownFieldsParser.wrap(parser);
     RequestHandler<ReqT> filtered =
         (request, responder) -> {
           EtcdError rejection = callFilter.check(name, responder.headers(), request);
@@ -83,7 +89,8 @@ public final class MethodRegistry extends HandlerRegistry {
           }
         };
     return addRaw(
-        method, (call, headers) -> new SingleRequestListener<>(parser, filtered, call, headers));
+        method,
+        (call, headers) -> new SingleRequestListener<>(discarding, filtered, call, headers));
   }
 
   /** Registers a client-streaming or bidirectional method. */

@@ -1,6 +1,7 @@
 package io.tidemark.statemachine.apply;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.UnknownFieldSet;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.AlarmResponse;
 import io.tidemark.api.etcdserverpb.PutRequest;
@@ -230,7 +231,9 @@ public final class CommandApplier implements Command.Visitor<CommandResult> {
 
   @Override
   public CommandResult raiseAlarm(Command.RaiseAlarm command) {
-    alarms.activate(command.alarm());
+    // Unknown fields would make the alarm differ from the one that is loaded after a restart.
+    alarms.activate(
+        command.alarm().toBuilder().setUnknownFields(UnknownFieldSet.getDefaultInstance()).build());
     return success(ByteString.EMPTY);
   }
 

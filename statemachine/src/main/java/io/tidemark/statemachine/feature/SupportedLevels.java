@@ -38,14 +38,21 @@ public record SupportedLevels(List<FeatureLevel> levels) {
     return levels.stream().filter(level -> level.number() == number).findFirst();
   }
 
+  /** Like {@link #require}, but returns empty if the level is not supported. */
+  public Optional<FeatureLevel> find(int number, String release) {
+    return find(number).filter(level -> level.release().equals(release));
+  }
+
   /**
    * Returns the level with this number.
    *
-   * @param release the first release that supports the level, for the error message
-   * @throws IllegalStateException if the level is not supported; the message names both versions
+   * @param release the first release that supports the level; it distinguishes the test level from
+   *     a real one with the same number
+   * @throws IllegalStateException if the level is not supported; the message names that level and
+   *     the supported range, with their releases
    */
   public FeatureLevel require(int number, String release) {
-    return find(number)
+    return find(number, release)
         .orElseThrow(
             () ->
                 new IllegalStateException(

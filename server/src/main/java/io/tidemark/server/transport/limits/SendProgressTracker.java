@@ -55,9 +55,9 @@ public final class SendProgressTracker extends Http2FrameListenerDecorator {
   }
 
   /**
-   * Returns a byte count that grows while the client reads a gRPC call's responses. Clients cannot
-   * forge the header that identifies the call's stream, because the server appends its own value
-   * and the last one wins.
+   * Returns a byte count that grows while the client reads a gRPC call's responses. The call's
+   * HTTP/2 stream is identified by a header that this tracker appends to each request. The last
+   * value wins, so clients cannot forge it.
    */
   public LongSupplier forCall(Metadata headers) {
     String streamId = headers.get(STREAM_ID);

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.UnknownFieldSet;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.tidemark.api.errors.EtcdError;
@@ -78,6 +79,28 @@ final class KvServiceTest {
     StatusRuntimeException e = assertThrows(StatusRuntimeException.class, call);
     assertEquals(error.code(), e.getStatus().getCode().value());
     assertEquals(error.message(), e.getStatus().getDescription());
+  }
+
+  /** The command would exceed the request size limit if it kept the unknown field. */
+  @Test
+  void unknownFieldsAreNotProposed() {
+    UnknownFieldSet.Field large =
+        UnknownFieldSet.Field.newBuilder()
+            .addLengthDelimited(ByteString.copyFrom(new byte[1_700_000]))
+            .build();
+    PutRequest put =
+        put("unknown/a", "1").toBuilder()
+            .setUnknownFields(UnknownFieldSet.newBuilder().addField(2047, large).build())
+            .build();
+    assertEquals(
+        kv.put(put).getHeader().getRevision(),
+        kv.range(prefix("unknown/")).getKvs(0).getModRevision());
+    assertTrue(
+        kv.txn(
+                TxnRequest.newBuilder()
+                    .addSuccess(RequestOp.newBuilder().setRequestPut(put))
+                    .build())
+            .getSucceeded());
   }
 
   @Test
