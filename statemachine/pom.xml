@@ -14,6 +14,7 @@
 
   <properties>
     <pit.skip>false</pit.skip>
+    <pit.threshold>77</pit.threshold>
   </properties>
 
   <dependencies>

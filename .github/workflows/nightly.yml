@@ -20,6 +20,8 @@ jobs:
         stage: [integration, mutants, pit, conformance]
     steps:
       - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0 # RollingUpgradeIT builds the previous release.
       - uses: ./.github/actions/setup
       - run: scripts/test --long ${{ matrix.stage }}
       - if: failure()
