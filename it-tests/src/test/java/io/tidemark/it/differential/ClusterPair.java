@@ -103,7 +103,10 @@ final class ClusterPair {
     int target = request.isLocal() ? upToDateMember : member;
     CompletableFuture<RawResponse> etcdResponse = etcd.send(request);
     RawResponse tidemarkResponse = tidemark.get(target).send(request).join();
-    if (tidemarkResponse.isOk() && !request.isLocal()) {
+    // A member responds to a keep-alive without waiting until it has applied the log.
+    if (tidemarkResponse.isOk()
+        && !request.isLocal()
+        && request.rpc() != DifferentialRpc.LEASE_KEEP_ALIVE) {
       upToDateMember = target;
     }
     return new ResponsePair(etcdResponse.join(), tidemarkResponse);
