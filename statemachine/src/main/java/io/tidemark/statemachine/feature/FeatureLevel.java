@@ -2,6 +2,8 @@ package io.tidemark.statemachine.feature;
 
 import com.google.protobuf.ByteString;
 import io.tidemark.statemachine.command.EntryCodec;
+import java.util.Collections;
+import java.util.HashSet;
 import java.util.Set;
 
 /**
@@ -34,7 +36,7 @@ public record FeatureLevel(
               /* maxLeaseTtlSeconds= */ 9_000_000_000L));
 
   public FeatureLevel {
-    commandKinds = Set.copyOf(commandKinds);
+    commandKinds = Collections.unmodifiableSet(new HashSet<>(commandKinds));
   }
 
   /**
