@@ -15,7 +15,7 @@
   <properties>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <maven.compiler.release>17</maven.compiler.release>
-    <tidemark.version>0.1.0</tidemark.version>
+    <tidemark.version>0.2.0-SNAPSHOT</tidemark.version>
     <jetcd.version>0.8.7</jetcd.version>
     <junit.version>5.14.4</junit.version>
     <logback.version>1.5.38</logback.version>
