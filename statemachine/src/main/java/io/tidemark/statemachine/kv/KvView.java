@@ -40,13 +40,15 @@ public interface KvView {
    */
   void forEach(KeyRange range, Predicate<KeyValue> visitor);
 
-  /**
-   * Returns the total size of the values in a range. Stops reading once the total exceeds {@code
-   * max}.
-   */
-  default long valueBytes(KeyRange range, long max) {
-    long[] sum = new long[1];
-    forEach(range, kv -> (sum[0] += kv.getValue().size()) <= max);
-    return sum[0];
+  /** Returns the size of a key's latest value, or 0 if the key does not exist. */
+  default long valueBytes(ByteString key) {
+    long[] size = new long[1];
+    forEach(
+        KeyRange.single(key),
+        kv -> {
+          size[0] = kv.getValue().size();
+          return false;
+        });
+    return size[0];
   }
 }

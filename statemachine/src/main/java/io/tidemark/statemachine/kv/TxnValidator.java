@@ -30,7 +30,10 @@ public final class TxnValidator implements TxnPlan.Step.Visitor<Boolean> {
    */
   private static final long KV_OVERHEAD_BYTES = 200;
 
-  /** The size of the largest value that a member accepts, whatever its flags. */
+  /**
+   * The size of the largest value that a member accepts, whatever its flags. It decides outcomes,
+   * so it cannot follow a higher limit on {@code --max-request-bytes} without a new feature level.
+   */
   private static final long MAX_VALUE_BYTES = 16L << 20;
 
   /** The cost of counting the keys between two deleted ranges, in scanned keys. */
@@ -99,14 +102,15 @@ public final class TxnValidator implements TxnPlan.Step.Visitor<Boolean> {
         && !keyExists(request.getKey())) {
       error = EtcdError.KEY_NOT_FOUND;
     }
-    KeyRange key = KeyRange.single(request.getKey());
     if (error == null && request.getIgnoreValue()) {
       // Check before adding, so that a single value of any size is allowed.
       error = keptValueBytes > limits.maxKeptValueBytes() ? EtcdError.REQUEST_TOO_LARGE : null;
-      keptValueBytes += before.valueBytes(key, Long.MAX_VALUE);
+      keptValueBytes += before.valueBytes(request.getKey());
     }
     boolean fits =
-        error == null && (!request.getPrevKv() || checkResponseSize(RangeQuery.of(key, 0)));
+        error == null
+            && (!request.getPrevKv()
+                || checkResponseSize(RangeQuery.of(KeyRange.single(request.getKey()), 0)));
     long bytes = KV_OVERHEAD_BYTES + request.getKey().size() + request.getValue().size();
     putBytes += bytes;
     putBytesByKey.put(request.getKey(), bytes);
@@ -141,7 +145,7 @@ public final class TxnValidator implements TxnPlan.Step.Visitor<Boolean> {
       return;
     }
     for (ByteString key : putBytesByKey.keySet()) {
-      remaining -= before.valueBytes(KeyRange.single(key), remaining);
+      remaining -= before.valueBytes(key);
       if (remaining < 0) {
         error = EtcdError.REQUEST_TOO_LARGE;
         return;

@@ -49,10 +49,10 @@ final class TxnValidatorTest {
     @Override
     public void forEach(KeyRange range, Predicate<KeyValue> visitor) {}
 
-    /** Reports 1 MB for a single key, and 1,000 bytes per key for a range. */
+    /** Reports 1 MB for every key. */
     @Override
-    public long valueBytes(KeyRange range, long max) {
-      return range.isSingle() ? 1_000_000 : keys * 1000;
+    public long valueBytes(ByteString key) {
+      return 1_000_000;
     }
   }
 
