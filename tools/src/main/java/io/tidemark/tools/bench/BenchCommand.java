@@ -39,6 +39,7 @@ import picocli.CommandLine.Spec;
       KvBenchCommands.ListBenchCommand.class,
       KvBenchCommands.TxnBenchCommand.class,
       KvBenchCommands.MixedBenchCommand.class,
+      KvBenchCommands.KubernetesBenchCommand.class,
       BenchCommand.WatchFanOutCommand.class,
       BenchCommand.WatchLatencyCommand.class,
       BenchCommand.WatchIdleCommand.class,

@@ -1,6 +1,7 @@
 package io.tidemark.tools.bench;
 
 import io.tidemark.tools.bench.workload.BenchWorkload;
+import java.time.Duration;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -112,6 +113,31 @@ final class KvBenchCommands {
     @Override
     BenchWorkload workload() {
       return new BenchWorkload.Txn(concurrency(), isSerializable());
+    }
+  }
+
+  @Command(
+      name = "kubernetes",
+      description =
+          "Benchmark guarded updates of half-compressible values, with a prev_kv watch on each"
+              + " endpoint. Compacts the history of the whole cluster.")
+  static final class KubernetesBenchCommand extends BenchCommand.WorkloadCommand {
+    @Option(
+        names = "--clients",
+        defaultValue = "64",
+        description = BenchCommand.CLIENTS_DESCRIPTION)
+    private int clients;
+
+    @Option(
+        names = "--compaction-interval",
+        defaultValue = "3s",
+        converter = DurationConverter.class,
+        description = "Time between two compactions (default: ${DEFAULT-VALUE}).")
+    private Duration compactionInterval = Duration.ZERO;
+
+    @Override
+    BenchWorkload workload() {
+      return new BenchWorkload.Kubernetes(clients, compactionInterval);
     }
   }
 

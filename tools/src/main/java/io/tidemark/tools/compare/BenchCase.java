@@ -9,13 +9,17 @@ import java.util.List;
 import java.util.Locale;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One row of the table that compares Tidemark with etcd: a workload and the members that receive
  * its requests.
  *
  * @param description the text for the results table; {@code %s} stands for the value size
- * @param valueBytes the value size, or 0 to use {@code --value-bytes}
+ * @param keySpace derives the row's keys and values from those of the command line
+ * @param freshWarmup if not null, every run starts a cluster of its own, and is measured after the
+ *     workload has run for this time
  * @param warmupWorkload the workload for the warm-up: the same one, or a smaller one if it takes
  *     minutes
  */
@@ -23,30 +27,30 @@ record BenchCase(
     String name,
     String description,
     LoadGeneratorKind generator,
-    int valueBytes,
+    UnaryOperator<BenchKeySpace> keySpace,
+    @Nullable Duration freshWarmup,
     Routing routing,
     BiFunction<BenchCluster, Integer, BenchWorkload> workload,
     BiFunction<BenchCluster, Integer, BenchWorkload> warmupWorkload) {
   /** The rows of docs/bench/RESULTS.md, in the syntax of {@code --rows}. */
   static final List<String> DEFAULTS =
       List.of(
+          "kubernetes-4k@spread",
+          "kubernetes-32k@spread",
+          "put-1mb-16@spread",
+          "cold-put-256@spread",
+          "cold-put-1@leader",
           "benchmark-put-256@spread",
           "benchmark-put-1@leader",
-          "benchmark-range-lin-256@spread",
-          "benchmark-txn-256@spread",
-          "benchmark-watch-fanout@spread",
-          "put-256@spread",
-          "range-lin-256@spread",
-          "watch-fanout@spread",
-          "watch-quiet-leader@leader",
-          // Runs last, so that the background storage work it causes does not slow down other rows.
-          "benchmark-put-large-256@spread");
+          "benchmark-range-lin-256@spread");
 
   private static final String GET_DESCRIPTION = "linearizable gets of %s";
   private static final String TXN_DESCRIPTION = "read-modify-write transactions of %s";
   private static final int HIGH_CONCURRENCY = 256;
   private static final List<Integer> CLIENT_COUNTS = List.of(1, 16, HIGH_CONCURRENCY, 1_000);
   private static final int LARGE_VALUE_BYTES = 16 * 1024;
+  private static final int KUBERNETES_CLIENTS = 64;
+  private static final int KUBERNETES_OBJECTS = 5_000;
   private static final int PAGE_SIZE = 500;
   private static final int FANOUT_STREAMS = 1_000;
   private static final int FANOUT_WRITERS = 4;
@@ -69,18 +73,33 @@ record BenchCase(
 
   private BenchCase(
       String name, Routing routing, BiFunction<BenchCluster, Integer, BenchWorkload> workload) {
-    this(name, name, LoadGeneratorKind.TIDEMARK_BENCH, 0, routing, workload, workload);
+    this(
+        name,
+        name,
+        LoadGeneratorKind.TIDEMARK_BENCH,
+        keys -> keys,
+        null,
+        routing,
+        workload,
+        workload);
   }
 
   /** Returns a copy that runs the warm-up workload. */
   BenchCase forWarmup() {
     return new BenchCase(
-        name, description, generator, valueBytes, routing, warmupWorkload, warmupWorkload);
+        name,
+        description,
+        generator,
+        keySpace,
+        freshWarmup,
+        routing,
+        warmupWorkload,
+        warmupWorkload);
   }
 
   private BenchCase withWarmup(BenchCase smaller) {
     return new BenchCase(
-        name, description, generator, valueBytes, routing, workload, smaller.workload);
+        name, description, generator, keySpace, freshWarmup, routing, workload, smaller.workload);
   }
 
   /** Returns the workload for a cluster whose leader has the index {@code leader}. */
@@ -89,29 +108,47 @@ record BenchCase(
   }
 
   BenchCase withDescription(String text) {
-    return new BenchCase(name, text, generator, valueBytes, routing, workload, warmupWorkload);
+    return new BenchCase(
+        name, text, generator, keySpace, freshWarmup, routing, workload, warmupWorkload);
   }
 
   private BenchCase withDescription(String text, int clients) {
     return withDescription(text + ", " + clients + (clients == 1 ? " client" : " clients"));
   }
 
-  /** Returns the key space from the command line, with this row's value size if it has one. */
+  /** Returns a copy that runs on freshly started clusters, after {@code warmup}. */
+  private BenchCase onFreshClusters(Duration warmup) {
+    return new BenchCase(
+        name, description, generator, keySpace, warmup, routing, workload, warmupWorkload);
+  }
+
+  private BenchCase withKeys(UnaryOperator<BenchKeySpace> other) {
+    return new BenchCase(
+        name, description, generator, other, freshWarmup, routing, workload, warmupWorkload);
+  }
+
+  private BenchCase withValueBytes(int bytes) {
+    return withKeys(keys -> new BenchKeySpace(keys.prefix(), keys.size(), bytes, 1));
+  }
+
+  /** Returns this row's key space, given the one from the command line. */
   BenchKeySpace keys(BenchKeySpace defaults) {
-    return valueBytes == 0
-        ? defaults
-        : new BenchKeySpace(defaults.prefix(), defaults.size(), valueBytes, 1);
+    return keySpace.apply(defaults);
   }
 
   /** Describes the operation, value size, concurrency and routing for the results table. */
   String describe(BenchKeySpace defaults) {
     int bytes = keys(defaults).valueBytes();
-    String size = bytes > 0 && bytes % 1024 == 0 ? bytes / 1024 + " KiB" : bytes + " B";
+    String size =
+        bytes > 0 && bytes % 1024 == 0
+            ? bytes / 1024 + " KiB"
+            : String.format(Locale.ROOT, "%,d B", bytes);
     return description.replace("%s", size) + ", " + routing.description();
   }
 
   BenchCase withRouting(Routing other) {
-    return new BenchCase(name, description, generator, valueBytes, other, workload, warmupWorkload);
+    return new BenchCase(
+        name, description, generator, keySpace, freshWarmup, other, workload, warmupWorkload);
   }
 
   /** Returns the name in the syntax of {@code --rows}, such as {@code put-1@leader}. */
@@ -153,19 +190,40 @@ record BenchCase(
                 fixed("txn-" + n, routing, new BenchWorkload.Txn(n, false))
                     .withDescription(TXN_DESCRIPTION, n)));
     cases.addAll(featureCases(routing, rate));
+    cases.addAll(freshClusterCases(routing));
     cases.addAll(byEtcdBenchmark(routing));
     return cases;
   }
 
   /**
-   * Returns the row that runs without warm-up. It uses {@code tidemark-bench}, because etcd's
-   * benchmark tool takes a request count, and the run needed to estimate that count would warm up
-   * the server.
+   * Returns the rows that run on freshly started clusters. They use {@code tidemark-bench}, because
+   * etcd's benchmark tool takes a request count, and the run needed to estimate that count would
+   * warm up the server.
    */
-  static BenchCase cold() {
-    return fixed(
-            "cold-put-" + HIGH_CONCURRENCY, Routing.SPREAD, new BenchWorkload.Put(HIGH_CONCURRENCY))
-        .withDescription("**without warm-up** (one pair): puts of %s", HIGH_CONCURRENCY);
+  private static List<BenchCase> freshClusterCases(Routing routing) {
+    List<BenchCase> cases = new ArrayList<>();
+    for (int kib : List.of(4, 32)) {
+      cases.add(
+          fixed(
+                  "kubernetes-" + kib + "k",
+                  routing,
+                  new BenchWorkload.Kubernetes(KUBERNETES_CLIENTS, Duration.ofSeconds(3)))
+              .withDescription("Kubernetes load, objects of %s", KUBERNETES_CLIENTS)
+              .withKeys(keys -> new BenchKeySpace(keys.prefix(), KUBERNETES_OBJECTS, kib * 1024, 1))
+              .onFreshClusters(Duration.ofSeconds(50)));
+    }
+    cases.add(
+        fixed("put-1mb-16", routing, new BenchWorkload.Put(16))
+            .withDescription("puts of %s", 16)
+            .withValueBytes(1_000_000)
+            .onFreshClusters(Duration.ofSeconds(10)));
+    for (int n : List.of(1, HIGH_CONCURRENCY)) {
+      cases.add(
+          fixed("cold-put-" + n, routing, new BenchWorkload.Put(n))
+              .withDescription("puts of %s", n)
+              .onFreshClusters(Duration.ZERO));
+    }
+    return cases;
   }
 
   private static List<BenchCase> byEtcdBenchmark(Routing routing) {
@@ -185,20 +243,22 @@ record BenchCase(
     cases.add(
         watch("watch-fanout", routing, routing, FANOUT_STREAMS, FANOUT_WRITERS, 0)
             .withDescription("watch events of 4 B to 1,000 streams", FANOUT_WRITERS));
-    cases.replaceAll(benchCase -> benchCase.byEtcdBenchmark(0));
+    cases.replaceAll(BenchCase::withEtcdBenchmark);
     cases.add(
         fixed("put-large-" + HIGH_CONCURRENCY, routing, new BenchWorkload.Put(HIGH_CONCURRENCY))
             .withDescription("puts of %s", HIGH_CONCURRENCY)
-            .byEtcdBenchmark(LARGE_VALUE_BYTES));
+            .withValueBytes(LARGE_VALUE_BYTES)
+            .withEtcdBenchmark());
     return cases;
   }
 
-  private BenchCase byEtcdBenchmark(int bytes) {
+  private BenchCase withEtcdBenchmark() {
     return new BenchCase(
         "benchmark-" + name,
         description,
         LoadGeneratorKind.BENCHMARK,
-        bytes,
+        keySpace,
+        freshWarmup,
         routing,
         workload,
         warmupWorkload);

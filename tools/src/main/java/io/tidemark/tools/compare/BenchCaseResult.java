@@ -1,6 +1,7 @@
 package io.tidemark.tools.compare;
 
 import io.tidemark.tools.bench.report.BenchReport;
+import io.tidemark.tools.compare.BenchRunResult.Footprint;
 import io.tidemark.tools.report.MinMedianMax;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -35,7 +36,15 @@ record BenchCaseResult(
     metrics.put("client_cores", BenchRunResult::clientCores);
     metrics.put("idle_cluster_cores", BenchRunResult::idleClusterCores);
     metrics.put("foreign_cores", BenchRunResult::otherProcessCores);
+    metrics.put("ready_cpu_seconds", ofFootprint(Footprint::readyCpuSeconds));
+    metrics.put("idle_rss_mebibytes", ofFootprint(each -> each.idleRssBytes() / 1048576.0));
+    metrics.put("write_amplification", ofFootprint(Footprint::writeAmplification));
     return metrics;
+  }
+
+  /** Returns a metric that is NaN for runs without a footprint. */
+  private static ToDoubleFunction<BenchRunResult> ofFootprint(ToDoubleFunction<Footprint> metric) {
+    return run -> run.footprint() == null ? Double.NaN : metric.applyAsDouble(run.footprint());
   }
 
   /**
@@ -65,6 +74,9 @@ record BenchCaseResult(
     json.put("workload", description);
     json.put("routing", benchCase.routing().name().toLowerCase(Locale.ROOT));
     for (String metric : METRICS.keySet()) {
+      if (values(etcd.isEmpty() ? tidemark : etcd, metric).contains(Double.NaN)) {
+        continue;
+      }
       Map<String, Object> summaries = new LinkedHashMap<>();
       if (!etcd.isEmpty()) {
         summaries.put("etcd", MinMedianMax.of(values(etcd, metric)).toJson());
@@ -95,6 +107,16 @@ record BenchCaseResult(
         hasLatency() ? formatMedians("p50_ms", 1) : "-",
         formatMedians("cpu_seconds_per_million", 1),
         formatMedians("rss_mebibytes", 0));
+  }
+
+  /** Returns a row of the table of freshly started clusters. */
+  String toFootprint() {
+    return tableRow(
+        description,
+        formatMedians("write_amplification", 1),
+        formatMedians("idle_rss_mebibytes", 0),
+        formatMedians("rss_mebibytes", 0),
+        formatMedians("ready_cpu_seconds", 2));
   }
 
   /** Returns a row of the details table. */

@@ -41,6 +41,8 @@ final class BenchCluster implements AutoCloseable {
   /** The CPU time used by members that have been replaced. */
   private double removedMembersCpuSeconds;
 
+  private double readyCpuSeconds;
+
   /** Creates the cluster without starting its members. */
   BenchCluster(SystemUnderTest system, List<MemberSpec> specs, boolean secured) {
     this.system = system;
@@ -52,18 +54,30 @@ final class BenchCluster implements AutoCloseable {
     }
   }
 
-  /** Starts the members on free ports, in a new subdirectory of {@code parent}. */
+  /**
+   * Starts the members on free ports, in a new subdirectory of {@code parent}, and waits until they
+   * are ready. Enables authentication if the configuration is secured.
+   */
   static BenchCluster start(SystemUnderTest system, Path parent, BenchClusterConfig config)
-      throws IOException {
-    Path directory = Files.createDirectory(parent.toAbsolutePath().resolve(system.name()));
+      throws IOException, InterruptedException {
+    Path directory = Files.createTempDirectory(parent.toAbsolutePath(), system.name() + "-");
     int firstPort = PortAllocator.allocateBlock(2 * config.members());
     BenchCluster cluster =
         new BenchCluster(system, config.memberSpecs(directory, firstPort), config.secured());
     try {
       cluster.members.forEach(MemberProcess::start);
+      cluster.awaitReady();
+      cluster.readyCpuSeconds = cluster.usage().cpuSeconds() / config.members();
+      if (config.secured()) {
+        ROOT.enableAuth(cluster.endpoints.get(0));
+        cluster.endpoints.replaceAll(each -> each.withCredentials(ROOT));
+      }
     } catch (UncheckedIOException e) {
       cluster.close();
       throw e.getCause();
+    } catch (BenchException | InterruptedException e) {
+      cluster.close();
+      throw e;
     }
     return cluster;
   }
@@ -76,10 +90,13 @@ final class BenchCluster implements AutoCloseable {
     return List.copyOf(endpoints);
   }
 
-  /** Creates the root user, enables authentication and adds the credentials to the endpoints. */
-  void enableAuth() {
-    ROOT.enableAuth(endpoints.get(0));
-    endpoints.replaceAll(each -> each.withCredentials(ROOT));
+  /** Returns the mean CPU time that a member used until all had served a linearizable read. */
+  double readyCpuSeconds() {
+    return readyCpuSeconds;
+  }
+
+  long revision() {
+    return BenchAdminClient.read(endpoints.get(0), PROBE_TIMEOUT).getHeader().getRevision();
   }
 
   /** Waits until all members agree on a leader and serve linearizable reads. */
@@ -165,6 +182,17 @@ final class BenchCluster implements AutoCloseable {
         .reduce(new ProcessUsage(removedMembersCpuSeconds, 0), ProcessUsage::plus);
   }
 
+  /** Returns the mean resident memory of a member, in bytes. */
+  long memberRssBytes() {
+    return usage().rssBytes() / members.size();
+  }
+
+  /** Returns the mean number of bytes that a member has written to disk since its start. */
+  long memberDiskWriteBytes() {
+    return members.stream().mapToLong(member -> ProcessUsage.diskWriteBytes(member.pid())).sum()
+        / members.size();
+  }
+
   /** Sends SIGKILL to a member. Does not wait for its exit, which would count as failover time. */
   void kill(int member) {
     ProcessHandle.of(members.get(member).pid()).ifPresent(ProcessHandle::destroyForcibly);
@@ -210,6 +238,12 @@ final class BenchCluster implements AutoCloseable {
 
   private long memberId(int member) {
     return BenchMemberStatus.fetch(endpoints.get(member), PROBE_TIMEOUT).memberId();
+  }
+
+  /** Stops the members and deletes their data and logs. */
+  void delete() {
+    close();
+    Directories.deleteRecursively(members.get(0).spec().home());
   }
 
   @Override

@@ -20,6 +20,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -74,6 +75,28 @@ final class CompareCommand implements Callable<Integer> {
           "JIT warm-up time per row for Tidemark, before the measured pairs (default:"
               + " ${DEFAULT-VALUE}).")
   private Duration jitWarmup = Duration.ZERO;
+
+  @Option(
+      names = "--fresh-pairs",
+      defaultValue = "2",
+      description =
+          "--pairs for the rows that start a new cluster for every run (default: ${DEFAULT-VALUE}).")
+  private int freshPairs;
+
+  @Option(
+      names = "--fresh-duration",
+      defaultValue = "10s",
+      converter = DurationConverter.class,
+      description = "--duration for those rows (default: ${DEFAULT-VALUE}).")
+  private Duration freshDuration = Duration.ZERO;
+
+  @Option(
+      names = "--fresh-warmup",
+      converter = DurationConverter.class,
+      description =
+          "Time under load before those rows are measured (default: 50s for kubernetes-*, 10s for"
+              + " put-1mb-16, 0s for cold-*).")
+  private @Nullable Duration freshWarmup;
 
   @Option(
       names = "--routing",
@@ -166,7 +189,9 @@ final class CompareCommand implements Callable<Integer> {
               + " directory).")
   private @Nullable Path parent;
 
-  @Option(names = "--keep", description = "Keep the data directories and logs.")
+  @Option(
+      names = "--keep",
+      description = "Keep the data directories and logs of the long-running clusters.")
   private boolean keep;
 
   @Option(names = "--out", description = "Write the results to this file as JSON.")
@@ -244,8 +269,10 @@ final class CompareCommand implements Callable<Integer> {
           spec.commandLine(),
           "etcd's benchmark does not accept the self-signed certificates of --secured; choose other rows with --rows");
     }
-    if (pairs < 1 || jitWarmup.isZero()) {
-      throw new ParameterException(spec.commandLine(), "--pairs and --jit-warmup must be above 0");
+    if (pairs < 1 || freshPairs < 1 || jitWarmup.isZero() || freshDuration.isZero()) {
+      throw new ParameterException(
+          spec.commandLine(),
+          "--pairs, --fresh-pairs, --jit-warmup and --fresh-duration must be above 0");
     }
     if (etcdOnly && tidemarkOnly) {
       throw new ParameterException(
@@ -277,46 +304,55 @@ final class CompareCommand implements Callable<Integer> {
     }
   }
 
+  private List<SystemUnderTest> systems() {
+    return Stream.of(
+            new SystemUnderTest(SystemUnderTest.ETCD, etcd),
+            new SystemUnderTest(SystemUnderTest.TIDEMARK, tidemark))
+        .filter(each -> each.isEtcd() ? !tidemarkOnly : !etcdOnly)
+        .toList();
+  }
+
+  private BenchClusterConfig clusterConfig(long quotaBytes) {
+    List<String> flags = new ArrayList<>(List.of("--quota-backend-bytes=" + quotaBytes));
+    flags.addAll(memberFlags);
+    return new BenchClusterConfig(members, flags, secured);
+  }
+
   private void measure(List<BenchCase> cases, Path directory, PrintWriter stdout)
       throws IOException, InterruptedException {
-    List<String> flags = new ArrayList<>();
-    flags.addAll(List.of("--quota-backend-bytes", Long.toString(QUOTA_BYTES)));
-    flags.addAll(memberFlags);
-    BenchClusterConfig config = new BenchClusterConfig(members, flags, secured);
-    SystemUnderTest etcdSystem = new SystemUnderTest(SystemUnderTest.ETCD, etcd);
-    SystemUnderTest tidemarkSystem = new SystemUnderTest(SystemUnderTest.TIDEMARK, tidemark);
-    String conditions =
-        describeConditions(
-            Stream.of(etcdSystem, tidemarkSystem)
-                .filter(each -> each.equals(etcdSystem) ? !tidemarkOnly : !etcdOnly)
-                .map(SystemUnderTest::version)
-                .collect(Collectors.joining(" and ")));
-    try (BenchCluster etcdCluster =
-            tidemarkOnly ? null : BenchCluster.start(etcdSystem, directory, config);
-        BenchCluster tidemarkCluster =
-            etcdOnly ? null : BenchCluster.start(tidemarkSystem, directory, config)) {
-      ComparisonRunner runner =
-          new ComparisonRunner(
-              etcdCluster,
-              tidemarkCluster,
-              new BenchKeySpace("bench/", keySpace, valueBytes, 1),
-              BenchPhases.of(warmup, duration),
-              new EtcdBenchmarkRunner(benchmark, directory),
-              spec.commandLine().getErr());
-      if (secured) {
-        runner.enableAuth();
-      }
-      runner.fill();
+    String conditions = describeSetup() + describeMethod();
+    try (ComparisonRunner runner =
+        new ComparisonRunner(
+            systems(),
+            directory,
+            clusterConfig(QUOTA_BYTES),
+            new BenchKeySpace("bench/", keySpace, valueBytes, 1),
+            BenchPhases.of(warmup, duration),
+            new EtcdBenchmarkRunner(benchmark, directory),
+            spec.commandLine().getErr())) {
       List<BenchCaseResult> results = new ArrayList<>();
-      BenchCaseResult cold = runner.runCold();
-      runner.warmUp(cases, jitWarmup);
+      List<BenchCase> warmCases = new ArrayList<>();
+      // Fresh clusters run first, so that they have the machine to themselves.
       for (BenchCase benchCase : cases) {
-        results.add(runner.run(benchCase, pairs));
+        Duration rowWarmup = benchCase.freshWarmup();
+        if (rowWarmup == null) {
+          warmCases.add(benchCase);
+          continue;
+        }
+        BenchPhases phases =
+            BenchPhases.of(Objects.requireNonNullElse(freshWarmup, rowWarmup), freshDuration);
+        results.add(runner.runFresh(benchCase, freshPairs, phases));
         // Saves after every row, so that an aborted comparison leaves partial results.
         save(new ComparisonReport(conditions, results, List.of()));
       }
-      results.add(cold);
-      save(new ComparisonReport(conditions, results, List.of()));
+      if (!warmCases.isEmpty() || failoverCount() > 0) {
+        runner.startClusters();
+      }
+      runner.warmUp(warmCases, jitWarmup);
+      for (BenchCase benchCase : warmCases) {
+        results.add(runner.run(benchCase, pairs));
+        save(new ComparisonReport(conditions, results, List.of()));
+      }
       // Failovers run last, because a restarted member loses its JIT warm-up.
       List<FailoverTimes> failovers =
           failoverCount() == 0 ? List.of() : runner.measureFailovers(failoverCount());
@@ -327,18 +363,25 @@ final class CompareCommand implements Callable<Integer> {
     }
   }
 
-  private String describeConditions(String versions) {
+  private String describeSetup() {
     return String.format(
         Locale.ROOT,
         "%s (JDK %d), %s: %d members each, with the same flags and scheduling priority. Members and"
-            + " client share %d cores and one disk%s.%nEach row is %d interleaved pairs of %s s runs,"
-            + " after a warm-up with that workload of %s s for Tidemark and %s s for etcd; %,d keys.",
-        versions,
+            + " client share %d cores and one disk%s.%n",
+        systems().stream().map(SystemUnderTest::version).collect(Collectors.joining(" and ")),
         Runtime.version().feature(),
         LocalDate.now(ZoneOffset.UTC),
         members,
         Runtime.getRuntime().availableProcessors(),
-        secured ? "; clients use TLS and passwords" : "",
+        secured ? "; clients use TLS and passwords" : "");
+  }
+
+  private String describeMethod() {
+    return String.format(
+        Locale.ROOT,
+        "A row of new clusters is %d interleaved pairs of runs. Any other row is %d pairs of %s s runs,"
+            + " after a warm-up with that workload of %s s for Tidemark and %s s for etcd; %,d keys.",
+        freshPairs,
         pairs,
         formatSeconds(duration),
         formatSeconds(jitWarmup),

@@ -15,12 +15,17 @@ record ComparisonReport(
   private static final String LEGEND =
       "Cells with two numbers show the medians for etcd / Tidemark. The ratio is Tidemark's"
           + " throughput divided by etcd's: the median over the pairs, with the range in"
-          + " parentheses. CPU and resident memory are totals over all members.";
+          + " parentheses. Server CPU is the total over all members; memory is the resident memory of one.";
 
   private static final String SUMMARY_HEADER =
       """
       | Workload | Client | Operations/s | Ratio | p50 latency, ms | Server CPU, µs/op | Memory, MiB |
       |---|---|---|---|---|---|---|""";
+
+  private static final String FOOTPRINT_HEADER =
+      """
+      | One member of a freshly started cluster | Bytes written to disk per value byte | Memory when idle, MiB | Memory under load, MiB | CPU until ready, s |
+      |---|---|---|---|---|""";
 
   private static final String DETAILS_HEADER =
       """
@@ -36,6 +41,15 @@ record ComparisonReport(
   String summary() {
     List<String> lines = new ArrayList<>(List.of(conditions, LEGEND, "", SUMMARY_HEADER));
     cases.forEach(benchCase -> lines.add(benchCase.toSummary()));
+    List<String> footprints =
+        cases.stream()
+            .filter(each -> each.benchCase().freshWarmup() != null)
+            .map(BenchCaseResult::toFootprint)
+            .toList();
+    if (!footprints.isEmpty()) {
+      lines.addAll(List.of("", FOOTPRINT_HEADER));
+      lines.addAll(footprints);
+    }
     if (!failovers.isEmpty()) {
       lines.add("");
       lines.add(

@@ -9,7 +9,9 @@ import io.tidemark.tools.bench.report.MeasurementListener;
 import io.tidemark.tools.bench.runner.BenchRunner;
 import io.tidemark.tools.bench.workload.BenchKeySpace;
 import io.tidemark.tools.bench.workload.BenchWorkload;
+import java.io.IOException;
 import java.io.PrintWriter;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,48 +19,49 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs benchmark cases against running clusters, one cluster at a time while the other is idle.
- * Methods block. Confined to the main thread.
+ * Runs benchmark cases against one cluster at a time: either a freshly started one, or one of the
+ * long-running clusters while the other is idle. Methods block. Confined to the main thread.
  */
-final class ComparisonRunner {
+final class ComparisonRunner implements AutoCloseable {
   /** etcd gets a shorter warm-up, because it needs no JIT compilation. */
   static final Duration ETCD_WARMUP = Duration.ofSeconds(2);
 
-  private final @Nullable BenchCluster etcd;
-  private final @Nullable BenchCluster tidemark;
+  private final List<SystemUnderTest> systems;
+  private final Path directory;
+  private final BenchClusterConfig config;
   private final BenchKeySpace keys;
   private final BenchPhases benchPhases;
   private final EtcdBenchmarkRunner benchmark;
   private final PrintWriter progress;
 
+  /** The long-running clusters, in the order of {@link #systems}. */
+  private final List<BenchCluster> clusters = new ArrayList<>();
+
+  private boolean clientWarm;
+
   ComparisonRunner(
-      @Nullable BenchCluster etcd,
-      @Nullable BenchCluster tidemark,
+      List<SystemUnderTest> systems,
+      Path directory,
+      BenchClusterConfig config,
       BenchKeySpace keys,
       BenchPhases benchPhases,
       EtcdBenchmarkRunner benchmark,
       PrintWriter progress) {
-    this.etcd = etcd;
-    this.tidemark = tidemark;
+    this.systems = List.copyOf(systems);
+    this.directory = directory;
+    this.config = config;
     this.keys = keys;
     this.benchPhases = benchPhases;
     this.benchmark = benchmark;
     this.progress = progress;
   }
 
-  /** Waits for the clusters to be ready and enables authentication. */
-  void enableAuth() throws InterruptedException {
-    for (BenchCluster cluster : clusters()) {
-      cluster.awaitReady();
-      cluster.enableAuth();
-    }
-  }
-
-  /** Waits for the clusters to be ready and fills the key space. */
-  void fill() throws InterruptedException {
-    for (BenchCluster cluster : clusters()) {
-      cluster.awaitReady();
-      logProgress("%s is up", cluster.system().name());
+  /** Starts the long-running clusters and fills their key space. */
+  void startClusters() throws IOException, InterruptedException {
+    for (SystemUnderTest system : systems) {
+      BenchCluster cluster = BenchCluster.start(system, directory, config);
+      clusters.add(cluster);
+      logProgress("%s is up", system.name());
       new BenchRunner(
               BenchTarget.of(cluster.endpoints()), keys, benchPhases, MeasurementListener.noop())
           .fill(0);
@@ -72,8 +75,8 @@ final class ComparisonRunner {
   void warmUp(List<BenchCase> cases, Duration perCase) throws InterruptedException {
     for (int i = cases.size() - 1; i >= 0; i--) {
       BenchCase benchCase = cases.get(i).forWarmup();
-      for (BenchCluster cluster : clusters()) {
-        Duration duration = cluster == tidemark ? perCase : ETCD_WARMUP;
+      for (BenchCluster cluster : clusters) {
+        Duration duration = cluster.system().isEtcd() ? ETCD_WARMUP : perCase;
         logProgress("warm-up %s %s", benchCase.title(), cluster.system().name());
         warmUp(benchCase, cluster, duration);
       }
@@ -106,37 +109,77 @@ final class ComparisonRunner {
     }
   }
 
-  /** Measures one run of puts against each cluster, before Tidemark has had any warm-up. */
-  BenchCaseResult runCold() throws InterruptedException {
-    if (etcd != null) {
-      // Warms up the client JVM, so that its JIT compilation is not charged to the first cluster.
-      warmUp(BenchCase.cold(), etcd, benchPhases.measured());
-    }
-    return run(BenchCase.cold(), 1, BenchPhases.of(Duration.ZERO, benchPhases.measured()));
-  }
-
   /** Kills each cluster's leader {@code times} times, alternating between the clusters. */
   List<FailoverTimes> measureFailovers(int times) throws InterruptedException {
-    return FailoverTimes.measure(clusters(), times, keys);
+    return FailoverTimes.measure(clusters, times, keys);
   }
 
-  BenchCaseResult run(BenchCase benchCase, int pairs) throws InterruptedException {
-    return run(benchCase, pairs, benchPhases);
+  /** Measures a case on the long-running clusters. */
+  BenchCaseResult run(BenchCase benchCase, int pairs) throws IOException, InterruptedException {
+    return runPairs(
+        benchCase,
+        benchCase.describe(keys),
+        pairs,
+        system -> measure(benchCase, clusters.get(systems.indexOf(system)), benchPhases));
   }
 
-  private BenchCaseResult run(BenchCase benchCase, int pairs, BenchPhases runPhases)
-      throws InterruptedException {
+  /** Measures a case with a freshly started cluster for every run. */
+  BenchCaseResult runFresh(BenchCase benchCase, int pairs, BenchPhases phases)
+      throws IOException, InterruptedException {
+    if (!clientWarm) {
+      // The JIT compilation of the client must not be charged to the first cluster.
+      measureFresh(benchCase, systems.get(0), benchPhases);
+      clientWarm = true;
+    }
+    String window =
+        ", **seconds %d to %d of a new cluster**"
+            .formatted(
+                phases.warmup().toSeconds(), phases.warmup().plus(phases.measured()).toSeconds());
+    return runPairs(
+        benchCase,
+        benchCase.describe(keys) + window,
+        pairs,
+        system -> measureFresh(benchCase, system, phases));
+  }
+
+  @CanIgnoreReturnValue
+  private BenchRunResult measureFresh(
+      BenchCase benchCase, SystemUnderTest system, BenchPhases phases)
+      throws IOException, InterruptedException {
+    try (BenchCluster cluster = BenchCluster.start(system, directory, config)) {
+      cluster.awaitIdle();
+      long idleRssBytes = cluster.memberRssBytes();
+      long diskBytesBefore = cluster.memberDiskWriteBytes();
+      long revisionBefore = cluster.revision();
+      BenchRunResult result = measure(benchCase, cluster, phases);
+      // Each revision of these workloads writes one value.
+      double valueBytes =
+          (double) (cluster.revision() - revisionBefore) * benchCase.keys(keys).valueBytes();
+      long diskBytes = cluster.memberDiskWriteBytes() - diskBytesBefore;
+      cluster.delete();
+      return result.withFootprint(
+          new BenchRunResult.Footprint(
+              cluster.readyCpuSeconds(), idleRssBytes, diskBytes / Math.max(1, valueBytes)));
+    }
+  }
+
+  private interface Run {
+    BenchRunResult measure(SystemUnderTest system) throws IOException, InterruptedException;
+  }
+
+  private BenchCaseResult runPairs(BenchCase benchCase, String description, int pairs, Run run)
+      throws IOException, InterruptedException {
     List<BenchRunResult> etcdRuns = new ArrayList<>();
     List<BenchRunResult> tidemarkRuns = new ArrayList<>();
     for (int pair = 0; pair < pairs; pair++) {
-      for (BenchCluster cluster : clusters()) {
-        BenchRunResult result = measure(benchCase, cluster, runPhases);
-        (cluster == etcd ? etcdRuns : tidemarkRuns).add(result);
+      for (SystemUnderTest system : systems) {
+        BenchRunResult result = run.measure(system);
+        (system.isEtcd() ? etcdRuns : tidemarkRuns).add(result);
         logProgress(
             "%s %s %d/%d: %.0f op/s, p50 %.2f ms, p99 %.2f ms, %d errors, other processes"
                 + " %.1f cores%s",
             benchCase.title(),
-            cluster.system().name(),
+            system.name(),
             pair + 1,
             pairs,
             result.report().operationsPerSecond(),
@@ -147,12 +190,12 @@ final class ComparisonRunner {
             result.leaderChanged() ? ", leader changed" : "");
       }
     }
-    return new BenchCaseResult(benchCase, benchCase.describe(keys), etcdRuns, tidemarkRuns);
+    return new BenchCaseResult(benchCase, description, etcdRuns, tidemarkRuns);
   }
 
   private BenchRunResult measure(BenchCase benchCase, BenchCluster cluster, BenchPhases runPhases)
       throws InterruptedException {
-    BenchCluster other = cluster == etcd ? tidemark : etcd;
+    BenchCluster other = clusters.stream().filter(each -> each != cluster).findAny().orElse(null);
     if (other != null) {
       other.awaitIdle();
     }
@@ -185,15 +228,9 @@ final class ComparisonRunner {
     };
   }
 
-  private List<BenchCluster> clusters() {
-    List<BenchCluster> clusters = new ArrayList<>();
-    if (etcd != null) {
-      clusters.add(etcd);
-    }
-    if (tidemark != null) {
-      clusters.add(tidemark);
-    }
-    return clusters;
+  @Override
+  public void close() {
+    clusters.forEach(BenchCluster::close);
   }
 
   private void logProgress(String format, Object... values) {
@@ -238,10 +275,11 @@ final class ComparisonRunner {
       return new BenchRunResult(
           report,
           serverCpu,
-          after.rssBytes(),
+          after.rssBytes() / measured.endpoints().size(),
           idleClusterCpu,
           Math.max(0, machineCpuAfter - machineCpuBefore - accountedCpu),
-          leaderChanged);
+          leaderChanged,
+          null);
     }
   }
 }

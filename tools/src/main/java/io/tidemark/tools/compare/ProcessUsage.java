@@ -31,13 +31,23 @@ record ProcessUsage(double cpuSeconds, long rssBytes) {
 
   /** Returns the usage of a process, or zero if it exits before or during the read. */
   static ProcessUsage of(long pid) {
+    String stat = read(pid, "stat");
+    return stat.isEmpty() ? new ProcessUsage(0, 0) : parse(stat, read(pid, "status"));
+  }
+
+  /** Returns the bytes that a process has caused to be written to disk, or 0 if it has exited. */
+  static long diskWriteBytes(long pid) {
+    return field(read(pid, "io"), "write_bytes:");
+  }
+
+  /** Returns a file of {@code /proc/PID}, or an empty string if the process has exited. */
+  private static String read(long pid, String file) {
     Path proc = Path.of("/proc", Long.toString(pid));
     try {
-      return parse(
-          Files.readString(proc.resolve("stat")), Files.readString(proc.resolve("status")));
+      return Files.readString(proc.resolve(file));
     } catch (IOException e) {
       if (!Files.exists(proc)) {
-        return new ProcessUsage(0, 0);
+        return "";
       }
       throw new UncheckedIOException(e);
     }
@@ -83,14 +93,17 @@ record ProcessUsage(double cpuSeconds, long rssBytes) {
   }
 
   static ProcessUsage parse(String stat, String status) {
-    long rssKib =
-        status
-            .lines()
-            .filter(line -> line.startsWith("VmRSS:"))
-            .mapToLong(line -> Long.parseLong(line.replaceAll("[^0-9]", "")))
-            .findFirst()
-            .orElse(0);
-    return new ProcessUsage(parseCpuSeconds(stat, USER_TIME, SYSTEM_TIME), rssKib * 1024);
+    return new ProcessUsage(
+        parseCpuSeconds(stat, USER_TIME, SYSTEM_TIME), field(status, "VmRSS:") * 1024);
+  }
+
+  /** Returns the number in the line that starts with {@code label}, or 0 if there is none. */
+  private static long field(String text, String label) {
+    return text.lines()
+        .filter(line -> line.startsWith(label))
+        .mapToLong(line -> Long.parseLong(line.replaceAll("[^0-9]", "")))
+        .findFirst()
+        .orElse(0);
   }
 
   ProcessUsage plus(ProcessUsage other) {

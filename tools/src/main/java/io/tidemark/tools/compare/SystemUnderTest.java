@@ -20,8 +20,12 @@ record SystemUnderTest(String name, String program) {
     program = program.contains("/") ? Path.of(program).toAbsolutePath().toString() : program;
   }
 
+  boolean isEtcd() {
+    return name.equals(ETCD);
+  }
+
   String productName() {
-    return name.equals(ETCD) ? "etcd" : "Tidemark";
+    return isEtcd() ? "etcd" : "Tidemark";
   }
 
   /** Returns the product name and version from {@code --version}, such as {@code etcd 3.7.4}. */

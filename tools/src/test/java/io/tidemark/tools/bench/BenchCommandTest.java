@@ -52,6 +52,8 @@ final class BenchCommandTest {
         new BenchWorkload.Mixed(new BenchWorkload.Concurrency(8, 500), true, 95),
         parse("mixed", "--clients=8", "--rate=500", "--consistency=s", "--reads=95").workload());
     assertEquals(
+        new BenchWorkload.Kubernetes(64, Duration.ofSeconds(3)), parse("kubernetes").workload());
+    assertEquals(
         new BenchWorkload.PagedList(BenchWorkload.Concurrency.closedLoop(2), false, 500),
         parse("list", "--clients=2").workload());
     assertEquals(
@@ -142,6 +144,7 @@ final class BenchCommandTest {
     assertEquals(2, commandLine.execute("put", "--rate=-1"));
     assertEquals(2, commandLine.execute("mixed", "--reads=101"));
     assertEquals(2, commandLine.execute("list", "--limit=0"));
+    assertEquals(2, commandLine.execute("kubernetes", "--compaction-interval=0s"));
     assertEquals(2, commandLine.execute("put", "--bogus"));
     assertEquals(2, commandLine.execute());
   }

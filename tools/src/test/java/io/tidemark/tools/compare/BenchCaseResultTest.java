@@ -1,6 +1,8 @@
 package io.tidemark.tools.compare;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.tools.bench.client.BenchEndpoint;
 import io.tidemark.tools.bench.report.BenchReport;
@@ -30,7 +32,7 @@ final class BenchCaseResultTest {
             notes,
             0.5,
             List.of());
-    return new BenchRunResult(report, cpuSeconds, 3L << 20, 0, 1, false);
+    return new BenchRunResult(report, cpuSeconds, 3L << 20, 0, 1, false, null);
   }
 
   private final BenchCaseResult result =
@@ -99,6 +101,30 @@ final class BenchCaseResultTest {
     assertEquals(
         "| `put-1@spread` | 6.0 / 5.0 | 0.75 (0.50-1.00) | 0.25 / 0.25 | 0.00 / 0.00 | 0.50 / 0.50 |  |",
         lines.get(lines.size() - 1));
+  }
+
+  @Test
+  void onlyRowsOfFreshClustersHaveAFootprint() {
+    BenchCase kubernetes =
+        BenchCase.all(Routing.SPREAD, 500).stream()
+            .filter(each -> each.name().equals("kubernetes-32k"))
+            .findFirst()
+            .orElseThrow();
+    BenchRunResult run = runResult(2000, 4, 0.2);
+    BenchCaseResult fresh =
+        new BenchCaseResult(
+            kubernetes,
+            kubernetes.describe(new BenchKeySpace("k/", 10, 256, 1)),
+            List.of(run.withFootprint(new BenchRunResult.Footprint(0.06, 1 << 20, 4.2))),
+            List.of(run.withFootprint(new BenchRunResult.Footprint(1.5, 2 << 20, 2.1))));
+    List<String> lines =
+        new ComparisonReport("", List.of(fresh, result), List.of()).summary().lines().toList();
+    assertEquals(
+        List.of(
+            "| Kubernetes load, objects of 32 KiB, 64 clients, all members | 4.2 / 2.1 | 1 / 2 | 3 / 3 | 0.06 / 1.50 |"),
+        lines.subList(10, lines.size()));
+    assertTrue(fresh.toJson().containsKey("write_amplification"));
+    assertFalse(result.toJson().containsKey("write_amplification"));
   }
 
   @Test

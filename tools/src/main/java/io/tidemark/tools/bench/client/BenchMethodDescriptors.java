@@ -36,6 +36,10 @@ public final class BenchMethodDescriptors {
   public static final MethodDescriptor<MessageLite, byte[]> TXN =
       method(KVGrpc.getTxnMethod(), new ResponseMarshaller(true));
 
+  /** Discards the response. */
+  public static final MethodDescriptor<MessageLite, byte[]> COMPACT =
+      method(KVGrpc.getCompactMethod(), new ResponseMarshaller(false));
+
   public static final MethodDescriptor<MessageLite, byte[]> WATCH =
       method(WatchGrpc.getWatchMethod(), new ResponseMarshaller(true));
 
@@ -94,7 +98,10 @@ public final class BenchMethodDescriptors {
         return EMPTY;
       }
       try {
-        return stream.readNBytes(stream.available());
+        // readNBytes(int) would copy a large response twice.
+        byte[] bytes = new byte[stream.available()];
+        stream.readNBytes(bytes, 0, bytes.length);
+        return bytes;
       } catch (IOException e) {
         throw new UncheckedIOException(e);
       }

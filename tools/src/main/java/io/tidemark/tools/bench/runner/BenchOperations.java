@@ -162,16 +162,20 @@ final class BenchOperations {
     private TxnRequest guardedPut(long modRevision) {
       PutRequest put =
           PutRequest.newBuilder().setKey(key).setValue(keys.randomValue(random)).build();
-      return TxnRequest.newBuilder()
-          .addCompare(
-              Compare.newBuilder()
-                  .setKey(key)
-                  .setTarget(Compare.CompareTarget.MOD)
-                  .setResult(Compare.CompareResult.EQUAL)
-                  .setModRevision(modRevision))
-          .addSuccess(RequestOp.newBuilder().setRequestPut(put))
-          .build();
+      return putIfUnchanged(put, modRevision).build();
     }
+  }
+
+  /** Returns a transaction that performs {@code put} if its key has the given mod revision. */
+  static TxnRequest.Builder putIfUnchanged(PutRequest put, long modRevision) {
+    return TxnRequest.newBuilder()
+        .addCompare(
+            Compare.newBuilder()
+                .setKey(put.getKey())
+                .setTarget(Compare.CompareTarget.MOD)
+                .setResult(Compare.CompareResult.EQUAL)
+                .setModRevision(modRevision))
+        .addSuccess(RequestOp.newBuilder().setRequestPut(put));
   }
 
   /** Grants a lease, attaches a random key to it and revokes the lease. */

@@ -54,7 +54,6 @@ public final class BenchRunner {
   // log entry and one fsync.
   private static final int MAX_FILL_TXNS_IN_FLIGHT = 16;
   private static final Duration FILL_TIMEOUT = Duration.ofSeconds(20);
-  private static final long CREATE_TIMEOUT_NANOS = 30_000_000_000L;
 
   private final BenchConfig config;
 
@@ -118,6 +117,11 @@ public final class BenchRunner {
                         i ->
                             new BenchOperations.Mixed(
                                 config.keys(), config.keys().random(i), mixed));
+              }
+
+              @Override
+              public WorkloadTask visitKubernetes(BenchWorkload.Kubernetes kubernetes) {
+                return () -> new KubernetesWorkloadRunner(config).run(kubernetes);
               }
 
               @Override
@@ -272,7 +276,7 @@ public final class BenchRunner {
         BenchChannelPool writers = new BenchChannelPool(config.benchTarget())) {
       LatencyRecorder puts = new LatencyRecorder();
       FanOutWatches streams = new FanOutWatches(events, watch.streams());
-      streams.open(readers, config.keys(), watch.streams(), CREATE_TIMEOUT_NANOS);
+      streams.open(readers, CountingWatch.prefixRequest(config.keys()), watch.streams());
       RateLimitedPuts putGenerator =
           new RateLimitedPuts(writers, config.keys(), watch.writers(), watch.rate(), puts);
       Measurement measurement =

@@ -13,7 +13,6 @@ import io.tidemark.tools.bench.client.BenchMethodDescriptors;
 import io.tidemark.tools.bench.client.ClientLoops;
 import io.tidemark.tools.bench.client.ResponseScanner;
 import io.tidemark.tools.bench.report.LatencyRecorder;
-import io.tidemark.tools.bench.workload.BenchKeySpace;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.concurrent.CountDownLatch;
@@ -28,6 +27,7 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 final class FanOutWatches {
   private static final int UNLIMITED_RESPONSES = Integer.MAX_VALUE;
+  private static final long CREATE_TIMEOUT_SECONDS = 30;
 
   private final LatencyRecorder recorder;
   private final CountDownLatch created;
@@ -41,15 +41,9 @@ final class FanOutWatches {
   }
 
   /** Opens the streams and waits for the created response of each. */
-  void open(BenchChannelPool benchChannelPool, BenchKeySpace keys, int streams, long timeoutNanos)
+  void open(BenchChannelPool benchChannelPool, WatchCreateRequest.Builder create, int streams)
       throws InterruptedException {
-    WatchRequest request =
-        WatchRequest.newBuilder()
-            .setCreateRequest(
-                WatchCreateRequest.newBuilder()
-                    .setKey(keys.prefixKey())
-                    .setRangeEnd(keys.prefixEnd()))
-            .build();
+    WatchRequest request = WatchRequest.newBuilder().setCreateRequest(create).build();
     for (int i = 0; i < streams; i++) {
       ClientCall<MessageLite, byte[]> call =
           benchChannelPool.channel(i, 0).newCall(BenchMethodDescriptors.WATCH, CallOptions.DEFAULT);
@@ -57,7 +51,7 @@ final class FanOutWatches {
       call.request(UNLIMITED_RESPONSES);
       call.sendMessage(request);
     }
-    if (!created.await(timeoutNanos, TimeUnit.NANOSECONDS)) {
+    if (!created.await(CREATE_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
       throw new BenchException(
           created.getCount()
               + " of "

@@ -9,11 +9,15 @@ import java.util.SplittableRandom;
 
 /**
  * The keys and values of a workload: {@code size} keys of equal length under one prefix. Values are
- * slices of a pool of random bytes, so that no server benefits from compression. Immutable.
+ * slices of a pool of random bytes, so that no server benefits from compression, unless {@link
+ * #halfCompressible} is used. Immutable.
  */
 public final class BenchKeySpace {
   private static final int KEY_DIGITS = 9;
   private static final int POOL_BYTES = 1 << 20;
+
+  /** The length of the alternating runs of random bytes and zeros in a half-compressible value. */
+  private static final int RUN_BYTES = 128;
 
   /**
    * The multiplier that spreads hot keys over the key space. As a prime larger than any key space
@@ -25,6 +29,7 @@ public final class BenchKeySpace {
   private final byte[] prefixBytes;
   private final int size;
   private final int valueBytes;
+  private final int valueSpreadBytes;
   private final long seed;
   private final byte[] valuePool;
   private final boolean zipf;
@@ -41,6 +46,11 @@ public final class BenchKeySpace {
    *     chosen about 1/k as often as the first
    */
   public BenchKeySpace(String prefix, int size, int valueBytes, long seed, boolean zipf) {
+    this(prefix, size, valueBytes, 0, seed, zipf);
+  }
+
+  private BenchKeySpace(
+      String prefix, int size, int valueBytes, int valueSpreadBytes, long seed, boolean zipf) {
     if (prefix.isEmpty() || size < 1 || size > 999_999_999 || valueBytes < 0) {
       throw new IllegalArgumentException(
           "a key space requires a non-empty prefix, 1 to 999,999,999 keys and a non-negative"
@@ -50,10 +60,24 @@ public final class BenchKeySpace {
     this.prefixBytes = prefix.getBytes(StandardCharsets.UTF_8);
     this.size = size;
     this.valueBytes = valueBytes;
+    this.valueSpreadBytes = valueSpreadBytes;
     this.seed = seed;
     this.zipf = zipf;
-    this.valuePool = new byte[POOL_BYTES + valueBytes];
+    this.valuePool = new byte[POOL_BYTES + valueBytes + valueSpreadBytes];
     new SplittableRandom(seed).nextBytes(valuePool);
+  }
+
+  /**
+   * Returns a copy whose values compress to about half their size, as serialized objects do.
+   *
+   * @param spreadBytes the maximum by which a value is shorter or longer than {@link #valueBytes}
+   */
+  public BenchKeySpace halfCompressible(int spreadBytes) {
+    BenchKeySpace copy = new BenchKeySpace(prefix, size, valueBytes, spreadBytes, seed, zipf);
+    for (int end = 2 * RUN_BYTES; end <= copy.valuePool.length; end += 2 * RUN_BYTES) {
+      Arrays.fill(copy.valuePool, end - RUN_BYTES, end, (byte) 0);
+    }
+    return copy;
   }
 
   public String prefix() {
@@ -88,7 +112,11 @@ public final class BenchKeySpace {
   }
 
   public ByteString randomKey(SplittableRandom random) {
-    return key(zipf ? scatter(zipfRank(random.nextDouble())) : random.nextInt(size));
+    return key(randomIndex(random));
+  }
+
+  public int randomIndex(SplittableRandom random) {
+    return zipf ? scatter(zipfRank(random.nextDouble())) : random.nextInt(size);
   }
 
   /**
@@ -105,12 +133,17 @@ public final class BenchKeySpace {
   }
 
   public ByteString randomValue(SplittableRandom random) {
-    return UnsafeByteOperations.unsafeWrap(valuePool, random.nextInt(POOL_BYTES), valueBytes);
+    return UnsafeByteOperations.unsafeWrap(
+        valuePool, random.nextInt(POOL_BYTES), randomLength(random));
+  }
+
+  private int randomLength(SplittableRandom random) {
+    return valueBytes + random.nextInt(-valueSpreadBytes, valueSpreadBytes + 1);
   }
 
   /** Returns a value whose first eight bytes are {@code timestamp}, big-endian. */
   public ByteString timestampedValue(SplittableRandom random, long timestamp) {
-    byte[] value = new byte[Math.max(Long.BYTES, valueBytes)];
+    byte[] value = new byte[Math.max(Long.BYTES, randomLength(random))];
     System.arraycopy(valuePool, random.nextInt(POOL_BYTES - Long.BYTES), value, 0, value.length);
     for (int i = 0; i < Long.BYTES; i++) {
       value[i] = (byte) (timestamp >>> (56 - 8 * i));

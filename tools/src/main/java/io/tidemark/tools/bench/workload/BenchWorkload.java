@@ -21,6 +21,8 @@ public sealed interface BenchWorkload {
 
     R visitMixed(Mixed mixed);
 
+    R visitKubernetes(Kubernetes kubernetes);
+
     R visitPagedList(PagedList pagedList);
 
     R visitWatch(Watch watch);
@@ -149,6 +151,33 @@ public sealed interface BenchWorkload {
     @Override
     public <R> R accept(Visitor<R> visitor) {
       return visitor.visitMixed(this);
+    }
+  }
+
+  /**
+   * The writes of Kubernetes API servers: transactions that put a half-compressible value if the
+   * key's mod revision is the last one seen, and otherwise get the key. Each endpoint also serves a
+   * watch of the prefix with {@code prev_kv}. One operation is one successful update, including its
+   * retries after conflicts.
+   *
+   * @param compactionInterval the time between two compactions; each keeps one interval of history
+   */
+  record Kubernetes(int clients, Duration compactionInterval) implements BenchWorkload {
+    public Kubernetes {
+      requirePositive(clients, "the number of clients");
+      if (compactionInterval.isZero() || compactionInterval.isNegative()) {
+        throw new IllegalArgumentException("the compaction interval must be positive");
+      }
+    }
+
+    @Override
+    public String name() {
+      return "kubernetes";
+    }
+
+    @Override
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.visitKubernetes(this);
     }
   }
 
