@@ -6,6 +6,7 @@ import io.tidemark.clusterconfig.MemberConfigReader;
 import io.tidemark.server.Main;
 import io.tidemark.server.Member;
 import io.tidemark.server.logging.LoggingConfigurator;
+import io.tidemark.server.transport.tls.SelfSignedCertificates;
 import io.tidemark.tools.bench.BenchMain;
 import java.io.IOException;
 import java.net.HttpURLConnection;
@@ -21,14 +22,25 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Exercises the classes that a member and {@code tidemarkctl} load at startup, so that the JVM can
- * write them to one AOT cache or CDS archive when it exits. {@code bin/train} runs this class.
+ * Exercises what a member does at startup and in production, and what {@code tidemarkctl} does, so
+ * that the JVM can write one AOT cache or CDS archive when it exits. {@code bin/train} runs this
+ * class.
  *
- * <p>Two members run in this JVM on loopback ports, and one of them restarts from its data
- * directory. The run is done once in plaintext and once with TLS for clients and peers.
+ * <p>A leader and a follower run in this JVM on loopback ports, and both receive requests. One of
+ * them restarts from its data directory. The run is done once in plaintext, with load, and once
+ * with mutual TLS for clients and peers.
  */
 public final class TrainingRun {
   private static final long READY_TIMEOUT_SECONDS = 120;
+
+  /** The arguments of {@code tidemark-bench} for each workload. */
+  private static final List<String> WORKLOADS =
+      List.of(
+          "kubernetes --clients=16 --compaction-interval=400ms --duration=1500ms",
+          "mixed --clients=16 --no-fill --duration=300ms",
+          "list --limit=20 --no-fill --duration=200ms",
+          "lease-churn --clients=4 --duration=200ms",
+          "lease-keepalive --leases=8 --streams=2 --interval=0s --duration=200ms");
 
   /** The client and peer URLs of member 0, followed by those of member 1. */
   private final List<String> urls;
@@ -60,13 +72,16 @@ public final class TrainingRun {
   }
 
   private void run() throws Exception {
+    if (tls) {
+      SelfSignedCertificates.generateIfAbsent(directory, List.of("127.0.0.1"), 1);
+    }
     LoggingConfigurator.configure(config(0).logging());
     try (Member first = Member.start(config(0))) {
       try (Member second = Member.start(config(1))) {
         awaitReady(first, second);
         ctl("put key value");
         if (!tls) {
-          bench("put --clients=16 --warmup=0s --duration=300ms");
+          WORKLOADS.forEach(this::bench);
         }
         ctl("lease grant 60");
         ctl("del key --prev-kv");
@@ -91,27 +106,44 @@ public final class TrainingRun {
   }
 
   private MemberConfig config(int member) {
-    ConfigResult result = MemberConfigReader.read(flags(member), Map.of());
+    ConfigResult result = MemberConfigReader.read(flags(member).toArray(String[]::new), Map.of());
     if (result instanceof ConfigResult.Valid valid) {
       return valid.config();
     }
     throw new IllegalStateException(result.toString());
   }
 
-  private String[] flags(int member) {
+  private List<String> flags(int member) {
     String client = urls.get(2 * member);
     String peer = urls.get(2 * member + 1);
-    return new String[] {
-      "--name=m" + member,
-      "--data-dir=" + directory.resolve("m" + member),
-      "--auto-tls=" + tls,
-      "--peer-auto-tls=" + tls,
-      "--listen-client-urls=" + client,
-      "--advertise-client-urls=" + client,
-      "--listen-peer-urls=" + peer,
-      "--initial-advertise-peer-urls=" + peer,
-      "--initial-cluster=m0=" + urls.get(1) + ",m1=" + urls.get(3)
-    };
+    List<String> flags =
+        new ArrayList<>(
+            List.of(
+                "--name=m" + member,
+                "--data-dir=" + directory.resolve("m" + member),
+                "--listen-client-urls=" + client,
+                "--advertise-client-urls=" + client,
+                "--listen-peer-urls=" + peer,
+                "--initial-advertise-peer-urls=" + peer,
+                "--initial-cluster=m0=" + urls.get(1) + ",m1=" + urls.get(3)));
+    if (tls) {
+      for (String prefix : List.of("--", "--peer-")) {
+        flags.addAll(
+            certificateFlags(
+                prefix + "trusted-ca-file", prefix + "cert-file", prefix + "key-file"));
+        flags.add(prefix + "client-cert-auth");
+      }
+    }
+    return flags;
+  }
+
+  /** Returns flags for the one self-signed certificate that serves as CA, server and client. */
+  private List<String> certificateFlags(String caFlag, String certFlag, String keyFlag) {
+    Path certificate = SelfSignedCertificates.certificateFile(directory);
+    return List.of(
+        caFlag + "=" + certificate,
+        certFlag + "=" + certificate,
+        keyFlag + "=" + SelfSignedCertificates.keyFile(directory));
   }
 
   /**
@@ -119,16 +151,23 @@ public final class TrainingRun {
    * election, only leaves a few classes out of the cache.
    */
   private void ctl(String command) {
-    String endpoints = "--endpoints=" + urls.get(0) + "," + urls.get(2);
-    String[] args =
-        (endpoints + " --insecure-skip-tls-verify=" + tls + " " + command).split(" ", -1);
-    io.tidemark.ctl.CtlMain.run(args, Map.of(), System.in, System.out, System.err);
+    List<String> args = new ArrayList<>(List.of(command.split(" ", -1)));
+    args.add("--endpoints=" + urls.get(0) + "," + urls.get(2));
+    if (tls) {
+      args.addAll(certificateFlags("--cacert", "--cert", "--key"));
+    }
+    io.tidemark.ctl.CtlMain.run(
+        args.toArray(String[]::new), Map.of(), System.in, System.out, System.err);
   }
 
   /** Runs a {@code tidemark-bench} workload and ignores its exit code, like {@link #ctl}. */
   private void bench(String command) {
-    String endpoints = " --endpoints=" + urls.get(0) + "," + urls.get(2);
-    BenchMain.commandLine().execute((command + endpoints).split(" ", -1));
+    String common =
+        " --warmup=0s --key-space=200 --value-bytes=4096 --endpoints="
+            + urls.get(0)
+            + ","
+            + urls.get(2);
+    BenchMain.commandLine().execute((command + common).split(" ", -1));
   }
 
   private static List<String> freeUrls(String scheme, int count) throws IOException {
