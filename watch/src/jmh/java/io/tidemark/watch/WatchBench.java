@@ -7,6 +7,7 @@ import io.tidemark.mvcc.WriteTxn;
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.watch.history.HistorySource;
+import io.tidemark.watch.history.MvccWatchHistory;
 import io.tidemark.watch.model.WatchLimits;
 import io.tidemark.watch.model.WatchMessage;
 import io.tidemark.watch.model.WatchSpec;
@@ -50,7 +51,7 @@ public class WatchBench {
 
   private final MvccStore store;
   private final WatchableStore watch;
-  private final CatchUpWorker catchUpWorker;
+  private final WatchShard shard;
   private final List<WatchStream> streams;
   private long index;
 
@@ -59,8 +60,15 @@ public class WatchBench {
         MvccStore.open(
             Path.of(System.getProperty("java.io.tmpdir"), "watch-" + ProcessHandle.current().pid()),
             MvccLimits.defaults());
-    watch = new WatchableStore("bench", new Source(store), WatchLimits.defaults());
-    catchUpWorker = watch.newCatchUpWorker();
+    watch =
+        new WatchableStore(
+            "bench",
+            MvccWatchHistory.forReaders(new Source(store), 1),
+            WatchLimits.defaults(),
+            1,
+            System::nanoTime,
+            error -> {});
+    shard = watch.shards().get(0);
     for (int i = 0; i < HISTORY_REVISIONS / MATCH_INTERVAL; i++) {
       write(UNWATCHED_KEY, MATCH_INTERVAL - 1);
       write(REPLAYED_KEY, 1);
@@ -119,7 +127,7 @@ public class WatchBench {
   /** Runs until idle and returns the number of events that the readers received. */
   private int deliver(List<WatchStream> readers) {
     int events = 0;
-    while (watch.dispatcher().doWork() + catchUpWorker.doWork() > 0) {
+    while (shard.stepDispatcher() + shard.stepCatchUpWorker() > 0) {
       for (WatchStream stream : readers) {
         for (WatchMessage message = stream.poll(); message != null; message = stream.poll()) {
           events += message instanceof WatchMessage.Events list ? list.events().size() : 0;

@@ -35,12 +35,12 @@ import org.jspecify.annotations.Nullable;
  */
 final class CatchUpTask {
   private static final int MAX_SCAN_REVISIONS = 16_384;
-  private static final long MAX_SCAN_BYTES = 8L << 20;
 
   private final RevisionRing ring;
   private final WatchHistory watchHistory;
   private final WatchLimits limits;
   private final WatchCounters counters;
+  private final long maxScanBytes;
   private final List<Watcher> watchers;
   private final long[] minRevs;
   private final List<EventBatch> eventBatches = new ArrayList<>();
@@ -61,6 +61,7 @@ final class CatchUpTask {
     this.watchHistory = dependencies.watchHistory();
     this.limits = dependencies.limits();
     this.counters = dependencies.counters();
+    this.maxScanBytes = dependencies.maxScanBytes();
     this.minRevs = watchers.stream().mapToLong(Watcher::minRev).toArray();
     this.nextSub = watchers.get(0).nextSub;
   }
@@ -246,7 +247,7 @@ final class CatchUpTask {
   private boolean tryAddRevision(RevisionBatch batch) {
     if (scannedRevisions > 0
         && (scannedRevisions >= MAX_SCAN_REVISIONS
-            || scannedBytes + batch.bytes() > MAX_SCAN_BYTES)) {
+            || scannedBytes + batch.bytes() > maxScanBytes)) {
       return false;
     }
     List<WatcherSet<Watcher>> matchedSets = match(batch);

@@ -2,10 +2,7 @@ package io.tidemark.watch;
 
 import io.tidemark.watch.runtime.WorkerLoop;
 
-/**
- * Runs {@link CatchUpTask}s for unsynced watchers, one per loop iteration. Confined to one catch-up
- * thread.
- */
+/** Runs {@link CatchUpTask}s for unsynced watchers, one per loop iteration. Thread-safe. */
 final class CatchUpWorker implements WorkerLoop.Worker {
   private final CatchUpQueue catchUpQueue;
   private final Runnable onTaskCompleted;

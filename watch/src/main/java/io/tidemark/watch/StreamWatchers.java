@@ -36,7 +36,8 @@ final class StreamWatchers {
   private long minProgressRevision;
 
   private boolean minProgressRevisionStale;
-  private long nextPerWatcherProgressNanos = Long.MIN_VALUE;
+  private boolean perWatcherProgressSent;
+  private long lastPerWatcherProgressNanos;
 
   /**
    * Creates an empty collection.
@@ -140,10 +141,11 @@ final class StreamWatchers {
    * intervalNanos}.
    */
   boolean tryAcquirePerWatcherProgress(long now, long intervalNanos) {
-    if (now < nextPerWatcherProgressNanos) {
+    if (perWatcherProgressSent && now - lastPerWatcherProgressNanos < intervalNanos) {
       return false;
     }
-    nextPerWatcherProgressNanos = now + intervalNanos;
+    perWatcherProgressSent = true;
+    lastPerWatcherProgressNanos = now;
     return true;
   }
 

@@ -10,6 +10,7 @@ import io.tidemark.watch.model.EncodedEvent;
 import io.tidemark.watch.model.WatchLimits;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Function;
 
 /**
  * Delivers new revisions to the synced watchers in order; the counterpart of etcd's {@code notify}.
@@ -30,19 +31,20 @@ final class SyncedWatcherNotifier {
   private final EventSender sender;
   private final WatchPermissionChecker permissionChecker;
   private final WatchLimits limits;
+  private final Function<RevisionBatch, RevisionEvents> eventsOf;
   private final List<WatcherSet<Watcher>> matchedSets = new ArrayList<>();
 
   SyncedWatcherNotifier(
-      RevisionRing ring,
       WatcherRegistry registry,
       EventSender sender,
       WatchPermissionChecker permissionChecker,
-      WatchLimits limits) {
-    this.ring = ring;
+      UnsyncedWatcherSyncer.Dependencies dependencies) {
+    this.ring = dependencies.ring();
     this.registry = registry;
     this.sender = sender;
     this.permissionChecker = permissionChecker;
-    this.limits = limits;
+    this.limits = dependencies.limits();
+    this.eventsOf = dependencies.eventsOf();
   }
 
   /**
@@ -75,7 +77,6 @@ final class SyncedWatcherNotifier {
     }
     matchedSets.clear();
     registry.advanceNotifiedRevision(lastRevision);
-    ring.markNotified(lastRevision);
     return (int) (lastRevision - from + 1);
   }
 
@@ -99,7 +100,7 @@ final class SyncedWatcherNotifier {
         break;
       }
       List<WatcherSet<Watcher>> matched =
-          registry.synced().match(new RevisionEvents(batch), matchesLeft);
+          registry.synced().match(eventsOf.apply(batch), matchesLeft);
       if (matched == null) {
         break;
       }

@@ -1,10 +1,13 @@
 package io.tidemark.watch;
 
+import io.tidemark.mvcc.model.RevisionBatch;
 import io.tidemark.watch.history.RevisionRing;
 import io.tidemark.watch.history.WatchHistory;
+import io.tidemark.watch.index.RevisionEvents;
 import io.tidemark.watch.model.EncodedEvent;
 import io.tidemark.watch.model.WatchLimits;
 import java.util.List;
+import java.util.function.Function;
 
 /**
  * Catches up the unsynced watchers; the counterpart of etcd's {@code syncWatchers}. Watchers at
@@ -25,9 +28,19 @@ final class UnsyncedWatcherSyncer {
 
   private static final int MAX_WATCHERS_PER_SYNC = 8_192;
 
-  /** The collaborators that catch-up tasks need. */
+  /**
+   * The state and limits that all dispatchers and catch-up tasks share.
+   *
+   * @param eventsOf returns the events of a batch from the ring, for the synced watchers
+   * @param maxScanBytes the bytes of history after which a catch-up task ends
+   */
   record Dependencies(
-      RevisionRing ring, WatchHistory watchHistory, WatchLimits limits, WatchCounters counters) {}
+      RevisionRing ring,
+      WatchHistory watchHistory,
+      WatchLimits limits,
+      WatchCounters counters,
+      Function<RevisionBatch, RevisionEvents> eventsOf,
+      long maxScanBytes) {}
 
   private final WatcherRegistry registry;
   private final EventSender sender;

@@ -2,6 +2,7 @@ package io.tidemark.watch;
 
 import io.tidemark.watch.model.WatchStats;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
@@ -14,6 +15,13 @@ final class WatchCounters {
   private final AtomicInteger victims = new AtomicInteger();
 
   final AtomicInteger streams = new AtomicInteger();
+
+  /**
+   * The heap bytes of the watchers of all streams. A watcher that the server canceled counts until
+   * its client cancels it too or closes the stream.
+   */
+  final AtomicLong watcherBytes = new AtomicLong();
+
   final LongAdder events = new LongAdder();
   final LongAdder compactCancels = new LongAdder();
   final LongAdder progressAllSent = new LongAdder();

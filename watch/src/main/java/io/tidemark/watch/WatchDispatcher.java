@@ -14,9 +14,9 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The event loop that owns all watchers. Each iteration handles stream requests, collects completed
- * catch-up tasks, notifies synced watchers, calls {@code syncWatchers} and sends due progress
- * notifications. Each step is bounded, so that none starves the others.
+ * The event loop that owns the watchers of one shard. Each iteration handles stream requests,
+ * collects completed catch-up tasks, notifies synced watchers, calls {@code syncWatchers} and sends
+ * due progress notifications. Each step is bounded, so that none starves the others.
  *
  * <p>Confined to the dispatcher thread, except for {@link #schedule}, {@link #slowestWatchers},
  * {@link #onCompaction}, {@link #permissionsChanged} and {@link #restore}, which other threads
@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 final class WatchDispatcher implements WorkerLoop.Worker {
   private static final int MAX_STREAMS_PER_ITERATION = 256;
   private static final int MAX_REQUESTS_PER_STREAM = 64;
-  private static final int MAX_SLOW_WATCHERS_REPORTED = 20;
+  static final int MAX_SLOW_WATCHERS_REPORTED = 20;
 
   private final RevisionRing ring;
   private final WatchHistory watchHistory;
@@ -60,8 +60,7 @@ final class WatchDispatcher implements WorkerLoop.Worker {
         new WatcherRegistry(watchHistory, dependencies.counters(), ring.newestRevision());
     EventSender sender = new EventSender(dependencies.limits(), dependencies.counters());
     this.permissionChecker = new WatchPermissionChecker(registry);
-    this.notifier =
-        new SyncedWatcherNotifier(ring, registry, sender, permissionChecker, dependencies.limits());
+    this.notifier = new SyncedWatcherNotifier(registry, sender, permissionChecker, dependencies);
     this.syncer =
         new UnsyncedWatcherSyncer(
             registry, sender, permissionChecker, dependencies, catchUpQueue, onTaskSubmitted);

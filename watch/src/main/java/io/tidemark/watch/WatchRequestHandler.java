@@ -29,12 +29,6 @@ final class WatchRequestHandler {
   private final long maxWatcherBytes;
   private long nextSequence;
 
-  /**
-   * The heap bytes of the watchers of all streams. A watcher that the server canceled counts until
-   * its client cancels it too or closes the stream.
-   */
-  private long watcherBytes;
-
   WatchRequestHandler(
       WatcherRegistry registry,
       UnsyncedWatcherSyncer.Dependencies dependencies,
@@ -55,7 +49,7 @@ final class WatchRequestHandler {
   /** Cancels the watchers of a closed stream and releases their resources. */
   void closeStream(WatchStream stream) {
     stream.watchers.forEach(registry::cancel);
-    watcherBytes -= stream.watchers.releaseBytes();
+    counters.watcherBytes.addAndGet(-stream.watchers.releaseBytes());
     progressNotifier.remove(stream);
     permissionChecker.remove(stream);
   }
@@ -92,7 +86,7 @@ final class WatchRequestHandler {
       sendQueue.enqueueCreated(new WatchMessage.Created(id, revision));
       watchers.add(watcher, revision);
       permissionChecker.add(stream);
-      watcherBytes += watcher.bytes();
+      counters.watcherBytes.addAndGet(watcher.bytes());
       registry.compact(watchHistory.compactRevision());
       if (start > 0 && start < registry.compactRevision()) {
         registry.cancelCompacted(watcher);
@@ -115,7 +109,8 @@ final class WatchRequestHandler {
       if (spec.watchId() != 0 && watchers.isIdInUse(spec.watchId())) {
         return DUPLICATE_ID;
       }
-      if (watcherBytes + Watcher.bytes(range) > maxWatcherBytes) {
+      // Concurrent requests may exceed the limit by one watcher for each other dispatcher.
+      if (counters.watcherBytes.get() + Watcher.bytes(range) > maxWatcherBytes) {
         return TOO_MANY_REQUESTS;
       }
       // Permissions may have changed while the request was queued.
@@ -132,7 +127,7 @@ final class WatchRequestHandler {
     public void cancel(WatchStreamRequest.Cancel request) {
       Watcher watcher = watchers.remove(request.watchId());
       if (watcher != null) {
-        watcherBytes -= watcher.bytes();
+        counters.watcherBytes.addAndGet(-watcher.bytes());
         registry.cancel(watcher);
         sendQueue.enqueueCanceled(
             new WatchMessage.Canceled(watcher.id, watchHistory.revision()),

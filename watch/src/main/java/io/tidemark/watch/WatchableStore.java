@@ -1,21 +1,27 @@
 package io.tidemark.watch;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.tidemark.api.concurrent.ThreadCounts;
 import io.tidemark.mvcc.model.RevisionBatch;
 import io.tidemark.watch.history.HistorySource;
 import io.tidemark.watch.history.MvccWatchHistory;
 import io.tidemark.watch.history.RevisionRing;
 import io.tidemark.watch.history.WatchHistory;
+import io.tidemark.watch.index.RevisionEvents;
+import io.tidemark.watch.index.RevisionEventsCache;
 import io.tidemark.watch.model.WatchAuthorizer;
 import io.tidemark.watch.model.WatchLimits;
 import io.tidemark.watch.model.WatchStats;
 import io.tidemark.watch.queue.SendQueueBudget;
 import io.tidemark.watch.queue.WatchSendQueue;
-import io.tidemark.watch.runtime.WorkerLoop;
-import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.IntFunction;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -23,23 +29,41 @@ import org.slf4j.LoggerFactory;
  * Delivers the changes of a store to any number of watchers; the counterpart of etcd's {@code
  * watchableStore}.
  *
+ * <p>Streams are assigned in turn to shards, each of which has its own dispatcher thread. All
+ * shards read one ring of revisions and share the memory limits.
+ *
  * <p>The apply thread calls {@link #notify}, {@link #onCompaction}, {@link #permissionsChanged} and
  * {@link #restore}. These methods do not block or take locks, and their cost does not depend on the
  * number of watchers. Nothing is delivered before {@link #start()}.
  */
 public final class WatchableStore implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(WatchableStore.class);
-  private static final int CATCH_UP_THREADS = 2;
+
+  /**
+   * The bytes of history that one catch-up task scans. Shards divide it, so that the memory of the
+   * running tasks does not grow with their number.
+   */
+  private static final long MAX_SCAN_BYTES = 8L << 20;
 
   private final WatchHistory watchHistory;
   private final WatchLimits limits;
   private final RevisionRing ring;
   private final SendQueueBudget queueBudget;
   private final WatchCounters counters = new WatchCounters();
-  private final WatchDispatcher watchDispatcher;
-  private final WorkerLoop dispatcherLoop;
-  private final List<WorkerLoop> catchUpLoops = new ArrayList<>();
-  private final CatchUpQueue catchUpQueue = new CatchUpQueue(CATCH_UP_THREADS);
+  private final IntFunction<WatchShard> shardFactory;
+  private final int maxShards;
+
+  /**
+   * The shards created so far. All but the first are created with their first stream, so that a
+   * write wakes no thread that has never been needed. Replaced under the lock of this object.
+   */
+  private volatile WatchShard[] shards;
+
+  @GuardedBy("this")
+  private int nextShard;
+
+  @GuardedBy("this")
+  private boolean running;
 
   /**
    * The seed of the watch ID hash tables. It comes from the clock, so that simulations are
@@ -69,54 +93,79 @@ public final class WatchableStore implements AutoCloseable {
       HistorySource source,
       WatchLimits limits,
       Consumer<Throwable> onFatalError) {
-    this(memberName, new MvccWatchHistory(source), limits, System::nanoTime, onFatalError);
+    this(memberName, source, limits, ThreadCounts.current().watchDispatchers(), onFatalError);
+  }
+
+  private WatchableStore(
+      String memberName,
+      HistorySource source,
+      WatchLimits limits,
+      int maxShards,
+      Consumer<Throwable> onFatalError) {
+    this(
+        memberName,
+        MvccWatchHistory.forReaders(source, maxShards * WatchShard.CATCH_UP_THREADS),
+        limits,
+        maxShards,
+        System::nanoTime,
+        onFatalError);
   }
 
   WatchableStore(
       String memberName,
       WatchHistory watchHistory,
       WatchLimits limits,
+      int maxShards,
       LongSupplier nanoClock,
       Consumer<Throwable> onFatalError) {
     this.watchHistory = watchHistory;
     this.limits = limits;
+    this.maxShards = maxShards;
     this.hashSeed = nanoClock.getAsLong();
     this.ring =
         new RevisionRing(limits.maxRingBytes(), limits.maxRingRevisions(), watchHistory.revision());
     this.queueBudget = new SendQueueBudget(limits.maxTotalQueueBytes());
     UnsyncedWatcherSyncer.Dependencies dependencies =
-        new UnsyncedWatcherSyncer.Dependencies(ring, watchHistory, limits, counters);
-    this.watchDispatcher =
-        new WatchDispatcher(dependencies, nanoClock, catchUpQueue, this::signalCatchUpWorkers);
+        new UnsyncedWatcherSyncer.Dependencies(
+            ring,
+            watchHistory,
+            limits,
+            counters,
+            maxShards == 1 ? RevisionEvents::new : new RevisionEventsCache()::get,
+            MAX_SCAN_BYTES / maxShards);
     Consumer<Throwable> loggingHandler =
         cause -> {
           LOG.error("watch dispatcher failed", cause);
           onFatalError.accept(cause);
         };
     String prefix = "tidemark-" + memberName + "-watch-";
-    this.dispatcherLoop = new WorkerLoop(prefix + "dispatch", watchDispatcher, loggingHandler);
-    for (int i = 0; i < CATCH_UP_THREADS; i++) {
-      CatchUpWorker worker = new CatchUpWorker(catchUpQueue, dispatcherLoop::signal);
-      catchUpLoops.add(new WorkerLoop(prefix + "catch-up-" + i, worker, loggingHandler));
-    }
+    this.shardFactory =
+        index -> new WatchShard(prefix + index, dependencies, nanoClock, loggingHandler);
+    this.shards = new WatchShard[] {shardFactory.apply(0)};
   }
 
-  /** Starts the dispatcher and catch-up threads. Must be called only once. */
-  public void start() {
-    dispatcherLoop.start();
-    catchUpLoops.forEach(WorkerLoop::start);
+  /** Starts delivering events. Must be called only once. */
+  public synchronized void start() {
+    running = true;
+    for (WatchShard shard : shards) {
+      shard.start();
+    }
   }
 
   /**
    * Publishes new revisions, which must be consecutive and already readable in the store. Called on
-   * the apply thread; takes constant time per revision.
+   * the apply thread; takes constant time per revision and per shard.
    */
   public void notify(List<RevisionBatch> batches) {
+    if (batches.isEmpty()) {
+      return;
+    }
+    ring.markNotified(notifiedRevision());
     for (RevisionBatch batch : batches) {
       ring.append(batch);
     }
-    if (!batches.isEmpty()) {
-      dispatcherLoop.signal();
+    for (WatchShard shard : shards) {
+      shard.signal();
     }
   }
 
@@ -125,8 +174,7 @@ public final class WatchableStore implements AutoCloseable {
    * revision. Called on the apply thread; takes constant time.
    */
   public void onCompaction(long compactRevision) {
-    watchDispatcher.onCompaction(compactRevision);
-    dispatcherLoop.signal();
+    signalDispatchers(dispatcher -> dispatcher.onCompaction(compactRevision));
   }
 
   /**
@@ -135,8 +183,7 @@ public final class WatchableStore implements AutoCloseable {
    * becomes readable. Takes constant time.
    */
   public void permissionsChanged() {
-    watchDispatcher.permissionsChanged();
-    dispatcherLoop.signal();
+    signalDispatchers(WatchDispatcher::permissionsChanged);
   }
 
   /**
@@ -146,8 +193,7 @@ public final class WatchableStore implements AutoCloseable {
    */
   public void restore() {
     ring.reset(watchHistory.revision());
-    watchDispatcher.restore();
-    dispatcherLoop.signal();
+    signalDispatchers(WatchDispatcher::restore);
   }
 
   /**
@@ -179,24 +225,32 @@ public final class WatchableStore implements AutoCloseable {
         counters,
         hashSeed,
         onOutbound,
-        this::schedule);
+        assignShard()::schedule);
   }
 
   /**
    * Returns the revision up to which events have been queued for all synced watchers. Thread-safe.
    */
   public long notifiedRevision() {
-    return watchDispatcher.notifiedRevision();
+    long lowest = Long.MAX_VALUE;
+    for (WatchShard shard : shards) {
+      lowest = Math.min(lowest, shard.dispatcher().notifiedRevision());
+    }
+    return lowest;
   }
 
   /**
    * Returns the up to 20 watchers that are furthest behind, slowest first. The future completes on
-   * the dispatcher thread, so dependent actions must not block. It never completes after {@link
+   * a dispatcher thread, so dependent actions must not block. It never completes after {@link
    * #close}. Thread-safe.
    */
   public CompletableFuture<List<SlowWatcherInfo>> slowestWatchers() {
-    CompletableFuture<List<SlowWatcherInfo>> result = watchDispatcher.slowestWatchers();
-    dispatcherLoop.signal();
+    CompletableFuture<List<SlowWatcherInfo>> result =
+        Arrays.stream(shards)
+            .map(shard -> shard.dispatcher().slowestWatchers())
+            .reduce((first, second) -> first.thenCombine(second, WatchableStore::mergeSlowest))
+            .orElseThrow();
+    Arrays.stream(shards).forEach(WatchShard::signal);
     return result;
   }
 
@@ -213,7 +267,9 @@ public final class WatchableStore implements AutoCloseable {
     int synced = counters.synced();
     int unsynced = counters.unsynced();
     int victims = counters.victims();
-    int pendingUnsynced = watchDispatcher.isRestorePending() ? synced : 0;
+    boolean restorePending =
+        Arrays.stream(shards).anyMatch(shard -> shard.dispatcher().isRestorePending());
+    int pendingUnsynced = restorePending ? synced : 0;
     return new WatchStats(
         counters.streams.get(),
         synced + unsynced + victims,
@@ -238,26 +294,53 @@ public final class WatchableStore implements AutoCloseable {
    */
   @Override
   public void close() {
-    dispatcherLoop.close();
-    catchUpLoops.forEach(WorkerLoop::close);
+    synchronized (this) {
+      running = false;
+    }
+    for (WatchShard shard : shards) {
+      shard.close();
+    }
   }
 
-  /** Visible for tests that step the dispatcher instead of starting the threads. */
-  WatchDispatcher dispatcher() {
-    return watchDispatcher;
+  /** Visible for tests that step the shards instead of starting the threads. */
+  List<WatchShard> shards() {
+    return List.of(shards);
   }
 
-  CatchUpWorker newCatchUpWorker() {
-    return new CatchUpWorker(catchUpQueue, () -> {});
+  /**
+   * Returns the shard for a new stream. A new shard may miss a concurrent signal from the apply
+   * thread, which is harmless: it has no watchers yet, and reads the ring, the compact revision and
+   * the permissions itself.
+   */
+  private synchronized WatchShard assignShard() {
+    int index = nextShard;
+    if (index == shards.length) {
+      WatchShard[] grown = Arrays.copyOf(shards, index + 1);
+      grown[index] = shardFactory.apply(index);
+      if (running) {
+        grown[index].start();
+      }
+      shards = grown;
+      // A revision that arrived before the assignment above did not wake the new shard.
+      grown[index].signal();
+    }
+    nextShard = (index + 1) % maxShards;
+    return shards[index];
   }
 
-  private void schedule(WatchStream stream) {
-    watchDispatcher.schedule(stream);
-    dispatcherLoop.signal();
+  private void signalDispatchers(Consumer<WatchDispatcher> request) {
+    for (WatchShard shard : shards) {
+      request.accept(shard.dispatcher());
+      shard.signal();
+    }
   }
 
-  private void signalCatchUpWorkers() {
-    catchUpLoops.forEach(WorkerLoop::signal);
+  private static List<SlowWatcherInfo> mergeSlowest(
+      List<SlowWatcherInfo> first, List<SlowWatcherInfo> second) {
+    return Stream.concat(first.stream(), second.stream())
+        .sorted(Comparator.comparingLong(SlowWatcherInfo::minRev))
+        .limit(WatchDispatcher.MAX_SLOW_WATCHERS_REPORTED)
+        .toList();
   }
 
   private static void rethrow(Throwable cause) {

@@ -20,12 +20,14 @@
  *   <li>The <b>apply thread</b> calls {@code notify(batches)}, {@code onCompaction}, {@code
  *       permissionsChanged} and {@code restore}. These calls take no lock and touch no watcher, so
  *       their cost does not depend on the number of watchers.
- *   <li>One <b>dispatcher thread</b> ({@code WatchDispatcher}) owns all watchers. Each iteration
- *       handles stream requests, collects completed catch-up tasks, notifies synced watchers,
- *       starts new catch-up tasks and sends periodic progress notifications. It never reads from
- *       disk.
- *   <li>Two <b>catch-up threads</b> ({@code CatchUpWorker}) each run one {@code CatchUpTask} at a
- *       time, which reads the ring or the store, and return it to the dispatcher.
+ *   <li>Streams are assigned in turn to shards ({@code WatchShard}), whose number follows the
+ *       processors. Shards share the ring, the encoded events, the memory limits and the counters.
+ *   <li>Each shard's <b>dispatcher thread</b> ({@code WatchDispatcher}) owns the watchers of its
+ *       streams. Each iteration handles stream requests, collects completed catch-up tasks,
+ *       notifies synced watchers, starts new catch-up tasks and sends periodic progress
+ *       notifications. It never reads from disk.
+ *   <li>Two <b>catch-up threads</b> ({@code CatchUpWorker}) per shard each run one {@code
+ *       CatchUpTask} at a time, which reads the ring or the store, and return it to the dispatcher.
  *   <li><b>Transport threads</b> submit requests to a {@code WatchStream} and poll its {@code
  *       WatchSendQueue}. The request queue and the send queue each have their own lock.
  * </ul>
@@ -48,7 +50,7 @@
  *   <tr>
  *     <td>{@code watchableStore}</td>
  *     <td>{@code WatchableStore}</td>
- *     <td>Does not wrap the store, and has no store-wide mutex: one thread owns all watchers, so
+ *     <td>Does not wrap the store, and has no store-wide mutex: one thread owns each watcher, so
  *         that no watcher can delay a write.</td>
  *   </tr>
  *   <tr>

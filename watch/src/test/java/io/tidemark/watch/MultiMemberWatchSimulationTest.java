@@ -86,7 +86,9 @@ final class MultiMemberWatchSimulationTest {
       for (int i = 0; i < MEMBERS; i++) {
         Path memberDirectory = directory.resolve("m" + i);
         createDirectories(memberDirectory);
-        members.add(new SimulatedWatchMember(memberDirectory, log, workload.limits(), () -> now));
+        members.add(
+            new SimulatedWatchMember(
+                memberDirectory, log, workload.limits(), workload.shards(), () -> now));
       }
       for (int i = 0; i < 4; i++) {
         resumingWatches.add(
@@ -143,9 +145,9 @@ final class MultiMemberWatchSimulationTest {
       } else if (roll < 400) {
         apply();
       } else if (roll < 550) {
-        randomMember().stepDispatcher();
+        workload.shardOf(randomMember().watch()).stepDispatcher();
       } else if (roll < 620) {
-        randomMember().stepCatchUpWorker();
+        workload.shardOf(randomMember().watch()).stepCatchUpWorker();
       } else if (roll < 820) {
         readSome();
       } else if (roll < 880) {

@@ -33,6 +33,17 @@ final class RandomWatchWorkload {
         Duration.ofMillis(500));
   }
 
+  /** Returns the number of shards of a store, from 1 to 3. */
+  int shards() {
+    return 1 + random.nextInt(3);
+  }
+
+  /** Returns one of the store's shards, so that they run at different speeds. */
+  WatchShard shardOf(WatchableStore store) {
+    List<WatchShard> shards = store.shards();
+    return shards.get(random.nextInt(shards.size()));
+  }
+
   /** Returns the operations of one command, on distinct keys. */
   List<InMemoryWatchHistory.Op> ops() {
     List<InMemoryWatchHistory.Op> ops = new ArrayList<>();

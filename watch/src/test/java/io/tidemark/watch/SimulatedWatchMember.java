@@ -33,29 +33,30 @@ final class SimulatedWatchMember implements HistorySource, AutoCloseable {
   private final Path directory;
   private final List<Entry> log;
   private final WatchLimits limits;
+  private final int shards;
   private final LongSupplier nanoClock;
   private final List<VerifyingWatchClient> clients = new ArrayList<>();
   private MvccStore store;
   private WatchableStore watch;
-  private CatchUpWorker catchUpWorker;
   private int snapshotInstalls;
 
   SimulatedWatchMember(
-      Path directory, List<Entry> log, WatchLimits limits, LongSupplier nanoClock) {
+      Path directory, List<Entry> log, WatchLimits limits, int shards, LongSupplier nanoClock) {
     this.directory = directory;
     this.log = log;
     this.limits = limits;
+    this.shards = shards;
     this.nanoClock = nanoClock;
     this.store = MvccStore.open(directory.resolve("0"), MvccLimits.defaults());
     this.watch = newWatch();
-    this.catchUpWorker = watch.newCatchUpWorker();
   }
 
   private WatchableStore newWatch() {
     return new WatchableStore(
         "test",
-        new MvccWatchHistory(this),
+        history(),
         limits,
+        shards,
         nanoClock,
         error -> {
           throw new AssertionError(error);
@@ -78,7 +79,8 @@ final class SimulatedWatchMember implements HistorySource, AutoCloseable {
   }
 
   WatchHistory history() {
-    return new MvccWatchHistory(this);
+    // With several shards, most revisions of several keys count as large and are read twice.
+    return shards == 1 ? MvccWatchHistory.forReaders(this, 1) : new MvccWatchHistory(this, 500);
   }
 
   WatchableStore watch() {
@@ -190,20 +192,15 @@ final class SimulatedWatchMember implements HistorySource, AutoCloseable {
     Path newest = directory.resolve(Integer.toString(snapshotInstalls));
     store = MvccStore.open(newest, MvccLimits.defaults());
     watch = newWatch();
-    catchUpWorker = watch.newCatchUpWorker();
   }
 
-  int stepDispatcher() {
-    return watch.dispatcher().doWork();
+  private static int step(WatchShard shard) {
+    return shard.stepDispatcher() + shard.stepCatchUpWorker();
   }
 
-  int stepCatchUpWorker() {
-    return catchUpWorker.doWork();
-  }
-
-  /** Runs the dispatcher and the catch-up worker until idle, without reading from any stream. */
+  /** Runs all shards until idle, without reading from any stream. */
   void runUntilIdle() {
-    while (stepDispatcher() + stepCatchUpWorker() > 0) {}
+    while (watch.shards().stream().mapToInt(SimulatedWatchMember::step).sum() > 0) {}
   }
 
   /** Applies the whole log, then runs and reads all streams until idle. */

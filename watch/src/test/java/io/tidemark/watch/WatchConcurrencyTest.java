@@ -14,7 +14,8 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
-import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests watches with real threads: a writer, the dispatcher, the catch-up workers and a transport.
@@ -22,15 +23,16 @@ import org.junit.jupiter.api.Test;
 final class WatchConcurrencyTest {
   private static final int WRITES = 10_000;
 
-  @Test
-  void everyStreamSeesEverythingInOrder() throws InterruptedException {
+  @ParameterizedTest(name = "{0} shards")
+  @ValueSource(ints = {1, 4})
+  void everyStreamSeesEverythingInOrder(int shards) throws InterruptedException {
     InMemoryWatchHistory model = new InMemoryWatchHistory();
     AtomicReference<Throwable> fatalError = new AtomicReference<>();
     WatchLimits limits =
         new WatchLimits(
             1 << 20, 512, 16_384, 1 << 20, 1 << 24, 4_096, 100, 1 << 20, Duration.ofMillis(100));
     WatchableStore store =
-        new WatchableStore("test", model, limits, System::nanoTime, fatalError::set);
+        new WatchableStore("test", model, limits, shards, System::nanoTime, fatalError::set);
     ExecutorService transport =
         Executors.newFixedThreadPool(2, task -> new Thread(task, "tidemark-test-transport"));
     List<Reader> readers = new ArrayList<>();

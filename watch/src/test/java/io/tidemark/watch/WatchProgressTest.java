@@ -126,6 +126,24 @@ final class WatchProgressTest {
     assertEquals(List.of("progress -1 @6"), responses());
   }
 
+  /** The harness's clock overflows within the first interval. */
+  @Test
+  void perWatcherProgressIsRateLimitedAcrossClockOverflow() {
+    stream.create(WatchTestHarness.watch(A, 0));
+    stream.create(WatchTestHarness.watch(A, 100));
+    responses();
+    stream.progress();
+    assertEquals(List.of("progress 0 @1"), responses());
+    stream.progress();
+    assertEquals(List.of(), responses());
+    harness.advanceClock(Duration.ofMillis(99));
+    stream.progress();
+    assertEquals(List.of(), responses());
+    harness.advanceClock(Duration.ofMillis(1));
+    stream.progress();
+    assertEquals(List.of("progress 0 @1"), responses());
+  }
+
   @Test
   void unreadProgressResponsesAreCoalesced() {
     stream.create(WatchTestHarness.watch(A, 0));

@@ -37,7 +37,7 @@ final class WatchReplayFromDiskTest {
   @TempDir Path directory;
   private MvccStore store;
   private WatchableStore watch;
-  private CatchUpWorker catchUpWorker;
+  private WatchShard shard;
   private long index;
 
   @BeforeEach
@@ -63,13 +63,14 @@ final class WatchReplayFromDiskTest {
     watch =
         new WatchableStore(
             "test",
-            new MvccWatchHistory(source),
+            MvccWatchHistory.forReaders(source, 1),
             WatchTestHarness.SMALL_LIMITS,
+            1,
             () -> 0,
             error -> {
               throw new AssertionError(error);
             });
-    catchUpWorker = watch.newCatchUpWorker();
+    shard = watch.shards().get(0);
   }
 
   @AfterEach
@@ -127,7 +128,7 @@ final class WatchReplayFromDiskTest {
     List<Event> events = new ArrayList<>();
     boolean more = true;
     while (more) {
-      while (watch.dispatcher().doWork() + catchUpWorker.doWork() > 0) {}
+      while (shard.stepDispatcher() + shard.stepCatchUpWorker() > 0) {}
       more = false;
       for (WatchMessage message = stream.poll(); message != null; message = stream.poll()) {
         more = true;
@@ -207,17 +208,17 @@ final class WatchReplayFromDiskTest {
   @Test
   void cancelsCompactedWatcherBeforeCompactionIsSignaled() {
     write(new Random(5), 60);
-    while (watch.dispatcher().doWork() > 0) {}
+    while (shard.stepDispatcher() > 0) {}
     WatchStream stream = watch.newWatchStream(() -> {});
     stream.create(spec(ALL, 5, false));
-    watch.dispatcher().doWork(); // This submits a catch-up task.
+    shard.stepDispatcher(); // This submits a catch-up task.
     apply(entry -> entry.compact(10));
-    catchUpWorker.doWork();
-    watch.dispatcher().doWork();
+    shard.stepCatchUpWorker();
+    shard.stepDispatcher();
     assertEquals(new WatchMessage.Created(0, store.revision()), stream.poll());
     assertEquals(new WatchMessage.Compacted(0, 10, store.revision()), stream.poll());
     watch.onCompaction(10);
-    while (watch.dispatcher().doWork() + catchUpWorker.doWork() > 0) {}
+    while (shard.stepDispatcher() + shard.stepCatchUpWorker() > 0) {}
     assertEquals(null, stream.poll());
   }
 }

@@ -15,9 +15,9 @@ import org.junit.jupiter.api.Test;
 
 /**
  * A single-threaded simulation of random histories and schedules: writes, compactions, snapshot
- * installs, slow readers, cancels, reused IDs, progress requests and closed streams. A {@link
- * VerifyingWatchClient} checks each stream against the model. {@code -Dwatch.seed=n} runs one seed,
- * and {@code -Dwatch.seeds=n} runs n seeds.
+ * installs, slow readers, cancels, reused IDs, progress requests and closed streams, on one to
+ * three shards. A {@link VerifyingWatchClient} checks each stream against the model. {@code
+ * -Dwatch.seed=n} runs one seed, and {@code -Dwatch.seeds=n} runs n seeds.
  */
 final class WatchSimulationTest {
   private static final int STEPS = 700;
@@ -65,7 +65,8 @@ final class WatchSimulationTest {
     Simulation(long seed, long maxValueBytes) {
       this.random = new Random(seed);
       this.workload = new RandomWatchWorkload(random);
-      this.harness = new WatchTestHarness(workload.limits());
+      this.harness =
+          new WatchTestHarness(workload.limits(), new InMemoryWatchHistory(), workload.shards());
       harness.model.maxValueBytes = maxValueBytes;
       this.readPercent = 5 + random.nextInt(60);
     }
@@ -107,9 +108,9 @@ final class WatchSimulationTest {
       if (roll < 30) {
         write();
       } else if (roll < 50) {
-        harness.stepDispatcher();
+        workload.shardOf(harness.store).stepDispatcher();
       } else if (roll < 58) {
-        harness.stepCatchUpWorker();
+        workload.shardOf(harness.store).stepCatchUpWorker();
       } else if (roll < 80) {
         readSome();
       } else if (roll < 88) {

@@ -21,8 +21,6 @@ final class WatchTestHarness {
 
   final InMemoryWatchHistory model;
   final WatchableStore store;
-  final WatchDispatcher watchDispatcher;
-  private final CatchUpWorker catchUpWorker;
   private final List<VerifyingWatchClient> clients = new ArrayList<>();
   private long now = Long.MAX_VALUE - 1_000; // Start just before the nanosecond clock overflows.
 
@@ -31,18 +29,21 @@ final class WatchTestHarness {
   }
 
   WatchTestHarness(WatchLimits limits, InMemoryWatchHistory model) {
+    this(limits, model, 1);
+  }
+
+  WatchTestHarness(WatchLimits limits, InMemoryWatchHistory model, int shards) {
     this.model = model;
     this.store =
         new WatchableStore(
             "test",
             model,
             limits,
+            shards,
             () -> now,
             error -> {
               throw new AssertionError(error);
             });
-    this.watchDispatcher = store.dispatcher();
-    this.catchUpWorker = store.newCatchUpWorker();
   }
 
   VerifyingWatchClient newClient() {
@@ -95,14 +96,14 @@ final class WatchTestHarness {
     now += time.toNanos();
   }
 
-  /** Runs one iteration of the dispatcher. */
+  /** Runs one iteration of each dispatcher. */
   int stepDispatcher() {
-    return watchDispatcher.doWork();
+    return store.shards().stream().mapToInt(WatchShard::stepDispatcher).sum();
   }
 
-  /** Runs one iteration of the catch-up worker. */
+  /** Runs one iteration of each shard's catch-up worker. */
   int stepCatchUpWorker() {
-    return catchUpWorker.doWork();
+    return store.shards().stream().mapToInt(WatchShard::stepCatchUpWorker).sum();
   }
 
   /** Runs the dispatcher and the catch-up worker until idle, without reading from any stream. */

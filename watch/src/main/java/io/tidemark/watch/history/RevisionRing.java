@@ -14,9 +14,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Revisions already delivered to the synced watchers are evicted as soon as the ring exceeds 1/8
  * of its byte limit, because each young GC copies the ring's contents and pauses the member.
  *
- * <p>Only the apply thread may call {@link #append} and {@link #reset}. Any thread may read without
- * locks. A reader checks the revision of the batch it finds, so a concurrently reused or cleared
- * slot is a miss, never a wrong result.
+ * <p>Only the apply thread may call {@link #append}, {@link #markNotified} and {@link #reset}. Any
+ * thread may read without locks. A reader checks the revision of the batch it finds, so a
+ * concurrently reused or cleared slot is a miss, never a wrong result.
  */
 public final class RevisionRing {
   /**
@@ -36,7 +36,7 @@ public final class RevisionRing {
   private volatile long oldestRevision;
   private volatile long bytes;
   private volatile long loadedFromRevision;
-  private volatile long notifiedRevision;
+  private long notifiedRevision;
 
   public RevisionRing(long maxBytes, int maxRevisions, long revision) {
     this.maxBytes = maxBytes;
@@ -78,10 +78,7 @@ public final class RevisionRing {
     newestRevision = revision;
   }
 
-  /**
-   * Records that the synced watchers have been notified up to {@code revision}. Called on the
-   * dispatcher thread.
-   */
+  /** Records that all synced watchers have been notified up to {@code revision}. */
   public void markNotified(long revision) {
     notifiedRevision = revision;
   }

@@ -9,7 +9,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The events of one revision, each encoded lazily and at most once with and once without {@code
- * prev_kv}. Not thread-safe.
+ * prev_kv}. Thread-safe: an event is encoded under the lock of this object, and may be read without
+ * it because {@link EncodedEvent} is immutable.
  */
 public final class RevisionEvents {
   private final long revision;
@@ -22,6 +23,10 @@ public final class RevisionEvents {
     this.changes = batch.changes();
     this.withoutPrevKv = new @Nullable EncodedEvent[changes.size()];
     this.withPrevKv = new @Nullable EncodedEvent[changes.size()];
+  }
+
+  long revision() {
+    return revision;
   }
 
   int size() {
@@ -38,11 +43,7 @@ public final class RevisionEvents {
 
   EncodedEvent withoutPrevKv(int index) {
     EncodedEvent event = withoutPrevKv[index];
-    if (event == null) {
-      event = EncodedEvent.withoutPrevKv(changes.get(index), revision);
-      withoutPrevKv[index] = event;
-    }
-    return event;
+    return event != null ? event : encode(index, false);
   }
 
   EncodedEvent withPrevKv(int index) {
@@ -51,9 +52,19 @@ public final class RevisionEvents {
       return withoutPrevKv(index);
     }
     EncodedEvent event = withPrevKv[index];
+    return event != null ? event : encode(index, true);
+  }
+
+  private synchronized EncodedEvent encode(int index, boolean prevKv) {
+    @Nullable EncodedEvent[] events = prevKv ? withPrevKv : withoutPrevKv;
+    EncodedEvent event = events[index];
     if (event == null) {
-      event = EncodedEvent.withPrevKv(change, revision);
-      withPrevKv[index] = event;
+      Change change = changes.get(index);
+      event =
+          prevKv
+              ? EncodedEvent.withPrevKv(change, revision)
+              : EncodedEvent.withoutPrevKv(change, revision);
+      events[index] = event;
     }
     return event;
   }

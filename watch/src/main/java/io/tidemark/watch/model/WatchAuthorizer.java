@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
  * Decides whether a stream's client may read a key range. It is called when a watcher is created,
  * and for every watcher after {@link WatchableStore#permissionsChanged}.
  *
- * <p>Called on the dispatcher thread; must not block.
+ * <p>Called on the stream's dispatcher thread; must not block.
  */
 @FunctionalInterface
 public interface WatchAuthorizer {

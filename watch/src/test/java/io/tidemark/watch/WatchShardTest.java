@@ -1,0 +1,84 @@
+package io.tidemark.watch;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+
+import io.tidemark.mvcc.model.KeyRange;
+import io.tidemark.watch.model.WatchLimits;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+
+/** Tests the state that the shards of one store share. */
+final class WatchShardTest {
+  private static final KeyRange A = WatchTestHarness.key("a");
+
+  private static WatchTestHarness twoShards(WatchLimits limits) {
+    return new WatchTestHarness(limits, new InMemoryWatchHistory(), 2);
+  }
+
+  @Test
+  void watcherLimitAppliesToAllShardsTogether() {
+    WatchTestHarness harness = twoShards(WatchLimits.forHeapSize(2 * Watcher.bytes(A)));
+    VerifyingWatchClient first = harness.newClient();
+    VerifyingWatchClient second = harness.newClient();
+    first.create(WatchTestHarness.watch(A, 0));
+    second.create(WatchTestHarness.watch(A, 0));
+    harness.runUntilIdle();
+    assertEquals(List.of("created 0 @1"), first.readAll());
+    assertEquals(List.of("rejected @1 etcdserver: too many requests"), second.readAll());
+  }
+
+  @Test
+  void ringAndNotifiedRevisionFollowTheSlowestShard() {
+    WatchTestHarness harness = twoShards(WatchLimits.defaults());
+    harness.newClient();
+    assertEquals(1, harness.store.shards().size());
+    harness.newClient();
+    for (int i = 0; i < 10; i++) {
+      harness.put("a", "x".repeat(200_000));
+      harness.store.shards().get(0).stepDispatcher();
+    }
+    assertEquals(1, harness.store.notifiedRevision());
+    assertEquals(10, harness.store.stats().ringRevisions());
+    harness.runUntilIdle();
+    assertEquals(11, harness.store.notifiedRevision());
+  }
+
+  @Test
+  void slowestWatchersAreMergedOverShards() {
+    WatchTestHarness harness = twoShards(WatchTestHarness.SMALL_LIMITS);
+    harness.putRepeatedly("a", 100);
+    harness.runUntilIdle();
+    List<VerifyingWatchClient> clients = List.of(harness.newClient(), harness.newClient());
+    for (int start = 1; start <= 30; start++) {
+      clients.get(start % 2).create(WatchTestHarness.watch(A, start));
+    }
+    var slowest = harness.store.slowestWatchers();
+    harness.store.shards().get(0).stepDispatcher();
+    assertFalse(slowest.isDone());
+    harness.store.shards().get(1).stepDispatcher();
+    assertEquals(
+        LongStream.rangeClosed(1, 20).boxed().toList(),
+        slowest.join().stream().map(SlowWatcherInfo::minRev).toList());
+  }
+
+  @Test
+  void permissionChangeReachesEveryShard() {
+    WatchTestHarness harness = twoShards(WatchTestHarness.SMALL_LIMITS);
+    AtomicBoolean permitted = new AtomicBoolean(true);
+    for (int i = 0; i < 2; i++) {
+      harness
+          .store
+          .newWatchStream("client", range -> permitted.get() ? null : "denied", () -> {})
+          .create(WatchTestHarness.watch(A, 0));
+    }
+    harness.runUntilIdle();
+    assertEquals(2, harness.store.stats().watchers());
+    permitted.set(false);
+    harness.store.permissionsChanged();
+    harness.runUntilIdle();
+    assertEquals(0, harness.store.stats().watchers());
+  }
+}
