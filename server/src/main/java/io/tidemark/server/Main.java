@@ -1,6 +1,7 @@
 package io.tidemark.server;
 
 import io.tidemark.api.concurrent.DaemonThreads;
+import io.tidemark.api.concurrent.ThreadCounts;
 import io.tidemark.clusterconfig.ConfigResult;
 import io.tidemark.clusterconfig.MemberConfig;
 import io.tidemark.clusterconfig.MemberConfigReader;
@@ -81,17 +82,16 @@ public final class Main {
    * be called before the first use of Netty, the common fork-join pool or name resolution.
    */
   public static void setDefaultProperties() {
-    int cores = Runtime.getRuntime().availableProcessors();
+    ThreadCounts threads = ThreadCounts.current();
     for (String netty : NETTY_PREFIXES) {
       // Registering JFR events costs a tenth of the startup CPU time.
       setDefault(netty + "jfr.enabled", false);
       setDefault(netty + "leakDetection.level", "disabled");
     }
-    // Give Ratis one event loop per two cores. On a small machine one thread then writes to all
-    // followers, so each Raft entry costs only one thread wakeup.
-    setDefault(RATIS_NETTY_PREFIX + "eventLoopThreads", (cores + 1) / 2);
+    setDefault(RATIS_NETTY_PREFIX + "eventLoopThreads", threads.peerEventLoops());
     // Use at least 2: with a parallelism of 1, CompletableFuture starts a thread for each task.
-    setDefault("java.util.concurrent.ForkJoinPool.common.parallelism", Math.max(2, cores));
+    setDefault(
+        "java.util.concurrent.ForkJoinPool.common.parallelism", Math.max(2, threads.processors()));
     // Ignore SNI, which the server does not need, because the JDK fails a TLS handshake whose
     // server name contains an underscore.
     setDefault("jdk.tls.server.disableExtensions", "server_name");

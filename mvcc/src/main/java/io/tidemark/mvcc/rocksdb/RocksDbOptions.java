@@ -1,6 +1,7 @@
 package io.tidemark.mvcc.rocksdb;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.tidemark.api.concurrent.ThreadCounts;
 import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.mvcc.schema.ColumnFamily;
 import java.util.ArrayList;
@@ -78,7 +79,7 @@ final class RocksDbOptions implements AutoCloseable {
                 .setCreateMissingColumnFamilies(true)
                 .setAtomicFlush(true)
                 .setDbWriteBufferSize(limits.memtablesTotalBytes())
-                .setMaxBackgroundJobs(3)
+                .setMaxBackgroundJobs(ThreadCounts.current().rocksDbBackgroundJobs())
                 .setMaxOpenFiles(limits.openFiles())
                 .setSkipStatsUpdateOnDbOpen(true)
                 .setRateLimiter(rateLimiter)

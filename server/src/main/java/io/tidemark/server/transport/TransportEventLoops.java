@@ -11,6 +11,7 @@ import io.netty.channel.epoll.EpollServerSocketChannel;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.util.concurrent.DefaultThreadFactory;
+import io.tidemark.api.concurrent.ThreadCounts;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -18,7 +19,6 @@ import java.util.concurrent.TimeUnit;
  * otherwise.
  */
 final class TransportEventLoops {
-  private static final int MAX_WORKERS = 8;
   private static final long SHUTDOWN_TIMEOUT_SECONDS = 2;
 
   private final boolean epoll = Epoll.isAvailable();
@@ -27,8 +27,7 @@ final class TransportEventLoops {
 
   TransportEventLoops(String member) {
     IoHandlerFactory io = epoll ? EpollIoHandler.newFactory() : NioIoHandler.newFactory();
-    int workerCount =
-        Math.max(2, Math.min(MAX_WORKERS, Runtime.getRuntime().availableProcessors()));
+    int workerCount = ThreadCounts.current().clientEventLoops();
     bossGroup = newGroup(1, "tidemark-" + member + "-accept", io);
     workerGroup = newGroup(workerCount, "tidemark-" + member + "-transport", io);
   }

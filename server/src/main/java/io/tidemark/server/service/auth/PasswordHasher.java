@@ -4,6 +4,7 @@ import at.favre.lib.crypto.bcrypt.BCrypt;
 import at.favre.lib.crypto.bcrypt.LongPasswordStrategies;
 import com.google.protobuf.ByteString;
 import io.tidemark.api.concurrent.DaemonThreads;
+import io.tidemark.api.concurrent.ThreadCounts;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Locale;
@@ -67,7 +68,7 @@ final class PasswordHasher implements AutoCloseable {
    */
   PasswordHasher(String member, int cost) {
     this.cost = cost;
-    int threads = Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
+    int threads = ThreadCounts.current().passwordThreads();
     this.executor = newExecutor(threads, MAX_QUEUED, "tidemark-" + member + "-password-");
     this.slowExecutor = newExecutor(1, MAX_QUEUED_SLOW, "tidemark-" + member + "-password-slow-");
     // An all-zero salt and hash matches no password, but costs as much to verify as a real hash.
