@@ -451,6 +451,7 @@ public final class MvccStore implements AutoCloseable {
     if (hasDeferredDeletions || writer.hasKeySetChanged()) {
       rollupBuilder.onRevisionAdvanced(next.revision());
     }
+    backend.tombstones().afterWrite();
   }
 
   private StoreState runDeferredDeletions(StoreState committed) {

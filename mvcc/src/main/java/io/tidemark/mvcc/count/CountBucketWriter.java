@@ -36,7 +36,8 @@ public final class CountBucketWriter {
   }
 
   /**
-   * Adds to {@code batch} the count updates for the keys that an entry created or deleted.
+   * Adds to {@code batch} the count updates for the keys that an entry created or deleted, and
+   * reports those keys to the index of tombstones.
    *
    * @param changed must be in ascending key order
    */
@@ -51,8 +52,14 @@ public final class CountBucketWriter {
       if (delta != 0) {
         updater.add(entry.getKey(), delta);
       }
+      if (delta > 0) {
+        backend.tombstones().onCreate(entry.getKey());
+      } else if (delta < 0) {
+        backend.tombstones().onDelete(entry.getKey());
+      }
     }
     updater.finish();
+    backend.tombstones().beforeWrite();
   }
 
   /** Makes one ascending pass over the changed keys of an entry. */

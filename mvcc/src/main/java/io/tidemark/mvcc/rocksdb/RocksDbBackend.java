@@ -13,8 +13,10 @@ import java.util.Collections;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.ColumnFamilyDescriptor;
@@ -22,10 +24,12 @@ import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.CompactRangeOptions;
 import org.rocksdb.FlushOptions;
 import org.rocksdb.MutableDBOptions;
+import org.rocksdb.PerfLevel;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.ReadTier;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
+import org.rocksdb.RocksIterator;
 import org.rocksdb.Slice;
 import org.rocksdb.Snapshot;
 import org.rocksdb.WriteBatch;
@@ -50,6 +54,11 @@ public final class RocksDbBackend {
   private final FlushOptions stallingFlushOptions;
   private final AtomicInteger refCount = new AtomicInteger(1);
   private final CompletableFuture<Void> released = new CompletableFuture<>();
+  private final TombstoneIndex tombstones = new TombstoneIndex(this);
+
+  /** The ranges of tombstones that are valid for each open snapshot, unless there are none. */
+  private final Map<Snapshot, NavigableMap<byte[], TombstoneRange>> snapshotTombstones =
+      new ConcurrentHashMap<>();
 
   /** The size of the column family that {@link #compactRange} is compacting, or 0. */
   private volatile long manualCompactionBytes;
@@ -209,6 +218,18 @@ public final class RocksDbBackend {
     }
   }
 
+  /** Visible for testing: returns how many tombstones {@code reads} steps over on this thread. */
+  public long countSkippedTombstones(Runnable reads) {
+    db.setPerfLevel(PerfLevel.ENABLE_COUNT);
+    try {
+      db.getPerfContext().reset();
+      reads.run();
+      return db.getPerfContext().getInternalDeleteSkippedCount();
+    } finally {
+      db.setPerfLevel(PerfLevel.DISABLE);
+    }
+  }
+
   /**
    * Cancels background flushes and compactions; writes may fail afterwards. Does nothing if the
    * database is closed.
@@ -227,6 +248,10 @@ public final class RocksDbBackend {
 
   public CountIndexConfig countIndexConfig() {
     return indexConfig;
+  }
+
+  public TombstoneIndex tombstones() {
+    return tombstones;
   }
 
   public int columnFamilyId(ColumnFamily family) {
@@ -293,10 +318,23 @@ public final class RocksDbBackend {
       upperBound = new Slice(end);
       readOpts.setIterateUpperBound(upperBound);
     }
+    NavigableMap<byte[], TombstoneRange> ranges = tombstones.current();
     RowIterator iterator =
-        new RowIterator(db.newIterator(handle(family), readOpts), readOpts, upperBound);
+        new RowIterator(newRocksIterator(family, readOpts), readOpts, upperBound);
+    if (family == ColumnFamily.LATEST || family == ColumnFamily.KEYS) {
+      if (snapshot != null) {
+        iterator.skipTombstones(
+            snapshotTombstones.getOrDefault(snapshot, TombstoneIndex.EMPTY), end);
+      } else if (ranges == tombstones.current()) {
+        iterator.skipTombstones(ranges, end);
+      }
+    }
     iterator.seek(from);
     return iterator;
+  }
+
+  RocksIterator newRocksIterator(ColumnFamily family, ReadOptions readOpts) {
+    return db.newIterator(handle(family), readOpts);
   }
 
   /**
@@ -311,10 +349,22 @@ public final class RocksDbBackend {
   }
 
   public Snapshot takeSnapshot() {
-    return Objects.requireNonNull(db.getSnapshot(), "snapshot");
+    while (true) {
+      NavigableMap<byte[], TombstoneRange> ranges = tombstones.current();
+      Snapshot snapshot = Objects.requireNonNull(db.getSnapshot(), "snapshot");
+      if (ranges == tombstones.current()) {
+        if (!ranges.isEmpty()) {
+          snapshotTombstones.put(snapshot, ranges);
+        }
+        return snapshot;
+      }
+      // The ranges changed in between, so neither version is known to match the snapshot.
+      db.releaseSnapshot(snapshot);
+    }
   }
 
   public void releaseSnapshot(Snapshot snapshot) {
+    snapshotTombstones.remove(snapshot);
     db.releaseSnapshot(snapshot);
   }
 

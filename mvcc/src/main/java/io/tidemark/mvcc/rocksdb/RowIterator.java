@@ -1,6 +1,7 @@
 package io.tidemark.mvcc.rocksdb;
 
 import io.tidemark.mvcc.model.StorageException;
+import java.util.NavigableMap;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDBException;
@@ -16,10 +17,28 @@ public final class RowIterator implements AutoCloseable {
   private final ReadOptions options;
   private final @Nullable Slice upperBound;
 
+  private NavigableMap<byte[], TombstoneRange> tombstones = TombstoneIndex.EMPTY;
+  private byte @Nullable [] end;
+
+  /** The key after which the next range of tombstones starts, or null if none is ahead. */
+  private byte @Nullable [] keyBeforeTombstones;
+
+  /** The current key, if it has been read. */
+  private byte @Nullable [] currentKey;
+
+  /** Whether only tombstones remain, so that RocksDB's iterator was not moved. */
+  private boolean exhausted;
+
   RowIterator(RocksIterator iterator, ReadOptions options, @Nullable Slice upperBound) {
     this.iterator = iterator;
     this.options = options;
     this.upperBound = upperBound;
+  }
+
+  /** Makes forward iteration up to {@code end} seek past the given ranges. */
+  void skipTombstones(NavigableMap<byte[], TombstoneRange> tombstones, byte @Nullable [] end) {
+    this.tombstones = tombstones;
+    this.end = end;
   }
 
   /**
@@ -28,6 +47,9 @@ public final class RowIterator implements AutoCloseable {
    * @throws StorageException on a RocksDB error, so that an error is never mistaken for the end
    */
   public boolean isValid() {
+    if (exhausted) {
+      return false;
+    }
     if (iterator.isValid()) {
       return true;
     }
@@ -40,7 +62,9 @@ public final class RowIterator implements AutoCloseable {
   }
 
   public byte[] key() {
-    return iterator.key();
+    byte[] key = iterator.key();
+    currentKey = key;
+    return key;
   }
 
   /** Copies the key into {@code into}, which must have the key's length. */
@@ -58,19 +82,40 @@ public final class RowIterator implements AutoCloseable {
   }
 
   public void next() {
+    if (keyBeforeTombstones != null) {
+      byte[] key = currentKey == null ? iterator.key() : currentKey;
+      if (!TombstoneRange.isBelow(key, keyBeforeTombstones)) {
+        seek(TombstoneRange.successor(key));
+        return;
+      }
+    }
+    currentKey = null;
     iterator.next();
   }
 
   public void seek(byte[] key) {
-    iterator.seek(key);
+    currentKey = null;
+    TombstoneRange range = TombstoneRange.containing(tombstones, key);
+    byte[] target = range == null ? key : range.before;
+    if (target == null || (range != null && !TombstoneRange.isBelow(target, end))) {
+      exhausted = true;
+      return;
+    }
+    exhausted = false;
+    byte[] next = tombstones.ceilingKey(target);
+    keyBeforeTombstones = next != null && TombstoneRange.isBelow(next, end) ? next : null;
+    iterator.seek(target);
   }
 
   public void prev() {
+    currentKey = null;
     iterator.prev();
   }
 
   /** Moves to the last row at or before {@code key}. */
   public void seekForPrev(byte[] key) {
+    currentKey = null;
+    exhausted = false;
     iterator.seekForPrev(key);
   }
 

@@ -1,0 +1,221 @@
+package io.tidemark.mvcc.rocksdb;
+
+import com.google.protobuf.ByteString;
+import io.tidemark.mvcc.model.StorageException;
+import io.tidemark.mvcc.schema.ColumnFamily;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+import org.rocksdb.ReadOptions;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.RocksIterator;
+import org.rocksdb.Slice;
+import org.rocksdb.Status;
+
+/**
+ * Remembers the key ranges that contain only RocksDB tombstones, so that a {@link RowIterator} over
+ * {@code latest} or {@code keys} seeks past them. Otherwise, each read of a queue or a lock would
+ * step over every key that was deleted there since the last RocksDB compaction. RocksDB's own
+ * remedies do not bound this cost: its range tombstones do not skip entries of the same memtable,
+ * and a flush after every few deletions would write thousands of files.
+ *
+ * <p>A deleted key that borders on a range, and a sample of the others, is expanded to the range
+ * between the neighboring keys. A created key splits its range. Each range starts directly after an
+ * existing key, so an iterator stops there before it reaches the tombstones. The index is a cache
+ * in memory: it affects no result, and is rebuilt by the first deletions after a restart.
+ *
+ * <p>Confined to the apply thread, which publishes immutable copies to the readers.
+ */
+public final class TombstoneIndex {
+  /** No ranges. Never modified. */
+  static final NavigableMap<byte[], TombstoneRange> EMPTY = new TreeMap<>(Arrays::compareUnsigned);
+
+  /** One in this many deletions starts a range, unless it borders on one already. */
+  private static final int SAMPLING_INTERVAL = 16;
+
+  private static final int MAX_SAMPLES_PER_ENTRY = 256;
+
+  /** Stepping over this many entries costs about as much as a seek. */
+  private static final long MIN_ENTRIES_PER_RANGE = 8;
+
+  private static final int MIN_PRUNE_THRESHOLD = 8;
+
+  /** Pruning leaves at most this many ranges; there may be twice as many before the next. */
+  private static final int MAX_RANGES = 256;
+
+  private static final long MAX_KEY_BYTES = 4 << 20;
+
+  private final RocksDbBackend backend;
+  private final TreeMap<byte[], TombstoneRange> ranges = new TreeMap<>(EMPTY);
+  private final List<byte[]> deletedKeys = new ArrayList<>();
+
+  // A fixed interval could always miss one of two queues that are used in turn.
+  private final SplittableRandom sampler = new SplittableRandom(0);
+
+  private int pruneThreshold = MIN_PRUNE_THRESHOLD;
+  private boolean split;
+  private volatile NavigableMap<byte[], TombstoneRange> published = EMPTY;
+
+  TombstoneIndex(RocksDbBackend backend) {
+    this.backend = backend;
+  }
+
+  /**
+   * Returns the ranges by their lower bounds. They are valid for every state that RocksDB has while
+   * this method returns the same instance, which must not be modified. Thread-safe.
+   */
+  NavigableMap<byte[], TombstoneRange> current() {
+    return published;
+  }
+
+  /** Records a key that the next write creates. {@link #beforeWrite} must follow. */
+  public void onCreate(ByteString created) {
+    if (ranges.isEmpty()) {
+      return;
+    }
+    byte[] key = created.toByteArray();
+    TombstoneRange range = TombstoneRange.containing(ranges, key);
+    if (range != null) {
+      ranges.put(range.after, new TombstoneRange(range.after, key));
+      ranges.put(key, new TombstoneRange(key, range.before));
+      split = true;
+    }
+  }
+
+  /** Records a key that the next write deletes. */
+  public void onDelete(ByteString deleted) {
+    byte[] key = deleted.toByteArray();
+    TombstoneRange lower = valueOf(ranges.floorEntry(key));
+    boolean isBound =
+        lower != null && (Arrays.equals(lower.after, key) || Arrays.equals(lower.before, key));
+    if (isBound
+        || (sampler.nextInt(SAMPLING_INTERVAL) == 0
+            && deletedKeys.size() < MAX_SAMPLES_PER_ENTRY)) {
+      deletedKeys.add(key);
+    }
+  }
+
+  /** Publishes ranges without the created keys, before any reader can see those keys. */
+  public void beforeWrite() {
+    if (split) {
+      published = new TreeMap<>(ranges);
+    }
+  }
+
+  /** Publishes ranges with the deleted keys, once the entry is written. Blocks on disk I/O. */
+  public void afterWrite() {
+    if (!split && deletedKeys.isEmpty()) {
+      return;
+    }
+    try {
+      for (byte[] key : deletedKeys) {
+        expand(key);
+      }
+      if (ranges.size() > pruneThreshold || keyBytes() > MAX_KEY_BYTES) {
+        prune();
+      }
+    } catch (RocksDBException e) {
+      throw new StorageException("storage engine: scan failed: " + e.getMessage(), e);
+    }
+    deletedKeys.clear();
+    split = false;
+    published = ranges.isEmpty() ? EMPTY : new TreeMap<>(ranges);
+  }
+
+  /** Adds the range around a deleted key, and merges it with the ranges that it reaches. */
+  private void expand(byte[] key) throws RocksDBException {
+    if (TombstoneRange.containing(ranges, key) != null) {
+      return;
+    }
+    TombstoneRange lower = valueOf(ranges.lowerEntry(key));
+    TombstoneRange upper = valueOf(ranges.ceilingEntry(key));
+    byte[] before =
+        findKey(key, upper == null ? null : TombstoneRange.successor(upper.after), false, 0);
+    if (Arrays.equals(before, key)) {
+      return; // the same entry created it again
+    }
+    if (before == null && upper != null) {
+      ranges.remove(upper.after);
+      before = upper.before;
+    }
+    byte[] from = lower == null || lower.before == null ? new byte[0] : lower.before;
+    byte[] after = Arrays.equals(from, key) ? null : findKey(from, key, true, 0);
+    if (after == null) {
+      after = lower == null ? from : lower.after;
+    }
+    ranges.put(after, new TombstoneRange(after, before));
+  }
+
+  /** Drops the ranges with the fewest tombstones, including those that RocksDB has compacted. */
+  private void prune() throws RocksDBException {
+    long minEntries = MIN_ENTRIES_PER_RANGE;
+    do {
+      for (TombstoneRange range : List.copyOf(ranges.values())) {
+        if (!hasMoreEntriesThan(range, minEntries)) {
+          ranges.remove(range.after);
+        }
+      }
+      minEntries *= 2;
+    } while (ranges.size() > MAX_RANGES || keyBytes() > MAX_KEY_BYTES);
+    pruneThreshold = Math.max(MIN_PRUNE_THRESHOLD, 2 * ranges.size());
+  }
+
+  private boolean hasMoreEntriesThan(TombstoneRange range, long entries) throws RocksDBException {
+    try {
+      findKey(TombstoneRange.successor(range.after), range.before, false, entries);
+      return false;
+    } catch (RocksDBException e) {
+      if (e.getStatus() != null && e.getStatus().getCode() == Status.Code.Incomplete) {
+        return true;
+      }
+      throw e;
+    }
+  }
+
+  /**
+   * Returns the first or the last existing key in {@code [from, end)}, or null if there is none.
+   *
+   * @param maxSkipped RocksDB's {@code max_skippable_internal_keys}; 0 for no limit
+   */
+  private byte @Nullable [] findKey(
+      byte[] from, byte @Nullable [] end, boolean last, long maxSkipped) throws RocksDBException {
+    try (Slice lowerBound = new Slice(from);
+        Slice upperBound = end == null ? null : new Slice(end);
+        ReadOptions options = new ReadOptions()) {
+      options.setIterateLowerBound(lowerBound).setMaxSkippableInternalKeys(maxSkipped);
+      if (upperBound != null) {
+        options.setIterateUpperBound(upperBound);
+      }
+      try (RocksIterator iterator = backend.newRocksIterator(ColumnFamily.KEYS, options)) {
+        if (last) {
+          iterator.seekToLast();
+        } else {
+          iterator.seek(from);
+        }
+        if (iterator.isValid()) {
+          return iterator.key();
+        }
+        iterator.status();
+        return null;
+      }
+    }
+  }
+
+  private long keyBytes() {
+    long bytes = 0;
+    for (TombstoneRange range : ranges.values()) {
+      bytes += range.sizeBytes();
+    }
+    return bytes;
+  }
+
+  private static @Nullable TombstoneRange valueOf(
+      Map.@Nullable Entry<byte[], TombstoneRange> entry) {
+    return entry == null ? null : entry.getValue();
+  }
+}
