@@ -8,6 +8,7 @@ import io.tidemark.mvcc.count.CountRollupBuilder;
 import io.tidemark.mvcc.model.AppliedPosition;
 import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.mvcc.model.StorageException;
+import io.tidemark.mvcc.model.StorageStats;
 import io.tidemark.mvcc.read.SharedSnapshot;
 import io.tidemark.mvcc.read.StoreReader;
 import io.tidemark.mvcc.rocksdb.FlushScheduler;
@@ -304,6 +305,18 @@ public final class MvccStore implements AutoCloseable {
     }
     try {
       return backend.memoryBytes();
+    } finally {
+      backend.release();
+    }
+  }
+
+  /** Returns RocksDB's statistics, which are 0 if the store is closed. May block briefly. */
+  public StorageStats storageStats() {
+    if (!backend.retain()) {
+      return StorageStats.NONE;
+    }
+    try {
+      return backend.stats();
     } finally {
       backend.release();
     }

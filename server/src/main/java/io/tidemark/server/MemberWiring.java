@@ -283,7 +283,7 @@ final class MemberWiring {
         probeRouter,
         metrics,
         raft,
-        new RaftGauges(raft),
+        new RaftGauges(raft, raftConfig),
         new ReplicaHealthChecks(
             store, raft.statusReporter(), hasLeader, readHandler, readExecutors));
     addClientRoutes(clientRouter, raft, methodRegistry, readExecutors);

@@ -5,14 +5,19 @@ import io.tidemark.api.etcdserverpb.AlarmType;
 import io.tidemark.clusterconfig.types.MemberIds;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.model.KeyRange;
+import io.tidemark.mvcc.model.StorageStats;
 import io.tidemark.raftcore.RaftMember;
+import io.tidemark.raftcore.config.RaftMemberConfig;
+import io.tidemark.raftcore.datadir.DiskUsage;
 import io.tidemark.raftcore.metrics.PeerMetrics;
 import io.tidemark.raftcore.propose.ProposerStats;
 import io.tidemark.raftcore.readindex.ReadIndexBatcher;
 import io.tidemark.server.metrics.Scrape;
 import io.tidemark.statemachine.kv.KvCounters;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 
 /**
@@ -21,9 +26,11 @@ import java.util.TreeMap;
  */
 final class RaftGauges {
   private final RaftMember raft;
+  private final RaftMemberConfig config;
 
-  RaftGauges(RaftMember raft) {
+  RaftGauges(RaftMember raft, RaftMemberConfig config) {
     this.raft = raft;
+    this.config = config;
   }
 
   void addTo(Scrape scrape) {
@@ -35,6 +42,7 @@ final class RaftGauges {
     scrape.add("etcd_server_read_indexes_failed_total", (double) barriers.failedReads());
     scrape.add("tidemark_write_queued_bytes", (double) proposerStats.queuedBytes());
     addStore(scrape);
+    addDisk(scrape);
     addAlarms(scrape);
     addPeers(scrape);
   }
@@ -51,6 +59,33 @@ final class RaftGauges {
     try (ReadView view = raft.store().view()) {
       scrape.add("etcd_debugging_mvcc_keys_total", (double) view.count(KeyRange.ALL, 0));
     }
+  }
+
+  /** Adds the metrics of RocksDB and the file systems. Blocks on disk I/O. */
+  private void addDisk(Scrape scrape) {
+    StorageStats stats = raft.store().storageStats();
+    scrape.add("tidemark_store_level0_files", (double) stats.level0Files());
+    scrape.add("tidemark_store_pending_compaction_bytes", (double) stats.pendingCompactionBytes());
+    scrape.add("tidemark_store_block_cache_hits_total", (double) stats.blockCacheHits());
+    scrape.add("tidemark_store_block_cache_misses_total", (double) stats.blockCacheMisses());
+    scrape.add("tidemark_store_write_stall_seconds_total", stats.stallMicros() / 1e6);
+    DiskUsage usage = DiskUsage.of(config);
+    scrape.add("tidemark_disk_used_bytes", (double) usage.storeBytes(), "component", "store");
+    scrape.add("tidemark_disk_used_bytes", (double) usage.logBytes(), "component", "log");
+    scrape.add(
+        "tidemark_disk_used_bytes", (double) usage.snapshotBytes(), "component", "snapshots");
+    Path data = config.dataDirectory();
+    Path wal = Objects.requireNonNullElse(config.wal().directory(), data);
+    scrape.add(
+        "tidemark_disk_available_bytes",
+        (double) data.toFile().getUsableSpace(),
+        "directory",
+        "data");
+    scrape.add(
+        "tidemark_disk_available_bytes",
+        (double) wal.toFile().getUsableSpace(),
+        "directory",
+        "wal");
   }
 
   private void addPeers(Scrape scrape) {

@@ -2,6 +2,7 @@ package io.tidemark.mvcc.rocksdb;
 
 import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.mvcc.model.StorageException;
+import io.tidemark.mvcc.model.StorageStats;
 import io.tidemark.mvcc.schema.ColumnFamily;
 import io.tidemark.mvcc.schema.CountIndexConfig;
 import io.tidemark.mvcc.schema.StoreState;
@@ -32,6 +33,7 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
 import org.rocksdb.Slice;
 import org.rocksdb.Snapshot;
+import org.rocksdb.TickerType;
 import org.rocksdb.WriteBatch;
 import org.rocksdb.WriteOptions;
 
@@ -175,9 +177,22 @@ public final class RocksDbBackend {
 
   /** Returns the estimated pending compaction bytes, including a running {@link #compactRange}. */
   long pendingCompactionBytes() {
+    return manualCompactionBytes + pendingAutoCompactionBytes();
+  }
+
+  /** Returns the current statistics. Waits for RocksDB's mutex. */
+  public StorageStats stats() {
+    return new StorageStats(
+        level0FileCount(),
+        pendingAutoCompactionBytes(),
+        options.tickerCount(TickerType.BLOCK_CACHE_HIT),
+        options.tickerCount(TickerType.BLOCK_CACHE_MISS),
+        options.tickerCount(TickerType.STALL_MICROS));
+  }
+
+  long pendingAutoCompactionBytes() {
     try {
-      return manualCompactionBytes
-          + db.getAggregatedLongProperty("rocksdb.estimate-pending-compaction-bytes");
+      return db.getAggregatedLongProperty("rocksdb.estimate-pending-compaction-bytes");
     } catch (RocksDBException e) {
       throw storageException("reading pending compaction bytes", e);
     }

@@ -6,6 +6,7 @@ import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.mvcc.schema.ColumnFamily;
 import java.util.ArrayList;
 import java.util.EnumMap;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -16,12 +17,15 @@ import org.rocksdb.ColumnFamilyOptions;
 import org.rocksdb.CompressionType;
 import org.rocksdb.DBOptions;
 import org.rocksdb.DataBlockIndexType;
+import org.rocksdb.HistogramType;
 import org.rocksdb.HyperClockCache;
 import org.rocksdb.IndexType;
 import org.rocksdb.InfoLogLevel;
 import org.rocksdb.RateLimiter;
 import org.rocksdb.RateLimiterMode;
 import org.rocksdb.RocksDB;
+import org.rocksdb.Statistics;
+import org.rocksdb.TickerType;
 
 /** Owns the native option objects of one RocksDB instance, and is closed with that instance. */
 final class RocksDbOptions implements AutoCloseable {
@@ -52,6 +56,7 @@ final class RocksDbOptions implements AutoCloseable {
   private final DBOptions db;
   private final RateLimiter rateLimiter;
   private final Cache cache;
+  private final Statistics statistics;
 
   @GuardedBy("this")
   private boolean rateLimitDisabled;
@@ -59,6 +64,8 @@ final class RocksDbOptions implements AutoCloseable {
   private RocksDbOptions(MvccLimits limits, boolean autoCompaction) {
     // The arguments 0 and -1 let RocksDB choose the entry charge and the number of shards.
     cache = register(new HyperClockCache(limits.blockCacheBytes(), 0, -1, false));
+    // Ignore all histograms, which read the clock around each operation; tickers only count.
+    statistics = register(new Statistics(EnumSet.allOf(HistogramType.class)));
     BloomFilter bloom = register(new BloomFilter(BLOOM_BITS_PER_KEY));
     rateLimiter =
         register(
@@ -83,6 +90,7 @@ final class RocksDbOptions implements AutoCloseable {
                 .setMaxOpenFiles(limits.openFiles())
                 .setSkipStatsUpdateOnDbOpen(true)
                 .setRateLimiter(rateLimiter)
+                .setStatistics(statistics)
                 .setBytesPerSync(1024 * 1024)
                 // Wait for each range sync. Otherwise a disk that is slower than the rate limit
                 // queues up whole files, and Raft log fsyncs wait behind them for seconds.
@@ -111,6 +119,10 @@ final class RocksDbOptions implements AutoCloseable {
 
   ColumnFamilyOptions forColumnFamily(ColumnFamily family) {
     return Objects.requireNonNull(columnFamilyOptions.get(family));
+  }
+
+  long tickerCount(TickerType ticker) {
+    return statistics.getTickerCount(ticker);
   }
 
   long blockCacheUsage() {

@@ -8,6 +8,7 @@ import io.tidemark.clusterconfig.types.GoDuration;
 import io.tidemark.mvcc.MvccStore;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.model.AppliedPosition;
+import io.tidemark.mvcc.model.StorageStats;
 import io.tidemark.raftcore.concurrent.Futures;
 import io.tidemark.raftcore.lease.LeaseState;
 import io.tidemark.raftcore.metrics.BucketHistogram;
@@ -255,6 +256,11 @@ public final class LocalReplica implements LocalStore, CheckpointSource, LeaseSt
   @Override
   public long logicalBytesInUse() {
     return store.logicalBytesInUse();
+  }
+
+  @Override
+  public StorageStats storageStats() {
+    return store.storageStats();
   }
 
   /** Returns the store's off-heap memory usage in bytes. */

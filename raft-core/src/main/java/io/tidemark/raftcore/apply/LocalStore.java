@@ -1,5 +1,6 @@
 package io.tidemark.raftcore.apply;
 
+import io.tidemark.mvcc.model.StorageStats;
 import io.tidemark.statemachine.alarm.ActiveAlarms;
 import io.tidemark.statemachine.auth.AuthStore;
 import io.tidemark.statemachine.feature.ClusterVersion;
@@ -9,7 +10,7 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * Read access to the state that this member has applied. It stays valid when a snapshot replaces
- * the store. Thread-safe; no method blocks.
+ * the store. Thread-safe; only {@link #storageStats} blocks.
  */
 public interface LocalStore extends HistorySource {
   /** Returns the allocated size of the store in bytes. */
@@ -17,6 +18,9 @@ public interface LocalStore extends HistorySource {
 
   /** Returns how many of the allocated bytes are in use. */
   long logicalBytesInUse();
+
+  /** Returns RocksDB's statistics, which restart when a snapshot is installed. */
+  StorageStats storageStats();
 
   /** Returns the auth store. The instance stays the same when a snapshot is installed. */
   AuthStore authStore();

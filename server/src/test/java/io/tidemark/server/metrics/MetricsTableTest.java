@@ -25,6 +25,7 @@ import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -239,6 +240,29 @@ class MetricsTableTest {
           fresh,
           "etcd_server_learner_promote_failures{Reason=\"etcdserver: member not found\"}",
           1);
+    }
+  }
+
+  @Test
+  void diskUsageCountsHardLinksOnce(@TempDir Path data) throws Exception {
+    try (SingleMemberCluster fresh = SingleMemberCluster.start(data)) {
+      Path member;
+      try (Stream<Path> files = Files.find(data, 3, (path, unused) -> path.endsWith("member"))) {
+        member = files.findFirst().orElseThrow();
+      }
+      Path shared = Files.write(member.resolve("kv/shared"), new byte[3_000_000]);
+      Path checkpoint = Files.createDirectory(member.resolve("checkpoint"));
+      Files.createLink(checkpoint.resolve("shared"), shared);
+      Files.write(checkpoint.resolve("own"), new byte[5_000]);
+
+      PrometheusTextParser metrics = scrape(fresh);
+      assertEquals(5_000, metrics.value("tidemark_disk_used_bytes{component=\"snapshots\"}"), 100);
+      assertEquals(3e6, metrics.value("tidemark_disk_used_bytes{component=\"store\"}"), 1e6);
+      assertEquals(
+          metrics.value("tidemark_raft_log_bytes"),
+          metrics.value("tidemark_disk_used_bytes{component=\"log\"}"),
+          1_000);
+      assertTrue(metrics.value("tidemark_disk_available_bytes{directory=\"wal\"}") > 0);
     }
   }
 
