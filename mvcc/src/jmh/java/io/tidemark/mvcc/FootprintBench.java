@@ -142,7 +142,9 @@ public final class FootprintBench {
     backend.flush();
     try (org.rocksdb.CompactRangeOptions options = new org.rocksdb.CompactRangeOptions()) {
       for (ColumnFamily family : ColumnFamily.values()) {
-        backend.compactRange(family, options);
+        if (backend.hasColumnFamily(family)) {
+          backend.compactRange(family, null, null, options);
+        }
       }
     }
     files.print("manual RocksDB compaction", 1);

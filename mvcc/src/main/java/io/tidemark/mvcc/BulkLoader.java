@@ -189,7 +189,7 @@ public final class BulkLoader implements AutoCloseable {
     }
     keys.changed().forEach(this::notifyLeaseListener);
     TxnBatchWriter writer = new TxnBatchWriter(backend, batch);
-    writer.writeEvents(events);
+    writer.writeEvents(events, keys.changed());
     writer.writeLatestVersions(keys.changed().entrySet());
     writer.writeCounts(bucketWriter, keys.changed().entrySet());
     keys.changed().forEach((key, chain) -> updateRetained(key, chain, writer));

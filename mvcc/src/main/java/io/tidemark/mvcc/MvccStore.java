@@ -102,6 +102,7 @@ public final class MvccStore implements AutoCloseable {
             backend,
             limits,
             readCompactionState(backend),
+            this::logicalBytes,
             memberName,
             listener,
             this::onBackgroundFailure);
@@ -338,6 +339,14 @@ public final class MvccStore implements AutoCloseable {
     return compactor.whenCompacted(revision);
   }
 
+  /**
+   * Like {@link #physicalCompaction} for the compact revision, but also waits until the disk space
+   * of the compacted large values has been reclaimed, which otherwise happens only in bulk.
+   */
+  public CompletableFuture<Void> defragment() {
+    return compactor.defragment(compactRevision());
+  }
+
   /** Returns whether a physical compaction was unfinished when the store was opened. */
   public boolean resumedCompaction() {
     return resumedCompaction;
@@ -552,7 +561,6 @@ public final class MvccStore implements AutoCloseable {
     return rollupBuilder;
   }
 
-  /** Visible for testing. */
   RocksDbBackend backend() {
     return backend;
   }

@@ -65,6 +65,7 @@ public final class WriteTxn implements AutoCloseable {
   private long supersededBytes;
   private int nextSub;
   private int commands;
+  private boolean separatesValues;
   private boolean done;
 
   WriteTxn(MvccStore store, StoreReader base, long term, long index, long maxSupersededBytes) {
@@ -83,6 +84,15 @@ public final class WriteTxn implements AutoCloseable {
    */
   public void prefetch(Collection<ByteString> keysToLoad) {
     keys.prefetch(keysToLoad);
+  }
+
+  /**
+   * Allows this transaction to store large values once, apart from their other rows. This upgrades
+   * the store to format 5, which release 0.1 cannot open. Reads, hashes and the logical database
+   * size are the same either way.
+   */
+  public void separateLargeValues() {
+    separatesValues = true;
   }
 
   /** Returns the current revision, including the finished commands of this transaction. */
@@ -152,10 +162,15 @@ public final class WriteTxn implements AutoCloseable {
     long main = keys.revision() + 1;
     long createRevision = old == null ? main : old.createRevision();
     long version = old == null ? 1 : old.version() + 1;
+    boolean separated =
+        separatesValues
+            && value.size() >= VersionedValue.MIN_SEPARATED_BYTES
+            && store.backend().tryUpgradeFormat();
     recordWrite(
         key,
         chain,
-        new VersionedValue(main, nextSub, createRevision, version, lease, value, false));
+        new VersionedValue(
+            main, nextSub, createRevision, version, lease, value, value.size(), separated, false));
     return old == null ? null : keys.withValue(key, old).toKeyValue(key);
   }
 
@@ -317,7 +332,7 @@ public final class WriteTxn implements AutoCloseable {
       throw new IllegalStateException("the current command is not finished");
     }
     TxnBatchWriter writer = store.newBatchWriter();
-    writer.writeEvents(finishedEvents);
+    writer.writeEvents(finishedEvents, keys.changed());
     writer.writeLatestVersions(keys.changed().entrySet());
     writer.writeCounts(store.bucketWriter(), keys.changed().entrySet());
     tables.writeTo(writer);

@@ -22,6 +22,8 @@ import io.tidemark.mvcc.model.StoredRecord;
 import io.tidemark.mvcc.schema.ColumnFamily;
 import io.tidemark.mvcc.schema.CountIndexConfig;
 import io.tidemark.mvcc.schema.KeyCodec;
+import io.tidemark.mvcc.schema.RevisionRow;
+import io.tidemark.mvcc.schema.VersionedValue;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -154,6 +156,34 @@ public final class ModelRunner implements ModelStep.Visitor<Void>, AutoCloseable
         hex.formatHex(KeyCodec.revisionLowerBound(Math.max(0, store.compactRevision()) + 1));
     expected.removeIf(row -> row.compareTo(newer) >= 0);
     assertEquals(expected, new TreeSet<>(StoreInspector.hexRows(store, ColumnFamily.RETAINED)));
+  }
+
+  /** Asserts that, after garbage collection, {@code values} holds exactly the referenced values. */
+  void checkNoValueLeaks() {
+    store.defragment().join();
+    List<VersionedValue> versions = new ArrayList<>();
+    StoreInspector.forEachRow(
+        store,
+        ColumnFamily.LATEST,
+        (key, row) -> versions.add(VersionedValue.decodeLatestRow(row)));
+    StoreInspector.forEachRow(
+        store,
+        ColumnFamily.HISTORY,
+        (key, row) ->
+            versions.add(VersionedValue.decodeHistoryRow(KeyCodec.historyRevision(key), row)));
+    StoreInspector.forEachRow(
+        store,
+        ColumnFamily.EVENTS,
+        (key, row) -> versions.add(RevisionRow.decode(key, row).version()));
+    HexFormat hex = HexFormat.of();
+    Set<String> expected = new TreeSet<>();
+    versions.stream()
+        .filter(VersionedValue::separated)
+        .forEach(version -> expected.add(hex.formatHex(version.revisionKey())));
+    Set<String> stored = new TreeSet<>();
+    StoreInspector.forEachRow(
+        store, ColumnFamily.VALUES, (key, row) -> stored.add(hex.formatHex(key)));
+    assertEquals(expected, stored);
   }
 
   @Override
@@ -298,6 +328,10 @@ public final class ModelRunner implements ModelStep.Visitor<Void>, AutoCloseable
   static void apply(
       MvccStore store, ReferenceMvccStore reference, ModelStep.Entry entry, long index) {
     try (WriteTxn txn = store.begin(1, index)) {
+      // Mixes the formats, as in a store that was upgraded.
+      if (index % 4 != 1) {
+        txn.separateLargeValues();
+      }
       long before = reference.revision();
       for (ModelStep.Command command : entry.commands()) {
         for (ModelStep.Op op : command.ops()) {

@@ -9,6 +9,7 @@ import io.tidemark.mvcc.model.RangeQuery;
 import io.tidemark.mvcc.model.RevisionBounds;
 import io.tidemark.mvcc.model.SortOrder;
 import io.tidemark.mvcc.model.SortTarget;
+import io.tidemark.mvcc.schema.VersionedValue;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -55,6 +56,7 @@ class MvccModelTest {
       runner.checkBulkLoad();
       int before = hash(runner.store());
       runner.awaitCompaction();
+      runner.checkNoValueLeaks();
       runner.check();
       assertEquals(before, hash(runner.store()));
       runner.reopen();
@@ -123,7 +125,15 @@ class MvccModelTest {
 
   private Arbitrary<ModelStep.Op> puts() {
     Arbitrary<ByteString> values =
-        Arbitraries.of("", "x", "y", "long value").map(ByteString::copyFromUtf8);
+        Arbitraries.of(
+                "",
+                "x",
+                "y",
+                "long value",
+                "m".repeat(VersionedValue.MIN_SEPARATED_BYTES),
+                "n".repeat(VersionedValue.LATEST_COPY_LIMIT_BYTES - 1),
+                "z".repeat(VersionedValue.LATEST_COPY_LIMIT_BYTES))
+            .map(ByteString::copyFromUtf8);
     return Combinators.combine(keys(), values, Arbitraries.longs().between(0, 2))
         .as(ModelStep.Put::new);
   }

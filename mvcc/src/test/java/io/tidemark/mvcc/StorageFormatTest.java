@@ -100,6 +100,61 @@ class StorageFormatTest {
   }
 
   @Test
+  void encodesSeparatedValues() {
+    String medium = "61".repeat(2048);
+    String large = "62".repeat(8192);
+    try (MvccStore store = MvccStore.open(directory, MvccLimits.defaults())) {
+      try (WriteTxn txn = store.begin(1, 1)) {
+        txn.separateLargeValues();
+        txn.put(utf8("c"), ByteString.fromHex(large), 0);
+        txn.put(utf8("d"), ByteString.fromHex(large), 0);
+        txn.finishCommand();
+        txn.put(utf8("d"), ByteString.fromHex(medium), 0);
+        txn.finishCommand();
+        txn.commit();
+      }
+      String created = " 0000000000000002 0000000000000001 0000000000000000 ";
+      String updated = " 0000000000000002 0000000000000002 0000000000000000 ";
+      assertRows(
+          store,
+          ColumnFamily.VALUES,
+          row("0000000000000002 00000000", large),
+          row("0000000000000002 00000001", large),
+          row("0000000000000003 00000000", medium));
+      assertRows(
+          store,
+          ColumnFamily.LATEST,
+          row("63", "0000000000000002 80000000" + created + "00002000"),
+          row("64", "0000000000000003 80000000" + updated + "00000800" + medium));
+      assertRows(
+          store,
+          ColumnFamily.HISTORY,
+          row("64 0001 fffffffffffffffd", "80000001" + created + "0000000000000003 00002000"));
+      assertRows(
+          store,
+          ColumnFamily.EVENTS,
+          row(
+              "0000000000000002 00000000",
+              "04" + created + "0000000000000000 00000000 00000001 63 00002000"),
+          row(
+              "0000000000000002 00000001",
+              "04" + created + "0000000000000000 00000000 00000001 64 00002000"),
+          row(
+              "0000000000000003 00000000",
+              "0e" + updated + "0000000000000002 0000202f 00000001 64 00000001 00000800"));
+      StoreTestUtils.compact(store, 2, 3);
+      store.physicalCompaction(3).join();
+      assertEquals(
+          List.of(
+              row(ascii("format"), "05"),
+              row(
+                  ascii("garbage/") + "000000000000000200000001",
+                  "000000000000202f000000000000000200000001")),
+          StoreInspector.hexRows(store, ColumnFamily.META).subList(1, 3));
+    }
+  }
+
+  @Test
   void encodesRowsAfterCompaction() throws Exception {
     try (MvccStore store = MvccStore.open(directory, MvccLimits.defaults())) {
       fill(store);
@@ -182,7 +237,7 @@ class StorageFormatTest {
 
   /** The store has none of this format's column families, which a read-write open would add. */
   @ParameterizedTest
-  @ValueSource(strings = {"00", "01", "02", "03", "05", "0401", "none"})
+  @ValueSource(strings = {"00", "01", "02", "03", "06", "0401", "none"})
   void rejectsOtherFormatsWithoutChangingAFile(String format) throws Exception {
     RocksDB.loadLibrary();
     try (Options options = new Options().setCreateIfMissing(true);
@@ -199,7 +254,7 @@ class StorageFormatTest {
         assertThrows(
             StorageException.class, () -> MvccStore.open(directory, MvccLimits.defaults()));
     assertEquals(
-        "the store in %s has format %s, and this build reads only format 04; use the build that wrote it"
+        "the store in %s has format %s, and this build reads only formats 04 and 05; use the build that wrote it"
             .formatted(directory, format),
         failure.getMessage());
     assertEquals(before, files());

@@ -127,7 +127,7 @@ public final class BackgroundTasks {
               Failpoint.DEFRAG_FAIL.hitOrFail();
             },
             executors.background)
-        .thenCompose(unused -> replica.physicalCompaction(replica.compactRevision()));
+        .thenCompose(unused -> replica.defragment());
   }
 
   /**

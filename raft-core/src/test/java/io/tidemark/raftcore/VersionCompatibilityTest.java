@@ -43,11 +43,13 @@ final class VersionCompatibilityTest {
       long revision = cluster.putSync(0, "k", "1");
       cluster.stop(0);
       Path store = liveStore(cluster.directoryOf(0));
-      put(store, FORMAT, new byte[] {5});
+      put(store, FORMAT, new byte[] {6});
       for (int attempt = 0; attempt < 2; attempt++) {
         RuntimeException rejected = assertThrows(RuntimeException.class, () -> cluster.start(0));
         assertTrue(
-            rejected.toString().contains("has format 05, and this build reads only format 04"),
+            rejected
+                .toString()
+                .contains("has format 06, and this build reads only formats 04 and 05"),
             rejected::toString);
       }
       put(store, FORMAT, new byte[] {4});
@@ -71,10 +73,12 @@ final class VersionCompatibilityTest {
       Path received = snapshots.resolve("checkpoint-9_9999");
       copy(live, received);
       put(received, "state".getBytes(StandardCharsets.US_ASCII), state(9, 9999));
-      put(received, FORMAT, new byte[] {5});
+      put(received, FORMAT, new byte[] {6});
       RuntimeException rejected = assertThrows(RuntimeException.class, () -> cluster.start(0));
       assertTrue(
-          rejected.toString().contains("has format 05, and this build reads only format 04"),
+          rejected
+              .toString()
+              .contains("has format 06, and this build reads only formats 04 and 05"),
           rejected::toString);
       assertEquals(live, liveStore(cluster.directoryOf(0)));
       put(received, FORMAT, new byte[] {4}); // simulates upgrading the binary

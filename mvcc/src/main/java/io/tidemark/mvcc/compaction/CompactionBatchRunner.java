@@ -10,6 +10,7 @@ import io.tidemark.mvcc.schema.ColumnFamily;
 import io.tidemark.mvcc.schema.CompactionState;
 import io.tidemark.mvcc.schema.KeyCodec;
 import io.tidemark.mvcc.schema.RevisionRow;
+import io.tidemark.mvcc.schema.VersionedValue;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -50,6 +51,8 @@ public final class CompactionBatchRunner {
     SerializedWriteBatch batch = new SerializedWriteBatch(maxRows * 32);
     RetainedVersionsWriter retained = new RetainedVersionsWriter(backend, batch, state.nextMain());
     Map<ByteString, List<Long>> superseded = new TreeMap<>(KeyComparator::compare);
+    List<byte[]> garbage = new ArrayList<>();
+    long garbageBytes = 0;
     long removed = 0;
     long versions = 0;
     long pendingDelete = 0;
@@ -75,7 +78,14 @@ public final class CompactionBatchRunner {
         // Count the versions removed: the one that this change replaced, and the change itself if
         // it is a tombstone. A later put does not count that tombstone again.
         versions += (row.hasPrevKv() ? 1 : 0) + (row.version().tombstone() ? 1 : 0);
-        freedBytes += row.prevRowBytes() + row.bytes() + row.version().value().size();
+        freedBytes += row.bytes() + row.version().value().size();
+        if (row.prevValueSub() >= 0) {
+          garbage.add(KeyCodec.eventKey(row.prevRevision(), row.prevValueSub()));
+          garbageBytes += row.prevRowBytes();
+          freedBytes += VersionedValue.HISTORY_HEADER_BYTES + key.size();
+        } else {
+          freedBytes += row.prevRowBytes();
+        }
         if (row.version().modRevision() < state.targetRevision()) {
           pendingDelete += row.bytes();
         } else {
@@ -85,6 +95,9 @@ public final class CompactionBatchRunner {
       next = nextState(state, iterator, removed, pendingDelete, kept);
     }
     retained.finish();
+    if (!garbage.isEmpty()) {
+      ValueGarbageCollector.list(backend, batch, garbage, garbageBytes);
+    }
     superseded.forEach((key, revisions) -> deleteVersions(batch, key, revisions));
     removedVersions.addAndGet(versions);
     if (!next.isInProgress()) {
@@ -102,7 +115,10 @@ public final class CompactionBatchRunner {
     return next;
   }
 
-  /** Returns the bytes deleted since the last call, including the values in {@code events}. */
+  /**
+   * Returns the bytes deleted since the last call, including the values in {@code events} but not
+   * separated values.
+   */
   long getAndResetFreedBytes() {
     long freed = freedBytes;
     freedBytes = 0;

@@ -15,6 +15,7 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,16 +46,18 @@ public final class HistoryCompactor implements AutoCloseable {
   private @Nullable Throwable stopCause;
 
   private volatile CompactionState state;
-  private long freedBytes;
 
   public HistoryCompactor(
       RocksDbBackend backend,
       MvccLimits limits,
       CompactionState state,
+      LongSupplier logicalBytes,
       String memberName,
       CompactionListener listener,
       Consumer<Throwable> failureHandler) {
-    this.manualCompactions = new ManualCompactionScheduler(backend, memberName, failureHandler);
+    this.manualCompactions =
+        new ManualCompactionScheduler(
+            backend, limits.reclaimThresholdBytes(), logicalBytes, memberName, failureHandler);
     this.limits = limits;
     this.batchRunner = new CompactionBatchRunner(backend, limits.compactionBatchRows(), listener);
     this.state = state;
@@ -150,17 +153,27 @@ public final class HistoryCompactor implements AutoCloseable {
       reached.clear();
     }
     finished.forEach(future -> future.complete(null));
-    freedBytes += batchRunner.getAndResetFreedBytes();
-    if (!next.isInProgress() && freedBytes >= limits.reclaimThresholdBytes()) {
-      manualCompactions.schedule(next.finishedRevision());
-      freedBytes = 0;
+    if (!next.isInProgress()) {
+      manualCompactions.onCompacted(batchRunner.getAndResetFreedBytes());
     }
+  }
+
+  /**
+   * Returns a future that completes when physical compaction has reached {@code revision} and the
+   * separated values that it made obsolete have been deleted. Fails like {@link #whenCompacted}.
+   */
+  public CompletableFuture<Void> defragment(long revision) {
+    return whenCompacted(revision).thenCompose(compacted -> manualCompactions.collectGarbage());
+  }
+
+  static CancellationException closedException() {
+    return new CancellationException("the store was closed or replaced by a snapshot");
   }
 
   /** Stops the compactor and waits for the running batch to finish. */
   @Override
   public void close() {
-    stop(new CancellationException("the store was closed or replaced by a snapshot"));
+    stop(closedException());
     Uninterruptibles.joinUninterruptibly(thread);
     manualCompactions.close();
   }

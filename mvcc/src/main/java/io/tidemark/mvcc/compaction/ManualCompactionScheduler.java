@@ -3,39 +3,56 @@ package io.tidemark.mvcc.compaction;
 import com.google.common.util.concurrent.Uninterruptibles;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.tidemark.api.concurrent.DaemonThreads;
-import io.tidemark.mvcc.model.StorageException;
 import io.tidemark.mvcc.rocksdb.RocksDbBackend;
 import io.tidemark.mvcc.schema.ColumnFamily;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.rocksdb.CompactRangeOptions;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
- * Reclaims the disk space of deleted rows with a manual RocksDB compaction ({@code compactRange}).
- * This can take long, and no request waits for it.
+ * Reclaims the disk space of deleted rows and of the garbage in {@code values}, with manual RocksDB
+ * compactions ({@code compactRange}). This can take long, and only Defragment waits for it.
  *
  * <p>Thread-safe. Owns the thread {@code tidemark-<member>-compact-range}. Requests that arrive
  * during a compaction are coalesced into one.
  */
 final class ManualCompactionScheduler implements AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(ManualCompactionScheduler.class);
-
   private final RocksDbBackend backend;
+  private final long thresholdBytes;
+  private final LongSupplier logicalBytes;
   private final Consumer<Throwable> failureHandler;
   private final Thread thread;
   private final CompactRangeOptions options = new CompactRangeOptions();
   private final Object lock = new Object();
 
+  /** The bytes that physical compaction has deleted since their space was last reclaimed. */
+  private final AtomicLong freedBytes = new AtomicLong();
+
   @GuardedBy("lock")
-  private long requestedRevision;
+  private boolean requested;
+
+  /** Completed by the next run, which then collects the garbage however little there is. */
+  @GuardedBy("lock")
+  private @Nullable CompletableFuture<Void> forced;
 
   @GuardedBy("lock")
   private boolean stopped;
 
   ManualCompactionScheduler(
-      RocksDbBackend backend, String memberName, Consumer<Throwable> failureHandler) {
+      RocksDbBackend backend,
+      long thresholdBytes,
+      LongSupplier logicalBytes,
+      String memberName,
+      Consumer<Throwable> failureHandler) {
     this.backend = backend;
+    this.thresholdBytes = thresholdBytes;
+    this.logicalBytes = logicalBytes;
     this.failureHandler = failureHandler;
     this.options.setExclusiveManualCompaction(false);
     this.thread = DaemonThreads.create("tidemark-" + memberName + "-compact-range", this::run);
@@ -45,44 +62,66 @@ final class ManualCompactionScheduler implements AutoCloseable {
     thread.start();
   }
 
-  /**
-   * Requests a compaction that reclaims the space of the history deleted up to {@code
-   * compactedRevision}.
-   */
-  void schedule(long compactedRevision) {
+  /** Records a finished physical compaction, and reclaims space if enough has accumulated. */
+  void onCompacted(long deletedBytes) {
+    freedBytes.addAndGet(deletedBytes);
     synchronized (lock) {
-      requestedRevision = compactedRevision;
+      requested = true;
       lock.notifyAll();
     }
   }
 
-  private void run() {
-    try {
-      long done = 0;
-      for (long next = awaitRequest(done); next > done; next = awaitRequest(done)) {
-        compactColumnFamilies();
-        done = next;
+  /** Returns a future that completes when the garbage that is now listed has been collected. */
+  CompletableFuture<Void> collectGarbage() {
+    synchronized (lock) {
+      if (stopped) {
+        return CompletableFuture.failedFuture(HistoryCompactor.closedException());
       }
-    } catch (RuntimeException | Error e) {
-      failureHandler.accept(e);
+      if (forced == null) {
+        forced = new CompletableFuture<>();
+      }
+      requested = true;
+      lock.notifyAll();
+      return forced.copy();
     }
   }
 
-  /**
-   * Waits for the next request and returns its revision, or {@code done} if the scheduler is
-   * stopped.
-   */
-  private long awaitRequest(long done) {
-    synchronized (lock) {
-      while (!stopped && requestedRevision <= done) {
-        try {
-          lock.wait();
-        } catch (InterruptedException e) {
-          Thread.currentThread().interrupt();
-          return done;
+  private void run() {
+    CompletableFuture<Void> running = null;
+    try {
+      while (awaitRequest()) {
+        running = takeForced();
+        reclaim(running != null);
+        if (running != null) {
+          running.complete(null);
         }
       }
-      return stopped ? done : requestedRevision;
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    } catch (RuntimeException | Error e) {
+      failureHandler.accept(e);
+    }
+    stop();
+    Stream.of(running, takeForced())
+        .filter(Objects::nonNull)
+        .forEach(future -> future.completeExceptionally(HistoryCompactor.closedException()));
+  }
+
+  private boolean awaitRequest() throws InterruptedException {
+    synchronized (lock) {
+      while (!stopped && !requested) {
+        lock.wait();
+      }
+      requested = false;
+      return !stopped;
+    }
+  }
+
+  private @Nullable CompletableFuture<Void> takeForced() {
+    synchronized (lock) {
+      CompletableFuture<Void> taken = forced;
+      forced = null;
+      return taken;
     }
   }
 
@@ -90,27 +129,35 @@ final class ManualCompactionScheduler implements AutoCloseable {
    * Rewrites the SST files without the deleted rows. Deleting the files of the range would be
    * faster, but it ignores snapshots, so an older view would see gaps in the history.
    */
-  private void compactColumnFamilies() {
-    backend.flush();
-    try {
-      backend.compactRange(ColumnFamily.EVENTS, options);
-      backend.compactRange(ColumnFamily.HISTORY, options);
-      backend.compactRange(ColumnFamily.COUNT, options);
-    } catch (StorageException e) {
-      // Only log the error. The usual cause is a disk too full to rewrite a file, which damages
-      // nothing, and after a more serious error the next write fails anyway.
-      LOG.warn(
-          "RocksDB compactRange failed; disk space will be reclaimed at the next compaction", e);
+  private void reclaim(boolean force) {
+    // Collecting rewrites the live values. Waiting for half as much garbage bounds both that cost
+    // per
+    // written byte and the wasted space.
+    long minGarbageBytes = force ? 1 : Math.max(thresholdBytes, logicalBytes.getAsLong() / 2);
+    if (ValueGarbageCollector.garbageBytes(backend) >= minGarbageBytes) {
+      ValueGarbageCollector.collect(backend, options);
+    }
+    if (freedBytes.get() >= thresholdBytes) {
+      freedBytes.set(0);
+      backend.flush();
+      for (ColumnFamily family :
+          List.of(ColumnFamily.EVENTS, ColumnFamily.HISTORY, ColumnFamily.COUNT)) {
+        backend.compactRange(family, null, null, options);
+      }
+    }
+  }
+
+  private void stop() {
+    synchronized (lock) {
+      stopped = true;
+      lock.notifyAll();
     }
   }
 
   /** Cancels the running compaction and waits for the thread to exit. */
   @Override
   public void close() {
-    synchronized (lock) {
-      stopped = true;
-      lock.notifyAll();
-    }
+    stop();
     options.setCanceled(true);
     Uninterruptibles.joinUninterruptibly(thread);
     options.close();

@@ -1,6 +1,7 @@
 package io.tidemark.mvcc.hash;
 
 import io.tidemark.mvcc.read.StoreReader;
+import io.tidemark.mvcc.read.ValueScanner;
 import io.tidemark.mvcc.rocksdb.RowIterator;
 import io.tidemark.mvcc.schema.BigEndian;
 import io.tidemark.mvcc.schema.ColumnFamily;
@@ -36,6 +37,7 @@ public final class KvHasher implements AutoCloseable {
   }
 
   private final StoreReader reader;
+  private final ValueScanner values;
   private final long revision;
   private final boolean withHistory;
   private final CRC32C crc = new CRC32C();
@@ -46,6 +48,7 @@ public final class KvHasher implements AutoCloseable {
 
   KvHasher(StoreReader reader, long revision, boolean withHistory) {
     this.reader = reader;
+    this.values = new ValueScanner(reader);
     this.revision = revision;
     this.withHistory = withHistory;
     this.iterator = openIterator(ColumnFamily.LATEST, new byte[0]);
@@ -97,6 +100,7 @@ public final class KvHasher implements AutoCloseable {
 
   private void nextPhase() {
     iterator.close();
+    values.close();
     switch (phase) {
       case NEWEST -> {
         phase = Phase.SUPERSEDED;
@@ -155,6 +159,7 @@ public final class KvHasher implements AutoCloseable {
     if (phase != Phase.DONE) {
       phase = Phase.DONE;
       iterator.close();
+      values.close();
     }
   }
 
@@ -169,8 +174,8 @@ public final class KvHasher implements AutoCloseable {
     crc.reset();
     crc.update(header);
     crc.update(key);
-    crc.update(version.value().asReadOnlyByteBuffer());
-    sum += mix(crc.getValue() | (long) version.value().size() << 32);
+    crc.update(values.withValue(version).value().asReadOnlyByteBuffer());
+    sum += mix(crc.getValue() | (long) version.valueBytes() << 32);
   }
 
   /** Applies the SplitMix64 finalizer, so that row hashes do not cancel out in the sum. */

@@ -4,6 +4,7 @@ import io.tidemark.mvcc.BulkLoader;
 import io.tidemark.mvcc.model.StoredRecord;
 import io.tidemark.mvcc.read.SharedSnapshot;
 import io.tidemark.mvcc.read.StoreReader;
+import io.tidemark.mvcc.read.ValueScanner;
 import io.tidemark.mvcc.rocksdb.RowIterator;
 import io.tidemark.mvcc.schema.ColumnFamily;
 import io.tidemark.mvcc.schema.KeyCodec;
@@ -27,6 +28,7 @@ public final class BackupCursor implements AutoCloseable {
 
   private final SharedSnapshot snapshot;
   private final StoreReader reader;
+  private final ValueScanner values;
   private @Nullable RetainedVersionsCursor retained;
   private @Nullable RowIterator iterator;
   private byte[] from;
@@ -37,6 +39,7 @@ public final class BackupCursor implements AutoCloseable {
   private BackupCursor(SharedSnapshot snapshot, StoreReader reader, Runnable throttle) {
     this.snapshot = snapshot;
     this.reader = reader;
+    this.values = new ValueScanner(reader);
     this.retained = new RetainedVersionsCursor(reader, throttle);
     this.from = KeyCodec.eventKey(Math.max(0, reader.state().compactRevision()), 0);
   }
@@ -86,14 +89,15 @@ public final class BackupCursor implements AutoCloseable {
     byte[] key = current.key();
     byte[] value = current.value();
     RevisionRow row = RevisionRow.decode(key, value);
+    VersionedValue version = values.withValue(row.version());
     current.next();
-    bytes += value.length;
+    bytes += row.bytes() + version.valueBytes();
     if (++rows >= MAX_ROWS_PER_ITERATOR || bytes >= MAX_BYTES_PER_ITERATOR) {
       from = Arrays.copyOf(key, key.length + 1); // The smallest key after this one.
       current.close();
+      values.close();
       iterator = null;
     }
-    VersionedValue version = row.version();
     return new StoredRecord(
         version.modRevision(), version.sub(), version.tombstone(), version.toKeyValue(row.key()));
   }
@@ -110,6 +114,7 @@ public final class BackupCursor implements AutoCloseable {
     if (iterator != null) {
       iterator.close();
     }
+    values.close();
     snapshot.release();
   }
 }

@@ -8,6 +8,7 @@ import io.tidemark.mvcc.model.RevisionBatch;
 import io.tidemark.mvcc.model.StorageException;
 import io.tidemark.mvcc.read.SharedSnapshot;
 import io.tidemark.mvcc.read.StoreReader;
+import io.tidemark.mvcc.read.ValueScanner;
 import io.tidemark.mvcc.rocksdb.RowIterator;
 import io.tidemark.mvcc.schema.ColumnFamily;
 import io.tidemark.mvcc.schema.KeyCodec;
@@ -64,6 +65,7 @@ public final class HistoryCursor implements AutoCloseable {
 
   private final SharedSnapshot snapshot;
   private final StoreReader reader;
+  private final ValueScanner values;
   private final RowIterator iterator;
   private final ScanOptions options;
 
@@ -102,6 +104,7 @@ public final class HistoryCursor implements AutoCloseable {
       ScanOptions options) {
     this.snapshot = snapshot;
     this.reader = reader;
+    this.values = new ValueScanner(reader);
     this.iterator = iterator;
     this.position = from;
     this.options = options;
@@ -177,7 +180,7 @@ public final class HistoryCursor implements AutoCloseable {
     long skipped = 0;
     while (skipped < MAX_SKIPPED_BYTES && iterator.isValid()) {
       int rowBytes = iterator.value(rowPrefix);
-      if (RevisionRow.valueOffset(rowPrefix) > ROW_PREFIX_BYTES || isRowInSpan()) {
+      if (RevisionRow.keyEnd(rowPrefix) > ROW_PREFIX_BYTES || isRowInSpan()) {
         break;
       }
       skipped += rowBytes;
@@ -203,13 +206,15 @@ public final class HistoryCursor implements AutoCloseable {
       int rowBytes = iterator.value(rowPrefix);
       readBytes += rowBytes;
       byte[] start =
-          RevisionRow.valueOffset(rowPrefix) <= ROW_PREFIX_BYTES ? rowPrefix : iterator.value();
+          RevisionRow.keyEnd(rowPrefix) <= ROW_PREFIX_BYTES ? rowPrefix : iterator.value();
       if (!options.filter().matches(RevisionRow.key(start), RevisionRow.isTombstone(start))) {
         continue;
       }
       RevisionRow row = RevisionRow.decode(rowKey, iterator.value());
       boolean previous = needsPrevKv(row);
-      long bytes = (long) rowBytes + (previous ? row.prevRowBytes() : 0);
+      int separatedBytes = row.version().separated() ? row.version().valueBytes() : 0;
+      readBytes += separatedBytes;
+      long bytes = (long) rowBytes + separatedBytes + (previous ? row.prevRowBytes() : 0);
       heapBytes +=
           CHANGE_OVERHEAD_BYTES
               + (bytes < LARGE_ARRAY_BYTES ? HEAP_COPIES : 2 * HEAP_COPIES) * bytes;
@@ -252,7 +257,7 @@ public final class HistoryCursor implements AutoCloseable {
     for (MatchedRow matched : rows) {
       RevisionRow row = matched.row();
       KeyValue before = matched.withPrevKv() ? decodePrevious(row, previous.get(at++)) : null;
-      VersionedValue version = row.version();
+      VersionedValue version = values.withValue(row.version());
       changes.add(new Change(version.tombstone(), version.toKeyValue(row.key()), before));
     }
     return changes;
@@ -279,12 +284,14 @@ public final class HistoryCursor implements AutoCloseable {
         && options.filter().needsPrevKv(row.key(), row.version().tombstone());
   }
 
-  private static KeyValue decodePrevious(RevisionRow row, byte @Nullable [] history) {
+  private KeyValue decodePrevious(RevisionRow row, byte @Nullable [] history) {
     ByteString key = row.key();
     if (history == null) {
       throw new StorageException("missing superseded version at revision " + row.prevRevision());
     }
-    return VersionedValue.decodeHistoryRow(row.prevRevision(), history).toKeyValue(key);
+    return reader
+        .withValue(VersionedValue.decodeHistoryRow(row.prevRevision(), history))
+        .toKeyValue(key);
   }
 
   @Override
@@ -292,6 +299,7 @@ public final class HistoryCursor implements AutoCloseable {
     if (!closed) {
       closed = true;
       iterator.close();
+      values.close();
       snapshot.release();
     }
   }

@@ -77,6 +77,8 @@ public final class KeyVersionScanner {
 
   private boolean emit(long revision, @Nullable VersionedValue version) {
     lastVisitedRevision = revision;
-    return visitor.test(new KeyVersion(revision, version == null ? null : version.toKeyValue(key)));
+    return visitor.test(
+        new KeyVersion(
+            revision, version == null ? null : reader.withValue(version).toKeyValue(key)));
   }
 }

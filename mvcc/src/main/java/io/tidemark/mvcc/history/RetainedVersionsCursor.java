@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.tidemark.mvcc.model.KeyComparator;
 import io.tidemark.mvcc.model.StoredRecord;
 import io.tidemark.mvcc.read.StoreReader;
+import io.tidemark.mvcc.read.ValueScanner;
 import io.tidemark.mvcc.rocksdb.RowIterator;
 import io.tidemark.mvcc.schema.BigEndian;
 import io.tidemark.mvcc.schema.ColumnFamily;
@@ -49,6 +50,7 @@ final class RetainedVersionsCursor implements AutoCloseable {
   private record VersionRef(long main, ByteString key) {}
 
   private final StoreReader reader;
+  private final ValueScanner values;
   private final ReadOptions options;
   private final long end;
 
@@ -70,6 +72,7 @@ final class RetainedVersionsCursor implements AutoCloseable {
 
   RetainedVersionsCursor(StoreReader reader, Runnable throttle) {
     this.reader = reader;
+    this.values = new ValueScanner(reader);
     this.options = new ReadOptions().setFillCache(false);
     if (reader.snapshot() != null) {
       options.setSnapshot(reader.snapshot());
@@ -95,7 +98,9 @@ final class RetainedVersionsCursor implements AutoCloseable {
       if (pendingRefs.isEmpty()) {
         pendingRefs.addAll(scanRefs());
       }
-      fetch(takeBatch());
+      try (values) {
+        fetch(takeBatch());
+      }
     }
     return ready.poll();
   }
@@ -196,9 +201,12 @@ final class RetainedVersionsCursor implements AutoCloseable {
     }
   }
 
-  private static StoredRecord toRecord(VersionRef ref, VersionedValue version) {
+  private StoredRecord toRecord(VersionRef ref, VersionedValue version) {
     return new StoredRecord(
-        version.modRevision(), version.sub(), false, version.toKeyValue(ref.key()));
+        version.modRevision(),
+        version.sub(),
+        false,
+        values.withValue(version).toKeyValue(ref.key()));
   }
 
   @Override

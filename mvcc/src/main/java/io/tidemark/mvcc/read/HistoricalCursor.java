@@ -3,6 +3,7 @@ package io.tidemark.mvcc.read;
 import io.tidemark.mvcc.rocksdb.RowIterator;
 import io.tidemark.mvcc.schema.BigEndian;
 import io.tidemark.mvcc.schema.KeyCodec;
+import io.tidemark.mvcc.schema.VersionedValue;
 import java.util.Arrays;
 
 /**
@@ -11,6 +12,7 @@ import java.util.Arrays;
  * both sets.
  */
 final class HistoricalCursor extends KeyValueCursor {
+  private final StoreReader reader;
   private final RowIterator current;
   private final SupersededVersionIterator superseded;
   private final long revision;
@@ -21,7 +23,12 @@ final class HistoricalCursor extends KeyValueCursor {
   private boolean hasCurrent;
   private boolean hasSuperseded;
 
-  HistoricalCursor(RowIterator current, SupersededVersionIterator superseded, long revision) {
+  HistoricalCursor(
+      StoreReader reader,
+      RowIterator current,
+      SupersededVersionIterator superseded,
+      long revision) {
+    this.reader = reader;
     this.current = current;
     this.superseded = superseded;
     this.revision = revision;
@@ -38,13 +45,13 @@ final class HistoricalCursor extends KeyValueCursor {
       return false;
     }
     if (hasCurrent && (!hasSuperseded || Arrays.compareUnsigned(latestKey, supersededKey) < 0)) {
-      setFromLatestRow(latestKey, latestRow);
+      set(latestKey, VersionedValue.decodeLatestRow(latestRow), reader);
       current.next();
       advanceCurrent();
       return true;
     }
-    setFromHistoryRow(
-        supersededKey, KeyCodec.historyRevision(superseded.historyKey()), superseded.historyRow());
+    long main = KeyCodec.historyRevision(superseded.historyKey());
+    set(supersededKey, VersionedValue.decodeHistoryRow(main, superseded.historyRow()), reader);
     advanceSuperseded();
     return true;
   }

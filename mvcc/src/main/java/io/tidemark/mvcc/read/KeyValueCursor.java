@@ -1,26 +1,25 @@
 package io.tidemark.mvcc.read;
 
-import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.tidemark.api.mvccpb.KeyValue;
-import io.tidemark.mvcc.schema.BigEndian;
 import io.tidemark.mvcc.schema.VersionedValue;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Iterates in ascending order over the keys visible at one revision. The current key-value is
- * exposed through fields, so that a range query allocates no message per key. The arrays remain
- * valid after {@link #next()}. Not thread-safe.
+ * exposed through fields, so that a range query allocates no message per key. The key and the
+ * version remain valid after {@link #next()}. Not thread-safe.
  */
 public abstract class KeyValueCursor implements AutoCloseable {
+  private static final VersionedValue NONE = VersionedValue.newTombstone(0, 0);
+
   public byte[] key = {};
-  long modRevision;
-  int sub;
-  long createRevision;
-  long version;
-  long lease;
-  byte[] buffer = {};
-  int valueOffset;
-  int valueLength;
+
+  /** The current version. A separated value is read only when {@link #toVersion()} needs it. */
+  VersionedValue version = NONE;
+
+  private @Nullable StoreReader source;
 
   /** Advances to the next visible key, or returns false at the end. */
   public abstract boolean next();
@@ -29,66 +28,29 @@ public abstract class KeyValueCursor implements AutoCloseable {
   public abstract void close();
 
   final KeyValue toKeyValue() {
-    return KeyValue.newBuilder()
-        .setKey(UnsafeByteOperations.unsafeWrap(key))
-        .setCreateRevision(createRevision)
-        .setModRevision(modRevision)
-        .setVersion(version)
-        .setValue(UnsafeByteOperations.unsafeWrap(buffer, valueOffset, valueLength))
-        .setLease(lease)
-        .build();
+    return toVersion().toKeyValue(UnsafeByteOperations.unsafeWrap(key));
   }
 
+  /** Returns the current version with its value. May block on disk I/O. */
   public final VersionedValue toVersion() {
-    ByteString value = UnsafeByteOperations.unsafeWrap(buffer, valueOffset, valueLength);
-    return new VersionedValue(modRevision, sub, createRevision, version, lease, value, false);
+    if (!version.isValueLoaded()) {
+      version = Objects.requireNonNull(source).withValue(version);
+    }
+    return version;
   }
 
-  final void setFromLatestRow(byte[] latestKey, byte[] row) {
-    key = latestKey;
-    modRevision = BigEndian.getLong(row, 0);
-    sub = BigEndian.getInt(row, 8);
-    createRevision = BigEndian.getLong(row, 12);
-    version = BigEndian.getLong(row, 20);
-    lease = BigEndian.getLong(row, 28);
-    buffer = row;
-    valueOffset = VersionedValue.LATEST_HEADER_BYTES;
-    valueLength = row.length - VersionedValue.LATEST_HEADER_BYTES;
+  /**
+   * Sets the current key-value.
+   *
+   * @param reader reads the value; may be null if it is loaded
+   */
+  protected final void set(byte[] newKey, VersionedValue newVersion, @Nullable StoreReader reader) {
+    key = newKey;
+    version = newVersion;
+    source = reader;
   }
 
-  final void setFromHistoryRow(byte[] userKey, long main, byte[] row) {
-    key = userKey;
-    modRevision = main;
-    sub = BigEndian.getInt(row, 0);
-    createRevision = BigEndian.getLong(row, 4);
-    version = BigEndian.getLong(row, 12);
-    lease = BigEndian.getLong(row, 20);
-    buffer = row;
-    valueOffset = VersionedValue.HISTORY_HEADER_BYTES;
-    valueLength = row.length - VersionedValue.HISTORY_HEADER_BYTES;
-  }
-
-  public final void set(ByteString newKey, VersionedValue source) {
-    key = newKey.toByteArray();
-    modRevision = source.modRevision();
-    sub = source.sub();
-    createRevision = source.createRevision();
-    version = source.version();
-    lease = source.lease();
-    buffer = source.value().toByteArray();
-    valueOffset = 0;
-    valueLength = buffer.length;
-  }
-
-  public final void copyFrom(KeyValueCursor other) {
-    key = other.key;
-    modRevision = other.modRevision;
-    sub = other.sub;
-    createRevision = other.createRevision;
-    version = other.version;
-    lease = other.lease;
-    buffer = other.buffer;
-    valueOffset = other.valueOffset;
-    valueLength = other.valueLength;
+  protected final void copyFrom(KeyValueCursor other) {
+    set(other.key, other.version, other.source);
   }
 }

@@ -1,13 +1,16 @@
 package io.tidemark.mvcc.read;
 
 import io.tidemark.mvcc.rocksdb.RowIterator;
+import io.tidemark.mvcc.schema.VersionedValue;
 
 /** Iterates over the latest version of each key by scanning {@code latest}. */
 final class LatestCursor extends KeyValueCursor {
+  private final StoreReader reader;
   private final RowIterator iterator;
   private boolean started;
 
-  LatestCursor(RowIterator iterator) {
+  LatestCursor(StoreReader reader, RowIterator iterator) {
+    this.reader = reader;
     this.iterator = iterator;
   }
 
@@ -20,7 +23,7 @@ final class LatestCursor extends KeyValueCursor {
     if (!iterator.isValid()) {
       return false;
     }
-    setFromLatestRow(iterator.key(), iterator.value());
+    set(iterator.key(), VersionedValue.decodeLatestRow(iterator.value()), reader);
     return true;
   }
 

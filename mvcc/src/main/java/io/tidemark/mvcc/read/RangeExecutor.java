@@ -69,7 +69,9 @@ public final class RangeExecutor {
     try (KeyValueCursor cursor = source.cursor(query.range(), revision)) {
       while (cursor.next()) {
         seen++;
-        if (!query.bounds().matches(cursor.modRevision, cursor.createRevision)) {
+        if (!query
+            .bounds()
+            .matches(cursor.version.modRevision(), cursor.version.createRevision())) {
           continue;
         }
         if (query.limit() > 0 && size == query.limit()) {
@@ -96,7 +98,7 @@ public final class RangeExecutor {
     try (KeyValueCursor cursor = source.cursor(query.range(), revision)) {
       while (cursor.next()) {
         count++;
-        if (query.bounds().matches(cursor.modRevision, cursor.createRevision)) {
+        if (query.bounds().matches(cursor.version.modRevision(), cursor.version.createRevision())) {
           matched++;
           sorter.add(cursor);
         }

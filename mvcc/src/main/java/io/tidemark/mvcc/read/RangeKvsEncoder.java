@@ -5,6 +5,7 @@ import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.UnsafeByteOperations;
 import io.tidemark.mvcc.model.ChunkedBytes;
 import io.tidemark.mvcc.model.ResponseTooLargeException;
+import io.tidemark.mvcc.schema.VersionedValue;
 import java.util.Arrays;
 
 /**
@@ -50,23 +51,26 @@ final class RangeKvsEncoder {
   }
 
   void append(KeyValueCursor entry, boolean withValue) {
-    int valueLength = withValue ? entry.valueLength : 0;
+    VersionedValue version = entry.version;
+    int valueLength = withValue ? version.valueBytes() : 0;
     int length =
         bytesFieldSize(entry.key.length)
-            + varintFieldSize(entry.createRevision)
-            + varintFieldSize(entry.modRevision)
-            + varintFieldSize(entry.version)
+            + varintFieldSize(version.createRevision())
+            + varintFieldSize(version.modRevision())
+            + varintFieldSize(version.version())
             + bytesFieldSize(valueLength)
-            + varintFieldSize(entry.lease);
+            + varintFieldSize(version.lease());
     ensureCapacity(Math.addExact(length, MAX_OVERHEAD_BYTES));
     buffer[size++] = KVS_TAG;
     writeVarint(length);
-    writeBytesField(KEY_TAG, entry.key, 0, entry.key.length);
-    writeVarintField(CREATE_TAG, entry.createRevision);
-    writeVarintField(MOD_TAG, entry.modRevision);
-    writeVarintField(VERSION_TAG, entry.version);
-    writeBytesField(VALUE_TAG, entry.buffer, entry.valueOffset, valueLength);
-    writeVarintField(LEASE_TAG, entry.lease);
+    writeBytesField(KEY_TAG, UnsafeByteOperations.unsafeWrap(entry.key));
+    writeVarintField(CREATE_TAG, version.createRevision());
+    writeVarintField(MOD_TAG, version.modRevision());
+    writeVarintField(VERSION_TAG, version.version());
+    if (withValue) {
+      writeBytesField(VALUE_TAG, entry.toVersion().value());
+    }
+    writeVarintField(LEASE_TAG, version.lease());
   }
 
   /** Returns the encoded bytes. Nothing may be appended afterwards. */
@@ -93,12 +97,12 @@ final class RangeKvsEncoder {
     }
   }
 
-  private void writeBytesField(int tag, byte[] from, int offset, int length) {
-    if (length != 0) {
+  private void writeBytesField(int tag, ByteString bytes) {
+    if (!bytes.isEmpty()) {
       buffer[size++] = (byte) tag;
-      writeVarint(length);
-      System.arraycopy(from, offset, buffer, size, length);
-      size += length;
+      writeVarint(bytes.size());
+      bytes.copyTo(buffer, size);
+      size += bytes.size();
     }
   }
 

@@ -1,5 +1,6 @@
 package io.tidemark.mvcc.read;
 
+import io.tidemark.mvcc.model.KeyComparator;
 import io.tidemark.mvcc.model.RangeQuery;
 import io.tidemark.mvcc.model.SortOrder;
 import io.tidemark.mvcc.model.SortTarget;
@@ -63,9 +64,9 @@ final class RangeSorter {
   private static Comparator<KeyValueCursor> comparatorFor(SortTarget target) {
     return switch (target) {
       case KEY -> RangeSorter::compareKeys;
-      case VERSION -> Comparator.comparingLong(row -> row.version);
-      case CREATE -> Comparator.comparingLong(row -> row.createRevision);
-      case MOD -> Comparator.comparingLong(row -> row.modRevision);
+      case VERSION -> Comparator.comparingLong(row -> row.version.version());
+      case CREATE -> Comparator.comparingLong(row -> row.version.createRevision());
+      case MOD -> Comparator.comparingLong(row -> row.version.modRevision());
       case VALUE -> RangeSorter::compareValues;
     };
   }
@@ -75,31 +76,26 @@ final class RangeSorter {
   }
 
   private static int compareValues(KeyValueCursor a, KeyValueCursor b) {
-    return Arrays.compareUnsigned(
-        a.buffer,
-        a.valueOffset,
-        a.valueOffset + a.valueLength,
-        b.buffer,
-        b.valueOffset,
-        b.valueOffset + b.valueLength);
+    return KeyComparator.compare(a.toVersion().value(), b.toVersion().value());
   }
 
   /** A copy of a cursor's current row. */
   private static final class BufferedRow extends KeyValueCursor {
     private static final int OBJECT_OVERHEAD_BYTES = 128;
 
+    private final int valueBytes;
+
     BufferedRow(KeyValueCursor row, boolean withValue) {
       copyFrom(row);
+      valueBytes = withValue ? version.valueBytes() : 0;
       if (!withValue) {
-        buffer = new byte[0];
-        valueOffset = 0;
-        valueLength = 0;
+        version = version.withoutValue();
       }
     }
 
     /** Decides whether a transaction is rejected, so it must not depend on the row format. */
     long bytes() {
-      return OBJECT_OVERHEAD_BYTES + key.length + (long) valueLength;
+      return OBJECT_OVERHEAD_BYTES + key.length + (long) valueBytes;
     }
 
     @Override

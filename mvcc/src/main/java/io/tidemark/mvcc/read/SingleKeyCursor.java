@@ -21,7 +21,7 @@ public final class SingleKeyCursor extends KeyValueCursor {
       return false;
     }
     pending = null;
-    set(singleKey, found);
+    set(singleKey.toByteArray(), found, null);
     return true;
   }
 

@@ -44,6 +44,19 @@ public record StoreReader(
 
   @Override
   public @Nullable VersionedValue find(ByteString key, long resolved) {
+    VersionedValue found = findRow(key, resolved);
+    return found == null ? null : withValue(found);
+  }
+
+  /** Returns a version that was decoded from a row, after loading its value if it is separated. */
+  public VersionedValue withValue(VersionedValue stored) {
+    return stored.isValueLoaded()
+        ? stored
+        : stored.withValueRow(backend.get(ColumnFamily.VALUES, stored.revisionKey(), options));
+  }
+
+  /** Like {@link #find}, but does not load a separated value. */
+  public @Nullable VersionedValue findRow(ByteString key, long resolved) {
     byte[] row = backend.get(ColumnFamily.LATEST, key.toByteArray(), options);
     if (row != null) {
       VersionedValue newest = VersionedValue.decodeLatestRow(row);
@@ -76,8 +89,8 @@ public record StoreReader(
     }
     RowIterator current = rangeIterator(ColumnFamily.LATEST, range);
     return resolved >= state.revision()
-        ? new LatestCursor(current)
-        : new HistoricalCursor(current, supersededVersions(range, resolved), resolved);
+        ? new LatestCursor(this, current)
+        : new HistoricalCursor(this, current, supersededVersions(range, resolved), resolved);
   }
 
   @Override
@@ -86,7 +99,7 @@ public record StoreReader(
       return 0;
     }
     if (range.isSingle()) {
-      return find(range.key(), resolved) == null ? 0 : 1;
+      return findRow(range.key(), resolved) == null ? 0 : 1;
     }
     byte[] from = range.key().toByteArray();
     byte[] end = range.isUnbounded() ? null : range.rangeEnd().toByteArray();

@@ -16,9 +16,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.ReadWriteLock;
+import java.util.concurrent.locks.ReentrantReadWriteLock;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.ColumnFamilyDescriptor;
 import org.rocksdb.ColumnFamilyHandle;
@@ -36,6 +39,8 @@ import org.rocksdb.Snapshot;
 import org.rocksdb.TickerType;
 import org.rocksdb.WriteBatch;
 import org.rocksdb.WriteOptions;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * An open RocksDB instance and its column families; the counterpart of etcd's {@code backend}. All
@@ -45,11 +50,25 @@ import org.rocksdb.WriteOptions;
  * that outlives the store never touches freed memory. Thread-safe.
  */
 public final class RocksDbBackend {
+  private static final Logger LOG = LoggerFactory.getLogger(RocksDbBackend.class);
+
   private final RocksDbOptions options;
   private final CountIndexConfig indexConfig;
   private final RocksDB db;
-  private final Map<ColumnFamily, ColumnFamilyHandle> handles;
-  private final List<ColumnFamilyHandle> handleList;
+
+  /** Replaced, never modified, when {@code values} is created. */
+  private volatile Map<ColumnFamily, ColumnFamilyHandle> handles;
+
+  /**
+   * Read-locked during calls that flush, and write-locked to create {@code values}. RocksDB chooses
+   * the column families at the start of such a call, so a later one would be missing from the
+   * atomic flush.
+   */
+  private final ReadWriteLock columnFamiliesLock = new ReentrantReadWriteLock();
+
+  /** Confined to the apply thread. */
+  private boolean formatUpgraded;
+
   private final WriteOptions writeOptions;
   private final ReadOptions readOptions;
   private final FlushOptions flushOptions;
@@ -74,7 +93,6 @@ public final class RocksDbBackend {
     this.indexConfig = indexConfig;
     this.db = db;
     this.handles = handles;
-    this.handleList = List.copyOf(handles.values());
     this.writeOptions = new WriteOptions().setDisableWAL(true);
     this.readOptions = new ReadOptions();
     this.flushOptions = new FlushOptions().setWaitForFlush(true);
@@ -101,14 +119,15 @@ public final class RocksDbBackend {
       Files.createDirectories(directory);
       isNew = !StoreMetadata.checkFormat(directory);
       List<ColumnFamilyDescriptor> descriptors = new ArrayList<>();
-      for (ColumnFamily family : ColumnFamily.values()) {
+      Set<ColumnFamily> families = StoreMetadata.columnFamilies(directory);
+      for (ColumnFamily family : families) {
         descriptors.add(
             new ColumnFamilyDescriptor(family.nameBytes(), options.forColumnFamily(family)));
       }
       List<ColumnFamilyHandle> opened = new ArrayList<>();
       RocksDB db = RocksDB.open(options.db(), directory.toString(), descriptors, opened);
       Map<ColumnFamily, ColumnFamilyHandle> handles = new EnumMap<>(ColumnFamily.class);
-      for (ColumnFamily family : ColumnFamily.values()) {
+      for (ColumnFamily family : families) {
         handles.put(family, opened.get(handles.size()));
       }
       backend = new RocksDbBackend(options, indexConfig, db, handles);
@@ -128,11 +147,56 @@ public final class RocksDbBackend {
 
   private void writeFormatVersion() {
     try {
-      db.put(writeOptions, StoreMetadata.FORMAT_KEY, StoreMetadata.FORMAT_VERSION);
+      db.put(writeOptions, StoreMetadata.FORMAT_KEY, StoreMetadata.FORMAT_4);
     } catch (RocksDBException e) {
       release();
       throw storageException("write", e);
     }
+  }
+
+  /**
+   * Upgrades the store to format 5, which adds {@code values}. Called on the apply thread before
+   * each separated value is written; only the first call blocks on disk I/O.
+   *
+   * @return false if a flush or manual compaction prevents the upgrade for now
+   */
+  public boolean tryUpgradeFormat() {
+    try {
+      if (!formatUpgraded && (handles.containsKey(ColumnFamily.VALUES) || tryCreateValues())) {
+        db.put(writeOptions, StoreMetadata.FORMAT_KEY, StoreMetadata.FORMAT_5);
+        formatUpgraded = true;
+      }
+      return formatUpgraded;
+    } catch (RocksDBException e) {
+      throw storageException("upgrading the format", e);
+    }
+  }
+
+  private boolean tryCreateValues() throws RocksDBException {
+    if (!columnFamiliesLock.writeLock().tryLock()) {
+      return false;
+    }
+    try {
+      ColumnFamily family = ColumnFamily.VALUES;
+      Map<ColumnFamily, ColumnFamilyHandle> extended = new EnumMap<>(handles);
+      extended.put(
+          family,
+          db.createColumnFamily(
+              new ColumnFamilyDescriptor(family.nameBytes(), options.forColumnFamily(family))));
+      handles = extended;
+      return true;
+    } finally {
+      columnFamiliesLock.writeLock().unlock();
+    }
+  }
+
+  /** Returns whether the column family exists; only {@code values} may not. */
+  public boolean hasColumnFamily(ColumnFamily family) {
+    return handles.containsKey(family);
+  }
+
+  private List<ColumnFamilyHandle> handleList() {
+    return List.copyOf(handles.values());
   }
 
   /** Acquires a reference, or returns false if the database is already closed. */
@@ -156,7 +220,7 @@ public final class RocksDbBackend {
     stallingFlushOptions.close();
     readOptions.close();
     writeOptions.close();
-    handleList.forEach(ColumnFamilyHandle::close);
+    handleList().forEach(ColumnFamilyHandle::close);
     db.close();
     options.close();
     released.complete(null);
@@ -201,7 +265,7 @@ public final class RocksDbBackend {
   /** Enables auto-compaction for all column families. Blocks on disk I/O. */
   public void enableAutoCompaction() {
     try {
-      db.enableAutoCompaction(handleList);
+      db.enableAutoCompaction(handleList());
     } catch (RocksDBException e) {
       throw storageException("enabling auto-compaction", e);
     }
@@ -211,7 +275,7 @@ public final class RocksDbBackend {
   public long level0FileCount() {
     try {
       long max = 0;
-      for (ColumnFamilyHandle handle : handleList) {
+      for (ColumnFamilyHandle handle : handleList()) {
         max = Math.max(max, Long.parseLong(db.getProperty(handle, "rocksdb.num-files-at-level0")));
       }
       return max;
@@ -393,7 +457,7 @@ public final class RocksDbBackend {
 
   public OffHeapWriteBatch newOffHeapBatch() {
     return new OffHeapWriteBatch(
-        id -> handleList.stream().filter(each -> each.getID() == id).findFirst().orElseThrow());
+        id -> handleList().stream().filter(each -> each.getID() == id).findFirst().orElseThrow());
   }
 
   /** Appends the records of {@code batch} to {@code offHeapBatch}. */
@@ -436,12 +500,15 @@ public final class RocksDbBackend {
    */
   private void flush(FlushOptions opts) {
     long written = readAppliedIndex(readOptions);
+    columnFamiliesLock.readLock().lock();
     try (ReadOptions persistedOnly = new ReadOptions().setReadTier(ReadTier.PERSISTED_TIER)) {
       do {
-        db.flush(opts, handleList);
+        db.flush(opts, handleList());
       } while (readAppliedIndex(persistedOnly) < written);
     } catch (RocksDBException e) {
       throw storageException("flush", e);
+    } finally {
+      columnFamiliesLock.readLock().unlock();
     }
   }
 
@@ -470,20 +537,29 @@ public final class RocksDbBackend {
   }
 
   /**
-   * Runs a manual compaction of a whole column family, which drops deleted rows. Blocks the caller,
-   * but not concurrent reads and writes.
+   * Runs a manual compaction of a key range, whose bounds are inclusive or null, which drops
+   * deleted rows. Blocks the caller, but not concurrent reads and writes.
+   *
+   * @return false if the compaction was cancelled or has failed
    */
-  public void compactRange(ColumnFamily family, CompactRangeOptions opts) {
+  public boolean compactRange(
+      ColumnFamily family, byte @Nullable [] from, byte @Nullable [] to, CompactRangeOptions opts) {
+    columnFamiliesLock.readLock().lock();
     try {
       manualCompactionBytes = db.getLongProperty(handle(family), "rocksdb.live-sst-files-size");
-      db.compactRange(handle(family), null, null, opts);
+      db.compactRange(handle(family), from, to, opts);
+      return true;
     } catch (RocksDBException e) {
-      if (opts.canceled()) {
-        return;
+      if (!opts.canceled()) {
+        // Only log the error. The usual cause is a disk too full to rewrite a file, which damages
+        // nothing, and after a more serious error the next write fails anyway.
+        LOG.warn(
+            "RocksDB compactRange failed; disk space will be reclaimed at the next compaction", e);
       }
-      throw storageException("manual compaction", e);
+      return false;
     } finally {
       manualCompactionBytes = 0;
+      columnFamiliesLock.readLock().unlock();
     }
   }
 

@@ -4,6 +4,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.tidemark.api.concurrent.ThreadCounts;
 import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.mvcc.schema.ColumnFamily;
+import io.tidemark.mvcc.schema.VersionedValue;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.EnumSet;
@@ -174,7 +175,13 @@ final class RocksDbOptions implements AutoCloseable {
             // rollback.
             .setFormatVersion(7)
             .setBlockCache(cache)
-            .setBlockSize(family == ColumnFamily.KEYS ? KEYS_BLOCK_BYTES : BLOCK_BYTES)
+            .setBlockSize(
+                switch (family) {
+                  case KEYS -> KEYS_BLOCK_BYTES;
+                  // A value that lists look up ends its block, so that they decompress no other.
+                  case VALUES -> VersionedValue.LATEST_COPY_LIMIT_BYTES;
+                  default -> BLOCK_BYTES;
+                })
             .setCacheIndexAndFilterBlocks(true)
             .setCacheIndexAndFilterBlocksWithHighPriority(true)
             .setPinL0FilterAndIndexBlocksInCache(true)
@@ -204,7 +211,8 @@ final class RocksDbOptions implements AutoCloseable {
         .setWriteBufferSize(limits.memtableBytes())
         .setMaxWriteBufferNumber(MAX_WRITE_BUFFERS)
         .setCompressionType(CompressionType.LZ4_COMPRESSION)
-        .setDisableAutoCompactions(!autoCompaction)
+        // values is exempt: it may be created at any time, and its files are only moved.
+        .setDisableAutoCompactions(!autoCompaction && family != ColumnFamily.VALUES)
         .setLevelCompactionDynamicLevelBytes(true)
         .setLevel0FileNumCompactionTrigger(
             family == ColumnFamily.HISTORY ? L0_COMPACTION_TRIGGER_HISTORY : L0_COMPACTION_TRIGGER)

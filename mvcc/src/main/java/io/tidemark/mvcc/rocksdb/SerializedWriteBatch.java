@@ -100,7 +100,7 @@ public final class SerializedWriteBatch {
     size += Long.BYTES;
   }
 
-  void append(byte[] bytes) {
+  public void append(byte[] bytes) {
     ensureCapacity(bytes.length);
     System.arraycopy(bytes, 0, buffer, size, bytes.length);
     size += bytes.length;

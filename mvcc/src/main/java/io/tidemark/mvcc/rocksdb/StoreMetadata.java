@@ -2,12 +2,15 @@ package io.tidemark.mvcc.rocksdb;
 
 import io.tidemark.mvcc.model.AppliedPosition;
 import io.tidemark.mvcc.model.StorageException;
+import io.tidemark.mvcc.schema.ColumnFamily;
 import io.tidemark.mvcc.schema.StoreState;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.EnumSet;
 import java.util.HexFormat;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.InfoLogLevel;
 import org.rocksdb.Logger;
@@ -21,7 +24,12 @@ import org.rocksdb.RocksDBException;
  */
 public final class StoreMetadata {
   static final byte[] FORMAT_KEY = "format".getBytes(StandardCharsets.US_ASCII);
-  static final byte[] FORMAT_VERSION = {4};
+
+  /** The format of a new store. */
+  static final byte[] FORMAT_4 = {4};
+
+  /** The format of a store that may have separated values. */
+  static final byte[] FORMAT_5 = {5};
 
   private StoreMetadata() {}
 
@@ -55,15 +63,26 @@ public final class StoreMetadata {
     if (found == null && read(directory, StoreState.key()) == null) {
       return false;
     }
-    if (!Arrays.equals(found, FORMAT_VERSION)) {
+    if (!Arrays.equals(found, FORMAT_4) && !Arrays.equals(found, FORMAT_5)) {
       throw new StorageException(
-          "the store in %s has format %s, and this build reads only format %s; use the build that wrote it"
-              .formatted(
-                  directory,
-                  found == null ? "none" : HexFormat.of().formatHex(found),
-                  HexFormat.of().formatHex(FORMAT_VERSION)));
+          "the store in %s has format %s, and this build reads only formats 04 and 05; use the build that wrote it"
+              .formatted(directory, found == null ? "none" : HexFormat.of().formatHex(found)));
     }
     return true;
+  }
+
+  /** Returns the column families to open, which include {@code values} only if it exists. */
+  static Set<ColumnFamily> columnFamilies(Path directory) throws RocksDBException {
+    Set<ColumnFamily> families = EnumSet.complementOf(EnumSet.of(ColumnFamily.VALUES));
+    if (Files.exists(directory.resolve("CURRENT"))) {
+      try (Options options = new Options()) {
+        if (RocksDB.listColumnFamilies(options, directory.toString()).stream()
+            .anyMatch(name -> Arrays.equals(name, ColumnFamily.VALUES.nameBytes()))) {
+          families.add(ColumnFamily.VALUES);
+        }
+      }
+    }
+    return families;
   }
 
   private static byte @Nullable [] read(Path directory, byte[] key) throws RocksDBException {

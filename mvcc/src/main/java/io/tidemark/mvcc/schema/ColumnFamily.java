@@ -28,7 +28,12 @@ public enum ColumnFamily {
   /** The system tables. */
   SYSTEM("system"),
   /** The count index: key counts by key range, and their changes by revision interval. */
-  COUNT("count");
+  COUNT("count"),
+  /**
+   * Maps a revision and sub-revision to a {@linkplain VersionedValue#separated() separated} value.
+   * Exists only in a store that has held one.
+   */
+  VALUES("values");
 
   private final String familyName;
 

@@ -9,8 +9,10 @@ import java.util.Arrays;
  *
  * @param prevRevision the mod revision of the version visible at the previous revision, or 0 if
  *     there is none
- * @param prevRowBytes the size of that version's {@code history} row, so that compaction can
- *     account for the row without reading it
+ * @param prevRowBytes the size of that version's {@code history} row and value, so that compaction
+ *     can account for the row without reading it
+ * @param prevValueSub the sub-revision of that version if this change supersedes it and its value
+ *     is separated, and otherwise -1
  * @param supersedes whether this change moved that version to {@code history}, which the first
  *     change of a key in a revision does
  * @param bytes the row's contribution to the logical database size
@@ -20,6 +22,7 @@ public record RevisionRow(
     ByteString key,
     long prevRevision,
     int prevRowBytes,
+    int prevValueSub,
     boolean supersedes,
     int bytes) {
   /**
@@ -31,6 +34,12 @@ public record RevisionRow(
   public static final int TOMBSTONE = 1;
   public static final int SUPERSEDES = 2;
 
+  /** The row ends with the size of the value (4 bytes) instead of the value. */
+  public static final int SEPARATED = 4;
+
+  /** The key is followed by {@link #prevValueSub} (4 bytes). */
+  public static final int SUPERSEDES_SEPARATED = 8;
+
   /** Returns the user key of an encoded row, backed by {@code row}. */
   public static ByteString key(byte[] row) {
     return UnsafeByteOperations.unsafeWrap(row, HEADER_BYTES, BigEndian.getInt(row, 37));
@@ -38,11 +47,11 @@ public record RevisionRow(
 
   /** Compares the user key of an encoded row with {@code other}, without allocating. */
   public static int compareKey(byte[] row, byte[] other) {
-    return Arrays.compareUnsigned(row, HEADER_BYTES, valueOffset(row), other, 0, other.length);
+    return Arrays.compareUnsigned(row, HEADER_BYTES, keyEnd(row), other, 0, other.length);
   }
 
-  /** Returns the offset of the value, which follows the header and the user key. */
-  public static int valueOffset(byte[] row) {
+  /** Returns the offset at which the user key ends. */
+  public static int keyEnd(byte[] row) {
     return HEADER_BYTES + BigEndian.getInt(row, 37);
   }
 
@@ -59,9 +68,13 @@ public record RevisionRow(
     return (row[0] & TOMBSTONE) != 0;
   }
 
+  /** Decodes a row. A separated value is not loaded. */
   public static RevisionRow decode(byte[] key, byte[] row) {
     int flags = row[0];
-    int valueOffset = valueOffset(row);
+    int keyEnd = keyEnd(row);
+    boolean hasPrevValueSub = (flags & SUPERSEDES_SEPARATED) != 0;
+    boolean separated = (flags & SEPARATED) != 0;
+    int valueOffset = keyEnd + (hasPrevValueSub ? Integer.BYTES : 0);
     VersionedValue version =
         new VersionedValue(
             KeyCodec.mainRevision(key),
@@ -69,15 +82,20 @@ public record RevisionRow(
             BigEndian.getLong(row, 1),
             BigEndian.getLong(row, 9),
             BigEndian.getLong(row, 17),
-            UnsafeByteOperations.unsafeWrap(row, valueOffset, row.length - valueOffset),
+            separated
+                ? ByteString.EMPTY
+                : UnsafeByteOperations.unsafeWrap(row, valueOffset, row.length - valueOffset),
+            separated ? BigEndian.getInt(row, valueOffset) : row.length - valueOffset,
+            separated,
             isTombstone(row));
     return new RevisionRow(
         version,
         key(row),
         BigEndian.getLong(row, 25),
         BigEndian.getInt(row, 33),
+        hasPrevValueSub ? BigEndian.getInt(row, keyEnd) : -1,
         (flags & SUPERSEDES) != 0,
-        accountedBytes(valueOffset - HEADER_BYTES));
+        accountedBytes(keyEnd - HEADER_BYTES));
   }
 
   /** Returns a row's contribution to the logical database size, which excludes its value. */

@@ -87,7 +87,7 @@ public final class KeyOverlay implements RevisionReader {
       }
       VersionedValue cached = recentWrites.get(key);
       if (cached != null) {
-        cache.put(key, new VersionChain(cached));
+        cache.put(key, newChain(cached));
       } else {
         missing.add(key);
         stored.add(key.toByteArray());
@@ -147,7 +147,14 @@ public final class KeyOverlay implements RevisionReader {
       return null;
     }
     cachedValueBytes += stored.valueBytes();
-    return cachedValueBytes > MAX_CACHED_VALUE_BYTES ? stored.withoutValue() : stored;
+    return cachedValueBytes > MAX_CACHED_VALUE_BYTES
+        ? stored.withoutValue()
+        : base.withValue(stored);
+  }
+
+  private VersionChain newChain(VersionedValue recentlyWritten) {
+    return new VersionChain(
+        recentlyWritten.isValueLoaded() ? recentlyWritten : applyCacheLimit(recentlyWritten));
   }
 
   /**
@@ -162,7 +169,10 @@ public final class KeyOverlay implements RevisionReader {
     VersionChain chain = cache.get(key);
     if (chain == null) {
       VersionedValue cached = recentWrites.get(key);
-      chain = new VersionChain(cached != null ? cached : applyCacheLimit(base.find(key, LATEST)));
+      chain =
+          cached != null
+              ? newChain(cached)
+              : new VersionChain(applyCacheLimit(base.findRow(key, LATEST)));
       cache.put(key, chain);
     }
     return chain;

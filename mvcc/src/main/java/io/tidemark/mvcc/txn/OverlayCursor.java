@@ -53,7 +53,7 @@ final class OverlayCursor extends KeyValueCursor {
         hasStored = stored.next();
       }
       if (visible != null) {
-        set(write.getKey(), visible);
+        set(write.getKey().toByteArray(), visible, null);
         return true;
       }
     }

@@ -55,9 +55,8 @@ public final class TxnBatchWriter {
   }
 
   /**
-   * Returns the net change in logical database size so far. Values in {@code events} are excluded,
-   * because they are also in {@code latest} or {@code history} and must count toward the quota only
-   * once.
+   * Returns the net change in logical database size so far. Each value counts once, in whichever
+   * rows it is stored.
    */
   public long addedBytes() {
     return addedBytes;
@@ -68,7 +67,12 @@ public final class TxnBatchWriter {
     return keySetChanged;
   }
 
-  public void writeEvents(List<WriteEvent> events) {
+  /**
+   * Writes the events, their separated values and the versions that they supersede.
+   *
+   * @param changed the versions of the keys in {@code events}
+   */
+  public void writeEvents(List<WriteEvent> events, Map<ByteString, VersionChain> changed) {
     KeyCountDeltas deltas =
         new KeyCountDeltas(
             (key, value) -> {
@@ -84,7 +88,19 @@ public final class TxnBatchWriter {
       if (previous != null && event.supersedes()) {
         putHistoryRow(event.key(), previous, event.version().modRevision());
       }
-      putEventRow(event);
+      // A version that is replaced within its revision is never superseded, so compaction would not
+      // find its row in values. Its value stays in the event.
+      boolean separated =
+          version.separated()
+              && Objects.requireNonNull(changed.get(event.key())).isLastInRevision(version);
+      if (separated) {
+        batch.beginPut(
+            backend.columnFamilyId(ColumnFamily.VALUES),
+            version.revisionKey(),
+            version.valueBytes());
+        batch.append(version.value());
+      }
+      putEventRow(event, separated);
       spillIfFull();
     }
     deltas.finish();
@@ -101,7 +117,7 @@ public final class TxnBatchWriter {
       long revision = event.version().modRevision();
       counts.add(revision, event.key().toByteArray(), -1);
       putHistoryRow(event.key(), Objects.requireNonNull(event.previous()), revision);
-      putEventRow(event);
+      putEventRow(event, false);
     }
     counts.finish();
   }
@@ -216,13 +232,18 @@ public final class TxnBatchWriter {
     batch.beginPut(
         historyId,
         KeyCodec.historyKey(key, previous.modRevision()),
-        VersionedValue.HISTORY_HEADER_BYTES + previous.valueBytes());
-    batch.append(previous.sub());
+        VersionedValue.HISTORY_HEADER_BYTES
+            + (previous.separated() ? Integer.BYTES : previous.valueBytes()));
+    batch.append(previous.flaggedSub());
     batch.append(previous.createRevision());
     batch.append(previous.version());
     batch.append(previous.lease());
     batch.append(supersededAt);
-    batch.append(previous.isValueLoaded() ? previous.value() : readStoredValue(key));
+    if (previous.separated()) {
+      batch.append(previous.valueBytes());
+    } else {
+      batch.append(previous.isValueLoaded() ? previous.value() : readStoredValue(key));
+    }
     addedBytes += previous.historyRowBytes(key);
   }
 
@@ -235,14 +256,22 @@ public final class TxnBatchWriter {
     return VersionedValue.decodeLatestRow(row).value();
   }
 
-  private void putEventRow(WriteEvent event) {
+  private void putEventRow(WriteEvent event, boolean separated) {
     VersionedValue version = event.version();
     VersionedValue previous = event.previous();
+    int prevValueSub =
+        event.supersedes() && previous != null && previous.separated() ? previous.sub() : -1;
     int flags =
         (version.tombstone() ? RevisionRow.TOMBSTONE : 0)
-            | (event.supersedes() ? RevisionRow.SUPERSEDES : 0);
-    int bytes = RevisionRow.HEADER_BYTES + event.key().size() + version.value().size();
-    batch.beginPut(eventsId, KeyCodec.eventKey(version.modRevision(), version.sub()), bytes);
+            | (event.supersedes() ? RevisionRow.SUPERSEDES : 0)
+            | (separated ? RevisionRow.SEPARATED : 0)
+            | (prevValueSub >= 0 ? RevisionRow.SUPERSEDES_SEPARATED : 0);
+    int bytes =
+        RevisionRow.HEADER_BYTES
+            + event.key().size()
+            + (prevValueSub >= 0 ? Integer.BYTES : 0)
+            + (separated ? Integer.BYTES : version.valueBytes());
+    batch.beginPut(eventsId, version.revisionKey(), bytes);
     batch.append((byte) flags);
     batch.append(version.createRevision());
     batch.append(version.version());
@@ -251,11 +280,18 @@ public final class TxnBatchWriter {
     batch.append(previous == null ? 0 : previous.historyRowBytes(event.key()));
     batch.append(event.key().size());
     batch.append(event.key());
-    batch.append(version.value());
+    if (prevValueSub >= 0) {
+      batch.append(prevValueSub);
+    }
+    if (separated) {
+      batch.append(version.valueBytes());
+    } else {
+      batch.append(version.value());
+    }
     addedBytes += RevisionRow.accountedBytes(event.key().size());
   }
 
   private static long latestVersionBytes(ByteString key, VersionedValue version) {
-    return 2L * key.size() + version.latestRowBytes();
+    return 2L * key.size() + VersionedValue.LATEST_HEADER_BYTES + version.valueBytes();
   }
 }

@@ -4,6 +4,7 @@ import static io.tidemark.mvcc.StoreInspector.utf8;
 import static io.tidemark.mvcc.StoreTestUtils.compact;
 import static io.tidemark.mvcc.StoreTestUtils.put;
 import static io.tidemark.mvcc.StoreTestUtils.valueAt;
+import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -38,6 +39,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests which rows compaction removes and retains, including across restarts. */
 class CompactionTest {
@@ -315,6 +318,48 @@ class CompactionTest {
       compact(store, 41, 41);
       while (sstBytes(db) > 5_000_000) {
         Thread.sleep(10);
+      }
+    }
+  }
+
+  /** Ten keys of 100 kB are overwritten three times; only the last versions survive compaction. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  @Timeout(30)
+  void storesSeparatedValuesOnceAndCollectsThem(boolean byDefragment) throws Exception {
+    MvccLimits limits =
+        MvccLimits.defaults().withCompactionThresholds(7, byDefragment ? 1L << 30 : 1 << 20);
+    Path db = directory.resolve("db");
+    byte[] value = new byte[100_000];
+    try (MvccStore store = MvccStore.open(db, limits)) {
+      for (int i = 1; i <= 40; i++) {
+        new Random(i).nextBytes(value);
+        try (WriteTxn txn = store.begin(1, i)) {
+          txn.separateLargeValues();
+          txn.put(utf8("k" + i % 10), ByteString.copyFrom(value), 0);
+          txn.finishCommand();
+          txn.commit();
+        }
+      }
+      store.flush();
+      assertEquals(40, sstBytes(db) / value.length);
+      compact(store, 41, 41);
+      store.physicalCompaction(41).join();
+    }
+    // The list of garbage survives a restart.
+    try (MvccStore store = MvccStore.open(db, limits)) {
+      if (byDefragment) {
+        store.defragment().join();
+      } else {
+        put(store, 42, "other", "");
+        compact(store, 43, 42);
+      }
+      while (sstBytes(db) / value.length > 10) {
+        Thread.sleep(10);
+      }
+      try (ReadView view = store.view()) {
+        assertEquals(
+            ByteString.copyFrom(value), requireNonNull(view.get(utf8("k0"), 0)).getValue());
       }
     }
   }

@@ -278,6 +278,11 @@ public final class LocalReplica implements LocalStore, CheckpointSource, LeaseSt
     return store.physicalCompaction(revision);
   }
 
+  /** See {@link MvccStore#defragment}. */
+  public CompletableFuture<Void> defragment() {
+    return store.defragment();
+  }
+
   @Override
   public LeaseTable leases() {
     return stateMachine.leases();

@@ -1,0 +1,94 @@
+package io.tidemark.mvcc.compaction;
+
+import io.tidemark.mvcc.rocksdb.RocksDbBackend;
+import io.tidemark.mvcc.rocksdb.RowIterator;
+import io.tidemark.mvcc.rocksdb.SerializedWriteBatch;
+import io.tidemark.mvcc.schema.BigEndian;
+import io.tidemark.mvcc.schema.ColumnFamily;
+import io.tidemark.mvcc.schema.KeyCodec;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.List;
+import org.rocksdb.CompactRangeOptions;
+
+/**
+ * Deletes the rows of {@code values} whose versions have been compacted.
+ *
+ * <p>New values are appended in key order, so RocksDB moves their SST files down the levels without
+ * rewriting them. A tombstone would make a file overlap the older ones and end that. Physical
+ * compaction therefore only lists the garbage, in metadata rows, and {@link #collect} deletes it in
+ * bulk. Methods block on disk I/O.
+ */
+final class ValueGarbageCollector {
+  private static final byte[] ROW_PREFIX = "garbage/".getBytes(StandardCharsets.US_ASCII);
+  private static final int KEY_BYTES = KeyCodec.EVENT_KEY_BYTES;
+
+  private ValueGarbageCollector() {}
+
+  /**
+   * Adds a row that lists garbage to a batch of physical compaction.
+   *
+   * @param valueKeys keys in {@code values}, none of which is listed yet; not empty
+   * @param bytes the approximate size of their values
+   */
+  static void list(
+      RocksDbBackend backend, SerializedWriteBatch batch, List<byte[]> valueKeys, long bytes) {
+    byte[] key = Arrays.copyOf(ROW_PREFIX, ROW_PREFIX.length + KEY_BYTES);
+    System.arraycopy(valueKeys.get(0), 0, key, ROW_PREFIX.length, KEY_BYTES);
+    batch.beginPut(
+        backend.columnFamilyId(ColumnFamily.META), key, Long.BYTES + valueKeys.size() * KEY_BYTES);
+    batch.append(bytes);
+    valueKeys.forEach(batch::append);
+  }
+
+  /** Returns the approximate size of the listed values. */
+  static long garbageBytes(RocksDbBackend backend) {
+    long bytes = 0;
+    byte[] header = new byte[Long.BYTES];
+    try (RowIterator rows = openList(backend)) {
+      for (; rows.isValid(); rows.next()) {
+        rows.value(header);
+        bytes += BigEndian.getLong(header, 0);
+      }
+    }
+    return bytes;
+  }
+
+  /**
+   * Deletes the listed values and rewrites their SST files. Views that are already open can still
+   * read the values. They stay listed if the rewrite fails or is cancelled, so that it is repeated.
+   */
+  static void collect(RocksDbBackend backend, CompactRangeOptions options) {
+    long oldest = Long.MAX_VALUE;
+    long newest = 0;
+    SerializedWriteBatch tombstones = new SerializedWriteBatch(0);
+    SerializedWriteBatch unlisting = new SerializedWriteBatch(0);
+    try (RowIterator rows = openList(backend)) {
+      for (; rows.isValid(); rows.next()) {
+        byte[] row = rows.value();
+        tombstones.clear();
+        for (int at = Long.BYTES; at < row.length; at += KEY_BYTES) {
+          byte[] key = Arrays.copyOfRange(row, at, at + KEY_BYTES);
+          oldest = Math.min(oldest, KeyCodec.mainRevision(key));
+          newest = Math.max(newest, KeyCodec.mainRevision(key));
+          tombstones.delete(backend.columnFamilyId(ColumnFamily.VALUES), key);
+        }
+        backend.write(tombstones.toBytes());
+        unlisting.delete(backend.columnFamilyId(ColumnFamily.META), rows.key());
+      }
+    }
+    backend.flush();
+    if (backend.compactRange(
+        ColumnFamily.VALUES,
+        KeyCodec.eventKey(oldest, 0),
+        KeyCodec.eventKey(newest + 1, 0),
+        options)) {
+      backend.write(unlisting.toBytes());
+    }
+  }
+
+  private static RowIterator openList(RocksDbBackend backend) {
+    return backend.newIterator(
+        ColumnFamily.META, null, ROW_PREFIX, KeyCodec.prefixEnd(ROW_PREFIX), false);
+  }
+}
