@@ -14,6 +14,7 @@ import io.tidemark.tools.process.ExternalCommand;
 import io.tidemark.tools.process.ExternalCommand.Result;
 import io.tidemark.tools.process.ExternalCommand.Running;
 import io.tidemark.tools.process.MemberProcess;
+import io.tidemark.tools.process.MemoryCgroup;
 import io.tidemark.tools.process.PortAllocator;
 import io.tidemark.tools.process.Product;
 import java.io.IOException;
@@ -206,37 +207,22 @@ class LauncherIT {
 
   @Test
   void theHeapFollowsTheMemoryLimitOfTheCgroup() throws IOException {
-    Path limit = newCgroupMemoryLimit();
-    try {
+    try (MemoryCgroup cgroup = newCgroup()) {
       ExternalCommand inCgroup =
-          ExternalCommand.of("sh", "-c", "echo $$ >\"$0\" && exec \"$1\"")
-              .withArgs(limit.resolveSibling("cgroup.procs").toString())
+          ExternalCommand.of("env")
+              .withArgs(cgroup.commandPrefix().toArray(String[]::new))
               .withArgs(Product.script("tidemark").toString());
       for (var mib : Map.of(512, 192, 1600, 400).entrySet()) {
-        Files.writeString(limit, Long.toString(mib.getKey() * MIB));
+        cgroup.setLimit(mib.getKey() * MIB);
         assertEquals(
             mib.getValue() * MIB, Long.parseLong(jvmFlags(inCgroup, "").get("MaxHeapSize")));
       }
-    } finally {
-      Files.delete(limit.getParent());
     }
   }
 
-  /** Creates a cgroup (v1 or v2) below this JVM's, and returns the file with its memory limit. */
-  private Path newCgroupMemoryLimit() {
+  private static MemoryCgroup newCgroup() {
     try {
-      String own = Files.readString(Path.of("/proc/self/cgroup"));
-      Matcher v1 = Pattern.compile("(?m)^\\d+:memory:(.*)$").matcher(own);
-      boolean isV1 = v1.find();
-      String parent = isV1 ? "memory" + v1.group(1) : own.strip().replaceFirst("^0::", "");
-      Path group = Path.of("/sys/fs/cgroup", parent, "tidemark-" + directory.getFileName());
-      Path limit =
-          Files.createDirectory(group).resolve(isV1 ? "memory.limit_in_bytes" : "memory.max");
-      if (Files.exists(limit)) {
-        return limit;
-      }
-      Files.delete(group);
-      return abort("the memory controller is not delegated to this cgroup");
+      return MemoryCgroup.create(512 * MIB);
     } catch (IOException e) {
       return abort("cannot create a cgroup: " + e);
     }

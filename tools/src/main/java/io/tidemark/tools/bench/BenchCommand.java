@@ -77,10 +77,6 @@ public final class BenchCommand implements Runnable {
       return false;
     }
 
-    int fillFrom() {
-      return 0;
-    }
-
     List<BenchEndpoint> endpoints() {
       OptionSpec option = spec.findOption(ENDPOINTS_OPTION);
       return BenchEndpoint.parseList(String.valueOf(option.<Object>getValue()));
@@ -104,7 +100,7 @@ public final class BenchCommand implements Runnable {
       BenchReport report;
       try {
         if (shouldFill()) {
-          runner.fill(fillFrom());
+          runner.fill();
         }
         report = runner.run(workload);
         if (options.html != null) {

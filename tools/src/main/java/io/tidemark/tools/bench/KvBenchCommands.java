@@ -43,12 +43,6 @@ final class KvBenchCommands {
         description = BenchCommand.FILL_DESCRIPTION)
     private boolean fill;
 
-    @Option(
-        names = "--fill-from",
-        defaultValue = "0",
-        description = "Number of existing keys that --fill skips (default: ${DEFAULT-VALUE}).")
-    private int fillFrom;
-
     boolean isSerializable() {
       return switch (consistency) {
         case "l" -> false;
@@ -60,11 +54,6 @@ final class KvBenchCommands {
     @Override
     boolean shouldFill() {
       return fill;
-    }
-
-    @Override
-    int fillFrom() {
-      return fillFrom;
     }
   }
 

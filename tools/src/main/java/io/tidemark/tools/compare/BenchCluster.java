@@ -6,8 +6,10 @@ import io.tidemark.tools.bench.client.BenchEndpoint;
 import io.tidemark.tools.bench.client.BenchException;
 import io.tidemark.tools.bench.client.BenchMemberStatus;
 import io.tidemark.tools.process.Directories;
+import io.tidemark.tools.process.ExternalCommand;
 import io.tidemark.tools.process.MemberProcess;
 import io.tidemark.tools.process.MemberSpec;
+import io.tidemark.tools.process.MemoryCgroup;
 import io.tidemark.tools.process.PortAllocator;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -27,7 +29,10 @@ final class BenchCluster implements AutoCloseable {
   private static final String HOST = "127.0.0.1";
   private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(5);
   private static final long POLL_MILLIS = 200;
-  private static final long READY_TIMEOUT_NANOS = 180_000_000_000L;
+  private static final Duration READY_TIMEOUT = Duration.ofMinutes(3);
+
+  /** The time limit for a new member to receive a large store. */
+  private static final Duration CATCH_UP_TIMEOUT = Duration.ofMinutes(20);
 
   private static final double IDLE_CORES = 0.2;
   private static final int MAX_IDLE_POLLS = 5;
@@ -60,10 +65,20 @@ final class BenchCluster implements AutoCloseable {
    */
   static BenchCluster start(SystemUnderTest system, Path parent, BenchClusterConfig config)
       throws IOException, InterruptedException {
+    return start(system, parent, config, List.of());
+  }
+
+  /** Starts a cluster whose i-th member runs in the i-th of {@code cgroups}, if there is one. */
+  static BenchCluster start(
+      SystemUnderTest system, Path parent, BenchClusterConfig config, List<MemoryCgroup> cgroups)
+      throws IOException, InterruptedException {
     Path directory = Files.createTempDirectory(parent.toAbsolutePath(), system.name() + "-");
     int firstPort = PortAllocator.allocateBlock(2 * config.members());
     BenchCluster cluster =
         new BenchCluster(system, config.memberSpecs(directory, firstPort), config.secured());
+    for (int i = 0; i < cgroups.size(); i++) {
+      cluster.members.get(i).setCgroup(cgroups.get(i));
+    }
     try {
       cluster.members.forEach(MemberProcess::start);
       cluster.awaitReady();
@@ -96,12 +111,16 @@ final class BenchCluster implements AutoCloseable {
   }
 
   long revision() {
-    return BenchAdminClient.read(endpoints.get(0), PROBE_TIMEOUT).getHeader().getRevision();
+    return BenchAdminClient.read(endpoints.get(0), READY_TIMEOUT).getHeader().getRevision();
   }
 
   /** Waits until all members agree on a leader and serve linearizable reads. */
   void awaitReady() throws InterruptedException {
-    long deadline = System.nanoTime() + READY_TIMEOUT_NANOS;
+    awaitReady(READY_TIMEOUT);
+  }
+
+  private void awaitReady(Duration timeout) throws InterruptedException {
+    long deadline = System.nanoTime() + timeout.toNanos();
     while (true) {
       try {
         leaderIndex();
@@ -193,6 +212,24 @@ final class BenchCluster implements AutoCloseable {
         / members.size();
   }
 
+  /** Returns the highest peak resident memory among the running members, in bytes. */
+  long peakRssBytes() {
+    return members.stream()
+        .mapToLong(member -> ProcessUsage.peakRssBytes(member.pid()))
+        .max()
+        .orElse(0);
+  }
+
+  /** Returns the size of the first member's data directory in bytes, counting hard links once. */
+  long dataDirBytes() {
+    // The exit status is ignored, because du reports the files that the member deletes meanwhile.
+    String output =
+        ExternalCommand.of("du", "-sk", members.get(0).spec().dataDir().toString())
+            .run(READY_TIMEOUT)
+            .out();
+    return Long.parseLong(output.substring(0, output.indexOf('\t'))) * 1024;
+  }
+
   /** Sends SIGKILL to a member. Does not wait for its exit, which would count as failover time. */
   void kill(int member) {
     ProcessHandle.of(members.get(member).pid()).ifPresent(ProcessHandle::destroyForcibly);
@@ -229,7 +266,7 @@ final class BenchCluster implements AutoCloseable {
     BenchAdminClient.addMember(endpoints.get(leader), member.spec().peerUrl().toString());
     member.setSpec(member.spec().withFlags("--initial-cluster-state=existing"));
     member.start();
-    awaitReady();
+    awaitReady(CATCH_UP_TIMEOUT);
   }
 
   private int nextMember(int member) {
@@ -240,10 +277,13 @@ final class BenchCluster implements AutoCloseable {
     return BenchMemberStatus.fetch(endpoints.get(member), PROBE_TIMEOUT).memberId();
   }
 
-  /** Stops the members and deletes their data and logs. */
-  void delete() {
+  /** Stops the members and deletes their data directories. Their logs remain. */
+  void deleteData() {
     close();
-    Directories.deleteRecursively(members.get(0).spec().home());
+    members.stream()
+        .map(member -> member.spec().dataDir())
+        .filter(Files::exists)
+        .forEach(Directories::deleteRecursively);
   }
 
   @Override

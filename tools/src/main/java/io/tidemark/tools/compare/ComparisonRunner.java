@@ -64,7 +64,7 @@ final class ComparisonRunner implements AutoCloseable {
       logProgress("%s is up", system.name());
       new BenchRunner(
               BenchTarget.of(cluster.endpoints()), keys, benchPhases, MeasurementListener.noop())
-          .fill(0);
+          .fill();
     }
   }
 
@@ -156,7 +156,7 @@ final class ComparisonRunner implements AutoCloseable {
       double valueBytes =
           (double) (cluster.revision() - revisionBefore) * benchCase.keys(keys).valueBytes();
       long diskBytes = cluster.memberDiskWriteBytes() - diskBytesBefore;
-      cluster.delete();
+      cluster.deleteData();
       return result.withFootprint(
           new BenchRunResult.Footprint(
               cluster.readyCpuSeconds(), idleRssBytes, diskBytes / Math.max(1, valueBytes)));

@@ -40,6 +40,11 @@ record ProcessUsage(double cpuSeconds, long rssBytes) {
     return field(read(pid, "io"), "write_bytes:");
   }
 
+  /** Returns the peak resident set size of a process in bytes, or 0 if it has exited. */
+  static long peakRssBytes(long pid) {
+    return field(read(pid, "status"), "VmHWM:") * 1024;
+  }
+
   /** Returns a file of {@code /proc/PID}, or an empty string if the process has exited. */
   private static String read(long pid, String file) {
     Path proc = Path.of("/proc", Long.toString(pid));

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -29,6 +30,7 @@ public final class MemberProcess implements AutoCloseable {
   private final Path logFile;
   private volatile Supplier<String> program;
   private volatile MemberSpec spec;
+  private volatile List<String> commandPrefix = List.of();
   private volatile @Nullable Process process;
   private volatile @Nullable OutputLog log;
 
@@ -68,6 +70,11 @@ public final class MemberProcess implements AutoCloseable {
     program = executable::toString;
   }
 
+  /** Sets the cgroup for the next starts. The caller closes it after this process. */
+  public void setCgroup(MemoryCgroup cgroup) {
+    commandPrefix = cgroup.commandPrefix();
+  }
+
   /**
    * Returns flags that fix the JVM's memory limits, because a member derives its buffer sizes from
    * these limits and tests must behave the same on every machine. The limits are those of a small
@@ -90,6 +97,7 @@ public final class MemberProcess implements AutoCloseable {
       throw new IllegalStateException(spec.name() + " is already running");
     }
     ProcessBuilder builder = new ProcessBuilder(program.get());
+    builder.command().addAll(0, commandPrefix);
     builder.command().addAll(spec.allFlags());
     builder.redirectErrorStream(true).directory(spec.home().toFile());
     builder.environment().keySet().removeIf(name -> name.startsWith("ETCD"));

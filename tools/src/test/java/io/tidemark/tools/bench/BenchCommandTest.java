@@ -115,8 +115,6 @@ final class BenchCommandTest {
     assertTrue(parse("range", "--fill").shouldFill());
     assertFalse(parse("range", "--no-fill").shouldFill());
     assertFalse(parse("txn", "--no-fill").shouldFill());
-    assertEquals(0, parse("range").fillFrom());
-    assertEquals(7, parse("range", "--fill-from=7").fillFrom());
   }
 
   @Test

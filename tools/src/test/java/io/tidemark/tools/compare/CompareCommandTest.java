@@ -47,6 +47,8 @@ final class CompareCommandTest {
     assertEquals(2, commandLine.execute("--list", "--etcd-only", "--tidemark-only"));
     assertEquals(2, commandLine.execute("--routing=nobody"));
     assertEquals(2, commandLine.execute("--list", "--members=10"));
+    assertEquals(2, commandLine.execute("--list", "--large-data=15"));
+    assertEquals(2, commandLine.execute("--list", "--large-data=15GB", "--members=1"));
     assertEquals(2, commandLine.execute("--list", "--members=1", "--failovers=1"));
   }
 

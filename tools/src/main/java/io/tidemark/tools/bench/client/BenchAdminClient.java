@@ -30,6 +30,7 @@ public final class BenchAdminClient {
   private static final ByteString PROBE_KEY = ByteString.copyFromUtf8("k");
 
   private static final Duration ADMIN_TIMEOUT = Duration.ofMinutes(2);
+  private static final Duration COMPACTION_TIMEOUT = Duration.ofMinutes(20);
   private static final Duration RETRY_BACKOFF = Duration.ofMillis(500);
 
   private BenchAdminClient() {}
@@ -46,7 +47,8 @@ public final class BenchAdminClient {
     long revision = read(benchEndpoint, ADMIN_TIMEOUT).getHeader().getRevision();
     CompactionRequest request =
         CompactionRequest.newBuilder().setRevision(revision).setPhysical(true).build();
-    invoke(benchEndpoint, ADMIN_TIMEOUT, KVGrpc::newBlockingStub, stub -> stub.compact(request));
+    invoke(
+        benchEndpoint, COMPACTION_TIMEOUT, KVGrpc::newBlockingStub, stub -> stub.compact(request));
   }
 
   /** Transfers leadership to the given member. */

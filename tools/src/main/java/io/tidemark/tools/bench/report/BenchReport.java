@@ -42,6 +42,9 @@ public record BenchReport(
    */
   public static final String REVISIONS_LEFT = "revisions_left";
 
+  /** The key in {@code notes} for the duration of a cluster event, in seconds. */
+  public static final String EVENT_SECONDS = "event_seconds";
+
   public BenchReport {
     errors = Collections.unmodifiableMap(new TreeMap<>(errors));
     notes = Collections.unmodifiableMap(new TreeMap<>(notes));

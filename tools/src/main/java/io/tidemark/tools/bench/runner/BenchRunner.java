@@ -205,18 +205,14 @@ public final class BenchRunner {
     BenchReport run() throws InterruptedException;
   }
 
-  /**
-   * Writes every key of the key space once, so that reads find a value.
-   *
-   * @param first the index of the first key to write; keys below it are assumed to exist
-   */
-  public void fill(int first) throws InterruptedException {
+  /** Writes every key of the key space once, so that reads find a value. */
+  public void fill() throws InterruptedException {
     try (BenchChannelPool benchChannelPool = new BenchChannelPool(config.benchTarget())) {
       SplittableRandom random = config.keys().random(-1);
       Queue<Future<?>> inFlight = new ArrayDeque<>(MAX_FILL_TXNS_IN_FLIGHT);
       int putsThatFit = MAX_FILL_TXN_BYTES / Math.max(1, config.keys().valueBytes());
       int puts = Math.max(1, Math.min(putsThatFit, MAX_FILL_TXN_PUTS));
-      for (int from = first; from < config.keys().size(); from += puts) {
+      for (int from = 0; from < config.keys().size(); from += puts) {
         TxnRequest.Builder txn = TxnRequest.newBuilder();
         for (int i = from; i < Math.min(from + puts, config.keys().size()); i++) {
           txn.addSuccess(

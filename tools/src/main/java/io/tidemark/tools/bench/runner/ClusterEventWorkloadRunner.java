@@ -18,7 +18,6 @@ import java.util.concurrent.FutureTask;
  * runs the cluster event.
  */
 final class ClusterEventWorkloadRunner {
-  static final String EVENT_SECONDS = "event_seconds";
 
   private static final Duration MAX_DURATION = Duration.ofMinutes(30);
 
@@ -40,7 +39,7 @@ final class ClusterEventWorkloadRunner {
       new Thread(event, "tidemark-bench-event").start();
       measurement.run();
       BenchReport report = puts.finish(workload.name(), measurement);
-      return report.withNote(EVENT_SECONDS, ReportJson.round(event.get(), 3));
+      return report.withNote(BenchReport.EVENT_SECONDS, ReportJson.round(event.get(), 3));
     } catch (ExecutionException e) {
       throw new BenchException(workload.name() + ": " + BenchException.describe(e), e);
     }

@@ -60,8 +60,7 @@ final class ClusterEventWorkloadRunnerTest {
     assertEquals("flood", report.workload());
     assertEquals(Map.of(), report.errors());
     double event =
-        Double.parseDouble(
-            String.valueOf(report.notes().get(ClusterEventWorkloadRunner.EVENT_SECONDS)));
+        Double.parseDouble(String.valueOf(report.notes().get(BenchReport.EVENT_SECONDS)));
     assertTrue(report.seconds() > event - 0.01, report::toText);
     assertTrue(report.notes().containsKey(BenchReport.P99_RATIO), report::toText);
   }

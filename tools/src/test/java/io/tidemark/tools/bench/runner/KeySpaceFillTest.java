@@ -24,7 +24,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 final class KeySpaceFillTest {
   private final ConcurrentLinkedQueue<TxnRequest> received = new ConcurrentLinkedQueue<>();
 
-  private void fill(BenchKeySpace keys, int first) throws IOException, InterruptedException {
+  private void fill(BenchKeySpace keys) throws IOException, InterruptedException {
     Server server = LoopbackServer.start(new FakeKvService());
     try {
       BenchTarget benchTarget = LoopbackServer.target(server);
@@ -33,7 +33,7 @@ final class KeySpaceFillTest {
               keys,
               BenchPhases.of(Duration.ZERO, Duration.ofSeconds(1)),
               MeasurementListener.noop())
-          .fill(first);
+          .fill();
     } finally {
       server.shutdownNow();
     }
@@ -47,18 +47,18 @@ final class KeySpaceFillTest {
   @CsvSource({"0, 100", "16, 100", "16384, 64", "131072, 8", "700000, 1", "1500000, 1"})
   void batchesPutsWithinRequestSizeLimit(int valueBytes, int putsPerTxn)
       throws IOException, InterruptedException {
-    fill(new BenchKeySpace("f/", putsPerTxn + 1, valueBytes, 1), 0);
+    fill(new BenchKeySpace("f/", putsPerTxn + 1, valueBytes, 1));
     assertEquals(
         List.of(1, putsPerTxn),
         received.stream().map(TxnRequest::getSuccessCount).sorted().toList());
   }
 
   @Test
-  void putsEachMissingKeyOnce() throws IOException, InterruptedException {
+  void putsEachKeyOnce() throws IOException, InterruptedException {
     BenchKeySpace keys = new BenchKeySpace("f/", 250, 16, 1);
-    fill(keys, 120);
+    fill(keys);
     assertEquals(
-        IntStream.range(120, 250).mapToObj(keys::key).toList(),
+        IntStream.range(0, 250).mapToObj(keys::key).toList(),
         received.stream()
             .flatMap(txn -> txn.getSuccessList().stream())
             .map(op -> op.getRequestPut().getKey())
