@@ -15,15 +15,16 @@ import org.apache.ratis.server.raftlog.RaftLog;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Wraps the file channel of the open log segment to reduce the kernel's work per fsync. The bytes
- * written stay the same.
+ * Wraps the file channel of the open log segment to reduce the kernel's work per fsync. The file's
+ * content stays the same.
  *
  * <p>Ratis queries the file size before each entry. Since Linux 6.13, the next write after such a
  * query updates the file's timestamp, so the inode has to be written too. This class caches the
  * size and position.
  *
  * <p>Ratis also preallocates with one large write of zeros, which becomes one large page cache
- * entry whose blocks every fsync has to scan. This class splits that write into small ones.
+ * entry whose blocks every fsync has to scan. This class splits that write into small ones. If the
+ * fsyncs are large, it leaves a hole instead, because the zeros would double the bytes written.
  *
  * <p>Confined to the log worker.
  */
@@ -31,12 +32,20 @@ public final class SegmentFileChannel extends FileChannel {
   private static final String CHANNEL_FIELD = "fileChannel";
   private static final int PREALLOCATE_CHUNK_BYTES = 64 * 1024;
 
+  /**
+   * The zeros spare each fsync a commit of the file system's journal, which writes about four
+   * blocks. Above this many bytes per fsync, they cost more than they save.
+   */
+  private static final int SPARSE_BYTES_PER_FSYNC = 16 * 1024;
+
   private final FileChannel file;
   private final boolean fsync;
   private final LongConsumer writtenBytes;
   private boolean cached;
   private long size;
   private long position;
+  private long appendedBytes;
+  private long fsyncs;
 
   SegmentFileChannel(FileChannel file, boolean fsync, LongConsumer writtenBytes) {
     this.file = file;
@@ -106,17 +115,19 @@ public final class SegmentFileChannel extends FileChannel {
   public int write(ByteBuffer bytes) throws IOException {
     int written = file.write(bytes);
     position += written;
+    appendedBytes += written;
     writtenBytes.accept(written);
     size = Math.max(size, position);
     return written;
   }
 
+  /** Ratis calls this only to preallocate, with zeros. */
   @Override
   public int write(ByteBuffer bytes, long offset) throws IOException {
-    int written =
-        file.write(
-            bytes.slice(bytes.position(), Math.min(bytes.remaining(), PREALLOCATE_CHUNK_BYTES)),
-            offset);
+    boolean sparse = offset >= size() && appendedBytes > fsyncs * SPARSE_BYTES_PER_FSYNC;
+    int hole = sparse ? Math.max(0, bytes.remaining() - 1) : 0;
+    int length = Math.min(bytes.remaining() - hole, PREALLOCATE_CHUNK_BYTES);
+    int written = hole + file.write(bytes.slice(bytes.position() + hole, length), offset + hole);
     bytes.position(bytes.position() + written);
     size = Math.max(size, offset + written);
     return written;
@@ -124,6 +135,7 @@ public final class SegmentFileChannel extends FileChannel {
 
   @Override
   public void force(boolean metadata) throws IOException {
+    fsyncs++;
     if (fsync) {
       Failpoint.BEFORE_SYNC.hit();
       file.force(metadata);

@@ -8,11 +8,14 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import org.apache.ratis.util.IOUtils;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class SegmentFileChannelTest {
   @TempDir Path directory;
@@ -20,6 +23,22 @@ class SegmentFileChannelTest {
   private FileChannel open(String name) throws IOException {
     return FileChannel.open(
         directory.resolve(name), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1024, true", "65536, false"})
+  void writesZerosOnlyIfFsyncsAreSmall(int bytesPerFsync, boolean expectZeros) throws IOException {
+    ByteBuffer ones = ByteBuffer.allocate(1 << 20);
+    Arrays.fill(ones.array(), (byte) 1); // Unlike zeros, these can be told from a hole.
+    try (FileChannel segment = new SegmentFileChannel(open("segment"), false, bytes -> {})) {
+      assertEquals(0, segment.size());
+      segment.write(ByteBuffer.allocate(bytesPerFsync));
+      segment.force(false);
+      IOUtils.preallocate(segment, ones.capacity(), ones);
+    }
+    byte[] content = Files.readAllBytes(directory.resolve("segment"));
+    assertEquals(bytesPerFsync + ones.capacity(), content.length);
+    assertEquals(expectZeros ? 1 : 0, content[bytesPerFsync]);
   }
 
   @Test
