@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.tidemark.raftcore.apply.ApplyLatencyRecorder;
 import io.tidemark.raftcore.apply.ApplyListener;
 import io.tidemark.raftcore.apply.LocalReplica;
+import io.tidemark.raftcore.concurrent.Futures;
 import io.tidemark.raftcore.failpoint.Failpoint;
 import io.tidemark.raftcore.lease.LeaseClock;
 import io.tidemark.raftcore.lease.LeaseMetrics;
@@ -41,7 +42,11 @@ final class ApplyDispatcher implements ApplyListener {
    * supplied later through {@link #bind}.
    */
   record Targets(
-      MembershipManager membership, Lessor lessor, Proposer proposer, Snapshotter snapshotter) {}
+      MembershipManager membership,
+      Lessor lessor,
+      Proposer proposer,
+      Snapshotter snapshotter,
+      BackgroundTasks backgroundTasks) {}
 
   ApplyDispatcher(
       LocalReplica replica,
@@ -106,6 +111,8 @@ final class ApplyDispatcher implements ApplyListener {
   private void onMembersChanged() {
     targets().membership.propagate();
     targets().snapshotter.onMembersChanged();
+    // The member that prevented a raise may just have started, or have been removed.
+    Futures.logFailure(targets().backgroundTasks.checkFeatureLevel());
     if (targets().membership.isRemoved()) {
       targets().proposer.close(); // a removed member applies no further proposals
     }

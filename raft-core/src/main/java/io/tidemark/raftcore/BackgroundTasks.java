@@ -46,6 +46,7 @@ public final class BackgroundTasks {
   private final PeerClient peerClient;
   private final MemberExecutors executors;
   private final BackgroundHasher hasher;
+  private final FeatureLevelMonitor levelMonitor;
   private final HashCheckContext hashCheckContext = new MemberHashCheckContext();
 
   BackgroundTasks(
@@ -55,6 +56,7 @@ public final class BackgroundTasks {
       MembershipManager membership,
       Proposer proposer,
       PeerClient peerClient,
+      StatusReporter statusReporter,
       MemberExecutors executors,
       Consumer<RuntimeException> errorHandler) {
     this.config = config;
@@ -65,10 +67,7 @@ public final class BackgroundTasks {
     this.peerClient = peerClient;
     this.executors = executors;
     this.hasher = new BackgroundHasher(replica::view, executors.hash, errorHandler);
-  }
-
-  void start(StatusReporter statusReporter) {
-    FeatureLevelMonitor levelMonitor =
+    this.levelMonitor =
         new FeatureLevelMonitor(
             SupportedLevels.OF_PROCESS,
             new FeatureLevelMonitor.Dependencies(
@@ -77,6 +76,9 @@ public final class BackgroundTasks {
                 statusReporter::clusterStatus,
                 proposer::propose,
                 executors.timer));
+  }
+
+  void start() {
     executors.schedulePeriodic(FEATURE_LEVEL_CHECK_MILLIS, levelMonitor::tick);
     CorruptionChecker checker =
         new CorruptionChecker(
@@ -90,6 +92,15 @@ public final class BackgroundTasks {
               config.memberId(), node.group(), membership::members, this::propose, executors.timer);
       executors.schedulePeriodic(PROMOTION_CHECK_MILLIS, promoter::tick);
     }
+  }
+
+  /**
+   * On the leader, raises the feature level if it can be raised, without waiting for the periodic
+   * check. Does not block. The future never completes if the member stops first.
+   */
+  CompletableFuture<Void> checkFeatureLevel() {
+    return CompletableFuture.supplyAsync(levelMonitor::check, executors.timer)
+        .thenCompose(check -> check);
   }
 
   private CompletableFuture<Boolean> propose(MemberChange change) {

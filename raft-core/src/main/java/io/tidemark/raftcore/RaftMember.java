@@ -261,16 +261,6 @@ public final class RaftMember implements AutoCloseable {
             peerClient,
             executors,
             this::terminateAfterRemoval);
-    this.backgroundTasks =
-        new BackgroundTasks(
-            config,
-            node,
-            replica,
-            membership,
-            proposer,
-            peerClient,
-            executors,
-            e -> onFatalError("hashing the store", e));
     this.statusReporter =
         new StatusReporter(
             config,
@@ -281,7 +271,19 @@ public final class RaftMember implements AutoCloseable {
             membership,
             peerClient,
             executors.completion);
-    applyDispatcher.bind(new ApplyDispatcher.Targets(membership, lessor, proposer, snapshotter));
+    this.backgroundTasks =
+        new BackgroundTasks(
+            config,
+            node,
+            replica,
+            membership,
+            proposer,
+            peerClient,
+            statusReporter,
+            executors,
+            e -> onFatalError("hashing the store", e));
+    applyDispatcher.bind(
+        new ApplyDispatcher.Targets(membership, lessor, proposer, snapshotter, backgroundTasks));
     peerHandler.bind(
         new PeerRpcHandler.Targets(
             node,
@@ -423,7 +425,7 @@ public final class RaftMember implements AutoCloseable {
 
   /**
    * Blocks until this member has published its name and client URLs to the cluster and has applied
-   * that entry.
+   * that entry. A leader has then also tried to raise the feature level.
    *
    * @return false if the timeout elapsed first
    */
@@ -498,7 +500,11 @@ public final class RaftMember implements AutoCloseable {
           .addKeyValue("feature-level", replica.clusterVersion().level().number())
           .log("published local member to cluster through raft");
       applyLatency.enableLogging();
-      published.countDown();
+      // The first clients of a new cluster should already get the highest feature level.
+      Futures.logFailure(
+          backgroundTasks
+              .checkFeatureLevel()
+              .whenComplete((checked, failure) -> published.countDown()));
       startDeferredWork();
     } else {
       executors.retryLater(this::publish);
@@ -515,7 +521,7 @@ public final class RaftMember implements AutoCloseable {
     long tick = Math.max(20, Math.min(100, config.electionTimeout().toMillis() / 10));
     executors.schedulePeriodic(tick, this::tick);
     membership.start();
-    backgroundTasks.start(statusReporter);
+    backgroundTasks.start();
     executors.schedulePeriodicLeaseTask(Lessor.TICK_MILLIS, lessor::tick);
     executors.schedulePeriodic(
         config.heartbeatInterval().toMillis(), node.leadershipTransfers()::checkQuorum);

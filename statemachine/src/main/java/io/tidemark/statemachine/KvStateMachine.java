@@ -141,6 +141,9 @@ public final class KvStateMachine {
     CommandBatch decoded = EntryCodec.decode(entry);
     ApplyLimits limits = clusterVersion.level().limits();
     try (WriteTxn txn = store.begin(term, index, limits.maxSupersededBytes())) {
+      if (clusterVersion.level().separatesLargeValues()) {
+        txn.separateLargeValues();
+      }
       bootstrapIfNeeded(txn);
       txn.prefetch(PrefetchKeyCollector.collect(decoded.commands(), leases));
       AuthApplier auth = new AuthApplier(txn, index, authStore.state());

@@ -187,7 +187,12 @@ final class ApplyCorpusTest {
       List<FeatureLevel> levels = new ArrayList<>(BUILD.levels());
       levels.set(
           levels.size() - 1,
-          new FeatureLevel(level.number(), level.release(), level.commandKinds(), changed));
+          new FeatureLevel(
+              level.number(),
+              level.release(),
+              level.commandKinds(),
+              changed,
+              level.separatesLargeValues()));
       AssertionError failure =
           assertThrows(
               AssertionError.class,

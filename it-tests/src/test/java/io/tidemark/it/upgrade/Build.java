@@ -2,6 +2,7 @@ package io.tidemark.it.upgrade;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.tidemark.statemachine.feature.FeatureLevel;
 import io.tidemark.tools.process.ExternalCommand;
 import io.tidemark.tools.process.ExternalCommand.Result;
 import io.tidemark.tools.process.MemberProcess;
@@ -11,15 +12,16 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
+import java.util.OptionalInt;
 
 /**
  * A build of Tidemark that members can be started with.
  *
  * @param root the source tree in which it was built
  * @param version the Tidemark version that its launcher prints
- * @param hasTestLevel whether it supports one more feature level than it implements
+ * @param simulatedLevel the highest feature level that it supports in place of its own, if any
  */
-record Build(Path root, String version, boolean hasTestLevel) {
+record Build(Path root, String version, OptionalInt simulatedLevel) {
   private static final Duration TIMEOUT = Duration.ofMinutes(15);
 
   /** Returns the build under test. */
@@ -55,7 +57,7 @@ record Build(Path root, String version, boolean hasTestLevel) {
 
   private static Build of(Path root) {
     String text = run(ExternalCommand.of(root.resolve("scripts/tidemark").toString(), "--version"));
-    return new Build(root, text.substring(text.lastIndexOf(' ')).strip(), false);
+    return new Build(root, text.substring(text.lastIndexOf(' ')).strip(), OptionalInt.empty());
   }
 
   private static String run(ExternalCommand command) {
@@ -64,13 +66,17 @@ record Build(Path root, String version, boolean hasTestLevel) {
     return result.out();
   }
 
-  Build withTestLevel() {
-    return new Build(root, version, true);
+  /** Simulates the release whose highest feature level is {@code level}. */
+  Build upTo(FeatureLevel level) {
+    return new Build(root, version, OptionalInt.of(level.number()));
   }
 
   /** Makes a member use this build from its next start on. */
   void install(MemberProcess member) {
-    String flags = MemberProcess.JVM_FLAGS + " -Dtidemark.unsafeTestLevel=" + hasTestLevel;
+    String flags = MemberProcess.JVM_FLAGS;
+    if (simulatedLevel.isPresent()) {
+      flags += " -Dtidemark.unsafeMaxLevel=" + simulatedLevel.getAsInt();
+    }
     member.setProgram(root.resolve("scripts/tidemark"));
     member.setSpec(member.spec().withEnvironment(Map.of("TIDEMARK_JVM_FLAGS", flags)));
   }

@@ -38,12 +38,14 @@ import org.junit.jupiter.api.io.TempDir;
  * }</pre>
  */
 final class DataDirArchiveGenerator {
+  private static final int LEVEL = SupportedLevels.IMPLEMENTED.max().number();
+
   @Test
   void generate(@TempDir Path dataDir) throws Exception {
     Path archive =
         Product.repositoryRoot()
             .resolve("it-tests/src/test/resources/io/tidemark/it/upgrade")
-            .resolve(DataDirArchiveTest.archiveName(SupportedLevels.IMPLEMENTED.max().number()));
+            .resolve(DataDirArchiveTest.archiveName(LEVEL));
     assertFalse(Files.exists(archive), archive + " exists; a released level's data never changes");
 
     try (Member member = DataDirArchiveTest.start(dataDir, "--snapshot-count=10")) {
@@ -74,7 +76,7 @@ final class DataDirArchiveGenerator {
   }
 
   private static void run(Member member, String... commands) {
-    for (String command : commands) {
+    for (String command : DataDirArchiveTest.withLargeValues(LEVEL, commands)) {
       Result result =
           TidemarkctlRunner.of("--endpoints=127.0.0.1:" + member.clientPorts().get(0))
               .with("--dial-timeout=30s", "--command-timeout=30s")

@@ -28,6 +28,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
 import org.junit.jupiter.api.io.TempDir;
@@ -54,11 +55,11 @@ final class DataDirArchiveTest {
     try (Member member = start(dataDir);
         MemberClient anonymous = MemberClient.connect(member.clientPorts().get(0))) {
       MemberClient root = anonymous.login("root", "root");
-      assertKeysAndHistory(root);
+      assertKeysAndHistory(root, level);
       HashKVResponse hash = root.hashKv(0).orThrow();
       assertEquals(9, hash.getHashRevision());
       assertEquals(3, hash.getCompactRevision());
-      assertEquals(1330764013, hash.getHash());
+      assertEquals(level == 1 ? 1330764013 : -1267876426, hash.getHash());
       assertLease(root, 1, 3600);
       assertLease(root, 2, 7200);
 
@@ -76,15 +77,17 @@ final class DataDirArchiveTest {
     }
   }
 
-  private static void assertKeysAndHistory(MemberClient client) {
+  private static void assertKeysAndHistory(MemberClient client, int level) {
     assertEquals(
-        List.of(
+        withLargeValues(
+            level,
             "a=4 create=2 mod=9 version=4 lease=0",
             "leased/1=x create=7 mod=7 version=1 lease=1",
             "leased/2=y create=8 mod=8 version=1 lease=2"),
         keysAt(client, 0));
     assertEquals(
-        List.of("a=2 create=2 mod=3 version=2 lease=0", "b=1 create=4 mod=4 version=1 lease=0"),
+        withLargeValues(
+            level, "a=2 create=2 mod=3 version=2 lease=0", "b=1 create=4 mod=4 version=1 lease=0"),
         keysAt(client, 4));
     assertEquals(
         "OUT_OF_RANGE etcdserver: mvcc: required revision has been compacted",
@@ -93,7 +96,8 @@ final class DataDirArchiveTest {
       watch.create(ReplicaStates.watchAllFrom(4));
       watch.awaitRevision(0, 9);
       assertEquals(
-          List.of(
+          withLargeValues(
+              level,
               "PUT b=1 create=4 mod=4 version=1 lease=0",
               "PUT a=3 create=2 mod=5 version=3 lease=0",
               "DELETE b= create=0 mod=6 version=0 lease=0",
@@ -136,6 +140,15 @@ final class DataDirArchiveTest {
             kv.getModRevision(),
             kv.getVersion(),
             kv.getLease());
+  }
+
+  /**
+   * Pads the values of the keys {@code a} and {@code b} in commands or results. From level 2 on,
+   * they are large enough to be stored separately.
+   */
+  static List<String> withLargeValues(int level, String... lines) {
+    String padding = level == 1 ? "" : "x".repeat(8 << 10);
+    return Stream.of(lines).map(line -> line.replaceAll("\\b[ab][= ]\\d", "$0" + padding)).toList();
   }
 
   static String archiveName(int level) {

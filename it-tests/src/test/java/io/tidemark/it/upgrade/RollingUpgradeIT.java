@@ -1,5 +1,6 @@
 package io.tidemark.it.upgrade;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -9,9 +10,11 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import com.google.protobuf.ByteString;
 import io.grpc.StatusRuntimeException;
 import io.tidemark.api.etcdserverpb.LeaseGrantRequest;
 import io.tidemark.api.etcdserverpb.LeaseTimeToLiveRequest;
+import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.api.etcdserverpb.StatusResponse;
 import io.tidemark.api.tidemarkpb.ConsoleGrpc;
 import io.tidemark.api.tidemarkpb.MemberStatus;
@@ -21,6 +24,7 @@ import io.tidemark.it.support.ClustersExtension;
 import io.tidemark.it.support.TidemarkctlRunner;
 import io.tidemark.statemachine.feature.FeatureLevel;
 import io.tidemark.statemachine.feature.SupportedLevels;
+import io.tidemark.tools.client.MemberClient;
 import io.tidemark.tools.client.MemberMetrics;
 import io.tidemark.tools.harness.ClusterSpec;
 import io.tidemark.tools.harness.DataDirInspector;
@@ -66,6 +70,7 @@ class RollingUpgradeIT {
 
   private final List<Build> builds = new ArrayList<>();
   private final List<Long> ids = new ArrayList<>();
+  private final Map<Long, String> largeValues = new TreeMap<>(); // by revision
   private ProcessCluster cluster;
   private RecordedLoad load;
   private Build oldBuild;
@@ -75,10 +80,11 @@ class RollingUpgradeIT {
   private int leader;
   private long term;
 
+  /** Passes through every level: this build stands for both the first release and the next. */
   @Tag("operations")
   @Test
   void upgradesToASimulatedRelease() throws Exception {
-    startCluster(Build.current());
+    startCluster(Build.current().upTo(FeatureLevel.LEVEL_1));
     upgrade(1, Duration.ofMillis(80));
   }
 
@@ -123,9 +129,9 @@ class RollingUpgradeIT {
     SupportedLevels levels = SupportedLevels.IMPLEMENTED;
     oldLevel =
         levels.find((int) cluster.metrics(0).get("tidemark_max_feature_level")).orElseThrow();
-    boolean simulated = oldLevel.equals(levels.max());
-    newBuild = simulated ? Build.current().withTestLevel() : Build.current();
+    boolean simulated = oldBuild.simulatedLevel().isPresent() || oldLevel.equals(levels.max());
     newLevel = simulated ? levels.withTestLevel().max() : levels.max();
+    newBuild = simulated ? Build.current().upTo(newLevel) : Build.current();
     awaitLevel(oldLevel);
     leader = cluster.awaitLeader();
     term = status(leader).getRaftTerm();
@@ -148,7 +154,8 @@ class RollingUpgradeIT {
     grantLongLease(leader);
     assertLevel(oldLevel);
 
-    if (!oldBuild.root().equals(newBuild.root())) {
+    boolean differentCode = !oldBuild.root().equals(newBuild.root());
+    if (differentCode) {
       // The old code must also continue from the new code's data, which a snapshot would replace.
       restart(third, oldBuild);
     }
@@ -165,15 +172,22 @@ class RollingUpgradeIT {
     awaitLog(leader, blocker + " did not respond");
     load.awaitWrites();
     assertEquals(oldLevel.number(), level(leader));
+    assertStoreFormat(oldLevel);
 
     start(third, newBuild);
     awaitLevel(newLevel);
+    putLargeValue();
     load.awaitWrites();
     assertLevel(newLevel);
     for (int member = 0; member < 3; member++) {
       awaitLog(member, "raised the feature level", "\"to\":" + newLevel.number());
       assertLeaseRules(member, lease);
     }
+    if (differentCode) {
+      restartFromSnapshot(second, newBuild); // in the format of the new level
+    }
+    assertLargeValues();
+    assertStoreFormat(newLevel);
     load.stopAndCheck();
     assertNoElection();
 
@@ -182,7 +196,45 @@ class RollingUpgradeIT {
     assertOldBuildRejectsTheDataDirectories();
   }
 
+  /** Overwrites a value that is large enough to be stored separately from level 2 on. */
+  private void putLargeValue() {
+    String value = (largeValues.size() + ",").repeat(8 << 10);
+    largeValues.put(
+        cluster.client(leader).put("large", value).orThrow().getHeader().getRevision(), value);
+  }
+
+  private void assertLargeValues() {
+    RangeRequest.Builder request =
+        RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("large"));
+    for (MemberClient client : cluster.clients()) {
+      largeValues.forEach(
+          (revision, value) ->
+              assertEquals(
+                  ByteString.copyFromUtf8(value),
+                  client
+                      .range(request.setRevision(revision).build())
+                      .orThrow()
+                      .getKvs(0)
+                      .getValue()));
+    }
+  }
+
+  /** Asserts that each store has the column family for large values only if the level allows it. */
+  private void assertStoreFormat(FeatureLevel level) throws IOException {
+    for (int member = 0; member < 3; member++) {
+      Path stores = cluster.member(member).spec().dataDir().resolve("member/kv");
+      Path store = stores.resolve(Files.readString(stores.resolve("CURRENT")).strip());
+      Path manifest = store.resolve(Files.readString(store.resolve("CURRENT")).strip());
+      // The manifest records the name of a column family after its length.
+      assertEquals(
+          level.separatesLargeValues(),
+          Files.readString(manifest, ISO_8859_1).contains("\6values"),
+          manifest::toString);
+    }
+  }
+
   private void stop(int member) {
+    putLargeValue();
     load.awaitWrites();
     cluster.member(member).terminate();
     assertEquals(128 + 15, cluster.member(member).awaitExit(TimeoutScale.scale(TIMEOUT)));
@@ -322,7 +374,7 @@ class RollingUpgradeIT {
             .lease()
             .leaseTimeToLive(LeaseTimeToLiveRequest.newBuilder().setID(lease).build())
             .getGrantedTTL());
-    if (newBuild.hasTestLevel()) {
+    if (newBuild.simulatedLevel().isPresent()) {
       assertEquals(
           "OUT_OF_RANGE: etcdserver: too large lease TTL",
           assertThrows(StatusRuntimeException.class, () -> grantLongLease(member)).getMessage());

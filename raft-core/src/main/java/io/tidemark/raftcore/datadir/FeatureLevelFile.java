@@ -6,6 +6,7 @@ import io.tidemark.statemachine.feature.FeatureLevel;
 import io.tidemark.statemachine.feature.SupportedLevels;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.regex.Matcher;
@@ -21,7 +22,7 @@ import java.util.regex.Pattern;
  */
 public final class FeatureLevelFile {
   private static final String FILE_NAME = "feature-level";
-  private static final Pattern CONTENT = Pattern.compile("(\\d{1,9}) (\\S+)");
+  private static final Pattern CONTENT = Pattern.compile("(\\d{1,9}) (\\S+)\\R.*", Pattern.DOTALL);
 
   private final Path file;
   private int level;
@@ -41,7 +42,7 @@ public final class FeatureLevelFile {
     if (!Files.exists(file)) {
       return new FeatureLevelFile(file, 1);
     }
-    Matcher content = CONTENT.matcher(TextFiles.readLines(file).get(0));
+    Matcher content = CONTENT.matcher(Files.readString(file, StandardCharsets.ISO_8859_1));
     if (!content.matches()) {
       throw new IOException(
           file

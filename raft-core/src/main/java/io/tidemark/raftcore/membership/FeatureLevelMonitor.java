@@ -26,10 +26,12 @@ import org.slf4j.LoggerFactory;
  */
 public final class FeatureLevelMonitor {
   private static final Logger LOG = LoggerFactory.getLogger(FeatureLevelMonitor.class);
+  private static final CompletableFuture<Void> DONE = CompletableFuture.completedFuture(null);
 
   private final SupportedLevels supported;
   private final Dependencies dependencies;
-  private boolean inFlight;
+  private CompletableFuture<Void> lastCheck = DONE;
+  private boolean lastCheckIsQueued;
   private String loggedReason = "";
 
   /**
@@ -37,7 +39,7 @@ public final class FeatureLevelMonitor {
    *
    * @param clusterVersion supplies the last applied cluster version
    * @param clusterStatus requests the current status of all members
-   * @param executor the single thread on which {@link #tick} is called
+   * @param executor the single thread on which {@link #tick} and {@link #check} are called
    */
   public record Dependencies(
       BooleanSupplier isLeader,
@@ -53,13 +55,38 @@ public final class FeatureLevelMonitor {
 
   /** Starts a check, unless one is in flight. Does not block. */
   public void tick() {
-    if (inFlight || !dependencies.isLeader.getAsBoolean()) {
-      return;
+    if (lastCheck.isDone()) {
+      Futures.logFailure(check());
+    }
+  }
+
+  /**
+   * Starts a check after the one in flight, whose responses may be stale. Callers share a check
+   * that has not started yet. Does not block.
+   *
+   * @return a future that completes when the check has ended, and its proposal, if any, has a
+   *     result
+   */
+  public CompletableFuture<Void> check() {
+    if (!lastCheckIsQueued) {
+      lastCheckIsQueued = true;
+      lastCheck =
+          lastCheck
+              .exceptionally(failure -> null)
+              .thenComposeAsync(ended -> runCheck(), dependencies.executor);
+    }
+    return lastCheck;
+  }
+
+  private CompletableFuture<Void> runCheck() {
+    lastCheckIsQueued = false;
+    if (!dependencies.isLeader.getAsBoolean()) {
+      return DONE;
     }
     ClusterVersion current = dependencies.clusterVersion.get();
     FeatureLevel next = supported.find(current.level().number() + 1).orElse(null);
     if (next == null) {
-      return;
+      return DONE;
     }
     if (current.downgrade().getEnabled()) {
       logReason(
@@ -67,18 +94,15 @@ public final class FeatureLevelMonitor {
           "a downgrade to "
               + current.downgrade().getTargetVersion()
               + " is enabled; `downgrade cancel` allows the upgrade to finish");
-      return;
+      return DONE;
     }
-    inFlight = true;
-    Futures.logFailure(
-        dependencies
-            .clusterStatus
-            .get()
-            .thenComposeAsync(members -> raiseIfSupported(next, members), dependencies.executor)
-            .whenCompleteAsync((result, failure) -> inFlight = false, dependencies.executor));
+    return dependencies
+        .clusterStatus
+        .get()
+        .thenComposeAsync(members -> raiseIfSupported(next, members), dependencies.executor);
   }
 
-  private CompletableFuture<?> raiseIfSupported(FeatureLevel next, List<MemberView> members) {
+  private CompletableFuture<Void> raiseIfSupported(FeatureLevel next, List<MemberView> members) {
     String reason =
         members.stream()
             .filter(member -> member.getStatus().getMaxFeatureLevel() < next.number())
@@ -87,10 +111,12 @@ public final class FeatureLevelMonitor {
     if (!reason.isEmpty()) {
       logReason(next, reason);
     } else if (!members.isEmpty()) {
-      return dependencies.propose.apply(
-          new Command.RaiseFeatureLevel(next.number(), next.release()));
+      return dependencies
+          .propose
+          .apply(new Command.RaiseFeatureLevel(next.number(), next.release()))
+          .thenAccept(result -> {});
     }
-    return CompletableFuture.completedFuture(null);
+    return DONE;
   }
 
   private static String describe(MemberView member) {

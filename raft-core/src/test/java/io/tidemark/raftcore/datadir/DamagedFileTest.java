@@ -147,6 +147,7 @@ final class DamagedFileTest {
       assertTrue(
           message.contains("restore the exact same files")
               || message.contains("check the flag and the mount")
+              || message.contains(damaged + " contains no feature level; delete it")
               || message.contains(damaged + ": No such file or directory; keep the data directory"),
           damaged + ": " + message);
       return;

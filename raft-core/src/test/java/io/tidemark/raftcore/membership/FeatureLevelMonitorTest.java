@@ -1,6 +1,9 @@
 package io.tidemark.raftcore.membership;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertSame;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.api.etcdserverpb.DowngradeInfo;
 import io.tidemark.api.etcdserverpb.Member;
@@ -98,6 +101,23 @@ final class FeatureLevelMonitorTest {
     assertTickSendsNothing();
     proposalResult.complete("timed out");
     assertEquals(RAISE, check(NEW));
+  }
+
+  @Test
+  void aRequestedCheckFollowsTheOneInFlightAndEndsWithItsProposal() {
+    monitor.tick();
+    CompletableFuture<Void> requested = monitor.check();
+    assertSame(requested, monitor.check());
+    assertEquals(1, statusRequests.size());
+
+    statusRequests.get(0).complete(List.of(NEW, OLD));
+    statusRequests.get(1).complete(List.of(NEW, NEW));
+    assertEquals(RAISE, proposed);
+    assertFalse(requested.isDone());
+
+    proposalResult.complete("applied");
+    assertTrue(requested.isDone());
+    assertEquals(2, statusRequests.size());
   }
 
   /** Runs a check in which the members respond as given, and returns all proposals so far. */

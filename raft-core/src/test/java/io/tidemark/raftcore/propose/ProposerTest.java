@@ -60,10 +60,10 @@ class ProposerTest {
     Command put = new Command.Put(PutRequest.getDefaultInstance());
     Command authenticated = new Command.Authenticated(new AuthInfo("user", 1), put);
     ProposalResult rejected = new ProposalResult.NotStarted(EtcdError.NOT_CAPABLE);
-    level = new FeatureLevel(0, "0.0", Set.of(32), level.limits());
+    level = new FeatureLevel(0, "0.0", Set.of(32), level.limits(), false);
     assertEquals(rejected, proposer.propose(put).get());
     assertEquals(rejected, proposer.propose(authenticated).get());
-    level = new FeatureLevel(0, "0.0", Set.of(1), level.limits());
+    level = new FeatureLevel(0, "0.0", Set.of(1), level.limits(), false);
     assertEquals(rejected, proposer.propose(authenticated).get());
 
     level = FeatureLevel.LEVEL_1;

@@ -29,6 +29,7 @@ import io.tidemark.raftcore.propose.ProposalResult;
 import io.tidemark.raftcore.readindex.ReadBarrierResult;
 import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.command.CommandResult;
+import io.tidemark.statemachine.feature.SupportedLevels;
 import io.tidemark.statemachine.member.MemberTable;
 import io.tidemark.watch.model.WatchLimits;
 import java.io.IOException;
@@ -132,6 +133,12 @@ public final class TestCluster implements AutoCloseable {
         close();
         throw new AssertionError("not ready: " + member.status());
       }
+    }
+    // Otherwise the entry that raises the level could be appended during the test.
+    for (RaftMember member : runningMembers()) {
+      await(
+          "the highest feature level",
+          () -> member.store().clusterVersion().level().equals(SupportedLevels.OF_PROCESS.max()));
     }
     return this;
   }

@@ -14,10 +14,16 @@ import java.util.Set;
  * @param release the first release that supports this level, as {@code major.minor}
  * @param commandKinds the kinds of commands that may be proposed; see {@code docs/format.md}
  * @param limits the limits that are checked at apply time
+ * @param separatesLargeValues whether the store may keep large values in a column family of their
+ *     own (store format 5); this changes no outcome, hash or logical size
  */
 public record FeatureLevel(
-    int number, String release, Set<Integer> commandKinds, ApplyLimits limits) {
-  /** The level of a new cluster, and of one that was restored from a backup. */
+    int number,
+    String release,
+    Set<Integer> commandKinds,
+    ApplyLimits limits,
+    boolean separatesLargeValues) {
+  /** The level at which a new cluster starts, and one that was restored from a backup. */
   public static final FeatureLevel LEVEL_1 =
       new FeatureLevel(
           1,
@@ -33,7 +39,13 @@ public record FeatureLevel(
               /* maxScannedKeys= */ 4_000_000,
               /* maxExpiredKeys= */ 2048,
               /* maxStoredResultBytes= */ 64 << 10,
-              /* maxLeaseTtlSeconds= */ 9_000_000_000L));
+              /* maxLeaseTtlSeconds= */ 9_000_000_000L),
+          /* separatesLargeValues= */ false);
+
+  /** Differs from level 1 only in how large values are stored. */
+  public static final FeatureLevel LEVEL_2 =
+      new FeatureLevel(
+          2, "0.2", LEVEL_1.commandKinds, LEVEL_1.limits, /* separatesLargeValues= */ true);
 
   public FeatureLevel {
     commandKinds = Collections.unmodifiableSet(new HashSet<>(commandKinds));

@@ -12,14 +12,17 @@ import java.util.Optional;
 public record SupportedLevels(List<FeatureLevel> levels) {
   /** The levels that this build implements. */
   public static final SupportedLevels IMPLEMENTED =
-      new SupportedLevels(List.of(FeatureLevel.LEVEL_1));
+      new SupportedLevels(List.of(FeatureLevel.LEVEL_1, FeatureLevel.LEVEL_2));
 
   /**
    * The levels that members in this JVM support. Upgrade tests set the system property {@code
-   * tidemark.unsafeTestLevel} to simulate a later release; see {@link #withTestLevel}.
+   * tidemark.unsafeMaxLevel} to simulate an earlier release, or a later one; see {@link
+   * #withTestLevel}.
    */
   public static final SupportedLevels OF_PROCESS =
-      Boolean.getBoolean("tidemark.unsafeTestLevel") ? IMPLEMENTED.withTestLevel() : IMPLEMENTED;
+      IMPLEMENTED
+          .withTestLevel()
+          .upTo(Integer.getInteger("tidemark.unsafeMaxLevel", IMPLEMENTED.max().number()));
 
   public SupportedLevels {
     levels = List.copyOf(levels);
@@ -31,6 +34,10 @@ public record SupportedLevels(List<FeatureLevel> levels) {
 
   public FeatureLevel max() {
     return levels.get(levels.size() - 1);
+  }
+
+  private SupportedLevels upTo(int number) {
+    return new SupportedLevels(levels.stream().filter(level -> level.number() <= number).toList());
   }
 
   /** Returns the level with this number, or empty if it is not supported. */
@@ -79,7 +86,8 @@ public record SupportedLevels(List<FeatureLevel> levels) {
             max().number() + 1,
             "99.0",
             max().commandKinds(),
-            max().limits().withMaxLeaseTtlSeconds(86_400)));
+            max().limits().withMaxLeaseTtlSeconds(86_400),
+            max().separatesLargeValues()));
     return new SupportedLevels(extended);
   }
 }

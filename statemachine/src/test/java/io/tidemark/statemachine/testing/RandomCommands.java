@@ -9,6 +9,8 @@ import io.tidemark.api.etcdserverpb.DowngradeInfo;
 import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.statemachine.auth.AuthInfo;
 import io.tidemark.statemachine.command.Command;
+import io.tidemark.statemachine.feature.FeatureLevel;
+import io.tidemark.statemachine.feature.SupportedLevels;
 import io.tidemark.statemachine.member.MemberChange;
 import java.util.List;
 import java.util.Random;
@@ -20,6 +22,8 @@ import net.jqwik.api.RandomGenerator;
  */
 public final class RandomCommands {
   private static final List<Long> MEMBERS = List.of(5L, -5L, 9L, 10L, 11L);
+  private static final List<FeatureLevel> LEVELS =
+      SupportedLevels.IMPLEMENTED.withTestLevel().levels();
   private static final List<String> USERS = List.of("root", "u", "v");
   private static final List<String> ROLES = List.of("root", "r", "s");
   private static final List<String> KEYS = List.of("a", "b", "c", "d");
@@ -75,13 +79,13 @@ public final class RandomCommands {
     };
   }
 
-  /** A raise succeeds once per log, so it is rare enough not to do so in the first entries. */
+  /** Each level is reached once per log. Most raises fail, so the first entries run at level 1. */
   private Command nextClusterVersionChange() {
-    int level = 1 + random.nextInt(2);
-    return random.nextInt(8) == 0
-        ? new Command.RaiseFeatureLevel(level, "99.0")
+    FeatureLevel level = LEVELS.get(random.nextInt(LEVELS.size()));
+    return random.nextInt(3) == 0
+        ? new Command.RaiseFeatureLevel(level.number(), level.release())
         : new Command.Downgrade(
-            level, DowngradeInfo.newBuilder().setEnabled(nextBoolean()).build());
+            level.number(), DowngradeInfo.newBuilder().setEnabled(nextBoolean()).build());
   }
 
   private Command nextMemberChange() {

@@ -12,7 +12,10 @@ import io.tidemark.tools.process.MemberSpec;
 import io.tidemark.tools.process.PortAllocator;
 import io.tidemark.tools.process.Product;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.UncheckedIOException;
+import java.net.URLConnection;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -24,6 +27,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -36,6 +40,8 @@ import org.jspecify.annotations.Nullable;
 public final class ProcessCluster implements AutoCloseable {
   private static final Duration READY_TIMEOUT = Duration.ofSeconds(60);
   private static final Duration LEADER_TIMEOUT = Duration.ofSeconds(30);
+  private static final Pattern AT_HIGHEST_LEVEL =
+      Pattern.compile("\"featureLevel\":(\\d+),.*\"maxFeatureLevel\":\\1\\b");
 
   private final ClusterSpec clusterSpec;
   private final Path directory;
@@ -114,12 +120,37 @@ public final class ProcessCluster implements AutoCloseable {
       for (int i = 0; i < clusterSpec.members(); i++) {
         cluster.awaitServing(i);
       }
+      if (clusterSpec.product() == Product.TIDEMARK) {
+        cluster.members.forEach(ProcessCluster::awaitHighestFeatureLevel);
+      }
       return cluster;
     } catch (RuntimeException | Error e) {
       e.addSuppressed(new AssertionError(cluster.logs()));
       cluster.close();
       throw e;
     }
+  }
+
+  /** Keeps the entry that raises the level of a new cluster from being appended during a test. */
+  private static void awaitHighestFeatureLevel(MemberProcess member) {
+    Await.until(
+        "the highest feature level on " + member.spec().name(),
+        READY_TIMEOUT,
+        () -> {
+          try {
+            URLConnection http =
+                member.spec().clientUrl().resolve("/version").toURL().openConnection();
+            http.setRequestProperty("Connection", "close");
+            http.setReadTimeout((int) READY_TIMEOUT.toMillis());
+            try (InputStream body = http.getInputStream()) {
+              return AT_HIGHEST_LEVEL
+                  .matcher(new String(body.readAllBytes(), StandardCharsets.UTF_8))
+                  .find();
+            }
+          } catch (IOException e) {
+            throw new UncheckedIOException(e);
+          }
+        });
   }
 
   public int size() {
