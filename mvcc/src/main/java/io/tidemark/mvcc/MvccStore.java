@@ -311,6 +311,14 @@ public final class MvccStore implements AutoCloseable {
     }
   }
 
+  /**
+   * Returns how far RocksDB's compactions are behind, from 0 (writes may proceed at full speed) to
+   * 1 (they must stop). The store never delays a write for this; the caller must. Does not block.
+   */
+  public double compactionPressure() {
+    return flushScheduler.compactionPressure();
+  }
+
   /** Returns RocksDB's statistics, which are 0 if the store is closed. May block briefly. */
   public StorageStats storageStats() {
     if (!backend.retain()) {

@@ -599,6 +599,7 @@ public final class RaftMember implements AutoCloseable {
         node.leaderCommitTracker().observe().age(), appliedIndex.get(), replica.revision());
     node.readIndexCoordinator().tick();
     peerClient.tick();
+    proposer.setCompactionPressure(replica.store().compactionPressure());
     proposer.tick();
     readIndexBatcher.tick();
     keepAliveBatcher.tick();

@@ -54,6 +54,8 @@ public final class FlushScheduler implements AutoCloseable {
   @GuardedBy("lock")
   private long bytesSinceRateUpdate;
 
+  private volatile double compactionPressure;
+
   /** Confined to the flush thread. */
   private long lastRateUpdateNanos = System.nanoTime();
 
@@ -96,6 +98,11 @@ public final class FlushScheduler implements AutoCloseable {
    */
   public void flush() {
     flush(backend::flushAllowingStall);
+  }
+
+  /** Returns {@link RateLimitController#pressure}, as of about a second ago. Never blocks. */
+  public double compactionPressure() {
+    return compactionPressure;
   }
 
   /** Applies backpressure to a bulk writer by blocking while the flushes are behind. */
@@ -201,11 +208,17 @@ public final class FlushScheduler implements AutoCloseable {
   private void updateRateLimit() {
     long pendingCompactionBytes = backend.pendingCompactionBytes();
     long level0FileCount = backend.level0FileCount();
+    // A manual compaction is optional work, so it does not throttle writes.
+    double pressure =
+        RateLimitController.pressure(level0FileCount, backend.pendingAutoCompactionBytes());
+    compactionPressure = pressure;
     long now = System.nanoTime();
     synchronized (lock) {
       double perSecond = bytesSinceRateUpdate * 1e9 / Math.max(1, now - lastRateUpdateNanos);
       long needed = rateController.nextRate(perSecond, pendingCompactionBytes, level0FileCount);
-      backend.setRateLimit(isBehind() ? BURST_BYTES_PER_SECOND : needed);
+      // Throttling lowers the ingest rate, which must not slow down the compactions it waits for.
+      long rate = pressure > 0 ? limits.backgroundBytesPerSecond() : needed;
+      backend.setRateLimit(isBehind() ? BURST_BYTES_PER_SECOND : rate);
       bytesSinceRateUpdate = 0;
     }
     lastRateUpdateNanos = now;

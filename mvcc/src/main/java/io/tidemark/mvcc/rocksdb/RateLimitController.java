@@ -19,11 +19,31 @@ final class RateLimitController {
   /** Reads check every L0 file, so the rate doubles for every four files above this number. */
   private static final int LEVEL0_FILE_THRESHOLD = 12;
 
+  // Writes are delayed from the first value of each pair, and rejected from the second.
+  private static final long LEVEL0_SLOWDOWN_FILES = 32;
+  private static final long LEVEL0_STOP_FILES = 64;
+  private static final long PENDING_SLOWDOWN_BYTES = 8L << 30;
+  private static final long PENDING_STOP_BYTES = 16L << 30;
+
   private final long maxBytesPerSecond;
   private double ingestRate;
 
   RateLimitController(long maxBytesPerSecond) {
     this.maxBytesPerSecond = maxBytesPerSecond;
+  }
+
+  /**
+   * Returns how far compaction is behind: 0 while writes may proceed at full speed, rising to 1
+   * when they must stop.
+   */
+  static double pressure(long level0FileCount, long pendingCompactionBytes) {
+    return Math.max(
+        fraction(level0FileCount, LEVEL0_SLOWDOWN_FILES, LEVEL0_STOP_FILES),
+        fraction(pendingCompactionBytes, PENDING_SLOWDOWN_BYTES, PENDING_STOP_BYTES));
+  }
+
+  private static double fraction(long value, long from, long to) {
+    return Math.max(0, Math.min(1, (double) (value - from) / (to - from)));
   }
 
   /**

@@ -30,10 +30,13 @@ final class BatchingPolicy {
   private final RaftLimits limits;
   private final ProposalQueue queue;
   private final InFlightBatches inFlight;
+  private final WriteThrottle throttle;
   private final CongestionDetector congestion = new CongestionDetector();
   private long lingerUntilNanos = System.nanoTime();
 
-  BatchingPolicy(RaftLimits limits, ProposalQueue queue, InFlightBatches inFlight) {
+  BatchingPolicy(
+      RaftLimits limits, ProposalQueue queue, InFlightBatches inFlight, WriteThrottle throttle) {
+    this.throttle = throttle;
     this.limits = limits;
     this.queue = queue;
     this.inFlight = inFlight;
@@ -58,6 +61,10 @@ final class BatchingPolicy {
     PendingProposal head = queue.peek();
     if (head == null) {
       return BLOCKED;
+    }
+    long throttledNanos = head.bypassesThrottle ? 0 : throttle.nanosUntilNextBatch();
+    if (throttledNanos > 0) {
+      return throttledNanos;
     }
     boolean deepQueue = queue.bytes() >= DEEP_QUEUE_BYTES || queue.size() >= DEEP_QUEUE_COMMANDS;
     ProposalBatch oldest = inFlight.oldest();

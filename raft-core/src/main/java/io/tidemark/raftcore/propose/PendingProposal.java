@@ -23,6 +23,9 @@ final class PendingProposal {
   @Nullable ProposalBatch batch;
   boolean done;
 
+  /** Whether the command was queued ahead of the writes that the {@link WriteThrottle} delays. */
+  boolean bypassesThrottle;
+
   /**
    * The maximum number of commands in a batch with this one. Lowered each time the command is
    * requeued because its entry exceeded the {@code ApplyBudget}.

@@ -43,7 +43,8 @@ final class ProposalQueue {
         head != null && (taken.isEmpty() || takenBytes + head.size <= maxBytes);
         head = queue.peek()) {
       maxCommands = Math.min(maxCommands, head.maxBatchCommands);
-      if (taken.size() >= maxCommands) {
+      if (taken.size() >= maxCommands
+          || (!taken.isEmpty() && taken.get(0).bypassesThrottle && !head.bypassesThrottle)) {
         break;
       }
       queue.remove();

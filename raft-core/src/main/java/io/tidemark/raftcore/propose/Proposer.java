@@ -42,8 +42,10 @@ import org.slf4j.LoggerFactory;
  * ({@code ApplyBudget}) is proposed again.
  *
  * <p>The queue is bounded in bytes; when it is full, proposals are rejected with "too many
- * requests" (backpressure). Thread-safe; {@link #propose} does not block. Futures complete in apply
- * order on each executor, which is either the caller's or the completion executor.
+ * requests" (backpressure). While RocksDB is behind, the {@link WriteThrottle} delays or rejects
+ * key writes, and other commands overtake them. Thread-safe; {@link #propose} does not block.
+ * Futures complete in apply order on each executor, which is either the caller's or the completion
+ * executor.
  */
 public final class Proposer implements Proposals {
   private static final Logger LOG = LoggerFactory.getLogger(Proposer.class);
@@ -76,6 +78,9 @@ public final class Proposer implements Proposals {
 
   @GuardedBy("lock")
   private final BatchingPolicy batchingPolicy;
+
+  @GuardedBy("lock")
+  private final WriteThrottle throttle;
 
   /** Whether the proposer thread is in a timed wait and will wake up without a signal. */
   @GuardedBy("lock")
@@ -119,7 +124,8 @@ public final class Proposer implements Proposals {
     this.maxEntryBytes = maxEntryBytes;
     this.isAllowed = isAllowed;
     this.deadlines = new ProposalDeadlines(timeout);
-    this.batchingPolicy = new BatchingPolicy(limits, queue, inFlight);
+    this.throttle = new WriteThrottle(timeout);
+    this.batchingPolicy = new BatchingPolicy(limits, queue, inFlight, throttle);
     this.transport = transport;
     this.completionExecutor = completionExecutor;
     this.metrics = metrics;
@@ -154,10 +160,34 @@ public final class Proposer implements Proposals {
       if (!isAllowed.test(encoded)) {
         return reject(EtcdError.NOT_CAPABLE);
       }
+      boolean throttled = throttle.isActive() && EntryCodec.isKvWrite(encoded);
+      if (throttled) {
+        boolean admitted = throttle.admits(queue.bytes());
+        metrics.recordThrottled(admitted);
+        if (!admitted) {
+          return reject(EtcdError.TOO_MANY_REQUESTS);
+        }
+      }
       PendingProposal proposal = deadlines.register(encoded, callbackExecutor);
-      queue.add(proposal);
+      if (throttle.isActive() && !throttled) {
+        proposal.bypassesThrottle = true;
+        queue.requeue(List.of(proposal));
+      } else {
+        queue.add(proposal);
+      }
       signalIfReady();
       return proposal.future;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Sets how far this member's RocksDB compactions are behind, from 0 to 1. */
+  public void setCompactionPressure(double pressure) {
+    lock.lock();
+    try {
+      throttle.setPressure(pressure);
+      signalIfReady();
     } finally {
       lock.unlock();
     }
@@ -374,6 +404,9 @@ public final class Proposer implements Proposals {
     ProposalBatch batch = new ProposalBatch(nextSequence++, proposals, bytes);
     proposals.forEach(c -> c.batch = batch);
     inFlight.add(batch);
+    if (!proposals.get(0).bypassesThrottle) {
+      throttle.onBatchFormed(bytes);
+    }
     return batch;
   }
 

@@ -17,7 +17,8 @@ class BatchingPolicyTest {
   private final ProposalQueue queue = new ProposalQueue();
   private final InFlightBatches inFlight = new InFlightBatches();
   private final BatchingPolicy policy =
-      new BatchingPolicy(RaftLimits.defaults(1 << 20), queue, inFlight);
+      new BatchingPolicy(
+          RaftLimits.defaults(1 << 20), queue, inFlight, new WriteThrottle(Duration.ZERO));
   private long sequence = 1;
 
   /** Returns a batch that has just been sent. */

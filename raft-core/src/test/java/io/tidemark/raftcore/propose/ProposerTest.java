@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.codahale.metrics.MetricRegistry;
 import com.google.protobuf.ByteString;
 import io.tidemark.api.errors.EtcdError;
+import io.tidemark.api.etcdserverpb.CompactionRequest;
 import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.raftcore.config.RaftLimits;
 import io.tidemark.raftcore.metrics.WriteMetrics;
@@ -96,6 +97,37 @@ class ProposerTest {
     for (CompletableFuture<ProposalResult> result : results) {
       assertDone(result);
     }
+  }
+
+  @Test
+  void compactionPressureDelaysAndThenRejectsOnlyKeyWrites() throws Exception {
+    Proposer proposer = start(Duration.ofMinutes(2), 100 << 20, 100 << 20);
+    ProposalResult rejected = new ProposalResult.NotStarted(EtcdError.TOO_MANY_REQUESTS);
+    // At about 1 MiB/s, this put delays the next for half a minute.
+    ByteString large =
+        new Command.Put(
+                PutRequest.newBuilder().setValue(ByteString.copyFrom(new byte[35 << 20])).build())
+            .encode();
+    proposer.setCompactionPressure(0.999);
+    var unused = proposer.propose(large);
+    fakeLeader.next().applyAndRespond(proposer);
+    CompletableFuture<ProposalResult> delayed = proposer.propose(large);
+    assertEquals(rejected, proposer.propose(put("would wait too long")).get());
+
+    proposer.setCompactionPressure(1);
+    Command compact = new Command.Compact(CompactionRequest.getDefaultInstance());
+    CompletableFuture<ProposalResult> compacted = proposer.propose(compact);
+    SentEntry overtaking = fakeLeader.next();
+    assertEquals(List.of(compact), overtaking.commandBatch.commands());
+    overtaking.applyAndRespond(proposer);
+    assertDone(compacted);
+    assertEquals(new ProposerStats(1, large.size()), proposer.stats());
+
+    proposer.setCompactionPressure(0);
+    fakeLeader.next().applyAndRespond(proposer);
+    assertDone(delayed);
+    proposer.setCompactionPressure(1);
+    assertEquals(rejected, proposer.propose(put("queue is empty")).get());
   }
 
   @Test
@@ -324,13 +356,17 @@ class ProposerTest {
   }
 
   private Proposer start(Duration timeout, long queueBytes) {
+    return start(timeout, queueBytes, ENTRY_BYTES);
+  }
+
+  private Proposer start(Duration timeout, long queueBytes, long entryBytes) {
     RaftLimits limits = new RaftLimits(1, 1, 1, 1, 0, 1000, 8, 100_000, queueBytes);
     Proposer created =
         new Proposer(
             "p",
             new BatchId(1, 2, 0),
             limits,
-            ENTRY_BYTES,
+            entryBytes,
             command -> level.allows(command),
             timeout,
             fakeLeader,

@@ -103,6 +103,14 @@ public final class EntryCodec {
         : command.byteAt(0);
   }
 
+  /** Returns whether an encoded command is a put, a deletion or a transaction. */
+  public static boolean isKvWrite(ByteString command) {
+    int kind = unwrappedKind(command);
+    return kind == CommandCodec.PUT
+        || kind == CommandCodec.DELETE_RANGE
+        || kind == CommandCodec.TXN;
+  }
+
   private static ByteBuffer header(ByteString entry) {
     // The buffer of a substring starts at its offset in the array; positions must start at 0.
     ByteBuffer in = entry.asReadOnlyByteBuffer().slice();
