@@ -105,6 +105,13 @@ public final class FlushScheduler implements AutoCloseable {
     return compactionPressure;
   }
 
+  /** Returns the bytes of the writes that are not yet in a file. */
+  public long unflushedBytes() {
+    synchronized (lock) {
+      return unflushedBytes + flushingBytes;
+    }
+  }
+
   /** Applies backpressure to a bulk writer by blocking while the flushes are behind. */
   public void flushIfBehind() {
     synchronized (lock) {
