@@ -16,6 +16,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Deque;
 import java.util.List;
 import java.util.Random;
@@ -37,15 +38,10 @@ class QueueCostTest {
 
   @TempDir Path directory;
   private MvccStore store;
-  private final Deque<ByteString> queue = new ArrayDeque<>();
-  private long index;
-  private long created;
-
-  private record Cost(long tombstones, long cpuNanos) {}
 
   @BeforeEach
   void open() {
-    store = MvccStore.open(directory, MvccLimits.defaults());
+    store = MvccStore.open(directory.resolve("store"), MvccLimits.defaults());
   }
 
   @AfterEach
@@ -56,10 +52,11 @@ class QueueCostTest {
   @ParameterizedTest
   @CsvSource({"0,1,KEY", "1,1,KEY", "600,1,KEY", "1,1,CREATE", "20,3,CREATE"})
   void getFirstStepsOverNoTombstones(int backlog, int producers, SortTarget target) {
-    advance(1_000, 10, backlog, producers);
+    Queue queue = new Queue(store, backlog, producers, target);
+    queue.advance(1_000, 10);
     store.flush();
-    advance(500, 10, backlog, producers);
-    assertEquals(0, measure(backlog, producers, target).tombstones);
+    queue.advance(500, 10);
+    assertEquals(0, queue.tombstonesPerRead());
   }
 
   @Tag("long")
@@ -67,17 +64,21 @@ class QueueCostTest {
   @CsvSource({"0,1,KEY", "1,1,KEY", "1000,1,KEY", "1,1,CREATE", "20,3,CREATE"})
   void getFirstStepsOverNoTombstonesAfterAMillionPairs(
       int backlog, int producers, SortTarget target) {
-    advance(backlog, 1, backlog, producers);
-    long emptyNanos = 0;
-    for (int i = 0; i < 10 * READS; i++) {
-      long nanos = read(backlog, target).cpuNanos;
-      emptyNanos += i < 9 * READS ? 0 : nanos; // the earlier reads warm up the JVM
+    Queue used = new Queue(store, backlog, producers, target);
+    used.advance(1_020_000, 20);
+    assertEquals(0, used.tombstonesPerRead());
+    try (MvccStore other = MvccStore.open(directory.resolve("fresh"), MvccLimits.defaults())) {
+      Queue fresh = new Queue(other, backlog, producers, target);
+      fresh.advance(backlog, 1);
+      double[] ratios = new double[101];
+      for (int i = 0; i < ratios.length; i++) {
+        used.advance(1, 1);
+        ratios[i] = (double) used.cpuNanos() / fresh.cpuNanos();
+      }
+      Arrays.sort(ratios);
+      System.out.printf(
+          "backlog %d by %s: %.2f times the CPU of a new store%n", backlog, target, ratios[50]);
     }
-    advance(1_020_000, 20, backlog, producers);
-    Cost cost = measure(backlog, producers, target);
-    System.out.printf(
-        "backlog %d by %s: %d ns at first, then %s%n", backlog, target, emptyNanos / READS, cost);
-    assertEquals(0, cost.tombstones);
   }
 
   @Test
@@ -88,7 +89,7 @@ class QueueCostTest {
     TreeSet<String> oldKeys = new TreeSet<>();
     store.setDeletionLimits(2_000, 500, () -> {});
     for (int entry = 0; entry < 600; entry++) {
-      try (WriteTxn txn = store.begin(1, ++index)) {
+      try (WriteTxn txn = store.begin(1, entry + 1)) {
         int start = 1_000 + random.nextInt(900);
         TreeSet<String> puts = new TreeSet<>();
         for (int i = random.nextInt(12); i > 0; i--) {
@@ -142,54 +143,65 @@ class QueueCostTest {
     assertEquals(List.copyOf(expected.subSet(first, last)), found);
   }
 
-  /** Returns the mean cost of a read, with one key added and one removed between the reads. */
-  private Cost measure(int backlog, int producers, SortTarget target) {
-    long tombstones = 0;
-    long cpuNanos = 0;
-    for (int i = 0; i < READS; i++) {
-      advance(1, 1, backlog, producers);
-      Cost cost = read(backlog, target);
-      tombstones += cost.tombstones;
-      cpuNanos += cost.cpuNanos;
-    }
-    return new Cost(tombstones / READS, cpuNanos / READS);
-  }
+  /** A FIFO queue that keeps {@code backlog} keys, in ascending order for each producer. */
+  private static final class Queue {
+    private final MvccStore store;
+    private final int backlog;
+    private final int producers;
+    private final RangeQuery first;
+    private final Deque<ByteString> keys = new ArrayDeque<>();
+    private long index;
+    private long created;
 
-  private Cost read(int backlog, SortTarget target) {
-    RangeQuery first =
-        new RangeQuery(QUEUE, 0, 1, SortOrder.ASCEND, target, false, false, RevisionBounds.NONE);
-    Runnable read =
-        () -> {
-          try (ReadView view = store.view()) {
-            assertEquals(backlog, view.range(first).count());
-          }
-        };
-    long tombstones = store.backend().countSkippedTombstones(read);
-    long start = ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime();
-    for (int i = 0; i < 10; i++) {
-      read.run();
+    Queue(MvccStore store, int backlog, int producers, SortTarget target) {
+      this.store = store;
+      this.backlog = backlog;
+      this.producers = producers;
+      this.first =
+          new RangeQuery(QUEUE, 0, 1, SortOrder.ASCEND, target, false, false, RevisionBounds.NONE);
     }
-    return new Cost(
-        tombstones, (ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime() - start) / 10);
-  }
 
-  /** Creates keys, in ascending order for each producer, and deletes all but the newest. */
-  private void advance(int keys, int keysPerEntry, int backlog, int producers) {
-    for (int done = 0; done < keys; done += keysPerEntry) {
-      try (WriteTxn txn = store.begin(1, ++index)) {
-        for (int i = 0; i < keysPerEntry; i++, created++) {
-          queue.add(utf8("queue/" + created % producers + "/" + (1_000_000_000 + created)));
-          txn.put(queue.getLast(), utf8("value"), 0);
-          txn.finishCommand();
-        }
-        txn.commit();
+    /** Returns the mean, with one key added and one removed between the reads. */
+    long tombstonesPerRead() {
+      long tombstones = 0;
+      for (int i = 0; i < READS; i++) {
+        advance(1, 1);
+        tombstones += store.backend().countSkippedTombstones(this::getFirst);
       }
-      try (WriteTxn txn = store.begin(1, ++index)) {
-        while (queue.size() > backlog) {
-          txn.delete(queue.remove());
-          txn.finishCommand();
+      return tombstones / READS;
+    }
+
+    long cpuNanos() {
+      long start = ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime();
+      for (int i = 0; i < READS; i++) {
+        getFirst();
+      }
+      return ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime() - start;
+    }
+
+    private void getFirst() {
+      try (ReadView view = store.view()) {
+        assertEquals(backlog, view.range(first).count());
+      }
+    }
+
+    void advance(int count, int keysPerEntry) {
+      for (int done = 0; done < count; done += keysPerEntry) {
+        try (WriteTxn txn = store.begin(1, ++index)) {
+          for (int i = 0; i < keysPerEntry; i++, created++) {
+            keys.add(utf8("queue/" + created % producers + "/" + (1_000_000_000 + created)));
+            txn.put(keys.getLast(), utf8("value"), 0);
+            txn.finishCommand();
+          }
+          txn.commit();
         }
-        txn.commit();
+        try (WriteTxn txn = store.begin(1, ++index)) {
+          while (keys.size() > backlog) {
+            txn.delete(keys.remove());
+            txn.finishCommand();
+          }
+          txn.commit();
+        }
       }
     }
   }
