@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
  * its tasks must not block. {@code lease} runs the {@link io.tidemark.raftcore.lease.Lessor}; its
  * queue holds at most one task per applied entry that grants a lease, plus three. {@code
  * background} runs long tasks one at a time. {@code hash} hashes the store in slices; its queue
- * holds one task.
+ * holds one task. {@code disk} checks the free disk space.
  *
  * <p>An {@link Error} thrown by a task is passed to the error handler, because it would otherwise
  * go unnoticed and silently cancel a periodic task. Any other exception is logged as an error.
@@ -45,6 +45,7 @@ final class MemberExecutors implements AutoCloseable {
   final ExecutorService background;
   final ScheduledThreadPoolExecutor lease;
   final ScheduledThreadPoolExecutor hash;
+  private final ScheduledThreadPoolExecutor disk;
 
   private final Consumer<Error> errorHandler;
 
@@ -61,6 +62,7 @@ final class MemberExecutors implements AutoCloseable {
     this.lease = newScheduledExecutor(threadFactory(member, "lease"));
     this.lease.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
     this.hash = newScheduledExecutor(threadFactory(member, "hash"));
+    this.disk = newScheduledExecutor(threadFactory(member, "disk"));
     this.background = newSingleThreadExecutor(threadFactory(member, "background"));
   }
 
@@ -75,6 +77,11 @@ final class MemberExecutors implements AutoCloseable {
   /** Like {@link #schedulePeriodic(long, Runnable)}, but runs the task on the lease thread. */
   void schedulePeriodicLeaseTask(long millis, Runnable task) {
     schedulePeriodic(lease, millis, task);
+  }
+
+  /** Like {@link #schedulePeriodic(long, Runnable)}, for a task that may block on a file system. */
+  void schedulePeriodicDiskTask(long millis, Runnable task) {
+    schedulePeriodic(disk, millis, task);
   }
 
   /** Returns the lease thread as a {@link LeaseExecutor}. Exceptions thrown by tasks are logged. */
@@ -129,6 +136,7 @@ final class MemberExecutors implements AutoCloseable {
   public void close() {
     timer.shutdownNow();
     lease.shutdownNow();
+    disk.shutdownNow();
     hash.shutdown(); // the queued task must still run to close its view
     background.shutdown();
     try {

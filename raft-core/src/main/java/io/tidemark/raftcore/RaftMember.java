@@ -25,6 +25,7 @@ import io.tidemark.raftcore.metrics.PeerMetrics;
 import io.tidemark.raftcore.metrics.SnapshotMetrics;
 import io.tidemark.raftcore.metrics.TidemarkMetricRegistries;
 import io.tidemark.raftcore.metrics.WriteMetrics;
+import io.tidemark.raftcore.monitor.DiskSpaceMonitor;
 import io.tidemark.raftcore.monitor.ElectionLogger;
 import io.tidemark.raftcore.monitor.LeaderContactMonitor;
 import io.tidemark.raftcore.monitor.PeerProber;
@@ -109,6 +110,7 @@ public final class RaftMember implements AutoCloseable {
   private final FatalErrorHandler errorHandler;
   private final SnapshotStorage snapshots = new SnapshotStorage();
   private final LeaderContactMonitor leaderContact;
+  private final DiskSpaceMonitor diskSpace;
   private final CompactionMetrics compactionMetrics;
   private final ApplyLatencyRecorder applyLatency;
   private final AtomicBoolean groupClosed = new AtomicBoolean();
@@ -249,6 +251,8 @@ public final class RaftMember implements AutoCloseable {
             executors.completion,
             writeMetrics,
             e -> onFatalError("proposing", e));
+    this.diskSpace =
+        new DiskSpaceMonitor(config, replica, proposer, snapshotter::triggerAtNextEntry);
     this.readIndexBatcher =
         new ReadIndexBatcher(
             leaderClient, appliedIndex, config.requestTimeout(), executors.completion);
@@ -389,6 +393,11 @@ public final class RaftMember implements AutoCloseable {
   /** Returns statistics on the proposals that this member has accepted and not yet completed. */
   public ProposerStats proposerStats() {
     return proposer.stats();
+  }
+
+  /** Returns whether a file system of this member has less free space than its reserve. */
+  public boolean isDiskSpaceLow() {
+    return diskSpace.isLow();
   }
 
   public PeerMetrics peerMetrics() {
@@ -534,6 +543,7 @@ public final class RaftMember implements AutoCloseable {
     executors.schedulePeriodic(PeerProber.INTERVAL.toMillis(), prober::tick);
     executors.schedulePeriodic(
         config.electionTimeout().toMillis() / 2, this::maintainReverseStreams);
+    executors.schedulePeriodicDiskTask(DiskSpaceMonitor.INTERVAL.toMillis(), diskSpace::tick);
     executors.schedule(DEFERRED_WORK_DELAY, this::startDeferredWork);
   }
 

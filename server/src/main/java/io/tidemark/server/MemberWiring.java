@@ -346,6 +346,7 @@ final class MemberWiring {
             raft.store(),
             raft.proposals(),
             config.limits().quotaBackendBytes(),
+            raft::isDiskSpaceLow,
             raftConfig.memberId());
     new KvService(
             authorizer,

@@ -1,6 +1,6 @@
 /**
- * Periodic checks that log elections, missing leader heartbeats and unreachable peers. All run on
- * the member's timer thread.
+ * Periodic checks that log elections, missing leader heartbeats and unreachable peers, on the
+ * member's timer thread, and the check of free disk space, on its own thread.
  */
 @NullMarked
 package io.tidemark.raftcore.monitor;

@@ -54,6 +54,7 @@ public final class Snapshotter {
   private final LongConsumer purge;
   private final SnapshotMetrics metrics;
   private final AtomicBoolean running = new AtomicBoolean();
+  private volatile boolean forced;
   private long bytesSinceSnapshot;
   private long entriesSinceSnapshot;
 
@@ -100,7 +101,8 @@ public final class Snapshotter {
     boolean due =
         bytesSinceSnapshot >= limits.snapshotBytes()
             || (limits.snapshotEntries() > 0 && entriesSinceSnapshot >= limits.snapshotEntries());
-    if (due) {
+    if (due || forced) {
+      forced = false;
       requestSnapshot();
     }
     startIfRequested();
@@ -115,6 +117,11 @@ public final class Snapshotter {
     if (entriesSinceSnapshot >= NEW_MEMBER_MAX_ENTRIES) {
       requestSnapshot();
     }
+  }
+
+  /** Makes the next applied entry trigger a snapshot. Thread-safe. */
+  public void triggerAtNextEntry() {
+    forced = true;
   }
 
   private void requestSnapshot() {

@@ -12,6 +12,7 @@ import io.tidemark.raftcore.propose.Proposals;
 import io.tidemark.statemachine.command.Command;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -36,6 +37,7 @@ public final class BackendQuota {
   private final LocalStore store;
   private final Proposals proposals;
   private final long quotaBytes;
+  private final BooleanSupplier diskSpaceLow;
   private final AlarmMember alarm;
   private final AtomicBoolean raisingAlarm = new AtomicBoolean();
 
@@ -43,9 +45,16 @@ public final class BackendQuota {
    * Creates the quota check of a member.
    *
    * @param quotaBytes the maximum size of the store; negative for no limit
+   * @param diskSpaceLow whether a file system of this member is almost full
    * @param memberId the member ID to put in the NOSPACE alarm
    */
-  public BackendQuota(LocalStore store, Proposals proposals, long quotaBytes, long memberId) {
+  public BackendQuota(
+      LocalStore store,
+      Proposals proposals,
+      long quotaBytes,
+      BooleanSupplier diskSpaceLow,
+      long memberId) {
+    this.diskSpaceLow = diskSpaceLow;
     this.store = store;
     this.proposals = proposals;
     this.quotaBytes = quotaBytes;
@@ -60,6 +69,11 @@ public final class BackendQuota {
    *     alarm, called after that proposal completes
    */
   public boolean checkAvailable(long cost, Consumer<EtcdError> onRejected) {
+    if (cost > 0 && diskSpaceLow.getAsBoolean() && store.alarms().all().contains(alarm)) {
+      // The alarm would reject the request only after it had taken space in the Raft log.
+      onRejected.accept(EtcdError.NO_SPACE);
+      return false;
+    }
     if (cost == 0 || quotaBytes < 0 || store.logicalBytes() + cost < quotaBytes) {
       return true;
     }

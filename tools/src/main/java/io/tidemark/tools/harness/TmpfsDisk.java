@@ -17,7 +17,7 @@ public final class TmpfsDisk implements AutoCloseable {
   }
 
   /** Mounts a tmpfs, creating the mount point if necessary. */
-  static TmpfsDisk mount(Path mountPoint) {
+  public static TmpfsDisk mount(Path mountPoint) {
     try {
       Files.createDirectories(mountPoint);
       if (!run(

@@ -1,6 +1,14 @@
 package io.tidemark.tools.chaos.nemesis;
 
+import io.tidemark.api.etcdserverpb.AlarmMember;
+import io.tidemark.api.etcdserverpb.AlarmRequest;
+import io.tidemark.api.etcdserverpb.AlarmRequest.AlarmAction;
+import io.tidemark.api.etcdserverpb.AlarmResponse;
+import io.tidemark.api.etcdserverpb.AlarmType;
+import io.tidemark.tools.client.CallResult;
+import io.tidemark.tools.client.MemberClient;
 import io.tidemark.tools.harness.ProcessCluster;
+import io.tidemark.tools.process.Await;
 import io.tidemark.tools.process.MemberProcess;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -8,12 +16,13 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Fills a member's disk, which must make the member exit. Healing frees the space and restarts the
- * member.
+ * Fills a member's disk, which must make the member exit. The member may raise the NOSPACE alarm
+ * first, which is disarmed once it has exited. Healing frees the space and restarts the member.
  */
 final class DiskFullFault implements Fault {
   private static final Duration EXIT_TIMEOUT = Duration.ofSeconds(30);
@@ -52,6 +61,31 @@ final class DiskFullFault implements Fault {
       }
     }
     exitCode = process.awaitExit(Duration.ofSeconds(1));
+    disarmAlarm();
+  }
+
+  /** Lets the remaining members accept writes again. */
+  private void disarmAlarm() {
+    MemberClient survivor = cluster.client(cluster.otherThan(target));
+    AlarmRequest list = AlarmRequest.newBuilder().setAlarm(AlarmType.NOSPACE).build();
+    Await.until(
+        "the NOSPACE alarm to be disarmed",
+        EXIT_TIMEOUT,
+        () -> {
+          CallResult<AlarmResponse> listed = survivor.alarm(list);
+          if (!listed.isSuccess()) {
+            return false;
+          }
+          List<AlarmMember> alarms = listed.orThrow().getAlarmsList();
+          for (AlarmMember alarm : alarms) {
+            survivor.alarm(
+                list.toBuilder()
+                    .setAction(AlarmAction.DEACTIVATE)
+                    .setMemberID(alarm.getMemberID())
+                    .build());
+          }
+          return alarms.isEmpty();
+        });
   }
 
   @Override

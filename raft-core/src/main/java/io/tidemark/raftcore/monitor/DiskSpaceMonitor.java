@@ -1,0 +1,107 @@
+package io.tidemark.raftcore.monitor;
+
+import io.tidemark.api.etcdserverpb.AlarmMember;
+import io.tidemark.api.etcdserverpb.AlarmType;
+import io.tidemark.raftcore.apply.LocalReplica;
+import io.tidemark.raftcore.config.RaftMemberConfig;
+import io.tidemark.raftcore.propose.Proposals;
+import io.tidemark.statemachine.command.Command;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Raises the NOSPACE alarm when the file system of the data directory or of {@code --wal-dir} has
+ * less free space than its reserve. The reserve is left for deletions, compactions and the alarm
+ * itself. Every member checks its own disks, because it stores the writes of all members.
+ *
+ * <p>Old snapshots hold hard links to files that the store has deleted, and with writes stopped no
+ * new snapshot would replace them. While space is low, the monitor therefore requests snapshots and
+ * proposes the alarm again, since only an applied entry starts one.
+ *
+ * <p>{@link #tick} is confined to one thread, and blocks on the file system.
+ */
+public final class DiskSpaceMonitor {
+  /** The interval between calls of {@link #tick}. */
+  public static final Duration INTERVAL = Duration.ofMillis(100);
+
+  private static final Logger LOG = LoggerFactory.getLogger(DiskSpaceMonitor.class);
+  private static final Duration SNAPSHOT_INTERVAL = Duration.ofSeconds(10);
+
+  /** Covers the Raft log at its largest, and the output of a RocksDB compaction. */
+  private static final long BASE_RESERVE_BYTES = 1L << 30;
+
+  /** The compactions of a larger store need more: its size divided by this. */
+  private static final int STORE_RESERVE_DIVISOR = 10;
+
+  /** The reserve is at most the size of the file system divided by this. */
+  private static final int MAX_RESERVE_DIVISOR = 4;
+
+  private final RaftMemberConfig config;
+  private final LocalReplica replica;
+  private final Proposals proposals;
+  private final Runnable requestSnapshot;
+  private final AlarmMember alarm;
+  private CompletableFuture<?> proposal = CompletableFuture.completedFuture(null);
+  private long lastProposalNanos = System.nanoTime();
+  private volatile boolean low;
+
+  public DiskSpaceMonitor(
+      RaftMemberConfig config,
+      LocalReplica replica,
+      Proposals proposals,
+      Runnable requestSnapshot) {
+    this.config = config;
+    this.replica = replica;
+    this.proposals = proposals;
+    this.requestSnapshot = requestSnapshot;
+    this.alarm =
+        AlarmMember.newBuilder().setMemberID(config.memberId()).setAlarm(AlarmType.NOSPACE).build();
+  }
+
+  /** Returns whether space was low at the last check. Thread-safe; does not block. */
+  public boolean isLow() {
+    return low;
+  }
+
+  /** Checks the free space. */
+  public void tick() {
+    Path wal = config.wal().directory();
+    low =
+        check(
+                config.dataDirectory(),
+                BASE_RESERVE_BYTES + replica.logicalBytes() / STORE_RESERVE_DIVISOR,
+                0)
+            || (wal != null && check(wal, BASE_RESERVE_BYTES, 0));
+  }
+
+  private boolean check(Path directory, long wantedReserve, long unflushedBytes) {
+    // Read the alarm first: an operator frees space before disarming it, so the opposite order
+    // could combine the old free space with the new alarm state, and raise it again.
+    boolean idle = proposal.isDone();
+    boolean raised = replica.alarms().all().contains(alarm);
+    long available = directory.toFile().getUsableSpace();
+    long total = directory.toFile().getTotalSpace();
+    long reserve = Math.min(wantedReserve, total / MAX_RESERVE_DIVISOR) + unflushedBytes;
+    // The total is 0 if the file system does not report its size.
+    if (total == 0 || available >= reserve) {
+      return false;
+    }
+    long now = System.nanoTime();
+    if (idle && (!raised || now - lastProposalNanos >= SNAPSHOT_INTERVAL.toNanos())) {
+      LOG.atWarn()
+          .addKeyValue("path", directory)
+          .addKeyValue("available-bytes", available)
+          .addKeyValue("reserve-bytes", reserve)
+          .log(
+              "file system is almost full; raising alarm. Free up space, or delete keys,"
+                  + " compact and defragment, and then run `alarm disarm`");
+      lastProposalNanos = now;
+      requestSnapshot.run();
+      proposal = proposals.propose(new Command.RaiseAlarm(alarm));
+    }
+    return true;
+  }
+}
