@@ -2,6 +2,7 @@ package io.tidemark.watch;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.tidemark.api.concurrent.ThreadCounts;
+import io.tidemark.api.memory.MemoryBudget;
 import io.tidemark.mvcc.model.RevisionBatch;
 import io.tidemark.watch.history.HistorySource;
 import io.tidemark.watch.history.MvccWatchHistory;
@@ -43,7 +44,7 @@ public final class WatchableStore implements AutoCloseable {
    * The bytes of history that one catch-up task scans. Shards divide it, so that the memory of the
    * running tasks does not grow with their number.
    */
-  private static final long MAX_SCAN_BYTES = 8L << 20;
+  private static final long MAX_SCAN_BYTES = MemoryBudget.Heap.current().catchUpBytes();
 
   private final WatchHistory watchHistory;
   private final WatchLimits limits;

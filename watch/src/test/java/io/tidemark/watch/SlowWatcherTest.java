@@ -290,10 +290,10 @@ final class SlowWatcherTest {
 
   @Test
   void queuesGetAShareOfTheHeap() {
-    assertEquals(64 << 20, WatchLimits.forHeapSize(256 << 20).maxTotalQueueBytes());
+    assertEquals(12 << 20, WatchLimits.forHeapSize(256 << 20).maxTotalQueueBytes());
     assertEquals(256 << 20, WatchLimits.forHeapSize(8L << 30).maxTotalQueueBytes());
     long million = 1_000_000 * Watcher.bytes(WatchTestHarness.key("registry/pods/123456"));
-    assertTrue(million <= WatchLimits.forHeapSize(1 << 30).maxWatcherBytes());
+    assertTrue(million <= WatchLimits.forHeapSize(4L << 30).maxWatcherBytes());
   }
 
   @Test

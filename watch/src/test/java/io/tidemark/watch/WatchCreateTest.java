@@ -149,7 +149,7 @@ final class WatchCreateTest {
   @Test
   void rejectsWatchersBeyondMemoryLimit() {
     String rejected = "rejected @2 etcdserver: too many requests";
-    WatchTestHarness full = new WatchTestHarness(WatchLimits.forHeapSize(6 * Watcher.bytes(A)));
+    WatchTestHarness full = new WatchTestHarness(WatchLimits.forHeapSize(24 * Watcher.bytes(A)));
     full.put("a", "1");
     VerifyingWatchClient first = full.newClient();
     first.create(WatchTestHarness.watch(A, 0));

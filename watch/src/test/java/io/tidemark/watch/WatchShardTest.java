@@ -20,7 +20,7 @@ final class WatchShardTest {
 
   @Test
   void watcherLimitAppliesToAllShardsTogether() {
-    WatchTestHarness harness = twoShards(WatchLimits.forHeapSize(2 * Watcher.bytes(A)));
+    WatchTestHarness harness = twoShards(WatchLimits.forHeapSize(8 * Watcher.bytes(A)));
     VerifyingWatchClient first = harness.newClient();
     VerifyingWatchClient second = harness.newClient();
     first.create(WatchTestHarness.watch(A, 0));

@@ -19,7 +19,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /**
  * {@code scripts/chaos} as a test: faults are injected under transactions, watches, locks, leases
  * and compactions, and the recorded history must pass every checker. {@code -Dit.seed=N} replays
- * the faults of a run.
+ * the faults of a run. The initial members size their thread pools for 16 processors.
  */
 @ResourceIntensive
 class ChaosIT {

@@ -16,11 +16,14 @@ import io.tidemark.tools.chaos.history.KvRequest;
 import io.tidemark.tools.chaos.nemesis.FaultKind;
 import io.tidemark.tools.chaos.nemesis.FaultRecord;
 import io.tidemark.tools.chaos.nemesis.ScheduledFault;
+import io.tidemark.tools.process.MemberProcess;
+import io.tidemark.tools.process.MemberSpec;
 import io.tidemark.tools.process.Product;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
 
@@ -32,6 +35,13 @@ final class ChaosTestRunner {
   private static final int WRITES_BETWEEN_FAULTS = 150;
   private static final Set<FaultKind> LEADER_DEPOSING_FAULTS =
       Set.of(FaultKind.KILL, FaultKind.ONE_WAY, FaultKind.PAUSE);
+
+  /**
+   * Gives a member the thread pools of a large machine, including several watch dispatchers. The
+   * garbage collector keeps two threads, because more threads than processors lengthen its pauses.
+   */
+  private static final String MANY_PROCESSORS =
+      "-XX:ActiveProcessorCount=16 -XX:ParallelGCThreads=2";
 
   private ChaosTestRunner() {}
 
@@ -72,7 +82,8 @@ final class ChaosTestRunner {
             thinkTime,
             directory);
     try {
-      RunRecording runRecording = new ChaosRunner(config, System.out::println).run();
+      RunRecording runRecording =
+          new ChaosRunner(config, System.out::println).run(ChaosTestRunner::withManyProcessors);
       Path file = directory.resolve("history.jsonl.gz");
       RecordingFile.write(file, runRecording);
       check(runRecording, kinds.size());
@@ -80,6 +91,11 @@ final class ChaosTestRunner {
     } catch (AssertionError | RuntimeException failure) {
       throw new AssertionError(failure.getMessage() + "\n" + replayHint, failure);
     }
+  }
+
+  private static MemberSpec withManyProcessors(MemberSpec member) {
+    String flags = member.environment().getOrDefault("TIDEMARK_JVM_FLAGS", MemberProcess.JVM_FLAGS);
+    return member.withEnvironment(Map.of("TIDEMARK_JVM_FLAGS", flags + " " + MANY_PROCESSORS));
   }
 
   private static void check(RunRecording runRecording, int faults) {

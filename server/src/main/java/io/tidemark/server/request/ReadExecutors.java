@@ -8,24 +8,21 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * The thread pools for reads from the store. Reads block on disk I/O, so they never run on an event
  * loop. Short reads, scans and the reads for lease keep-alives use separate pools, to avoid
  * head-of-line blocking.
  *
- * <p>Each queue is bounded by task count. When a queue is full, the read is rejected with {@link
- * RejectedExecutionException}, which callers report as "too many requests". Concurrent submissions
- * may exceed the bound slightly.
+ * <p>Each queue is bounded by the number of reads. When a queue is full, the read is rejected with
+ * {@link RejectedExecutionException}, which callers report as "too many requests".
  */
 public final class ReadExecutors implements AutoCloseable {
   private static final int MAX_QUEUED_SHORT_READS = 20_000;
   private static final int MAX_QUEUED_SCANS = 2_000;
 
-  /**
-   * Queue slots beyond each pool's limit. They take the tasks of {@link #reservedScans}, which
-   * bypass the limit, and tasks that pass the limit check concurrently.
-   */
+  /** Queue slots beyond each pool's limit, for the tasks of {@link #reservedScans}. */
   private static final int RESERVED_QUEUE_SLOTS = 64;
 
   private static final long SHUTDOWN_TIMEOUT_SECONDS = 2;
@@ -45,13 +42,32 @@ public final class ReadExecutors implements AutoCloseable {
     healthProbes = newExecutor(1, MAX_QUEUED_SHORT_READS, "tidemark-" + member + "-probe-");
   }
 
-  private record BoundedExecutor(ThreadPoolExecutor pool, int maxQueued) implements Executor {
+  /** A task that performs several reads, each of which counts against the queue's limit. */
+  record Batch(int reads, Runnable task) implements Runnable {
     @Override
-    public void execute(Runnable read) {
-      if (pool.getQueue().size() >= maxQueued) {
-        throw new RejectedExecutionException("read queue is full");
+    public void run() {
+      task.run();
+    }
+  }
+
+  private record BoundedExecutor(ThreadPoolExecutor pool, int maxQueued, AtomicInteger queued)
+      implements Executor {
+    @Override
+    public void execute(Runnable task) {
+      int reads = task instanceof Batch batch ? batch.reads() : 1;
+      try {
+        if (queued.addAndGet(reads) > maxQueued) {
+          throw new RejectedExecutionException("read queue is full");
+        }
+        pool.execute(
+            () -> {
+              queued.addAndGet(-reads);
+              task.run();
+            });
+      } catch (RejectedExecutionException e) {
+        queued.addAndGet(-reads);
+        throw e;
       }
-      pool.execute(read);
     }
   }
 
@@ -114,6 +130,6 @@ public final class ReadExecutors implements AutoCloseable {
             TimeUnit.SECONDS,
             new ArrayBlockingQueue<>(maxQueued + RESERVED_QUEUE_SLOTS),
             DaemonThreads.numberedFactory(name));
-    return new BoundedExecutor(pool, maxQueued);
+    return new BoundedExecutor(pool, maxQueued, new AtomicInteger());
   }
 }

@@ -10,11 +10,13 @@ import io.tidemark.tools.chaos.nemesis.Nemesis;
 import io.tidemark.tools.chaos.nemesis.ScheduledFault;
 import io.tidemark.tools.harness.ClusterSpec;
 import io.tidemark.tools.harness.ProcessCluster;
+import io.tidemark.tools.process.MemberSpec;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 
 /**
  * Executes one chaos run: starts a cluster and the workloads, has the nemesis inject the scheduled
@@ -54,6 +56,14 @@ public final class ChaosRunner {
    * @throws AssertionError if the cluster is too unhealthy to complete the recording
    */
   public RunRecording run() {
+    return run(UnaryOperator.identity());
+  }
+
+  /**
+   * Executes the run like {@link #run()}, first applying {@code adjust} to the spec of each initial
+   * member. A member that replaces another has the default spec.
+   */
+  public RunRecording run(UnaryOperator<MemberSpec> adjust) {
     ClusterSpec clusterSpec =
         ClusterSpec.of(config.members())
             .withPeerProxies()
@@ -68,7 +78,7 @@ public final class ChaosRunner {
         || config.kinds().contains(FaultKind.POWER_OUTAGE)) {
       clusterSpec = clusterSpec.withPowerLoss();
     }
-    try (ProcessCluster cluster = clusterSpec.start();
+    try (ProcessCluster cluster = clusterSpec.start(adjust);
         ChaosWorkload chaosWorkload =
             new ChaosWorkload(cluster, config.seed(), config.thinkTime())) {
       try {

@@ -1,5 +1,6 @@
 package io.tidemark.watch.history;
 
+import io.tidemark.api.memory.MemoryBudget;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.history.EventFilter;
 import io.tidemark.mvcc.history.HistoryCursor;
@@ -11,10 +12,10 @@ import org.jspecify.annotations.Nullable;
 /** A {@link WatchHistory} backed by the member's MVCC store. */
 public final class MvccWatchHistory implements WatchHistory {
   /** The heap limit for one revision, including its encoded events. */
-  private static final long MAX_REVISION_BYTES = Runtime.getRuntime().maxMemory() / 4;
+  private static final long MAX_REVISION_BYTES = MemoryBudget.Heap.current().largestRevisionBytes();
 
   /** How many readers may load a revision of up to {@link #MAX_REVISION_BYTES} at a time. */
-  private static final int MAX_LARGE_READERS = 2;
+  private static final int MAX_LARGE_READERS = 1;
 
   private final HistorySource source;
   private final long smallRevisionBytes;
@@ -38,7 +39,9 @@ public final class MvccWatchHistory implements WatchHistory {
   public static MvccWatchHistory forReaders(HistorySource source, int readers) {
     return new MvccWatchHistory(
         source,
-        readers <= MAX_LARGE_READERS ? MAX_REVISION_BYTES : MAX_REVISION_BYTES / 4 / readers);
+        readers <= MAX_LARGE_READERS
+            ? MAX_REVISION_BYTES
+            : MemoryBudget.Heap.current().smallRevisionsBytes() / readers);
   }
 
   @Override

@@ -1,5 +1,7 @@
 package io.tidemark.watch.model;
 
+import io.tidemark.api.concurrent.ThreadCounts;
+import io.tidemark.api.memory.MemoryBudget;
 import java.time.Duration;
 
 /**
@@ -52,21 +54,18 @@ public record WatchLimits(
 
   /** Returns the default limits for this JVM's maximum heap size. */
   public static WatchLimits defaults() {
-    return forHeapSize(Runtime.getRuntime().maxMemory());
+    return forHeapSize(MemoryBudget.Heap.current().bytes());
   }
 
-  /**
-   * Returns the default limits for a heap size. Send queues get a quarter of the heap, at most 256
-   * MiB. Watchers get half, which is about a million watchers for a 1 GiB heap.
-   */
+  /** Returns the default limits for a heap size. */
   public static WatchLimits forHeapSize(long heapBytes) {
-    long queues = Math.min(256 * MIB, heapBytes / 4);
+    MemoryBudget.Heap heap = new MemoryBudget.Heap(heapBytes, ThreadCounts.current());
     return new WatchLimits(
-        8 * MIB,
+        heap.watchRingBytes(),
         1 << 15,
-        8 * MIB,
-        queues,
-        heapBytes / 2,
+        Math.min(8 * MIB, heap.watchQueueBytes()),
+        heap.watchQueueBytes(),
+        heap.watcherBytes(),
         MIB,
         1000,
         2 * MIB,
