@@ -16,7 +16,13 @@ import java.util.Arrays;
  */
 public final class SerializedWriteBatch {
   private static final int HEADER_BYTES = 12;
-  private static final int MAX_RETAINED_BYTES = 1024 * 1024;
+  private static final int MAX_RETAINED_BYTES = 2 * 1024 * 1024;
+
+  /**
+   * Leaves room for the small rows after a large value, which would otherwise double the buffer.
+   */
+  private static final int SLACK_DIVISOR = 16;
+
   static final byte DELETE = 0x4;
   static final byte PUT = 0x5;
   static final byte SINGLE_DELETE = 0x8;
@@ -30,7 +36,7 @@ public final class SerializedWriteBatch {
     buffer = new byte[HEADER_BYTES + capacity];
   }
 
-  /** Empties the batch for reuse. The buffer is kept unless it exceeds 1 MiB. */
+  /** Empties the batch for reuse. The buffer is kept unless it exceeds 2 MiB. */
   public void clear() {
     if (buffer.length > MAX_RETAINED_BYTES) {
       buffer = new byte[HEADER_BYTES];
@@ -166,7 +172,7 @@ public final class SerializedWriteBatch {
     int needed = Math.addExact(size, bytes);
     if (needed > buffer.length) {
       int doubled = buffer.length < Integer.MAX_VALUE / 2 ? buffer.length * 2 : needed;
-      buffer = Arrays.copyOf(buffer, Math.max(needed, doubled));
+      buffer = Arrays.copyOf(buffer, Math.max(needed + needed / SLACK_DIVISOR, doubled));
     }
   }
 }

@@ -10,6 +10,8 @@ import java.io.ByteArrayInputStream;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
+import org.apache.ratis.thirdparty.io.grpc.Drainable;
 import org.apache.ratis.thirdparty.io.grpc.KnownLength;
 import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor;
 import org.apache.ratis.thirdparty.io.grpc.Status;
@@ -72,9 +74,18 @@ final class ProtoMarshaller<T extends Message> implements MethodDescriptor.Marsh
   }
 
   private static final class KnownLengthInputStream extends ByteArrayInputStream
-      implements KnownLength {
+      implements KnownLength, Drainable {
     KnownLengthInputStream(byte[] value) {
       super(value);
+    }
+
+    /** Spares gRPC a copy through a temporary buffer. */
+    @Override
+    public int drainTo(OutputStream target) throws IOException {
+      int length = available();
+      target.write(buf, pos, length);
+      pos = count;
+      return length;
     }
   }
 }

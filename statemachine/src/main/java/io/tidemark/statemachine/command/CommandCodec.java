@@ -59,6 +59,12 @@ final class CommandCodec {
    */
   private static final int MAX_MESSAGE_DEPTH = 200;
 
+  /**
+   * A put's value of this size shares the entry's array, and keeps all of it on the heap. An entry
+   * with several commands is at most twice as large.
+   */
+  private static final int MIN_SHARED_VALUE_BYTES = 512 * 1024;
+
   private CommandCodec() {}
 
   static ByteString encode(byte kind, MessageLite message) {
@@ -83,7 +89,7 @@ final class CommandCodec {
   static Command decode(byte kind, ByteString message) {
     try {
       return switch (kind) {
-        case PUT -> new Command.Put(parse(PutRequest.parser(), message));
+        case PUT -> new Command.Put(parsePut(message));
         case DELETE_RANGE -> new Command.DeleteRange(parse(DeleteRangeRequest.parser(), message));
         case TXN -> new Command.Txn(parse(TxnRequest.parser(), message));
         case COMPACT -> new Command.Compact(parse(CompactionRequest.parser(), message));
@@ -121,6 +127,22 @@ final class CommandCodec {
       throw new IllegalArgumentException("the feature level is truncated");
     }
     return message.asReadOnlyByteBuffer().getInt();
+  }
+
+  private static PutRequest parsePut(ByteString message) throws InvalidProtocolBufferException {
+    if (message.size() >= MIN_SHARED_VALUE_BYTES) {
+      CodedInputStream in = message.newCodedInput();
+      in.setRecursionLimit(MAX_MESSAGE_DEPTH);
+      in.enableAliasing(true);
+      PutRequest put = PutRequest.parser().parseFrom(in);
+      if (put.getValue().size() >= MIN_SHARED_VALUE_BYTES) {
+        // Copy the key, which caches keep for longer than the value.
+        return put.toBuilder()
+            .setKey(UnsafeByteOperations.unsafeWrap(put.getKey().toByteArray()))
+            .build();
+      }
+    }
+    return parse(PutRequest.parser(), message);
   }
 
   static <T> T parse(Parser<T> parser, ByteString message) throws InvalidProtocolBufferException {
