@@ -289,10 +289,15 @@ final class FlagRegistry {
         "Storage quota in bytes; exceeding it raises the NOSPACE alarm. 0 selects 2 GiB; a"
             + " negative value disables the quota.");
     uintFlag(
+        "memory-bytes",
+        "0",
+        "Memory budget in bytes of the whole process; at least 268435456 (256 MiB). 0"
+            + " selects the memory of the container or machine. Not an etcd flag.");
+    uintFlag(
         "store-memory-bytes",
-        "134217728",
-        "Memory in bytes for the RocksDB block cache and memtables; at least 16777216 (16"
-            + " MiB). Not an etcd flag.");
+        "0",
+        "Memory in bytes for the RocksDB block cache and memtables; at least 16777216"
+            + " (16 MiB). 0 selects their share of the memory budget. Not an etcd flag.");
     uintFlag(
         "max-txn-ops",
         "128",

@@ -28,6 +28,7 @@ final class MemberConfigFactory {
   private static final Duration MIN_PROGRESS_NOTIFY_INTERVAL = Duration.ofMillis(100);
   private static final long DEFAULT_QUOTA_BYTES = 2_147_483_648L;
   private static final int MAX_COMPACTION_BATCH_LIMIT = 1_000_000; // bounds a batch's heap use
+  private static final long MIN_MEMORY_BYTES = 256L * 1024 * 1024;
   private static final long MIN_STORE_MEMORY_BYTES = 16L * 1024 * 1024;
   private static final long MAX_UINT32 = 4_294_967_295L;
   private static final int MAX_CERT_VALIDITY_YEARS = 1000;
@@ -189,7 +190,8 @@ final class MemberConfigFactory {
     long streams = flags.longInRange("max-concurrent-streams", 0, MAX_UINT32);
     return new MemberLimits(
         quota == 0 ? DEFAULT_QUOTA_BYTES : Math.max(quota, -1),
-        flags.longInRange("store-memory-bytes", MIN_STORE_MEMORY_BYTES, Long.MAX_VALUE),
+        zeroOrAtLeast("memory-bytes", MIN_MEMORY_BYTES),
+        zeroOrAtLeast("store-memory-bytes", MIN_STORE_MEMORY_BYTES),
         (int) flags.cappedOrDefault("compaction-batch-limit", MAX_COMPACTION_BATCH_LIMIT),
         flags.duration("compaction-sleep-interval"),
         (int) flags.cappedAt("max-txn-ops", Integer.MAX_VALUE),
@@ -199,6 +201,12 @@ final class MemberConfigFactory {
         progressInterval(),
         flags.duration("warning-apply-duration"),
         flags.durationOrDefault("warning-unary-request-duration"));
+  }
+
+  private long zeroOrAtLeast(String flag, long min) {
+    return flags.cappedAt(flag, Long.MAX_VALUE) == 0
+        ? 0
+        : flags.longInRange(flag, min, Long.MAX_VALUE);
   }
 
   /**

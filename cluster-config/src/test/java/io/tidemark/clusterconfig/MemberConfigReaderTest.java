@@ -50,7 +50,8 @@ class MemberConfigReaderTest {
     assertEquals(
         new MemberLimits(
             2_147_483_648L,
-            134_217_728L,
+            0,
+            0,
             500,
             Duration.ZERO,
             128,
@@ -182,8 +183,19 @@ class MemberConfigReaderTest {
   }
 
   @Test
+  void theMemoryBudgetHasAMinimum() {
+    assertEquals(
+        1L << 28, ConfigTestUtils.config("--memory-bytes=268435456").limits().memoryBytes());
+    assertEquals(
+        List.of(
+            "invalid value \"512\" for flag -memory-bytes:"
+                + " value out of range [268435456, 9223372036854775807]"),
+        ConfigTestUtils.errors("--memory-bytes=512"));
+  }
+
+  @Test
   void storeMemoryHasAMinimum() {
-    assertEquals(134_217_728L, ConfigTestUtils.config().limits().storeMemoryBytes());
+    assertEquals(0, ConfigTestUtils.config().limits().storeMemoryBytes());
     assertEquals(
         16_777_216L,
         ConfigTestUtils.config("--store-memory-bytes=16777216").limits().storeMemoryBytes());

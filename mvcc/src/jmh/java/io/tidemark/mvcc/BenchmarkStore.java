@@ -65,8 +65,8 @@ final class BenchmarkStore implements AutoCloseable {
   }
 
   private static MvccLimits limits() {
-    return MvccLimits.defaults()
-        .withMemoryBytes(Long.getLong("store.memoryMiB", 128) * 1024 * 1024);
+    long half = Long.getLong("store.memoryMiB", 128) * 1024 * 1024 / 2;
+    return MvccLimits.defaults().withMemoryBytes(half, Math.min(half, 64 << 20));
   }
 
   private void fill() throws Exception {

@@ -2,6 +2,7 @@ package io.tidemark.server;
 
 import io.tidemark.api.concurrent.DaemonThreads;
 import io.tidemark.api.concurrent.ThreadCounts;
+import io.tidemark.api.memory.MemoryBudget;
 import io.tidemark.clusterconfig.ConfigResult;
 import io.tidemark.clusterconfig.MemberConfig;
 import io.tidemark.clusterconfig.MemberConfigReader;
@@ -10,13 +11,13 @@ import io.tidemark.clusterconfig.model.MemberLimits;
 import io.tidemark.mvcc.rocksdb.RocksDbLibrary;
 import io.tidemark.raftcore.FatalErrorHandler;
 import io.tidemark.raftcore.concurrent.Futures;
+import io.tidemark.raftcore.config.RaftConfigMapper;
 import io.tidemark.raftcore.datadir.RecoveryAdvice;
 import io.tidemark.raftcore.failpoint.Failpoint;
 import io.tidemark.raftcore.failpoint.FailpointServer;
 import io.tidemark.server.logging.LoggingConfigurator;
 import io.tidemark.server.preflight.DataDirValidator;
 import io.tidemark.server.preflight.MemoryValidator;
-import io.tidemark.server.transport.TransportServer;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
@@ -155,16 +156,18 @@ public final class Main {
           });
       valid.warnings().forEach(log::warn);
       int maxRequestBytes = valid.config().limits().maxRequestBytes();
-      Optional<String> memoryProblem =
-          MemoryValidator.validate(
-              maxRequestBytes, Runtime.getRuntime().maxMemory(), TransportServer.maxDirectMemory());
-      if (memoryProblem.isPresent() && maxRequestBytes > MemberLimits.DEFAULT_MAX_REQUEST_BYTES) {
-        System.err.println("tidemark: " + memoryProblem.get());
-        return EXIT_BAD_CONFIG;
+      MemoryBudget memory = RaftConfigMapper.memoryBudget(valid.config().limits());
+      if (maxRequestBytes > MemberLimits.DEFAULT_MAX_REQUEST_BYTES) {
+        Optional<String> problem =
+            MemoryValidator.validate(
+                maxRequestBytes, memory.heap().bytes(), MemoryBudget.maxDirectBytes());
+        if (problem.isPresent()) {
+          System.err.println("tidemark: " + problem.get());
+          return EXIT_BAD_CONFIG;
+        }
       }
-      // Only warn at the default request size limit: a member in a small container may never
-      // receive a large request.
-      memoryProblem.ifPresent(log::warn);
+      // Only warn, because a member with a light load stays far below its limits.
+      MemoryValidator.validate(memory).ifPresent(log::warn);
       return run(valid.config(), log);
     }
 

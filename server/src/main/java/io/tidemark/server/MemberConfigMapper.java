@@ -48,6 +48,7 @@ final class MemberConfigMapper {
             config.keepalive().timeout()),
         TransportConfig.Timeouts.defaults(),
         TransportLimits.forProcess(
+            RaftConfigMapper.memoryBudget(config.limits()),
             config.limits().maxMessageBytes(),
             RaftLimits.defaults(config.limits().maxRequestBytes()).queueBytes()),
         HttpAccessPolicy.of(config.http().cors(), config.http().hostWhitelist()));

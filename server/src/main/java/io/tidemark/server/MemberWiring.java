@@ -13,6 +13,7 @@ import io.tidemark.raftcore.apply.LocalStore;
 import io.tidemark.raftcore.bootstrap.ClusterBootstrap;
 import io.tidemark.raftcore.bootstrap.ForceNewCluster;
 import io.tidemark.raftcore.config.MemberEnvironment;
+import io.tidemark.raftcore.config.RaftConfigMapper;
 import io.tidemark.raftcore.config.RaftMemberConfig;
 import io.tidemark.raftcore.datadir.StorageOpener;
 import io.tidemark.server.discovery.Discovery;
@@ -369,7 +370,7 @@ final class MemberWiring {
             leaderLossMonitor,
             methodRegistry,
             responseHeaders,
-            TransportServer.maxDirectMemory() / 4);
+            RaftConfigMapper.memoryBudget(config.limits()).watchResponseBytes());
     closer.add("watch service", watch);
     watch.register();
     LeaseGrantFactory grants = new LeaseGrantFactory(raftConfig.electionTimeout());

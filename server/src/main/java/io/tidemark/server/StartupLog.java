@@ -1,11 +1,13 @@
 package io.tidemark.server;
 
+import io.tidemark.api.memory.MemoryBudget;
 import io.tidemark.clusterconfig.MemberConfig;
 import io.tidemark.clusterconfig.TidemarkVersion;
 import io.tidemark.clusterconfig.model.AutoCompactionConfig;
 import io.tidemark.clusterconfig.model.MemberUrls;
 import io.tidemark.clusterconfig.model.SecurityConfig;
 import io.tidemark.clusterconfig.model.TlsInfo;
+import io.tidemark.raftcore.config.RaftConfigMapper;
 import io.tidemark.raftcore.config.RaftMemberConfig;
 import io.tidemark.statemachine.feature.SupportedLevels;
 import java.net.URI;
@@ -79,8 +81,21 @@ final class StartupLog {
       event = event.addKeyValue(flag.getKey(), flag.getValue());
     }
     event.log("starting an etcd server");
+    logMemoryBudget(RaftConfigMapper.memoryBudget(config.limits()));
     logTls("starting with peer TLS", config.security().peer(), config.security());
     logTls("starting with client TLS", config.security().client(), config.security());
+  }
+
+  private static void logMemoryBudget(MemoryBudget memory) {
+    LOG.atInfo()
+        .addKeyValue("memory-bytes", memory.totalBytes())
+        .addKeyValue("heap-bytes", memory.heap().bytes())
+        .addKeyValue("network-buffer-bytes", memory.networkBytes())
+        .addKeyValue("block-cache-bytes", memory.blockCacheBytes())
+        .addKeyValue("memtable-bytes", memory.memtableBytes())
+        .addKeyValue("runtime-bytes", memory.runtimeBytes())
+        .addKeyValue("max-range-response-bytes", memory.heap().largestReadBytes())
+        .log("divided the memory budget");
   }
 
   /** Logs the member and cluster IDs, once they are resolved. */

@@ -19,7 +19,7 @@ public record MemoryBudget(long totalBytes, Heap heap, long networkBytes, long s
   private static final long MIB = 1 << 20;
 
   /** The smallest total that has room for all parts. */
-  public static final long MIN_TOTAL_BYTES = 256 * MIB;
+  static final long MIN_TOTAL_BYTES = 256 * MIB;
 
   /** How many of the largest requests the network buffers need, if that size is raised. */
   public static final int REQUESTS_IN_NETWORK_BUFFERS = 96;

@@ -6,7 +6,9 @@ import java.time.Duration;
  * Request and storage limits of a member.
  *
  * @param quotaBackendBytes storage quota above which writes are rejected; -1 for no quota, never 0
- * @param storeMemoryBytes memory for the RocksDB block cache and memtables
+ * @param memoryBytes the memory budget; 0 for the memory of the container or machine
+ * @param storeMemoryBytes memory for the RocksDB block cache and memtables; 0 for their share of
+ *     the budget
  * @param compactionBatchLimit maximum key versions per batch of a physical compaction; positive
  * @param compactionSleepInterval sleep between compaction batches
  * @param maxTxnOps maximum operations in each list of a transaction
@@ -20,6 +22,7 @@ import java.time.Duration;
  */
 public record MemberLimits(
     long quotaBackendBytes,
+    long memoryBytes,
     long storeMemoryBytes,
     int compactionBatchLimit,
     Duration compactionSleepInterval,

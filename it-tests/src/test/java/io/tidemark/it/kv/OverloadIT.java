@@ -113,11 +113,7 @@ class OverloadIT {
     for (int i = 0; i < 3; i++) {
       client.put(put("large/" + i)).orThrow();
     }
-    ManagedChannel stalled =
-        NettyChannelBuilder.forAddress("127.0.0.1", port())
-            .usePlaintext()
-            .flowControlWindow(64 * 1024)
-            .build();
+    ManagedChannel stalled = smallWindowChannel(port());
     try {
       CompletableFuture<Void> headersReceived = new CompletableFuture<>();
       for (int i = 0; i < CONCURRENCY; i++) {
@@ -163,11 +159,7 @@ class OverloadIT {
     for (int i = 0; i < 24; i++) { // two such responses exceed the capacity
       client.put(put("huge/" + i)).orThrow();
     }
-    ManagedChannel stalled =
-        NettyChannelBuilder.forAddress("127.0.0.1", port())
-            .usePlaintext()
-            .flowControlWindow(64 * 1024)
-            .build();
+    ManagedChannel stalled = smallWindowChannel(port());
     ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
     try {
       CompletableFuture<Void> headersReceived = new CompletableFuture<>();
@@ -189,7 +181,7 @@ class OverloadIT {
   /**
    * Starts a Range call and never reads its response, so that the flow-control window stays closed.
    */
-  private static void startUnreadRange(
+  static void startUnreadRange(
       ManagedChannel channel, String directory, CompletableFuture<Void> headersReceived) {
     var call = channel.newCall(KVGrpc.getRangeMethod(), CallOptions.DEFAULT);
     call.start(
@@ -204,12 +196,16 @@ class OverloadIT {
     call.halfClose();
   }
 
-  /** Runs the requests concurrently and counts their outcomes. */
   private static Map<String, Long> concurrently(IntFunction<String> request) {
-    ExecutorService clients = Executors.newFixedThreadPool(CONCURRENCY);
+    return concurrently(CONCURRENCY, request);
+  }
+
+  /** Runs the requests concurrently and counts their outcomes. */
+  static Map<String, Long> concurrently(int count, IntFunction<String> request) {
+    ExecutorService clients = Executors.newFixedThreadPool(count);
     try {
       List<CompletableFuture<String>> outcomes =
-          IntStream.range(0, CONCURRENCY)
+          IntStream.range(0, count)
               .mapToObj(i -> CompletableFuture.supplyAsync(() -> request.apply(i), clients))
               .toList();
       return outcomes.stream().collect(groupingBy(CompletableFuture::join, counting()));
@@ -218,7 +214,14 @@ class OverloadIT {
     }
   }
 
-  private static String outcome(CallResult<?> callResult) {
+  static ManagedChannel smallWindowChannel(int port) {
+    return NettyChannelBuilder.forAddress("127.0.0.1", port)
+        .usePlaintext()
+        .flowControlWindow(64 * 1024)
+        .build();
+  }
+
+  static String outcome(CallResult<?> callResult) {
     return callResult.isSuccess() ? "OK" : callResult.describe();
   }
 
@@ -226,11 +229,11 @@ class OverloadIT {
     return cluster.member(0).spec().clientPort();
   }
 
-  private static PutRequest put(String key) {
+  static PutRequest put(String key) {
     return PutRequest.newBuilder().setKey(ByteString.copyFromUtf8(key)).setValue(VALUE).build();
   }
 
-  private static RangeRequest prefix(String directory) {
+  static RangeRequest prefix(String directory) {
     return RangeRequest.newBuilder()
         .setKey(ByteString.copyFromUtf8(directory + "/"))
         .setRangeEnd(ByteString.copyFromUtf8(directory + "0"))

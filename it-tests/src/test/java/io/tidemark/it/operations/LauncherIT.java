@@ -6,8 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.abort;
 
 import com.google.protobuf.ByteString;
-import io.tidemark.api.etcdserverpb.KVGrpc;
-import io.tidemark.api.etcdserverpb.PutRequest;
+import io.tidemark.api.etcdserverpb.DeleteRangeRequest;
 import io.tidemark.tools.client.MemberClient;
 import io.tidemark.tools.harness.ClusterSpec;
 import io.tidemark.tools.process.ExternalCommand;
@@ -212,12 +211,26 @@ class LauncherIT {
           ExternalCommand.of("env")
               .withArgs(cgroup.commandPrefix().toArray(String[]::new))
               .withArgs(Product.script("tidemark").toString());
-      for (var mib : Map.of(512, 192, 1600, 400).entrySet()) {
+      for (var mib : Map.of(256, 96, 512, 192, 1600, 600).entrySet()) {
         cgroup.setLimit(mib.getKey() * MIB);
-        assertEquals(
-            mib.getValue() * MIB, Long.parseLong(jvmFlags(inCgroup, "").get("MaxHeapSize")));
+        Map<String, String> flags = jvmFlags(inCgroup, "");
+        assertEquals(mib.getValue() * MIB, Long.parseLong(flags.get("MaxHeapSize")));
+        assertEquals(mib.getKey() == 256 ? "1" : "4", flags.get("TieredStopAtLevel"));
       }
     }
+  }
+
+  @Test
+  void theHeapFollowsTheMemoryBudget() {
+    Map<String, String> variable = Map.of("ETCD_MEMORY_BYTES", Long.toString(512 * MIB));
+    Map<ExternalCommand, Integer> heapMib =
+        Map.of(
+            tidemark().env(variable), 192,
+            tidemark("--memory-bytes", Long.toString(1024 * MIB)).env(variable), 384,
+            tidemark("-memory-bytes=" + (1L << 40), "--store-memory-bytes=" + 256 * MIB), 16_384);
+    heapMib.forEach(
+        (launcher, mib) ->
+            assertEquals(mib * MIB, Long.parseLong(jvmFlags(launcher, "").get("MaxHeapSize"))));
   }
 
   private static MemoryCgroup newCgroup() {
@@ -302,19 +315,24 @@ class LauncherIT {
   @Test
   void exitsOnOutOfMemoryWithoutJvmFlags() throws Exception {
     int port = PortAllocator.allocate();
-    ExternalCommand small = plainJar("-Xmx48m", "-XX:MaxDirectMemorySize=1g");
-    PutRequest put =
-        PutRequest.newBuilder()
-            .setKey(ByteString.copyFromUtf8("k"))
-            .setValue(ByteString.copyFrom(new byte[1_500_000]))
-            .build();
+    ExternalCommand small = plainJar("-Xmx40m", "-XX:MaxDirectMemorySize=1g");
     try (Running member = singleMember(small, port).start(directory.resolve("member.log"));
         MemberClient client = MemberClient.connect(port)) {
-      member.output().awaitLine("warning", line -> line.contains("needs 192 MiB of heap"), TIMEOUT);
+      member
+          .output()
+          .awaitLine("warning", line -> line.contains("a heap of at least 96 MiB"), TIMEOUT);
       member.output().awaitLine("ready", line -> line.contains(READY_LOG_LINE), TIMEOUT);
-      for (int i = 0; i < 100; i++) {
-        var unused = KVGrpc.newFutureStub(client.channel()).put(put);
+      // No limit of the memory budget applies to the previous values that a deletion returns.
+      for (int i = 0; i < 60; i++) {
+        var unused = client.put("k" + i, "v".repeat(500_000));
       }
+      var unused =
+          client.delete(
+              DeleteRangeRequest.newBuilder()
+                  .setKey(ByteString.copyFromUtf8("k"))
+                  .setRangeEnd(ByteString.copyFromUtf8("l"))
+                  .setPrevKv(true)
+                  .build());
       member.output().awaitLine("cause", line -> line.contains("raise the heap limit"), TIMEOUT);
       assertTrue(
           member.process().waitFor(TIMEOUT.toSeconds(), TimeUnit.SECONDS), "the member must exit");

@@ -68,17 +68,15 @@ public record MvccLimits(
   }
 
   /**
-   * Returns a copy that divides {@code bytes} between the block cache and the memtables, which gain
-   * nothing from more than 64 MiB. Iterators, files being written and allocator overhead need
-   * additional memory.
+   * Returns a copy with the given sizes of the block cache and of all memtables. Iterators, files
+   * being written and allocator overhead need additional memory.
    */
-  public MvccLimits withMemoryBytes(long bytes) {
-    long memtables = Math.min(bytes / 2, 64 * MIB);
+  public MvccLimits withMemoryBytes(long blockCache, long memtables) {
     return new MvccLimits(
-        bytes - memtables,
-        Math.min(memtableBytes, memtables),
+        blockCache,
+        Math.min(memtableBytes, memtables / 4),
         memtables,
-        flushBytes,
+        Math.min(flushBytes, memtables / 2),
         flushCommands,
         compactionBatchRows,
         compactionSleepInterval,

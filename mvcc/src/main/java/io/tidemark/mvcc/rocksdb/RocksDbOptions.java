@@ -11,6 +11,7 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Properties;
 import org.rocksdb.BlockBasedTableConfig;
 import org.rocksdb.BloomFilter;
 import org.rocksdb.Cache;
@@ -38,6 +39,10 @@ final class RocksDbOptions implements AutoCloseable {
   // The size of the memtable Bloom filter as a fraction of the memtable; at least 40 bits per key
   // at flush time.
   private static final double MEMTABLE_BLOOM_RATIO = 0.01;
+  // RocksDB keeps looking for cached blocks of a deleted file while about 0.99^(n - 1) of the
+  // lookups find one, so this value looks up all blocks.
+  private static final String UNCACHE_AGGRESSIVENESS = "10000";
+
   private static final int MAX_WRITE_BUFFERS = 6;
   // Used as the L0 slowdown and stop triggers, and high enough not to be reached: RocksDB must
   // never stall the apply thread. Backpressure is applied to proposals instead.
@@ -198,7 +203,12 @@ final class RocksDbOptions implements AutoCloseable {
           .setDataBlockIndexType(DataBlockIndexType.kDataBlockBinaryAndHash)
           .setBlockRestartInterval(LATEST_BLOCK_RESTART_INTERVAL);
     }
-    ColumnFamilyOptions options = new ColumnFamilyOptions();
+    // Evict the blocks of deleted files at once. Otherwise they fill a cache of any size, however
+    // little data is live. RocksJava has no setter for this option.
+    Properties uncache = new Properties();
+    uncache.setProperty("uncache_aggressiveness", UNCACHE_AGGRESSIVENESS);
+    ColumnFamilyOptions options =
+        Objects.requireNonNull(ColumnFamilyOptions.getColumnFamilyOptionsFromProps(uncache));
     if (family == ColumnFamily.LATEST) {
       // Use a memtable Bloom filter, because every overwrite looks up its key, which is usually in
       // none of the memtables.

@@ -2,6 +2,7 @@ package io.tidemark.mvcc.txn;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import io.tidemark.api.memory.MemoryBudget;
 import io.tidemark.mvcc.schema.BigEndian;
 import io.tidemark.mvcc.schema.VersionChain;
 import io.tidemark.mvcc.schema.VersionedValue;
@@ -16,13 +17,12 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Rows are stored in a ring of large byte arrays and indexed by a set-associative table of
  * primitives, because each young GC would have to copy per-row objects. A row is updated in place
- * if the new version fits. The ring holds at most 16 MiB. When it is full, the oldest array is
+ * if the new version fits. The ring has a fixed capacity. When it is full, the oldest array is
  * reused, and when a set is full, its oldest slot is evicted, so keys with colliding hashes only
  * evict each other.
  */
 public final class RecentWriteCache {
   private static final int CHUNKS = 64;
-  private static final int CHUNK_BYTES = 256 * 1024;
   private static final int BYTES_PER_SLOT = 128;
 
   /** The number of adjacent slots in which a key can be stored. */
@@ -52,7 +52,7 @@ public final class RecentWriteCache {
   private long writePosition;
 
   public RecentWriteCache() {
-    this(CHUNK_BYTES);
+    this((int) (MemoryBudget.Heap.current().recentWriteBytes() / CHUNKS));
   }
 
   /**

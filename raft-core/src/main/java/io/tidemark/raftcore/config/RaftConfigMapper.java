@@ -1,6 +1,8 @@
 package io.tidemark.raftcore.config;
 
+import io.tidemark.api.memory.MemoryBudget;
 import io.tidemark.clusterconfig.MemberConfig;
+import io.tidemark.clusterconfig.model.MemberLimits;
 import io.tidemark.clusterconfig.tls.TlsConfig;
 import io.tidemark.clusterconfig.types.MemberIds;
 import io.tidemark.clusterconfig.types.PeerUrlMatcher;
@@ -18,6 +20,22 @@ import org.jspecify.annotations.Nullable;
 /** Derives a {@link RaftMemberConfig} from a member's flags. Stateless. */
 public final class RaftConfigMapper {
   private RaftConfigMapper() {}
+
+  /** Returns the memory budget that follows from the flags and from the limits of this JVM. */
+  public static MemoryBudget memoryBudget(MemberLimits limits) {
+    boolean largeRequests = limits.maxRequestBytes() > MemberLimits.DEFAULT_MAX_REQUEST_BYTES;
+    MemoryBudget budget =
+        MemoryBudget.divide(
+            limits.memoryBytes() == 0 ? MemoryBudget.availableBytes() : limits.memoryBytes(),
+            MemoryBudget.Heap.current(),
+            MemoryBudget.maxDirectBytes(),
+            largeRequests
+                ? (long) MemoryBudget.REQUESTS_IN_NETWORK_BUFFERS * limits.maxRequestBytes()
+                : 0);
+    return limits.storeMemoryBytes() == 0
+        ? budget
+        : budget.withStoreBytes(limits.storeMemoryBytes());
+  }
 
   /**
    * Returns the configuration, with the IDs that follow from {@code --initial-cluster}.
@@ -48,6 +66,7 @@ public final class RaftConfigMapper {
             .filter(member -> member.name().equals(config.name()))
             .findFirst()
             .orElseThrow();
+    MemoryBudget memory = memoryBudget(config.limits());
     return new RaftMemberConfig(
         MemberIds.clusterId(initialMembers.stream().map(PeerInfo::id).toList()),
         self.id(),
@@ -64,7 +83,7 @@ public final class RaftConfigMapper {
         RaftLimits.defaults(config.limits().maxRequestBytes())
             .withSnapshotEntries(config.raft().snapshotCount()),
         MvccLimits.defaults()
-            .withMemoryBytes(config.limits().storeMemoryBytes())
+            .withMemoryBytes(memory.blockCacheBytes(), memory.memtableBytes())
             .withCompactionBatches(
                 config.limits().compactionBatchLimit(), config.limits().compactionSleepInterval())
             .withOpenFiles(FileDescriptorLimits.ofProcess().storeFiles()),

@@ -1,5 +1,6 @@
 package io.tidemark.raftcore.config;
 
+import io.tidemark.api.memory.MemoryBudget;
 import io.tidemark.clusterconfig.model.MemberLimits;
 
 /**
@@ -41,8 +42,9 @@ public record RaftLimits(
    * Returns the default limits for a member that accepts requests of up to {@code maxRequestBytes}.
    */
   public static RaftLimits defaults(int maxRequestBytes) {
+    MemoryBudget.Heap heap = MemoryBudget.Heap.current();
     return new RaftLimits(
-        16 * MIB,
+        heap.logSegmentBytes(),
         MIB,
         1,
         192 * MIB,
@@ -50,7 +52,7 @@ public record RaftLimits(
         (int) MIB,
         8,
         Math.max(8 * MIB, 2 * (maxRequestBytes + MIB)),
-        Math.max(64 * MIB, 16L * maxRequestBytes));
+        heap.proposalQueueBytes(maxRequestBytes));
   }
 
   /**

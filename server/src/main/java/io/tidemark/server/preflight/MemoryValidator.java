@@ -1,5 +1,6 @@
 package io.tidemark.server.preflight;
 
+import io.tidemark.api.memory.MemoryBudget;
 import java.util.Optional;
 
 /**
@@ -9,8 +10,8 @@ import java.util.Optional;
  */
 public final class MemoryValidator {
   private static final int REQUESTS_IN_HEAP = 128;
-  private static final int REQUESTS_IN_DIRECT_MEMORY = 96;
   private static final long MIB = 1 << 20;
+  private static final long MIN_HEAP_BYTES = 96 * MIB;
 
   private MemoryValidator() {}
 
@@ -20,7 +21,7 @@ public final class MemoryValidator {
    */
   public static Optional<String> validate(long maxRequestBytes, long heapBytes, long directBytes) {
     long heapNeeded = REQUESTS_IN_HEAP * maxRequestBytes;
-    long directNeeded = REQUESTS_IN_DIRECT_MEMORY * maxRequestBytes;
+    long directNeeded = MemoryBudget.REQUESTS_IN_NETWORK_BUFFERS * maxRequestBytes;
     if (heapBytes >= heapNeeded && directBytes >= directNeeded) {
       return Optional.empty();
     }
@@ -39,6 +40,30 @@ public final class MemoryValidator {
             directBytes / MIB,
             ceilMib(heapFlag),
             ceilMib(Math.max(directBytes, directNeeded))));
+  }
+
+  /**
+   * Returns a message with the cause and the remedy if the heap is too small, or if the parts of
+   * the budget exceed its total.
+   */
+  public static Optional<String> validate(MemoryBudget budget) {
+    // The serial and parallel GCs report a maximum heap of up to a ninth less than -Xmx.
+    if (budget.heap().bytes() < MIN_HEAP_BYTES * 8 / 9) {
+      return Optional.of(
+          String.format(
+              "a member needs a heap of at least %s MiB under load, but the JVM has %s MiB; raise -Xmx",
+              MIN_HEAP_BYTES / MIB, budget.heap().bytes() / MIB));
+    }
+    if (budget.unassignedBytes() >= 0) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        String.format(
+            "the member may use %s MiB under load, with a heap of %s MiB, but its memory budget is"
+                + " %s MiB; give it more memory, or lower -Xmx or --store-memory-bytes",
+            ceilMib(budget.totalBytes() - budget.unassignedBytes()),
+            budget.heap().bytes() / MIB,
+            budget.totalBytes() / MIB));
   }
 
   private static long ceilMib(long bytes) {

@@ -1,5 +1,6 @@
 package io.tidemark.server.transport;
 
+import io.tidemark.api.memory.MemoryBudget;
 import io.tidemark.raftcore.config.FileDescriptorLimits;
 import io.tidemark.server.transport.limits.CallMemoryLimiter;
 import io.tidemark.server.transport.limits.ConnectionLimiter;
@@ -36,31 +37,31 @@ public record TransportLimits(
   private static final int BYTES_PER_WAITING_REQUEST = RequestAdmission.WINDOW_BYTES * 3 / 2;
 
   /**
-   * Derives the limits from this process's heap, direct memory and file descriptor limits.
+   * Derives the limits from the memory budget and this process's file descriptor limit.
    *
-   * <p>Partially received requests get only a quarter of direct memory, because buffers are larger
-   * than their contents, but at least twice the maximum message size, up to half of direct memory.
+   * <p>Partially received requests get only a quarter of the network buffers, because buffers are
+   * larger than their contents, but at least twice the maximum message size, up to half of them.
    * Large requests, paused or not, together stay within that budget, and those that are not paused
    * fill at most half of the proposal queue.
    *
    * @param proposalQueueBytes the capacity of the proposal queue
    */
-  public static TransportLimits forProcess(int maxMessageBytes, long proposalQueueBytes) {
-    long heapBytes = Runtime.getRuntime().maxMemory();
-    long bufferBytes = TransportServer.maxDirectMemory();
-    long inbound = Math.max(bufferBytes / 4, Math.min(bufferBytes / 2, 2L * maxMessageBytes));
+  public static TransportLimits forProcess(
+      MemoryBudget memory, int maxMessageBytes, long proposalQueueBytes) {
+    long inbound =
+        Math.max(memory.inboundBytes(), Math.min(2 * memory.inboundBytes(), 2L * maxMessageBytes));
     long admitted = Math.min(inbound / 4, proposalQueueBytes / 3);
     long waiting = inbound - admitted - spareRequestBytes(admitted);
     return new TransportLimits(
-        heapBytes / 4,
+        memory.heap().callBytes(),
         inbound,
         admitted,
         (int) Math.min(Integer.MAX_VALUE, waiting / BYTES_PER_WAITING_REQUEST),
-        bufferBytes / 4,
+        memory.responseBytes(),
         (int)
             Math.min(
                 FileDescriptorLimits.ofProcess().clientConnections(),
-                heapBytes / HEAP_BYTES_PER_CONNECTION));
+                memory.heap().bytes() / HEAP_BYTES_PER_CONNECTION));
   }
 
   /**

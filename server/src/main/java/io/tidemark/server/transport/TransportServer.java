@@ -8,7 +8,6 @@ import io.netty.channel.group.ChannelGroup;
 import io.netty.channel.group.DefaultChannelGroup;
 import io.netty.channel.unix.DomainSocketAddress;
 import io.netty.util.concurrent.GlobalEventExecutor;
-import io.netty.util.internal.PlatformDependent;
 import io.tidemark.clusterconfig.tls.TlsConfig;
 import io.tidemark.clusterconfig.types.Urls;
 import io.tidemark.raftcore.metrics.ConnectionQuota;
@@ -126,11 +125,6 @@ public final class TransportServer implements AutoCloseable {
   /** Starts accepting connections. Must be called once, by the thread that bound the ports. */
   public void startAccepting() {
     listenerChannels.forEach(listener -> listener.config().setAutoRead(true));
-  }
-
-  /** Returns this process's limit on direct memory for network buffers, in bytes. */
-  public static long maxDirectMemory() {
-    return PlatformDependent.maxDirectMemory();
   }
 
   /** Returns the bound gRPC ports in the order of the listen URLs, with -1 for a Unix socket. */

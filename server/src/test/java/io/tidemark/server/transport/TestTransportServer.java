@@ -14,6 +14,7 @@ import io.grpc.Status;
 import io.grpc.netty.GrpcSslContexts;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.protobuf.lite.ProtoLiteUtils;
+import io.tidemark.api.memory.MemoryBudget;
 import io.tidemark.clusterconfig.tls.TlsConfig;
 import io.tidemark.server.http.ServerHttpRequest;
 import io.tidemark.server.http.ServerHttpResponse;
@@ -167,7 +168,11 @@ final class TestTransportServer implements AutoCloseable {
         url,
         tls,
         keepalive,
-        TransportLimits.forProcess(MAX_MESSAGE_BYTES, 64 << 20),
+        TransportLimits.forProcess(
+            MemoryBudget.divide(
+                Long.MAX_VALUE, MemoryBudget.Heap.current(), MemoryBudget.maxDirectBytes(), 0),
+            MAX_MESSAGE_BYTES,
+            64 << 20),
         TransportConfig.Timeouts.defaults());
   }
 

@@ -9,6 +9,7 @@ import io.grpc.Status;
 import io.tidemark.api.etcdserverpb.KVGrpc;
 import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.etcdserverpb.RangeRequest;
+import io.tidemark.api.memory.MemoryBudget;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.model.RevisionException;
 import io.tidemark.server.request.ReadHandler;
@@ -163,7 +164,7 @@ final class UnreadResponsesTest {
   void hugeRangeIsReadOnlyAfterEarlierResponsesAreSent() throws Exception {
     limitResponses();
     KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(server.channel);
-    int keys = 2 + (int) (Runtime.getRuntime().maxMemory() / 32 / MIB);
+    int keys = 2 + (int) (MemoryBudget.Heap.current().readBytes() / MIB);
     for (int key = 0; key < keys; key++) {
       var put =
           kv.put(

@@ -1,6 +1,7 @@
 package io.tidemark.statemachine.lease;
 
 import com.google.protobuf.ByteString;
+import io.tidemark.api.memory.MemoryBudget;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -17,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * thread.
  */
 final class SingleKeyLeaseCache {
-  static final long MAX_BYTES = 32L << 20;
+  static final long MAX_BYTES = MemoryBudget.Heap.current().leaseCacheBytes();
 
   /** The estimated size of a cache entry, excluding the key bytes. */
   static final int ENTRY_OVERHEAD_BYTES = 128;

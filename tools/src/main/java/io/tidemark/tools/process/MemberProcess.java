@@ -78,9 +78,14 @@ public final class MemberProcess implements AutoCloseable {
   /**
    * Returns flags that fix the JVM's memory limits, because a member derives its buffer sizes from
    * these limits and tests must behave the same on every machine. The limits are those of a small
-   * server, or the minimum that {@code --max-request-bytes} requires.
+   * server, or the minimum that {@code --max-request-bytes} requires. A member that was given a
+   * memory budget needs no flags.
    */
   private String memoryFlags() {
+    if (!commandPrefix.isEmpty()
+        || spec.flags().stream().anyMatch(flag -> flag.startsWith("--memory-bytes="))) {
+      return "";
+    }
     long requestBytes =
         spec.flags().stream()
             .filter(flag -> flag.startsWith("--max-request-bytes="))

@@ -115,7 +115,8 @@ public final class RatisProperties {
     RaftServerConfigKeys.Log.setSegmentSizeMax(p, size(limits.segmentBytes()));
     RaftServerConfigKeys.Log.setPreallocatedSize(p, size(limits.preallocatedBytes()));
     RaftServerConfigKeys.Log.setSegmentCacheNumMax(p, 2);
-    RaftServerConfigKeys.Log.setSegmentCacheSizeMax(p, size(32 * MIB));
+    // Ratis evicts when it rolls a segment, so this keeps only the segment that was just closed.
+    RaftServerConfigKeys.Log.setSegmentCacheSizeMax(p, size(limits.segmentBytes() * 3 / 2));
     // The buffer is allocated at startup, so use Ratis's minimum: one record with length and
     // checksum.
     RaftServerConfigKeys.Log.setWriteBufferSize(p, size(MAX_RECORD_BYTES + 8));

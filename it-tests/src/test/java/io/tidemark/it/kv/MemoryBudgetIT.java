@@ -1,0 +1,199 @@
+package io.tidemark.it.kv;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.abort;
+
+import com.google.protobuf.ByteString;
+import io.grpc.ManagedChannel;
+import io.grpc.stub.StreamObserver;
+import io.tidemark.api.etcdserverpb.Compare;
+import io.tidemark.api.etcdserverpb.PutRequest;
+import io.tidemark.api.etcdserverpb.RangeRequest;
+import io.tidemark.api.etcdserverpb.RangeResponse;
+import io.tidemark.api.etcdserverpb.RequestOp;
+import io.tidemark.api.etcdserverpb.TxnRequest;
+import io.tidemark.api.etcdserverpb.TxnResponse;
+import io.tidemark.api.etcdserverpb.WatchCreateRequest;
+import io.tidemark.api.etcdserverpb.WatchGrpc;
+import io.tidemark.api.etcdserverpb.WatchRequest;
+import io.tidemark.api.etcdserverpb.WatchResponse;
+import io.tidemark.it.support.ClustersExtension;
+import io.tidemark.it.support.ResourceIntensive;
+import io.tidemark.tools.client.CallResult;
+import io.tidemark.tools.client.MemberClient;
+import io.tidemark.tools.harness.ClusterSpec;
+import io.tidemark.tools.harness.ProcessCluster;
+import io.tidemark.tools.process.Await;
+import io.tidemark.tools.process.MemoryCgroup;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLongArray;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests that a member stays within a small memory budget, and makes use of a large one. */
+@Tag("long")
+@ResourceIntensive
+class MemoryBudgetIT {
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
+  private static final int MEMBERS = 3;
+
+  /** What a client of an overloaded member may see. */
+  private static final Set<String> OVERLOAD_OUTCOMES =
+      Set.of(
+          "OK",
+          "RESOURCE_EXHAUSTED etcdserver: too many requests",
+          "UNAVAILABLE etcdserver: request timed out");
+
+  @RegisterExtension final ClustersExtension clusters = ClustersExtension.perTest();
+
+  @ParameterizedTest
+  @ValueSource(longs = {256, 512})
+  void membersSurviveLoadAndOverloadInACgroup(long mib) throws Exception {
+    List<MemoryCgroup> cgroups = new ArrayList<>();
+    for (int i = 0; i < MEMBERS; i++) {
+      try {
+        cgroups.add(clusters.register(MemoryCgroup.create(mib << 20)));
+      } catch (IOException e) {
+        abort("cannot create a cgroup: " + e);
+      }
+    }
+    var unusedCgroups = cgroups.iterator();
+    ProcessCluster cluster =
+        clusters.register(
+            ClusterSpec.of(MEMBERS).startAfter(member -> member.setCgroup(unusedCgroups.next())));
+    cluster.clients().forEach(MemoryBudgetIT::watchObjects);
+
+    updateObjects(cluster, 64, 2_500, 4 << 10, 20_000);
+    updateObjects(cluster, 64, 2_500, 32 << 10, 8_000);
+    updateObjects(cluster, 16, 16, 1_000_000, 300);
+    overload(cluster);
+
+    for (int i = 0; i < MEMBERS; i++) {
+      assertFalse(cgroups.get(i).hadOomKill());
+      MemberClient client = cluster.client(i);
+      Await.until("the backlog to drain", TIMEOUT, () -> client.put("after", "").isSuccess());
+    }
+  }
+
+  @Test
+  void aLargeBudgetServesAnUnpagedListOf150Megabytes() {
+    ProcessCluster cluster =
+        clusters.start(ClusterSpec.of(1).flags("--memory-bytes=" + (4L << 30)));
+    updateObjects(cluster, 16, 10_000, 15_000, 10_000);
+    RangeResponse list =
+        cluster.client(0).withTimeout(TIMEOUT).range(OverloadIT.prefix("objects")).orThrow();
+    assertEquals(
+        150_000_000, list.getKvsList().stream().mapToLong(kv -> kv.getValue().size()).sum());
+  }
+
+  /** Runs the load of Kubernetes: updates that are guarded by the mod revision, and compactions. */
+  private static void updateObjects(
+      ProcessCluster cluster, int clients, int objects, int valueBytes, int updates) {
+    AtomicLongArray revisions = new AtomicLongArray(objects);
+    Map<String, Long> outcomes =
+        OverloadIT.concurrently(
+            clients,
+            number -> {
+              MemberClient client = cluster.client(number % cluster.clients().size());
+              for (int i = number; i < updates; i += clients) {
+                int object = i % objects;
+                TxnRequest update =
+                    update(valueBytes + "/" + object, revisions.get(object), valueBytes);
+                CallResult<TxnResponse> result = client.txn(update);
+                if (!result.isSuccess()) {
+                  return result.describe();
+                }
+                if (result.orThrow().getSucceeded()) {
+                  revisions.set(object, result.orThrow().getHeader().getRevision());
+                }
+                if (i % 2_000 == 1_999) {
+                  var unused = client.compact(result.orThrow().getHeader().getRevision() - 1_000);
+                }
+              }
+              return "OK";
+            });
+    assertEquals(Map.of("OK", (long) clients), outcomes);
+  }
+
+  private static TxnRequest update(String name, long modRevision, int valueBytes) {
+    byte[] half = new byte[valueBytes / 2];
+    ThreadLocalRandom.current().nextBytes(half);
+    ByteString value = ByteString.copyFrom(half).concat(ByteString.copyFrom(new byte[half.length]));
+    ByteString key = ByteString.copyFromUtf8("objects/" + name);
+    return TxnRequest.newBuilder()
+        .addCompare(
+            Compare.newBuilder()
+                .setKey(key)
+                .setTarget(Compare.CompareTarget.MOD)
+                .setModRevision(modRevision))
+        .addSuccess(
+            RequestOp.newBuilder()
+                .setRequestPut(PutRequest.newBuilder().setKey(key).setValue(value)))
+        .build();
+  }
+
+  /** Starts a watch with previous values, and discards its events. */
+  private static void watchObjects(MemberClient client) {
+    RangeRequest objects = OverloadIT.prefix("objects");
+    WatchGrpc.newStub(client.channel())
+        .watch(
+            new StreamObserver<>() {
+              @Override
+              public void onNext(WatchResponse response) {}
+
+              @Override
+              public void onError(Throwable error) {}
+
+              @Override
+              public void onCompleted() {}
+            })
+        .onNext(
+            WatchRequest.newBuilder()
+                .setCreateRequest(
+                    WatchCreateRequest.newBuilder()
+                        .setKey(objects.getKey())
+                        .setRangeEnd(objects.getRangeEnd())
+                        .setPrevKv(true))
+                .build());
+  }
+
+  /** Sends a burst of the largest puts while a client leaves large responses unread. */
+  private static void overload(ProcessCluster cluster) throws Exception {
+    for (int i = 0; i < 3; i++) {
+      cluster.client(0).put(OverloadIT.put("large/" + i)).orThrow();
+    }
+    ManagedChannel stalled = OverloadIT.smallWindowChannel(cluster.member(0).spec().clientPort());
+    try {
+      CompletableFuture<Void> headersReceived = new CompletableFuture<>();
+      for (int i = 0; i < 64; i++) {
+        OverloadIT.startUnreadRange(stalled, "large", headersReceived);
+      }
+      headersReceived.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+      Map<String, Long> outcomes =
+          OverloadIT.concurrently(
+              64 * MEMBERS,
+              i ->
+                  OverloadIT.outcome(
+                      cluster
+                          .client(i % MEMBERS)
+                          .withTimeout(TIMEOUT)
+                          .put(OverloadIT.put("burst/" + i))));
+      assertTrue(OVERLOAD_OUTCOMES.containsAll(outcomes.keySet()), outcomes::toString);
+    } finally {
+      stalled.shutdownNow();
+    }
+  }
+}
