@@ -44,17 +44,15 @@ public final class AppliedIndexTracker {
 
   /** Runs an action once the applied index has reached {@code index}. The action must not block. */
   public void whenReached(long index, Runnable action) {
-    boolean reached;
-    synchronized (this) {
-      reached = applied >= index;
-      if (!reached) {
-        waiters.add(new Waiter(index, action));
-        minWaiterIndex = Math.min(minWaiterIndex, index);
-      }
-    }
-    if (reached) {
+    if (applied >= index) {
       action.run();
-    } else if (applied >= index) {
+      return;
+    }
+    synchronized (this) {
+      waiters.add(new Waiter(index, action));
+      minWaiterIndex = Math.min(minWaiterIndex, index);
+    }
+    if (applied >= index) {
       runReached(); // a concurrent advance() may have missed the new waiter
     }
   }

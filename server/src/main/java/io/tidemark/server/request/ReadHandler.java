@@ -8,6 +8,8 @@ import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.model.ResponseTooLargeException;
 import io.tidemark.mvcc.model.RevisionException;
 import io.tidemark.raftcore.apply.LocalStore;
+import io.tidemark.raftcore.concurrent.Futures;
+import io.tidemark.server.rpc.CallAttributes;
 import io.tidemark.server.rpc.CallStage;
 import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.rpc.Responder;
@@ -15,6 +17,8 @@ import io.tidemark.server.rpc.RpcStatus;
 import io.tidemark.statemachine.auth.AuthState;
 import io.tidemark.statemachine.lease.LeaseReader;
 import io.tidemark.statemachine.read.KvReader;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -25,6 +29,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Executes reads. A linearizable read first waits for the read barrier (ReadIndex); every read then
  * runs against a snapshot of the store ({@link ReadView}) on a thread of {@link ReadExecutors}.
+ *
+ * <p>The reads that arrive during one iteration of an event loop share one barrier. Those of a
+ * single key also share one task, one view and one flush, each of which costs more than such a
+ * read. No lock or thread that event loops share is therefore used once per key.
  */
 public final class ReadHandler {
   /**
@@ -41,6 +49,16 @@ public final class ReadHandler {
 
   private static final long MAX_OVERSIZE_RESPONSE_BYTES = Runtime.getRuntime().maxMemory() / 4;
 
+  /**
+   * How long one thread works on a batch of point reads. If they take longer, as they do when they
+   * wait for the disk, the remaining ones are submitted separately, so that they run in parallel.
+   */
+  static final long MAX_BATCH_NANOS = 1_000_000;
+
+  private final EventLoopBatcher<PendingRead> readsWithBarrier =
+      new EventLoopBatcher<>(this::dispatchAfterBarrier);
+  private final EventLoopBatcher<PendingRead> readsWithoutBarrier =
+      new EventLoopBatcher<>(this::dispatch);
   private final LocalStore store;
   private final Authorizer authorizer;
   private final Executor scanExecutor;
@@ -86,22 +104,157 @@ public final class ReadHandler {
   }
 
   /**
+   * Like {@link #read}, for a point read: one that looks up a single key. It may run in one task
+   * with other point reads, so all callers must pass the same executor.
+   */
+  public void readKey(
+      boolean linearizable,
+      Executor executor,
+      RequiredPermission required,
+      Responder responder,
+      Function<ReadView, CompositeMessage> reader) {
+    PointRead read = new PointRead(executor, responder, required, reader);
+    add(needsBarrier(linearizable, responder), read);
+  }
+
+  /**
    * Runs {@code action} on {@code executor}, after a read barrier if the read is linearizable or
    * the call's token requires one. Does not block.
    */
   public void afterReadBarrier(
       boolean linearizable, Executor executor, Responder responder, Runnable action) {
-    if (!linearizable && !authorizer.needsReadBarrier(responder.headers())) {
+    if (needsBarrier(linearizable, responder)) {
+      add(true, new OtherRead(executor, responder, action));
+    } else {
       submit(executor, responder, action);
-      return;
     }
-    responder.enterStage(CallStage.BARRIER);
-    responder.failOnException(
+  }
+
+  private sealed interface PendingRead {
+    Responder responder();
+  }
+
+  private record PointRead(
+      Executor executor,
+      Responder responder,
+      RequiredPermission required,
+      Function<ReadView, CompositeMessage> reader)
+      implements PendingRead {}
+
+  private record OtherRead(Executor executor, Responder responder, Runnable action)
+      implements PendingRead {}
+
+  private boolean needsBarrier(boolean linearizable, Responder responder) {
+    return linearizable || authorizer.needsReadBarrier(responder.headers());
+  }
+
+  private void add(boolean barrier, PendingRead read) {
+    Responder responder = read.responder();
+    if (barrier) {
+      responder.enterStage(CallStage.BARRIER);
+    }
+    (barrier ? readsWithBarrier : readsWithoutBarrier)
+        .add(CallAttributes.eventLoop(responder.attributes()), read);
+  }
+
+  /** The barrier starts after all the reads have arrived, so it is valid for each of them. */
+  private void dispatchAfterBarrier(Executor eventLoop, List<PendingRead> reads) {
+    Futures.whenComplete(
         readBarrier()
             .thenAccept(
                 failure ->
                     failure.ifPresentOrElse(
-                        responder::fail, () -> submit(executor, responder, action))));
+                        error -> reads.forEach(read -> read.responder().fail(error)),
+                        () -> dispatch(eventLoop, reads))),
+        (done, bug) -> {
+          if (bug != null) {
+            reads.forEach(read -> read.responder().failInternal(Futures.unwrap(bug)));
+          }
+        });
+  }
+
+  private void dispatch(Executor eventLoop, List<PendingRead> reads) {
+    List<PointRead> batch = new ArrayList<>(reads.size());
+    for (PendingRead read : reads) {
+      if (read instanceof PointRead point) {
+        point.responder.enterStage(CallStage.THREAD);
+        batch.add(point);
+      } else if (read instanceof OtherRead other) {
+        submit(other.executor, other.responder, other.action);
+      }
+    }
+    if (batch.isEmpty()) {
+      return;
+    }
+    try {
+      batch
+          .get(0)
+          .executor
+          .execute(new ReadExecutors.Batch(batch.size(), () -> readBatch(eventLoop, batch)));
+    } catch (RejectedExecutionException full) {
+      batch.forEach(this::submitSeparately); // some of them may still fit
+    }
+  }
+
+  private void submitSeparately(PointRead read) {
+    submit(
+        read.executor,
+        read.responder,
+        () -> readAndSend(read.required, read.responder, read.reader, MAX_RESPONSE_BYTES));
+  }
+
+  /** Runs point reads on one view, and has the event loop send their responses together. */
+  private void readBatch(Executor eventLoop, List<PointRead> batch) {
+    long startNanos = System.nanoTime();
+    List<Runnable> sends = new ArrayList<>(batch.size());
+    int next = 0;
+    AuthState authState = authorizer.authState();
+    try (ReadView view = store.view()) {
+      do {
+        PointRead read = batch.get(next++);
+        runOrFail(read.responder, () -> readInBatch(read, view, authState, sends));
+      } while (next < batch.size() && System.nanoTime() - startNanos < MAX_BATCH_NANOS);
+    } catch (RuntimeException e) {
+      // The view could not be opened. Each of the remaining reads tries again and reports its
+      // error.
+    }
+    EventLoopBatcher.execute(eventLoop, () -> sends.forEach(Runnable::run));
+    batch.subList(next, batch.size()).forEach(this::submitSeparately);
+  }
+
+  /**
+   * Runs one read of a batch, and adds the sending of its response to {@code sends} if it is small.
+   *
+   * @param authState the users and roles from just before the view was opened
+   */
+  private void readInBatch(
+      PointRead read, ReadView view, AuthState authState, List<Runnable> sends) {
+    Responder responder = read.responder;
+    responder.enterStage(CallStage.READ);
+    AuthorizationResult authorization =
+        authorizer.authorize(
+            responder.headers(),
+            responder.attributes(),
+            read.required,
+            LeaseReader.keyLookup(view));
+    if (!isConsistent(authorization, authState, view)) {
+      submitSeparately(read);
+      return;
+    }
+    if (authorization.rejection() != null) {
+      responder.fail(authorization.rejection());
+      return;
+    }
+    CompositeMessage response =
+        readOrRetry(view, read.required, responder, read.reader, MAX_RESPONSE_BYTES);
+    if (response == null) {
+      return;
+    }
+    if (response.size() > Responder.UNTRACKED_RESPONSE_BYTES) {
+      responder.sendAndClose(response); // counts it against the limit on unsent bytes at once
+    } else {
+      sends.add(() -> runOrFail(responder, () -> responder.sendAndClose(response)));
+    }
   }
 
   /** Starts a read barrier; see {@link Authorizer#readBarrier}. */
@@ -141,9 +294,7 @@ public final class ReadHandler {
       ReadView view = store.view();
       AuthorizationResult authorization =
           authorizer.authorize(callHeaders, attributes, required, LeaseReader.keyLookup(view));
-      // The permissions and the data must come from the same applied state; otherwise retry.
-      boolean consistent =
-          authorization.state() == before && view.applied().index() >= before.index();
+      boolean consistent = isConsistent(authorization, before, view);
       EtcdError rejection = authorization.rejection();
       if (consistent && rejection == null) {
         return new AuthorizedView(view, EtcdError.PERMISSION_DENIED);
@@ -155,6 +306,16 @@ public final class ReadHandler {
       Thread.yield();
     } while (System.nanoTime() - startNanos < CONSISTENT_AUTH_TIMEOUT_NANOS);
     return new AuthorizedView(null, EtcdError.AUTH_OLD_REVISION);
+  }
+
+  /**
+   * Returns whether the permissions and the data come from the same applied state.
+   *
+   * @param before the users and roles from just before the view was opened
+   */
+  private static boolean isConsistent(
+      AuthorizationResult authorization, AuthState before, ReadView view) {
+    return authorization.state() == before && view.applied().index() >= before.index();
   }
 
   /** Returns this member's latest applied revision. */
@@ -172,57 +333,50 @@ public final class ReadHandler {
       Responder responder,
       Function<ReadView, CompositeMessage> reader,
       long maxBytes) {
+    responder.enterStage(CallStage.READ);
     CompositeMessage response;
-    try {
-      response = read(required, responder, reader, maxBytes);
-    } catch (ResponseTooLargeException tooLarge) {
-      if (maxBytes == MAX_OVERSIZE_RESPONSE_BYTES) {
-        throw tooLarge;
-      }
-      submit(
-          oversizeExecutor,
-          responder,
-          () -> readAndSend(required, responder, reader, MAX_OVERSIZE_RESPONSE_BYTES));
-      return;
+    try (ReadView view = openViewOrFail(required, responder)) {
+      response = view == null ? null : readOrRetry(view, required, responder, reader, maxBytes);
     }
-    // If the network buffers are full, drop the response and repeat the read once they have
-    // capacity. Keeping every waiting response would take unbounded memory.
-    Executor executor = maxBytes == MAX_OVERSIZE_RESPONSE_BYTES ? oversizeExecutor : scanExecutor;
-    Runnable retry =
-        () -> submit(executor, responder, () -> readAndSend(required, responder, reader, maxBytes));
-    if (response != null && responder.reserve(response.size(), retry)) {
+    if (response != null) {
       responder.sendAndClose(response);
     }
   }
 
-  /** Returns the response, or null if the call was not authorized and has been failed. */
-  private @Nullable CompositeMessage read(
+  /** Returns the response if it may be sent now, or null if the read will be repeated. */
+  private @Nullable CompositeMessage readOrRetry(
+      ReadView view,
       RequiredPermission required,
       Responder responder,
       Function<ReadView, CompositeMessage> reader,
       long maxBytes) {
-    responder.enterStage(CallStage.READ);
-    ReadView view = openViewOrFail(required, responder);
-    if (view == null) {
-      return null;
-    }
+    boolean oversize = maxBytes == MAX_OVERSIZE_RESPONSE_BYTES;
     CompositeMessage response;
     long startNanos = System.nanoTime();
-    try (view) {
+    try {
       view.limitResponseBytes(maxBytes);
       response = reader.apply(view);
     } catch (RuntimeException | Error e) {
-      if (!(e instanceof ResponseTooLargeException) || maxBytes == MAX_OVERSIZE_RESPONSE_BYTES) {
-        rangeMetrics.recordFailure(
-            System.nanoTime() - startNanos); // only if it will not be retried
+      if (e instanceof ResponseTooLargeException && !oversize) {
+        submit(
+            oversizeExecutor,
+            responder,
+            () -> readAndSend(required, responder, reader, MAX_OVERSIZE_RESPONSE_BYTES));
+        return null;
       }
+      rangeMetrics.recordFailure(System.nanoTime() - startNanos);
       throw e;
     }
     long elapsedNanos = System.nanoTime() - startNanos;
     rangeMetrics.recordSuccess(elapsedNanos);
     responder.recordRead(elapsedNanos, response.size());
     responder.enterStage(CallStage.REPLY);
-    return response;
+    // If the network buffers are full, drop the response and repeat the read once they have
+    // capacity. Keeping every waiting response would take unbounded memory.
+    Executor executor = oversize ? oversizeExecutor : scanExecutor;
+    Runnable retry =
+        () -> submit(executor, responder, () -> readAndSend(required, responder, reader, maxBytes));
+    return responder.reserve(response.size(), retry) ? response : null;
   }
 
   /**

@@ -75,14 +75,17 @@ public final class GrpcServerMetrics {
   }
 
   private ClientVersionMetrics forClientVersion(@Nullable String version) {
-    String label = version != null && VERSION.matcher(version).matches() ? version : UNKNOWN;
-    ClientVersionMetrics versionMetrics = byClientVersion.get(label);
+    ClientVersionMetrics versionMetrics = byClientVersion.get(version == null ? UNKNOWN : version);
     if (versionMetrics != null) {
       return versionMetrics;
     }
-    return byClientVersion.size() < MAX_CLIENT_VERSIONS
-        ? byClientVersion.computeIfAbsent(label, ClientVersionMetrics::new)
-        : byClientVersion.computeIfAbsent(UNKNOWN, ClientVersionMetrics::new);
+    String label =
+        version != null
+                && byClientVersion.size() < MAX_CLIENT_VERSIONS
+                && VERSION.matcher(version).matches()
+            ? version
+            : UNKNOWN;
+    return byClientVersion.computeIfAbsent(label, ClientVersionMetrics::new);
   }
 
   private final class ClientVersionMetrics {

@@ -10,7 +10,6 @@ import io.grpc.Status;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.raftcore.concurrent.Futures;
 import io.tidemark.server.transport.limits.ByteSemaphore;
-import io.tidemark.statemachine.request.RequestSummary;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
@@ -24,12 +23,6 @@ import org.slf4j.LoggerFactory;
  * race with the deadline or a cancellation.
  */
 public final class Responder extends CallStageTimer {
-  /**
-   * Requests up to this size are retained for the slow request log; of a larger one, only a text
-   * summary is retained, to save memory.
-   */
-  private static final int MAX_RETAINED_REQUEST_BYTES = 4096;
-
   /** Responses up to this size are exempt from backpressure. */
   private static final int SMALL_RESPONSE_BYTES = 64 * 1024;
 
@@ -37,7 +30,7 @@ public final class Responder extends CallStageTimer {
    * Final responses up to this size do not count against the limit on unsent response bytes; the
    * limit on open calls bounds their memory.
    */
-  private static final int UNTRACKED_RESPONSE_BYTES = 8 * 1024;
+  public static final int UNTRACKED_RESPONSE_BYTES = 8 * 1024;
 
   private static final Logger LOG = LoggerFactory.getLogger(Responder.class);
 
@@ -53,11 +46,11 @@ public final class Responder extends CallStageTimer {
   private boolean closed;
 
   /**
-   * The request message or its text summary, kept for the slow request log until a unary call
-   * completes; otherwise null.
+   * The request, kept for the slow request log until a unary call completes; otherwise null. This
+   * costs no memory, because the handlers keep it just as long, to be able to retry.
    */
   @GuardedBy("lock")
-  private @Nullable Object request;
+  private @Nullable MessageLite request;
 
   @GuardedBy("lock")
   private long sentBytes;
@@ -97,10 +90,7 @@ public final class Responder extends CallStageTimer {
     }
     startTiming();
     synchronized (lock) {
-      request =
-          message.getSerializedSize() <= MAX_RETAINED_REQUEST_BYTES
-              ? message
-              : RequestSummary.of(message);
+      request = message;
     }
   }
 
@@ -330,7 +320,7 @@ public final class Responder extends CallStageTimer {
 
   @GuardedBy("lock")
   private void recordCompletion(Status status) {
-    Object timedRequest = request;
+    MessageLite timedRequest = request;
     if (timedRequest != null) {
       request = null;
       slowCallLogger.onCallCompleted(

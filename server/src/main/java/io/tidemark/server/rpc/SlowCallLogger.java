@@ -9,7 +9,6 @@ import io.tidemark.clusterconfig.types.GoDuration;
 import io.tidemark.statemachine.request.RequestSummary;
 import java.time.Duration;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.spi.LoggingEventBuilder;
@@ -64,11 +63,7 @@ public final class SlowCallLogger {
 
   /** Records a completed call and logs it if it was slow. */
   void onCallCompleted(
-      Responder responder,
-      String method,
-      @Nullable Object request,
-      Status status,
-      long responseBytes) {
+      Responder responder, String method, MessageLite request, Status status, long responseBytes) {
     long now = System.nanoTime();
     long elapsedNanos = responder.elapsedNanos(now);
     requestMetrics.record(method, responder.isReadOnlyTxn(), status, elapsedNanos);
@@ -89,7 +84,7 @@ public final class SlowCallLogger {
   }
 
   /** Counts and logs a store read if it was slow. */
-  void onRead(long nanos, @Nullable Object request, long responseBytes) {
+  void onRead(long nanos, MessageLite request, long responseBytes) {
     if (nanos <= readThresholdNanos) {
       return;
     }
@@ -103,12 +98,9 @@ public final class SlowCallLogger {
         .log("apply request took too long");
   }
 
-  private LoggingEventBuilder warning(@Nullable Object request) {
+  private LoggingEventBuilder warning(MessageLite request) {
     LoggingEventBuilder event = LOG.atWarn();
-    String summary =
-        request instanceof MessageLite message
-            ? RequestSummary.of(message)
-            : request == null ? "" : request.toString();
+    String summary = RequestSummary.of(request);
     return summary.isEmpty() ? event : event.addKeyValue("request", summary);
   }
 }

@@ -25,6 +25,7 @@ import io.tidemark.statemachine.kv.KvCounters;
 import io.tidemark.statemachine.read.KvReader;
 import io.tidemark.statemachine.request.AdmissionValidator;
 import java.util.concurrent.Executor;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -85,12 +86,14 @@ public final class KvService {
     if (failIfError(responder, validator.validateRange(request))) {
       return;
     }
-    readHandler.read(
-        !request.getSerializable(),
-        executorFor(request),
-        permissionChecker -> permissionChecker.checkRange(request),
-        responder,
-        view -> rangeResponse(view, request));
+    boolean linearizable = !request.getSerializable();
+    RequiredPermission required = permissionChecker -> permissionChecker.checkRange(request);
+    Function<ReadView, CompositeMessage> reader = view -> rangeResponse(view, request);
+    if (request.getRangeEnd().isEmpty()) {
+      readHandler.readKey(linearizable, readExecutors.shortReads(), required, responder, reader);
+    } else {
+      readHandler.read(linearizable, executorFor(request), required, responder, reader);
+    }
   }
 
   private CompositeMessage rangeResponse(ReadView view, RangeRequest request) {
@@ -180,11 +183,10 @@ public final class KvService {
   }
 
   private Executor executorFor(RangeRequest request) {
-    boolean singleKey = request.getRangeEnd().isEmpty();
     boolean fewKeys = request.getLimit() > 0 && request.getLimit() <= MAX_SHORT_READ_KEYS;
     boolean byKey =
         request.getSortTarget() == RangeRequest.SortTarget.KEY
             && request.getSortOrder() != RangeRequest.SortOrder.DESCEND;
-    return singleKey || (fewKeys && byKey) ? readExecutors.shortReads() : readExecutors.scans();
+    return fewKeys && byKey ? readExecutors.shortReads() : readExecutors.scans();
   }
 }
