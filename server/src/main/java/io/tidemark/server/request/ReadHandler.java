@@ -4,6 +4,7 @@ import com.codahale.metrics.MetricRegistry;
 import io.grpc.Attributes;
 import io.grpc.Metadata;
 import io.tidemark.api.errors.EtcdError;
+import io.tidemark.api.memory.MemoryBudget;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.model.ResponseTooLargeException;
 import io.tidemark.mvcc.model.RevisionException;
@@ -45,9 +46,10 @@ public final class ReadHandler {
    * The largest response that an ordinary read thread may build. A read that exceeds it is repeated
    * on the single thread for oversize responses, to bound heap usage.
    */
-  private static final long MAX_RESPONSE_BYTES = Runtime.getRuntime().maxMemory() / 32;
+  private static final long MAX_RESPONSE_BYTES = MemoryBudget.Heap.current().readBytes();
 
-  private static final long MAX_OVERSIZE_RESPONSE_BYTES = Runtime.getRuntime().maxMemory() / 4;
+  private static final long MAX_OVERSIZE_RESPONSE_BYTES =
+      MemoryBudget.Heap.current().largestReadBytes();
 
   /**
    * How long one thread works on a batch of point reads. If they take longer, as they do when they
