@@ -64,8 +64,8 @@ public final class MvccStore implements AutoCloseable {
    */
   private final Object deletionLock = new Object();
 
-  @GuardedBy("lifecycleLock")
-  private @Nullable SharedSnapshot sharedSnapshot;
+  /** Written under {@link #lifecycleLock}. Null before the first view and after {@link #close}. */
+  private volatile @Nullable SharedSnapshot sharedSnapshot;
 
   @GuardedBy("lifecycleLock")
   private boolean closed;
@@ -198,18 +198,29 @@ public final class MvccStore implements AutoCloseable {
 
   /**
    * Opens a view of the committed state; the caller must close it. Views of the same state share
-   * one RocksDB snapshot.
+   * one RocksDB snapshot, and only the first of them takes a lock.
    */
   public ReadView view() {
-    synchronized (lifecycleLock) {
-      ensureOpen();
-      SharedSnapshot current = sharedSnapshot;
-      if (current == null || !current.reader().state().equals(state) || !current.retain()) {
-        current = SharedSnapshot.create(backend);
-        sharedSnapshot = current;
+    SharedSnapshot current = retainSharedSnapshot();
+    if (current == null) {
+      synchronized (lifecycleLock) {
+        ensureOpen();
+        current = retainSharedSnapshot();
+        if (current == null) {
+          current = SharedSnapshot.create(backend);
+          sharedSnapshot = current;
+        }
       }
-      return new ReadView(current, openViews);
     }
+    return new ReadView(current, openViews);
+  }
+
+  /** Returns a new reference to the snapshot of the committed state, or null if none is open. */
+  private @Nullable SharedSnapshot retainSharedSnapshot() {
+    SharedSnapshot current = sharedSnapshot;
+    return current != null && current.reader().state().equals(state) && current.retain()
+        ? current
+        : null;
   }
 
   /** Returns the number of open views. */
@@ -319,6 +330,11 @@ public final class MvccStore implements AutoCloseable {
     return flushScheduler.compactionPressure();
   }
 
+  /** Returns the uncompressed bytes that the next flushes will write to disk. Does not block. */
+  public long unflushedBytes() {
+    return flushScheduler.unflushedBytes();
+  }
+
   /** Returns RocksDB's statistics, which are 0 if the store is closed. May block briefly. */
   public StorageStats storageStats() {
     if (!backend.retain()) {
@@ -417,6 +433,7 @@ public final class MvccStore implements AutoCloseable {
         return;
       }
       closed = true;
+      sharedSnapshot = null;
     }
     backend.disableRateLimit();
     compactor.close();
