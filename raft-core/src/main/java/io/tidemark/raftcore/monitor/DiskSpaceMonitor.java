@@ -73,7 +73,7 @@ public final class DiskSpaceMonitor {
         check(
                 config.dataDirectory(),
                 BASE_RESERVE_BYTES + replica.logicalBytes() / STORE_RESERVE_DIVISOR,
-                0)
+                replica.store().unflushedBytes())
             || (wal != null && check(wal, BASE_RESERVE_BYTES, 0));
   }
 
