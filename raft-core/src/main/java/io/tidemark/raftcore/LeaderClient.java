@@ -1,6 +1,7 @@
 package io.tidemark.raftcore;
 
 import com.google.protobuf.ByteString;
+import io.tidemark.api.peerpb.ReadIndexRequest;
 import io.tidemark.raftcore.lease.Lessor;
 import io.tidemark.raftcore.lease.RenewalTransport;
 import io.tidemark.raftcore.peer.PeerClient;
@@ -60,7 +61,10 @@ final class LeaderClient implements ProposalTransport, ReadIndexSource, RenewalT
     }
     return leader.equals(node.id())
         ? node.readIndexCoordinator().readIndex()
-        : peerClient.readIndex(leader, readIndexTimeoutNanos);
+        : peerClient.readIndex(
+            leader,
+            ReadIndexRequest.newBuilder().setPeerId(node.id()).setTerm(node.term()).build(),
+            readIndexTimeoutNanos);
   }
 
   @Override

@@ -6,6 +6,7 @@ import io.tidemark.api.peerpb.DescribeClusterRequest;
 import io.tidemark.api.peerpb.DescribeClusterResponse;
 import io.tidemark.api.peerpb.PeerHashKvRequest;
 import io.tidemark.api.peerpb.PeerHashKvResponse;
+import io.tidemark.api.peerpb.ReadIndexRequest;
 import io.tidemark.api.tidemarkpb.MemberStatus;
 import io.tidemark.raftcore.concurrent.Futures;
 import io.tidemark.raftcore.lease.Lessor;
@@ -81,8 +82,8 @@ final class PeerRpcHandler implements PeerHandler {
   }
 
   @Override
-  public CompletableFuture<Long> readIndex() {
-    return targets().node.readIndexCoordinator().readIndex();
+  public CompletableFuture<Long> readIndex(ReadIndexRequest request) {
+    return targets().node.readIndexCoordinator().readIndex(request.getPeerId(), request.getTerm());
   }
 
   @Override

@@ -93,8 +93,8 @@ public final class PeerClient implements AutoCloseable {
   }
 
   /** Sends a ReadIndex request. The future fails if the peer is not the leader. */
-  public CompletableFuture<Long> readIndex(String peerId, long timeoutNanos) {
-    ReadIndexRequest request = ReadIndexRequest.getDefaultInstance();
+  public CompletableFuture<Long> readIndex(
+      String peerId, ReadIndexRequest request, long timeoutNanos) {
     return callLeader(peerId, methods.readIndex, request, timeoutNanos, new SendTracer())
         .thenApply(
             response -> {

@@ -6,6 +6,7 @@ import io.tidemark.api.peerpb.DescribeClusterRequest;
 import io.tidemark.api.peerpb.DescribeClusterResponse;
 import io.tidemark.api.peerpb.PeerHashKvRequest;
 import io.tidemark.api.peerpb.PeerHashKvResponse;
+import io.tidemark.api.peerpb.ReadIndexRequest;
 import io.tidemark.api.tidemarkpb.MemberStatus;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -22,7 +23,7 @@ public interface PeerHandler {
    * Returns a read index acknowledged by a quorum. The future fails if this member is not the
    * leader.
    */
-  CompletableFuture<Long> readIndex();
+  CompletableFuture<Long> readIndex(ReadIndexRequest request);
 
   /**
    * Renews leases and returns the granted TTL of each. The future fails if this member cannot renew

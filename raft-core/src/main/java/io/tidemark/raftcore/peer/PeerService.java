@@ -5,6 +5,7 @@ import com.google.protobuf.Message;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.peerpb.LeaseRenewRequest;
 import io.tidemark.api.peerpb.LeaseRenewResponse;
+import io.tidemark.api.peerpb.ReadIndexRequest;
 import io.tidemark.api.peerpb.ReadIndexResponse;
 import io.tidemark.api.peerpb.ValidateMemberChangeRequest;
 import io.tidemark.api.peerpb.ValidateMemberChangeResponse;
@@ -64,15 +65,16 @@ public final class PeerService {
         new BoundMethod<>(
             methods.forward,
             request -> handler.forward(request.getEntry()).thenApply(SubmitResult::toProto)),
-        new BoundMethod<>(methods.readIndex, request -> readIndex(handler)),
+        new BoundMethod<>(methods.readIndex, request -> readIndex(handler, request)),
         new BoundMethod<>(methods.leaseRenew, request -> leaseRenew(handler, request)),
         new BoundMethod<>(
             methods.validateMemberChange, request -> validateMemberChange(handler, request)));
   }
 
-  private static CompletableFuture<ReadIndexResponse> readIndex(PeerHandler handler) {
+  private static CompletableFuture<ReadIndexResponse> readIndex(
+      PeerHandler handler, ReadIndexRequest request) {
     return handler
-        .readIndex()
+        .readIndex(request)
         .thenApply(index -> ReadIndexResponse.newBuilder().setIndex(index).build())
         .exceptionally(failure -> ReadIndexResponse.getDefaultInstance());
   }

@@ -12,7 +12,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The leader's side of ReadIndex (Raft dissertation, section 6.4). The commit index is returned
  * only after a quorum has acknowledged, in the leader's term, an AppendEntries request that was
- * sent after the round began.
+ * sent after the round began, or has confirmed the term in {@linkplain #readIndex(String, long) the
+ * request itself}.
  *
  * <p>One round is in flight at a time; all requests that arrive meanwhile share the next round. No
  * clock or leader lease is involved, so a paused or partitioned leader never returns a stale index.
@@ -54,6 +55,30 @@ public final class ReadIndexCoordinator {
     }
     results.run();
     return future;
+  }
+
+  /**
+   * Requests a read index for a follower. If the follower and this member are in the same term and
+   * form a quorum, as they do in a cluster of three, no round is needed: a leader of a later term
+   * needs the vote of one of them, so there was none when the follower's reads arrived.
+   *
+   * @param followerTerm the follower's term at a time after its reads arrived, or 0 if unknown
+   * @return see {@link #readIndex()}
+   */
+  public CompletableFuture<Long> readIndex(String followerId, long followerTerm) {
+    if (isLeaderOf(followerTerm)) {
+      long index = leadershipView.commitIndex();
+      // Check again, so that the index and the configuration are those of that term's leader.
+      if (leadershipView.hasQuorum(followerId::equals) && isLeaderOf(followerTerm)) {
+        return CompletableFuture.completedFuture(index);
+      }
+    }
+    return readIndex();
+  }
+
+  /** Ratis ends a leadership before it adopts a later term, so the term must be read first. */
+  private boolean isLeaderOf(long term) {
+    return leadershipView.term() == term && leadershipView.isLeaderReady();
   }
 
   /** Handles a follower's reply to an AppendEntries request or heartbeat. */

@@ -51,6 +51,19 @@ class ReadIndexCoordinatorTest {
   }
 
   @Test
+  void requestOfFollowerInSameTermCountsAsItsAcknowledgement() {
+    assertEquals(5, coordinator.readIndex("b", 3).getNow(-1L));
+    assertEquals(0, b.triggers + c.triggers);
+
+    assertFalse(coordinator.readIndex("learner", 3).isDone(), "no quorum");
+    assertFalse(coordinator.readIndex("b", 4).isDone(), "the follower may have voted since");
+    assertFalse(coordinator.readIndex("b", 2).isDone(), "an earlier term");
+    assertFalse(coordinator.readIndex("", 0).isDone(), "a request of release 0.1.0");
+    leadership.ready = false;
+    assertFalse(coordinator.readIndex("b", 3).isDone(), "the commit index may be behind");
+  }
+
+  @Test
   void failsRoundAfterTermChange() {
     CompletableFuture<Long> round = coordinator.readIndex();
     leadership.term = 4;
