@@ -12,9 +12,7 @@ import io.tidemark.tools.process.MemberSpec;
 import io.tidemark.tools.process.PortAllocator;
 import io.tidemark.tools.process.Product;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.UncheckedIOException;
-import java.net.URLConnection;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -27,7 +25,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -40,8 +37,6 @@ import org.jspecify.annotations.Nullable;
 public final class ProcessCluster implements AutoCloseable {
   private static final Duration READY_TIMEOUT = Duration.ofSeconds(60);
   private static final Duration LEADER_TIMEOUT = Duration.ofSeconds(30);
-  private static final Pattern AT_HIGHEST_LEVEL =
-      Pattern.compile("\"featureLevel\":(\\d+),.*\"maxFeatureLevel\":\\1\\b");
 
   private final ClusterSpec clusterSpec;
   private final Path directory;
@@ -121,7 +116,7 @@ public final class ProcessCluster implements AutoCloseable {
         cluster.awaitServing(i);
       }
       if (clusterSpec.product() == Product.TIDEMARK) {
-        cluster.members.forEach(ProcessCluster::awaitHighestFeatureLevel);
+        cluster.members.forEach(cluster::awaitHighestFeatureLevel);
       }
       return cluster;
     } catch (RuntimeException | Error e) {
@@ -131,22 +126,21 @@ public final class ProcessCluster implements AutoCloseable {
     }
   }
 
-  /** Keeps the entry that raises the level of a new cluster from being appended during a test. */
-  private static void awaitHighestFeatureLevel(MemberProcess member) {
+  /**
+   * Keeps the entry that raises the level of a new cluster from being appended during a test. Reads
+   * files, because a first HTTP request would make each member load many classes.
+   */
+  private void awaitHighestFeatureLevel(MemberProcess member) {
+    String name = member.spec().name();
     Await.until(
-        "the highest feature level on " + member.spec().name(),
+        "the highest feature level on " + name,
         READY_TIMEOUT,
         () -> {
+          Path file = member.spec().dataDir().resolve("member/feature-level");
           try {
-            URLConnection http =
-                member.spec().clientUrl().resolve("/version").toURL().openConnection();
-            http.setRequestProperty("Connection", "close");
-            http.setReadTimeout((int) READY_TIMEOUT.toMillis());
-            try (InputStream body = http.getInputStream()) {
-              return AT_HIGHEST_LEVEL
-                  .matcher(new String(body.readAllBytes(), StandardCharsets.UTF_8))
-                  .find();
-            }
+            String level = Files.exists(file) ? Files.readString(file).split(" ", -1)[0] : "1";
+            return Files.readString(directory.resolve(name + ".log"), StandardCharsets.ISO_8859_1)
+                .contains("\"max-feature-level\":" + level + ",");
           } catch (IOException e) {
             throw new UncheckedIOException(e);
           }
