@@ -3,11 +3,13 @@ package io.tidemark.mvcc.compaction;
 import com.google.common.util.concurrent.Uninterruptibles;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.tidemark.api.concurrent.DaemonThreads;
+import io.tidemark.mvcc.model.StorageException;
 import io.tidemark.mvcc.rocksdb.RocksDbBackend;
 import io.tidemark.mvcc.schema.ColumnFamily;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -23,6 +25,9 @@ import org.rocksdb.CompactRangeOptions;
  * during a compaction are coalesced into one.
  */
 final class ManualCompactionScheduler implements AutoCloseable {
+  /** Long enough for a member that is short of space to replace its checkpoints. */
+  private static final int SPACE_TIMEOUT_SECONDS = 60;
+
   private final RocksDbBackend backend;
   private final long thresholdBytes;
   private final LongSupplier logicalBytes;
@@ -91,10 +96,15 @@ final class ManualCompactionScheduler implements AutoCloseable {
     try {
       while (awaitRequest()) {
         running = takeForced();
-        reclaim(running != null);
-        if (running != null) {
+        boolean collected = collectGarbageIfDue(running != null);
+        if (running != null && collected) {
           running.complete(null);
+        } else if (running != null) {
+          running.completeExceptionally(
+              new StorageException(
+                  "failed to rewrite the files of compacted values; check that the disk has free space, and defragment again"));
         }
+        reclaimIfDue();
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -125,18 +135,39 @@ final class ManualCompactionScheduler implements AutoCloseable {
     }
   }
 
-  /**
-   * Rewrites the SST files without the deleted rows. Deleting the files of the range would be
-   * faster, but it ignores snapshots, so an older view would see gaps in the history.
-   */
-  private void reclaim(boolean force) {
+  /** Returns false if a collection was due and did not finish. */
+  private boolean collectGarbageIfDue(boolean force) {
     // Collecting rewrites the live values. Waiting for half as much garbage bounds both that cost
     // per
     // written byte and the wasted space.
     long minGarbageBytes = force ? 1 : Math.max(thresholdBytes, logicalBytes.getAsLong() / 2);
-    if (ValueGarbageCollector.garbageBytes(backend) >= minGarbageBytes) {
-      ValueGarbageCollector.collect(backend, options);
+    return ValueGarbageCollector.garbageBytes(backend) < minGarbageBytes
+        || ValueGarbageCollector.collect(backend, options, this::awaitSpace);
+  }
+
+  /** Waits until {@code bytes} can be written and half of the free disk space remains. */
+  private boolean awaitSpace(long bytes) {
+    for (int second = 0; backend.availableDiskBytes() / 2 < bytes; second++) {
+      synchronized (lock) {
+        if (stopped || second == SPACE_TIMEOUT_SECONDS) {
+          return false;
+        }
+        try {
+          TimeUnit.SECONDS.timedWait(lock, 1);
+        } catch (InterruptedException e) {
+          Thread.currentThread().interrupt();
+          return false;
+        }
+      }
     }
+    return true;
+  }
+
+  /**
+   * Rewrites the SST files without the deleted rows. Deleting the files of the range would be
+   * faster, but it ignores snapshots, so an older view would see gaps in the history.
+   */
+  private void reclaimIfDue() {
     if (freedBytes.get() >= thresholdBytes) {
       freedBytes.set(0);
       backend.flush();

@@ -9,6 +9,7 @@ import io.tidemark.mvcc.schema.KeyCodec;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.LongPredicate;
 import org.rocksdb.CompactRangeOptions;
 
 /**
@@ -57,8 +58,13 @@ final class ValueGarbageCollector {
   /**
    * Deletes the listed values and rewrites their SST files. Views that are already open can still
    * read the values. They stay listed if the rewrite fails or is cancelled, so that it is repeated.
+   *
+   * @param awaitSpace waits for the given bytes of free disk space, and returns false if it gives
+   *     up
+   * @return whether the files were rewritten
    */
-  static void collect(RocksDbBackend backend, CompactRangeOptions options) {
+  static boolean collect(
+      RocksDbBackend backend, CompactRangeOptions options, LongPredicate awaitSpace) {
     long oldest = Long.MAX_VALUE;
     long newest = 0;
     SerializedWriteBatch tombstones = new SerializedWriteBatch(0);
@@ -78,13 +84,33 @@ final class ValueGarbageCollector {
       }
     }
     backend.flush();
-    if (backend.compactRange(
-        ColumnFamily.VALUES,
-        KeyCodec.eventKey(oldest, 0),
-        KeyCodec.eventKey(newest + 1, 0),
-        options)) {
+    boolean rewritten = rewrite(backend, oldest, newest + 1, options, awaitSpace);
+    if (rewritten) {
       backend.write(unlisting.toBytes());
     }
+    return rewritten;
+  }
+
+  /**
+   * Rewrites the files of the revisions in {@code [from, end)}, in parts, because checkpoints keep
+   * the old files on disk for a while.
+   */
+  private static boolean rewrite(
+      RocksDbBackend backend,
+      long from,
+      long end,
+      CompactRangeOptions options,
+      LongPredicate awaitSpace) {
+    byte[] fromKey = KeyCodec.eventKey(from, 0);
+    byte[] endKey = KeyCodec.eventKey(end, 0);
+    long bytes = backend.approximateFileBytes(ColumnFamily.VALUES, fromKey, endKey);
+    if (bytes > RocksDbBackend.MAX_VALUES_COMPACTION_BYTES && end - from > 1) {
+      long middle = from + (end - from) / 2;
+      return rewrite(backend, from, middle, options, awaitSpace)
+          && rewrite(backend, middle, end, options, awaitSpace);
+    }
+    return awaitSpace.test(bytes)
+        && backend.compactRange(ColumnFamily.VALUES, fromKey, endKey, options);
   }
 
   private static RowIterator openList(RocksDbBackend backend) {

@@ -6,6 +6,7 @@ import io.tidemark.mvcc.model.StorageStats;
 import io.tidemark.mvcc.schema.ColumnFamily;
 import io.tidemark.mvcc.schema.CountIndexConfig;
 import io.tidemark.mvcc.schema.StoreState;
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -29,11 +30,13 @@ import org.rocksdb.CompactRangeOptions;
 import org.rocksdb.FlushOptions;
 import org.rocksdb.MutableDBOptions;
 import org.rocksdb.PerfLevel;
+import org.rocksdb.Range;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.ReadTier;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
+import org.rocksdb.SizeApproximationFlag;
 import org.rocksdb.Slice;
 import org.rocksdb.Snapshot;
 import org.rocksdb.TickerType;
@@ -50,6 +53,12 @@ import org.slf4j.LoggerFactory;
  * that outlives the store never touches freed memory. Thread-safe.
  */
 public final class RocksDbBackend {
+  /**
+   * Bounds the input of one RocksDB compaction of {@code values}, and so the disk space that it
+   * needs.
+   */
+  public static final long MAX_VALUES_COMPACTION_BYTES = 128L << 20;
+
   private static final Logger LOG = LoggerFactory.getLogger(RocksDbBackend.class);
 
   private final RocksDbOptions options;
@@ -561,6 +570,23 @@ public final class RocksDbBackend {
       manualCompactionBytes = 0;
       columnFamiliesLock.readLock().unlock();
     }
+  }
+
+  /** Returns the approximate size of the key range {@code [from, end)} in the SST files. */
+  public long approximateFileBytes(ColumnFamily family, byte[] from, byte[] end) {
+    try (Slice start = new Slice(from);
+        Slice limit = new Slice(end)) {
+      return db.getApproximateSizes(
+              handle(family),
+              List.of(new Range(start, limit)),
+              SizeApproximationFlag.INCLUDE_FILES)[0];
+    }
+  }
+
+  /** Returns the free space of the store's file system, or the maximum if it reports no size. */
+  public long availableDiskBytes() {
+    File directory = new File(db.getName());
+    return directory.getTotalSpace() == 0 ? Long.MAX_VALUE : directory.getUsableSpace();
   }
 
   /** Makes RocksDB discard unflushed writes when it closes, as a crash would. */

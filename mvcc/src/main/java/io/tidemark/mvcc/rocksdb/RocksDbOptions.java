@@ -216,6 +216,9 @@ final class RocksDbOptions implements AutoCloseable {
           .setMemtablePrefixBloomSizeRatio(MEMTABLE_BLOOM_RATIO)
           .setMemtableWholeKeyFiltering(true);
     }
+    if (family == ColumnFamily.VALUES) {
+      options.setMaxCompactionBytes(RocksDbBackend.MAX_VALUES_COMPACTION_BYTES);
+    }
     return options
         .setTableFormatConfig(tableConfig)
         .setWriteBufferSize(limits.memtableBytes())

@@ -5,6 +5,8 @@ import io.tidemark.mvcc.model.StorageException;
 import io.tidemark.mvcc.schema.ColumnFamily;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -43,12 +45,18 @@ public final class TombstoneIndex {
   /** Stepping over this many entries costs about as much as a seek. */
   private static final long MIN_ENTRIES_PER_RANGE = 8;
 
+  /** Pruning counts no further, which bounds its time on the apply thread. */
+  private static final long MAX_COUNTED_ENTRIES = 1024;
+
   private static final int MIN_PRUNE_THRESHOLD = 8;
 
   /** Pruning leaves at most this many ranges; there may be twice as many before the next. */
   private static final int MAX_RANGES = 256;
 
   private static final long MAX_KEY_BYTES = 4 << 20;
+
+  /** Longer bounds would soon be pruned, and the tombstones between them scanned again. */
+  private static final int MAX_SAMPLED_KEY_BYTES = 4096;
 
   private final RocksDbBackend backend;
   private final TreeMap<byte[], TombstoneRange> ranges = new TreeMap<>(EMPTY);
@@ -95,6 +103,7 @@ public final class TombstoneIndex {
         lower != null && (Arrays.equals(lower.after, key) || Arrays.equals(lower.before, key));
     if (isBound
         || (sampler.nextInt(SAMPLING_INTERVAL) == 0
+            && key.length <= MAX_SAMPLED_KEY_BYTES
             && deletedKeys.size() < MAX_SAMPLES_PER_ENTRY)) {
       deletedKeys.add(key);
     }
@@ -161,8 +170,17 @@ public final class TombstoneIndex {
         }
       }
       minEntries *= 2;
-    } while (ranges.size() > MAX_RANGES || keyBytes() > MAX_KEY_BYTES);
+    } while (isOverLimit() && minEntries <= MAX_COUNTED_ENTRIES);
+    while (isOverLimit()) {
+      ranges.remove(
+          Collections.max(ranges.values(), Comparator.comparingInt(TombstoneRange::sizeBytes))
+              .after);
+    }
     pruneThreshold = Math.max(MIN_PRUNE_THRESHOLD, 2 * ranges.size());
+  }
+
+  private boolean isOverLimit() {
+    return ranges.size() > MAX_RANGES || keyBytes() > MAX_KEY_BYTES;
   }
 
   private boolean hasMoreEntriesThan(TombstoneRange range, long entries) throws RocksDBException {

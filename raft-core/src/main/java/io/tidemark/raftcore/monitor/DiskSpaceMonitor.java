@@ -19,7 +19,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Old snapshots hold hard links to files that the store has deleted, and with writes stopped no
  * new snapshot would replace them. While space is low, the monitor therefore requests snapshots and
- * proposes the alarm again, since only an applied entry starts one.
+ * proposes the alarm again, since only an applied entry starts one. The requests begin at twice the
+ * reserve.
  *
  * <p>{@link #tick} is confined to one thread, and blocks on the file system.
  */
@@ -30,8 +31,12 @@ public final class DiskSpaceMonitor {
   private static final Logger LOG = LoggerFactory.getLogger(DiskSpaceMonitor.class);
   private static final Duration SNAPSHOT_INTERVAL = Duration.ofSeconds(10);
 
-  /** Covers the Raft log at its largest, and the output of a RocksDB compaction. */
-  private static final long BASE_RESERVE_BYTES = 1L << 30;
+  // The base reserve is the size of the store, within these bounds. The upper one covers the Raft
+  // log at
+  // its largest and the output of a RocksDB compaction. The lower one lets a small store run on a
+  // nearly full disk, as in a test.
+  private static final long MIN_BASE_RESERVE_BYTES = 256L << 20;
+  private static final long MAX_BASE_RESERVE_BYTES = 1L << 30;
 
   /** The compactions of a larger store need more: its size divided by this. */
   private static final int STORE_RESERVE_DIVISOR = 10;
@@ -46,6 +51,7 @@ public final class DiskSpaceMonitor {
   private final AlarmMember alarm;
   private CompletableFuture<?> proposal = CompletableFuture.completedFuture(null);
   private long lastProposalNanos = System.nanoTime();
+  private long lastSnapshotNanos = System.nanoTime();
   private volatile boolean low;
 
   public DiskSpaceMonitor(
@@ -69,12 +75,15 @@ public final class DiskSpaceMonitor {
   /** Checks the free space. */
   public void tick() {
     Path wal = config.wal().directory();
+    long storeBytes = replica.logicalBytes();
+    long baseReserve =
+        Math.min(Math.max(storeBytes, MIN_BASE_RESERVE_BYTES), MAX_BASE_RESERVE_BYTES);
     low =
         check(
                 config.dataDirectory(),
-                BASE_RESERVE_BYTES + replica.logicalBytes() / STORE_RESERVE_DIVISOR,
+                baseReserve + storeBytes / STORE_RESERVE_DIVISOR,
                 replica.store().unflushedBytes())
-            || (wal != null && check(wal, BASE_RESERVE_BYTES, 0));
+            || (wal != null && check(wal, baseReserve, 0));
   }
 
   private boolean check(Path directory, long wantedReserve, long unflushedBytes) {
@@ -86,10 +95,18 @@ public final class DiskSpaceMonitor {
     long total = directory.toFile().getTotalSpace();
     long reserve = Math.min(wantedReserve, total / MAX_RESERVE_DIVISOR) + unflushedBytes;
     // The total is 0 if the file system does not report its size.
-    if (total == 0 || available >= reserve) {
+    if (total == 0 || available >= 2 * reserve) {
       return false;
     }
     long now = System.nanoTime();
+    if (available >= reserve) {
+      // RocksDB may only be rewriting files that snapshots still link to.
+      if (now - lastSnapshotNanos >= SNAPSHOT_INTERVAL.toNanos()) {
+        lastSnapshotNanos = now;
+        requestSnapshot.run();
+      }
+      return false;
+    }
     if (idle && (!raised || now - lastProposalNanos >= SNAPSHOT_INTERVAL.toNanos())) {
       LOG.atWarn()
           .addKeyValue("path", directory)

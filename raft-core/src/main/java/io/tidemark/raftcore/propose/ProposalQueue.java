@@ -35,7 +35,7 @@ final class ProposalQueue {
   }
 
   /** Removes the oldest proposal and as many of the following ones as fit into one batch. */
-  List<PendingProposal> take(long maxBytes) {
+  List<PendingProposal> take(long maxBytes, boolean throttled) {
     List<PendingProposal> taken = new ArrayList<>();
     long takenBytes = 0;
     int maxCommands = Integer.MAX_VALUE;
@@ -44,7 +44,7 @@ final class ProposalQueue {
         head = queue.peek()) {
       maxCommands = Math.min(maxCommands, head.maxBatchCommands);
       if (taken.size() >= maxCommands
-          || (!taken.isEmpty() && taken.get(0).bypassesThrottle && !head.bypassesThrottle)) {
+          || (throttled && !taken.isEmpty() && !head.bypassesThrottle)) {
         break;
       }
       queue.remove();

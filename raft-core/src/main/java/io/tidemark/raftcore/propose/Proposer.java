@@ -399,12 +399,13 @@ public final class Proposer implements Proposals {
   @GuardedBy("lock")
   private ProposalBatch formBatch() {
     long overhead = EntryCodec.overheadBytes();
-    List<PendingProposal> proposals = queue.take(limits.batchBytes() - overhead);
+    List<PendingProposal> proposals =
+        queue.take(limits.batchBytes() - overhead, throttle.nanosUntilNextBatch() > 0);
     long bytes = overhead + proposals.stream().mapToLong(c -> c.size).sum();
     ProposalBatch batch = new ProposalBatch(nextSequence++, proposals, bytes);
     proposals.forEach(c -> c.batch = batch);
     inFlight.add(batch);
-    if (!proposals.get(0).bypassesThrottle) {
+    if (!proposals.get(proposals.size() - 1).bypassesThrottle) {
       throttle.onBatchFormed(bytes);
     }
     return batch;

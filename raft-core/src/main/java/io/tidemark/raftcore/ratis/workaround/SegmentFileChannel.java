@@ -46,6 +46,7 @@ public final class SegmentFileChannel extends FileChannel {
   private long position;
   private long appendedBytes;
   private long fsyncs;
+  private @Nullable IOException writeFailure;
 
   SegmentFileChannel(FileChannel file, boolean fsync, LongConsumer writtenBytes) {
     this.file = file;
@@ -113,7 +114,18 @@ public final class SegmentFileChannel extends FileChannel {
 
   @Override
   public int write(ByteBuffer bytes) throws IOException {
-    int written = file.write(bytes);
+    if (writeFailure != null) {
+      // After a partial write, closing the segment would append the start of Ratis's buffer again.
+      // Recovery would take that for corruption instead of a torn write.
+      throw new IOException("an earlier write to the segment has failed", writeFailure);
+    }
+    int written;
+    try {
+      written = file.write(bytes);
+    } catch (IOException e) {
+      writeFailure = e;
+      throw e;
+    }
     position += written;
     appendedBytes += written;
     writtenBytes.accept(written);

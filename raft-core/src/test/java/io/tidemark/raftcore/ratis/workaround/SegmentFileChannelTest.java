@@ -1,6 +1,8 @@
 package io.tidemark.raftcore.ratis.workaround;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertSame;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -13,6 +15,8 @@ import java.util.List;
 import java.util.Random;
 import org.apache.ratis.util.IOUtils;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -39,6 +43,20 @@ class SegmentFileChannelTest {
     byte[] content = Files.readAllBytes(directory.resolve("segment"));
     assertEquals(bytesPerFsync + ones.capacity(), content.length);
     assertEquals(expectZeros ? 1 : 0, content[bytesPerFsync]);
+  }
+
+  @Test
+  @EnabledOnOs(OS.LINUX)
+  void writesNothingAfterAFailedWrite() throws IOException {
+    try (FileChannel segment =
+        new SegmentFileChannel(
+            FileChannel.open(Path.of("/dev/full"), StandardOpenOption.WRITE), true, bytes -> {})) {
+      IOException full =
+          assertThrows(IOException.class, () -> segment.write(ByteBuffer.allocate(1)));
+      assertSame(
+          full,
+          assertThrows(IOException.class, () -> segment.write(ByteBuffer.allocate(1))).getCause());
+    }
   }
 
   @Test

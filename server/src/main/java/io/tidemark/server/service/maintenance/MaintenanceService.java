@@ -196,9 +196,8 @@ public final class MaintenanceService {
   }
 
   /**
-   * RocksDB needs no defragmentation. This RPC waits until the space of compacted history has been
-   * reclaimed, so that the database size has dropped when it returns. Reads and writes are not
-   * blocked.
+   * Waits until the space of compacted history has been reclaimed, so that the database size has
+   * dropped when it returns. Reads and writes are not blocked.
    */
   private void defragment(Responder responder) {
     LOG.info("starting defragment");
