@@ -136,7 +136,16 @@ public record MemoryBudget(long totalBytes, Heap heap, long networkBytes, long s
 
     /** Returns the size of a Raft log segment. Ratis caches the open one and the previous one. */
     public long logSegmentBytes() {
-      return Math.min(bytes / 32, 16 * MIB);
+      return Math.min(bytes / 32, 8 * MIB);
+    }
+
+    /**
+     * Returns the entries that a leader sends to a follower without an acknowledgement. They must
+     * fit into a log segment: Ratis evicts one unapplied segment for each that it rolls, and only
+     * one that is on disk, so a follower that applies slowly would otherwise fill its heap.
+     */
+    public long replicationBytes() {
+      return Math.min(bytes / 64, logSegmentBytes());
     }
 
     /** Returns the size of the cache of recently written keys, a power of two. */

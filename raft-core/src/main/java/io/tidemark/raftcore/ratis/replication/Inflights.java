@@ -1,5 +1,6 @@
 package io.tidemark.raftcore.ratis.replication;
 
+import io.tidemark.api.memory.MemoryBudget;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import org.apache.ratis.metrics.Timekeeper;
@@ -29,7 +30,7 @@ final class Inflights {
    * No further request is sent while this many bytes are in flight. The request that crosses the
    * limit is still sent.
    */
-  static final long MAX_BYTES = 8 << 20;
+  static final long MAX_BYTES = MemoryBudget.Heap.current().replicationBytes();
 
   /** An unacknowledged request; {@code timer} measures the time since it was sent. */
   record Request(long callId, long firstIndex, long bytes, Timekeeper.Context timer) {}
