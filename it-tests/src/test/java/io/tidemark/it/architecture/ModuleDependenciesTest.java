@@ -22,11 +22,11 @@ final class ModuleDependenciesTest {
 
   @ArchTest
   static final ArchRule MVCC_DEPENDENCIES =
-      dependsOnlyOn("mvcc", "api.mvccpb", "api.errors", "api.concurrent");
+      dependsOnlyOn("mvcc", "api.mvccpb", "api.errors", "api.concurrent", "api.memory");
 
   @ArchTest
   static final ArchRule WATCH_DEPENDENCIES =
-      dependsOnlyOn("watch", "mvcc", "api.mvccpb", "api.errors", "api.concurrent");
+      dependsOnlyOn("watch", "mvcc", "api.mvccpb", "api.errors", "api.concurrent", "api.memory");
 
   @ArchTest
   static final ArchRule STATE_MACHINE_DEPENDENCIES = dependsOnlyOn("statemachine", "mvcc", "api");

@@ -205,6 +205,13 @@ class LauncherIT {
   }
 
   @Test
+  void theCompilerInlinesLessOnFewProcessors() {
+    // GNU nproc obeys this variable.
+    assertEquals(
+        "6", jvmFlags(tidemark().env(Map.of("OMP_NUM_THREADS", "2")), "").get("MaxInlineLevel"));
+  }
+
+  @Test
   void theHeapFollowsTheMemoryLimitOfTheCgroup() throws IOException {
     try (MemoryCgroup cgroup = newCgroup()) {
       ExternalCommand inCgroup =

@@ -62,7 +62,7 @@ public record MvccLimits(
         50_000,
         500,
         Duration.ZERO,
-        64 * MIB,
+        128 * MIB,
         256 * MIB,
         MAX_OPEN_FILES);
   }

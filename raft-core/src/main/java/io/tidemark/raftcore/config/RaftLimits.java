@@ -45,7 +45,7 @@ public record RaftLimits(
     MemoryBudget.Heap heap = MemoryBudget.Heap.current();
     return new RaftLimits(
         heap.logSegmentBytes(),
-        MIB,
+        MIB / 4,
         1,
         192 * MIB,
         0,

@@ -33,10 +33,10 @@ public final class SegmentFileChannel extends FileChannel {
   private static final int PREALLOCATE_CHUNK_BYTES = 64 * 1024;
 
   /**
-   * The zeros spare each fsync a commit of the file system's journal, which writes about four
+   * The zeros spare each fsync a commit of the file system's journal, which writes one or two
    * blocks. Above this many bytes per fsync, they cost more than they save.
    */
-  private static final int SPARSE_BYTES_PER_FSYNC = 16 * 1024;
+  private static final int SPARSE_BYTES_PER_FSYNC = 8 * 1024;
 
   private final FileChannel file;
   private final boolean fsync;
