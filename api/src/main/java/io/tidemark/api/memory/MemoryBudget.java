@@ -46,10 +46,15 @@ public record MemoryBudget(long totalBytes, Heap heap, long networkBytes, long s
     return new MemoryBudget(totalBytes, heap, network, store);
   }
 
-  /** Returns the memory limit of the container (cgroup v1 or v2), or else the machine's memory. */
+  /**
+   * Returns the budget from which the launcher sized the heap. Without one, returns the memory
+   * limit of the container (cgroup v1 or v2), or else the machine's memory.
+   */
   public static long availableBytes() {
-    return ((OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean())
-        .getTotalMemorySize();
+    return Long.getLong(
+        "tidemark.memoryBytes",
+        ((OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean())
+            .getTotalMemorySize());
   }
 
   /** Returns this JVM's limit on direct memory, which is the heap limit by default. */
@@ -158,9 +163,17 @@ public record MemoryBudget(long totalBytes, Heap heap, long networkBytes, long s
       return Math.min(bytes / 64, 32 * MIB);
     }
 
+    /**
+     * Returns the size of each of the two read pools. Each thread gets room for a value of the
+     * default limit.
+     */
+    public int readThreads() {
+      return (int) Math.min(threads.readThreads(), Math.max(2, bytes / 16 / (2 * 2 * MIB)));
+    }
+
     /** Returns the largest response that each thread of the two read pools may build. */
     public long readBytes() {
-      return bytes / 16 / (2L * threads.readThreads());
+      return bytes / 16 / (2L * readThreads());
     }
 
     /** Returns the largest response to a read. One such response is built at a time. */

@@ -29,13 +29,14 @@ class MemoryBudgetTest {
         assertTrue(network <= budget.networkBytes() * 9 / 10, budget::toString);
 
         Heap heap = budget.heap();
+        assertTrue(heap.readBytes() >= MAX_REQUEST_BYTES, budget::toString);
         long shares =
             heap.callBytes() * 9 / 8
                 + heap.proposalQueueBytes(MAX_REQUEST_BYTES)
                 + heap.logSegmentBytes() * 5 / 2
                 + heap.recentWriteBytes() * 9 / 8
                 + heap.leaseCacheBytes()
-                + heap.readBytes() * 2 * heap.threads().readThreads()
+                + heap.readBytes() * 2 * heap.readThreads()
                 + heap.largestReadBytes()
                 + heap.watcherBytes()
                 + heap.watchRingBytes()

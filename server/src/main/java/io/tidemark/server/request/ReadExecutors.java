@@ -1,7 +1,7 @@
 package io.tidemark.server.request;
 
 import io.tidemark.api.concurrent.DaemonThreads;
-import io.tidemark.api.concurrent.ThreadCounts;
+import io.tidemark.api.memory.MemoryBudget;
 import java.util.List;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.Executor;
@@ -34,7 +34,7 @@ public final class ReadExecutors implements AutoCloseable {
   private final BoundedExecutor healthProbes;
 
   public ReadExecutors(String member) {
-    int threads = ThreadCounts.current().readThreads();
+    int threads = MemoryBudget.Heap.current().readThreads();
     shortReads = newExecutor(threads, MAX_QUEUED_SHORT_READS, "tidemark-" + member + "-read-");
     scans = newExecutor(threads, MAX_QUEUED_SCANS, "tidemark-" + member + "-scan-");
     oversizeReads = newExecutor(1, MAX_QUEUED_SCANS, "tidemark-" + member + "-oversize-");

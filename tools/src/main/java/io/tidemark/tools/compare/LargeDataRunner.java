@@ -238,7 +238,8 @@ final class LargeDataRunner {
           name + ", s (p99 latency of " + BACKGROUND_RATE + " puts/s meanwhile)",
           format(
               "%.1f (%,.0f ms, %,d errors)",
-              report.notes().get(BenchReport.EVENT_SECONDS),
+              ((Number) report.notes().getOrDefault(BenchReport.EVENT_SECONDS, Double.NaN))
+                  .doubleValue(),
               report.latencySummary().p99(),
               report.errorCount()));
     }

@@ -63,7 +63,8 @@ public record WatchLimits(
     return new WatchLimits(
         heap.watchRingBytes(),
         1 << 15,
-        Math.min(8 * MIB, heap.watchQueueBytes()),
+        // A few stalled streams must not fill the total.
+        Math.max(MIB, Math.min(8 * MIB, heap.watchQueueBytes() / 6)),
         heap.watchQueueBytes(),
         heap.watcherBytes(),
         MIB,
