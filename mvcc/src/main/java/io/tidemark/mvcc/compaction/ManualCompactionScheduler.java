@@ -137,10 +137,10 @@ final class ManualCompactionScheduler implements AutoCloseable {
 
   /** Returns false if a collection was due and did not finish. */
   private boolean collectGarbageIfDue(boolean force) {
-    // Collecting rewrites the live values. Waiting for half as much garbage bounds both that cost
+    // Collecting rewrites the live values. Waiting for as much garbage bounds both that cost
     // per
     // written byte and the wasted space.
-    long minGarbageBytes = force ? 1 : Math.max(thresholdBytes, logicalBytes.getAsLong() / 2);
+    long minGarbageBytes = force ? 1 : Math.max(thresholdBytes, logicalBytes.getAsLong());
     return ValueGarbageCollector.garbageBytes(backend) < minGarbageBytes
         || ValueGarbageCollector.collect(backend, options, this::awaitSpace);
   }
