@@ -137,9 +137,8 @@ final class ManualCompactionScheduler implements AutoCloseable {
 
   /** Returns false if a collection was due and did not finish. */
   private boolean collectGarbageIfDue(boolean force) {
-    // Collecting rewrites the live values. Waiting for as much garbage bounds both that cost
-    // per
-    // written byte and the wasted space.
+    // Collecting rewrites the live values. Waiting until the garbage is as large bounds both the
+    // bytes rewritten per written byte and the wasted space.
     long minGarbageBytes = force ? 1 : Math.max(thresholdBytes, logicalBytes.getAsLong());
     return ValueGarbageCollector.garbageBytes(backend) < minGarbageBytes
         || ValueGarbageCollector.collect(backend, options, this::awaitSpace);
@@ -168,8 +167,9 @@ final class ManualCompactionScheduler implements AutoCloseable {
    * faster, but it ignores snapshots, so an older view would see gaps in the history.
    */
   private void reclaimIfDue() {
-    if (freedBytes.get() >= thresholdBytes) {
-      freedBytes.set(0);
+    long freed = freedBytes.get();
+    if (freed >= thresholdBytes) {
+      freedBytes.addAndGet(-freed);
       backend.flush();
       for (ColumnFamily family :
           List.of(ColumnFamily.EVENTS, ColumnFamily.HISTORY, ColumnFamily.COUNT)) {

@@ -29,6 +29,9 @@ import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardWatchEventKinds;
+import java.nio.file.WatchKey;
+import java.nio.file.WatchService;
 import java.time.Duration;
 import java.util.List;
 import java.util.Random;
@@ -316,9 +319,7 @@ class CompactionTest {
       store.flush();
       assertTrue(sstBytes(db) > 7_500_000, "each value is stored twice");
       compact(store, 41, 41);
-      while (sstBytes(db) > 5_000_000) {
-        Thread.sleep(10);
-      }
+      awaitSstBytesAtMost(db, 5_000_000);
     }
   }
 
@@ -354,12 +355,23 @@ class CompactionTest {
         put(store, 42, "other", "");
         compact(store, 43, 42);
       }
-      while (sstBytes(db) / value.length > 10) {
-        Thread.sleep(10);
-      }
+      awaitSstBytesAtMost(db, 11L * value.length - 1);
       try (ReadView view = store.view()) {
         assertEquals(
             ByteString.copyFrom(value), requireNonNull(view.get(utf8("k0"), 0)).getValue());
+      }
+    }
+  }
+
+  /** The size can only fall when RocksDB deletes a file. */
+  private static void awaitSstBytesAtMost(Path directory, long bytes)
+      throws IOException, InterruptedException {
+    try (WatchService deletions = directory.getFileSystem().newWatchService()) {
+      directory.register(deletions, StandardWatchEventKinds.ENTRY_DELETE);
+      while (sstBytes(directory) > bytes) {
+        WatchKey signal = deletions.take();
+        signal.pollEvents();
+        signal.reset();
       }
     }
   }
