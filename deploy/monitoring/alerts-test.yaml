@@ -1,0 +1,311 @@
+# Run with: promtool test rules alerts-test.yaml
+#
+# Each case has one faulty member, for which the alert fires at the second time and not at the first. The other
+# series must not fire: a healthy member (instance 2), another cluster (namespace b), or another program (job other).
+rule_files: [alerts.yaml]
+evaluation_interval: 1m
+tests:
+  - interval: 1m
+    input_series:
+      - {series: 'up{job="a", instance="1"}', values: '1 0x180'}
+      - {series: 'up{job="a", namespace="b", instance="1"}', values: '1x180'}
+      - {series: 'up{job="a", namespace="b", instance="2"}', values: '0x180'}
+      - {series: 'up{job="other", instance="1"}', values: '0x180'}
+      - {series: 'tidemark_build_info{job="a", instance="1"}', values: '1 stale'}
+      - {series: 'tidemark_build_info{job="a", namespace="b", instance="1"}', values: '1x180'}
+    alert_rule_test:
+      - {alertname: TidemarkClusterDown, eval_time: 2m, exp_alerts: []}
+      - alertname: TidemarkClusterDown
+        eval_time: 3h
+        exp_alerts:
+          - exp_labels: {severity: critical, job: a}
+            exp_annotations:
+              summary: No member of a can be scraped.
+              runbook: docs/monitoring.md#tidemarkclusterdown
+
+  - interval: 1m
+    input_series:
+      - {series: 'up{job="a", instance="1"}', values: '0x30'}
+      - {series: 'up{job="a", instance="2"}', values: '1x30'}
+      - {series: 'up{job="a", namespace="b", instance="1"}', values: '0x30'}
+      - {series: 'tidemark_build_info{job="a", instance="2"}', values: '1x30'}
+    alert_rule_test:
+      - {alertname: TidemarkMemberDown, eval_time: 4m, exp_alerts: []}
+      - alertname: TidemarkMemberDown
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: a, instance: '1'}
+            exp_annotations:
+              summary: Member 1 cannot be scraped.
+              runbook: docs/monitoring.md#tidemarkmemberdown
+
+  - interval: 1m
+    input_series:
+      - {series: 'etcd_server_has_leader{job="a", instance="1"}', values: '1 0x30'}
+      - {series: 'etcd_server_has_leader{job="a", instance="2"}', values: '1 0 1x30'}
+      - {series: 'etcd_server_has_leader{job="other", instance="1"}', values: '1 0x30'}
+      - {series: 'tidemark_build_info{job="a", instance="1"}', values: '1x30'}
+      - {series: 'tidemark_build_info{job="a", instance="2"}', values: '1x30'}
+    alert_rule_test:
+      - {alertname: TidemarkNoLeader, eval_time: 1m, exp_alerts: []}
+      - alertname: TidemarkNoLeader
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: a, instance: '1'}
+            exp_annotations:
+              summary: Member 1 has no leader.
+              runbook: docs/monitoring.md#tidemarknoleader
+
+  - interval: 1m
+    input_series:
+      - {series: 'etcd_network_active_peers{job="a", instance="1", Remote="down"}', values: '0x30'}
+      - {series: 'etcd_network_known_peers{job="a", instance="1", Remote="down"}', values: '1x30'}
+      - {series: 'etcd_network_active_peers{job="a", instance="1", Remote="up"}', values: '1x30'}
+      - {series: 'etcd_network_known_peers{job="a", instance="1", Remote="up"}', values: '1x30'}
+      - {series: 'etcd_network_active_peers{job="a", instance="1", Remote="removed"}', values: '0x30'}
+      - {series: 'etcd_network_known_peers{job="a", instance="1", Remote="removed"}', values: '0x30'}
+      - {series: 'tidemark_build_info{job="a", instance="1"}', values: '1x30'}
+    alert_rule_test:
+      - {alertname: TidemarkPeerUnreachable, eval_time: 4m, exp_alerts: []}
+      - alertname: TidemarkPeerUnreachable
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: a, Remote: down}
+            exp_annotations:
+              summary: Member down of a is unreachable from a peer.
+              runbook: docs/monitoring.md#tidemarkpeerunreachable
+
+  - interval: 1m
+    input_series:
+      - {series: 'etcd_server_leader_changes_seen_total{job="a", instance="1"}', values: '1+1x30'}
+      - {series: 'etcd_server_leader_changes_seen_total{job="a", namespace="b", instance="1"}', values: '1x9 2 3 4x20'}
+      - {series: 'tidemark_build_info{job="a", instance="1"}', values: '1x30'}
+      - {series: 'tidemark_build_info{job="a", namespace="b", instance="1"}', values: '1x30'}
+    alert_rule_test:
+      - {alertname: TidemarkFrequentElections, eval_time: 4m, exp_alerts: []}
+      - alertname: TidemarkFrequentElections
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: a}
+            exp_annotations:
+              summary: The leader of a changed more than 4 times in 15 minutes.
+              runbook: docs/monitoring.md#tidemarkfrequentelections
+
+  - interval: 1m
+    input_series:
+      - {series: 'tidemark_leader_commit_index{job="a", instance="2"}', values: '1000+100x30'}
+      - {series: 'etcd_server_proposals_applied_total{job="a", instance="1"}', values: '1000+10x30'}
+      - {series: 'etcd_server_proposals_applied_total{job="a", instance="2"}', values: '950+100x30'}
+      - {series: 'tidemark_leader_commit_index{job="a", namespace="b", instance="1"}', values: '7x30'}
+      - {series: 'etcd_server_proposals_applied_total{job="a", namespace="b", instance="1"}', values: '7x30'}
+    alert_rule_test:
+      - {alertname: TidemarkMemberLagging, eval_time: 6m, exp_alerts: []}
+      - alertname: TidemarkMemberLagging
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: a, instance: '1'}
+            exp_annotations:
+              summary: Member 1 is more than a minute behind the leader.
+              runbook: docs/monitoring.md#tidemarkmemberlagging
+
+  - interval: 1m
+    input_series:
+      - {series: 'grpc_server_handled_total{job="a", instance="1", grpc_type="unary", grpc_code="OK"}', values: '0+90x30'}
+      - {series: 'grpc_server_handled_total{job="a", instance="1", grpc_type="unary", grpc_code="Unavailable"}', values: '0+10x30'}
+      - {series: 'grpc_server_handled_total{job="a", instance="2", grpc_type="unary", grpc_code="NotFound"}', values: '0+99x30'}
+      - {series: 'grpc_server_handled_total{job="a", instance="2", grpc_type="unary", grpc_code="Unavailable"}', values: '0+1x30'}
+      - {series: 'grpc_server_handled_total{job="other", instance="1", grpc_type="unary", grpc_code="Unavailable"}', values: '0+10x30'}
+      - {series: 'tidemark_build_info{job="a", instance="1"}', values: '1x30'}
+      - {series: 'tidemark_build_info{job="a", instance="2"}', values: '1x30'}
+    alert_rule_test:
+      - {alertname: TidemarkRequestsFailing, eval_time: 10m, exp_alerts: []}
+      - alertname: TidemarkRequestsFailing
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: a, instance: '1'}
+            exp_annotations:
+              summary: More than 5% of the requests to member 1 fail.
+              runbook: docs/monitoring.md#tidemarkrequestsfailing
+
+  - interval: 1m
+    input_series:
+      - {series: 'tidemark_write_commit_seconds_bucket{job="a", instance="1", le="1"}', values: '0+90x30'}
+      - {series: 'tidemark_write_commit_seconds_bucket{job="a", instance="1", le="4"}', values: '0+100x30'}
+      - {series: 'tidemark_write_commit_seconds_bucket{job="a", instance="1", le="+Inf"}', values: '0+100x30'}
+      - {series: 'tidemark_write_commit_seconds_bucket{job="a", instance="2", le="1"}', values: '0+100x30'}
+      - {series: 'tidemark_write_commit_seconds_bucket{job="a", instance="2", le="4"}', values: '0+100x30'}
+      - {series: 'tidemark_write_commit_seconds_bucket{job="a", instance="2", le="+Inf"}', values: '0+100x30'}
+    alert_rule_test:
+      - {alertname: TidemarkSlowWrites, eval_time: 10m, exp_alerts: []}
+      - alertname: TidemarkSlowWrites
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: a, instance: '1'}
+            exp_annotations:
+              summary: More than 1% of the entries from member 1 take over 1 s to commit.
+              runbook: docs/monitoring.md#tidemarkslowwrites
+
+  - interval: 1m
+    input_series:
+      - {series: 'tidemark_write_throttle_delayed_total{job="a", instance="1"}', values: '0+5x30'}
+      - {series: 'tidemark_write_throttle_rejected_total{job="a", instance="1"}', values: '0x30'}
+      - {series: 'tidemark_write_throttle_delayed_total{job="a", instance="2"}', values: '0 5x30'}
+      - {series: 'tidemark_write_throttle_rejected_total{job="a", instance="2"}', values: '0x30'}
+    alert_rule_test:
+      - {alertname: TidemarkWritesThrottled, eval_time: 10m, exp_alerts: []}
+      - alertname: TidemarkWritesThrottled
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: a, instance: '1'}
+            exp_annotations:
+              summary: Member 1 throttles writes because RocksDB compactions are behind.
+              runbook: docs/monitoring.md#tidemarkwritesthrottled
+
+  - interval: 1m
+    input_series:
+      - {series: 'tidemark_watch_unsynced_watchers{job="a", instance="1"}', values: '1x5 0x30'}
+      - {series: 'tidemark_watch_victims{job="a", instance="1"}', values: '0x5 1x30'}
+      - {series: 'tidemark_watch_unsynced_watchers{job="a", instance="2"}', values: '9x5 0x30'}
+      - {series: 'tidemark_watch_victims{job="a", instance="2"}', values: '0x30'}
+    alert_rule_test:
+      - {alertname: TidemarkWatchersLagging, eval_time: 14m, exp_alerts: []}
+      - alertname: TidemarkWatchersLagging
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: a, instance: '1'}
+            exp_annotations:
+              summary: Member 1 has had unsynced or blocked watchers for 15 minutes.
+              runbook: docs/monitoring.md#tidemarkwatcherslagging
+
+  - interval: 1m
+    input_series:
+      - {series: 'tidemark_connections_rejected_total{job="a", instance="1", listener="client"}', values: '0+5x30'}
+      - {series: 'tidemark_connections_rejected_total{job="a", instance="1", listener="peer"}', values: '0 5x30'}
+    alert_rule_test:
+      - {alertname: TidemarkConnectionsRejected, eval_time: 10m, exp_alerts: []}
+      - alertname: TidemarkConnectionsRejected
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: a, instance: '1', listener: client}
+            exp_annotations:
+              summary: Member 1 rejects client connections.
+              runbook: docs/monitoring.md#tidemarkconnectionsrejected
+
+  - interval: 1m
+    input_series:
+      - {series: 'etcd_debugging_server_alarms{job="a", instance="1", server_id="f1", alarm_type="NOSPACE"}', values: '0 1'}
+      - {series: 'etcd_debugging_server_alarms{job="a", instance="2", server_id="f1", alarm_type="NOSPACE"}', values: '_ 1'}
+      - {series: 'etcd_debugging_server_alarms{job="a", instance="1", server_id="f1", alarm_type="CORRUPT"}', values: '0 0'}
+      - {series: 'etcd_debugging_server_alarms{job="other", instance="1", server_id="f1", alarm_type="CORRUPT"}', values: '1 1'}
+      - {series: 'tidemark_build_info{job="a", instance="1"}', values: '1x30'}
+      - {series: 'tidemark_build_info{job="a", instance="2"}', values: '1x30'}
+    alert_rule_test:
+      - {alertname: TidemarkAlarmActive, eval_time: 0m, exp_alerts: []}
+      - alertname: TidemarkAlarmActive
+        eval_time: 1m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: a, server_id: f1, alarm_type: NOSPACE}
+            exp_annotations:
+              summary: Member f1 of a has a NOSPACE alarm.
+              runbook: docs/monitoring.md#tidemarkalarmactive
+
+  - interval: 1m
+    input_series:
+      - {series: 'etcd_server_quota_backend_bytes{job="a", instance="1"}', values: '100x30'}
+      - {series: 'etcd_server_quota_backend_bytes{job="a", instance="2"}', values: '100x30'}
+      - {series: 'etcd_server_quota_backend_bytes{job="other", instance="1"}', values: '100x30'}
+      - {series: 'etcd_mvcc_db_total_size_in_bytes{job="a", instance="1"}', values: '81x30'}
+      - {series: 'etcd_mvcc_db_total_size_in_bytes{job="a", instance="2"}', values: '80x30'}
+      - {series: 'etcd_mvcc_db_total_size_in_bytes{job="other", instance="1"}', values: '81x30'}
+      - {series: 'tidemark_build_info{job="a", instance="1"}', values: '1x30'}
+      - {series: 'tidemark_build_info{job="a", instance="2"}', values: '1x30'}
+    alert_rule_test:
+      - {alertname: TidemarkQuotaAlmostFull, eval_time: 9m, exp_alerts: []}
+      - alertname: TidemarkQuotaAlmostFull
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: a, instance: '1'}
+            exp_annotations:
+              summary: The database of member 1 is above 80% of its quota.
+              runbook: docs/monitoring.md#tidemarkquotaalmostfull
+
+  - interval: 1m
+    input_series:
+      - {series: 'tidemark_disk_available_bytes{job="a", instance="1", directory="data"}', values: '2000000000x30'}
+      - {series: 'tidemark_disk_available_bytes{job="a", namespace="b", instance="1", directory="data"}', values: '2000000000x30'}
+      - {series: 'etcd_mvcc_db_total_size_in_bytes{job="a", instance="1"}', values: '1000000000x30'}
+      - {series: 'etcd_mvcc_db_total_size_in_bytes{job="a", namespace="b", instance="1"}', values: '1000x30'}
+    alert_rule_test:
+      - {alertname: TidemarkDiskAlmostFull, eval_time: 4m, exp_alerts: []}
+      - alertname: TidemarkDiskAlmostFull
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: a, instance: '1', directory: data}
+            exp_annotations:
+              summary: The data directory of member 1 is almost out of space.
+              runbook: docs/monitoring.md#tidemarkdiskalmostfull
+
+  - interval: 1m
+    input_series:
+      - {series: 'tidemark_disk_available_bytes{job="a", instance="1", directory="data"}', values: '2000-10x90'}
+      - {series: 'tidemark_disk_available_bytes{job="a", instance="1", directory="wal"}', values: '2000-1x90'}
+    alert_rule_test:
+      - {alertname: TidemarkDiskFillingUp, eval_time: 89m, exp_alerts: []}
+      - alertname: TidemarkDiskFillingUp
+        eval_time: 90m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: a, instance: '1', directory: data}
+            exp_annotations:
+              summary: The data directory of member 1 will be full within 4 hours.
+              runbook: docs/monitoring.md#tidemarkdiskfillingup
+
+  - interval: 1m
+    input_series:
+      - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{job="a", instance="1", le="0.5"}', values: '0+90x30'}
+      - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{job="a", instance="1", le="4"}', values: '0+100x30'}
+      - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{job="a", instance="1", le="+Inf"}', values: '0+100x30'}
+      - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{job="a", instance="2", le="0.5"}', values: '0+100x30'}
+      - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{job="a", instance="2", le="4"}', values: '0+100x30'}
+      - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{job="a", instance="2", le="+Inf"}', values: '0+100x30'}
+      - {series: 'tidemark_build_info{job="a", instance="1"}', values: '1x30'}
+      - {series: 'tidemark_build_info{job="a", instance="2"}', values: '1x30'}
+    alert_rule_test:
+      - {alertname: TidemarkSlowFsync, eval_time: 10m, exp_alerts: []}
+      - alertname: TidemarkSlowFsync
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: a, instance: '1'}
+            exp_annotations:
+              summary: More than 1% of the fsyncs of member 1 take over 0.5 s.
+              runbook: docs/monitoring.md#tidemarkslowfsync
+
+  - interval: 1m
+    input_series:
+      - {series: 'tidemark_snapshot_checkpoint_failures_total{job="a", instance="1"}', values: '0x4 1x30'}
+      - {series: 'tidemark_snapshot_checkpoint_failures_total{job="a", instance="2"}', values: '3x30'}
+    alert_rule_test:
+      - {alertname: TidemarkSnapshotsFailing, eval_time: 4m, exp_alerts: []}
+      - alertname: TidemarkSnapshotsFailing
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: a, instance: '1'}
+            exp_annotations:
+              summary: Member 1 failed to save a Raft snapshot.
+              runbook: docs/monitoring.md#tidemarksnapshotsfailing
+
+  - interval: 1m
+    input_series:
+      - {series: 'jvm_gc_collection_seconds_sum{job="a", instance="1"}', values: '0+30x30'}
+      - {series: 'jvm_gc_collection_seconds_sum{job="a", instance="2"}', values: '0+3x30'}
+      - {series: 'jvm_gc_collection_seconds_sum{job="other", instance="1"}', values: '0+30x30'}
+      - {series: 'tidemark_build_info{job="a", instance="1"}', values: '1x30'}
+      - {series: 'tidemark_build_info{job="a", instance="2"}', values: '1x30'}
+    alert_rule_test:
+      - {alertname: TidemarkHighGcTime, eval_time: 10m, exp_alerts: []}
+      - alertname: TidemarkHighGcTime
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: a, instance: '1'}
+            exp_annotations:
+              summary: Member 1 spends more than 20% of its time in GC pauses.
+              runbook: docs/monitoring.md#tidemarkhighgctime

@@ -1,0 +1,185 @@
+# Prometheus alerting rules for Tidemark. docs/monitoring.md has a runbook entry for each.
+#
+# The rules name no job. A cluster is the set of targets that share the labels cluster, namespace and job;
+# the first two may be absent. A join with tidemark_build_info excludes other programs that export the same metric.
+groups:
+  - name: tidemark-availability
+    rules:
+      - alert: TidemarkClusterDown
+        expr: |
+          max by (cluster, namespace, job) (up) == 0
+          and on (cluster, namespace, job) last_over_time(tidemark_build_info[1d])
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: No member of {{ $labels.job }} can be scraped.
+          runbook: docs/monitoring.md#tidemarkclusterdown
+
+      - alert: TidemarkMemberDown
+        expr: |
+          up == 0
+          and on (cluster, namespace, job) last_over_time(tidemark_build_info[1d])
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: Member {{ $labels.instance }} cannot be scraped.
+          runbook: docs/monitoring.md#tidemarkmemberdown
+
+      - alert: TidemarkNoLeader
+        expr: |
+          etcd_server_has_leader == 0
+          and on (cluster, namespace, job, instance) tidemark_build_info
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: Member {{ $labels.instance }} has no leader.
+          runbook: docs/monitoring.md#tidemarknoleader
+
+      - alert: TidemarkPeerUnreachable
+        expr: |
+          count by (cluster, namespace, job, Remote) (
+            etcd_network_active_peers == 0 and etcd_network_known_peers == 1
+            and on (cluster, namespace, job, instance) tidemark_build_info
+          )
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: Member {{ $labels.Remote }} of {{ $labels.job }} is unreachable from a peer.
+          runbook: docs/monitoring.md#tidemarkpeerunreachable
+
+      - alert: TidemarkFrequentElections
+        expr: |
+          max by (cluster, namespace, job) (
+            increase(etcd_server_leader_changes_seen_total[15m])
+            and on (cluster, namespace, job, instance) tidemark_build_info
+          ) > 4
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: The leader of {{ $labels.job }} changed more than 4 times in 15 minutes.
+          runbook: docs/monitoring.md#tidemarkfrequentelections
+
+      - alert: TidemarkMemberLagging
+        expr: |
+          max by (cluster, namespace, job) (tidemark_leader_commit_index offset 1m)
+          - on (cluster, namespace, job) group_right () etcd_server_proposals_applied_total > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: Member {{ $labels.instance }} is more than a minute behind the leader.
+          runbook: docs/monitoring.md#tidemarkmemberlagging
+
+  - name: tidemark-requests
+    rules:
+      - alert: TidemarkRequestsFailing
+        expr: |
+          sum by (cluster, namespace, job, instance) (rate(grpc_server_handled_total{grpc_type="unary",
+            grpc_code=~"Unknown|ResourceExhausted|Internal|Unavailable|DataLoss|DeadlineExceeded"}[5m]))
+          / sum by (cluster, namespace, job, instance) (rate(grpc_server_handled_total{grpc_type="unary"}[5m])) > 0.05
+          and on (cluster, namespace, job, instance) tidemark_build_info
+        for: 10m
+        labels: {severity: critical}
+        annotations:
+          summary: More than 5% of the requests to member {{ $labels.instance }} fail.
+          runbook: docs/monitoring.md#tidemarkrequestsfailing
+
+      - alert: TidemarkSlowWrites
+        expr: histogram_quantile(0.99, rate(tidemark_write_commit_seconds_bucket[5m])) > 1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: More than 1% of the entries from member {{ $labels.instance }} take over 1 s to commit.
+          runbook: docs/monitoring.md#tidemarkslowwrites
+
+      - alert: TidemarkWritesThrottled
+        expr: rate(tidemark_write_throttle_delayed_total[5m]) + rate(tidemark_write_throttle_rejected_total[5m]) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: Member {{ $labels.instance }} throttles writes because RocksDB compactions are behind.
+          runbook: docs/monitoring.md#tidemarkwritesthrottled
+
+      - alert: TidemarkWatchersLagging
+        expr: tidemark_watch_unsynced_watchers + tidemark_watch_victims > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: Member {{ $labels.instance }} has had unsynced or blocked watchers for 15 minutes.
+          runbook: docs/monitoring.md#tidemarkwatcherslagging
+
+      - alert: TidemarkConnectionsRejected
+        expr: rate(tidemark_connections_rejected_total[5m]) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: Member {{ $labels.instance }} rejects {{ $labels.listener }} connections.
+          runbook: docs/monitoring.md#tidemarkconnectionsrejected
+
+  - name: tidemark-resources
+    rules:
+      - alert: TidemarkAlarmActive
+        expr: |
+          max by (cluster, namespace, job, server_id, alarm_type) (
+            etcd_debugging_server_alarms and on (cluster, namespace, job, instance) tidemark_build_info
+          ) == 1
+        labels: {severity: critical}
+        annotations:
+          summary: Member {{ $labels.server_id }} of {{ $labels.job }} has a {{ $labels.alarm_type }} alarm.
+          runbook: docs/monitoring.md#tidemarkalarmactive
+
+      - alert: TidemarkQuotaAlmostFull
+        expr: |
+          etcd_mvcc_db_total_size_in_bytes / etcd_server_quota_backend_bytes > 0.8
+          and on (cluster, namespace, job, instance) tidemark_build_info
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: The database of member {{ $labels.instance }} is above 80% of its quota.
+          runbook: docs/monitoring.md#tidemarkquotaalmostfull
+
+      - alert: TidemarkDiskAlmostFull
+        expr: |
+          tidemark_disk_available_bytes < on (cluster, namespace, job, instance) group_left ()
+          2 * (clamp(etcd_mvcc_db_total_size_in_bytes, 2^28, 2^30) + etcd_mvcc_db_total_size_in_bytes / 10)
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: The {{ $labels.directory }} directory of member {{ $labels.instance }} is almost out of space.
+          runbook: docs/monitoring.md#tidemarkdiskalmostfull
+
+      - alert: TidemarkDiskFillingUp
+        expr: |
+          predict_linear(tidemark_disk_available_bytes[1h], 4 * 3600) < 0
+          and tidemark_disk_available_bytes offset 1h
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: The {{ $labels.directory }} directory of member {{ $labels.instance }} will be full within 4 hours.
+          runbook: docs/monitoring.md#tidemarkdiskfillingup
+
+      - alert: TidemarkSlowFsync
+        expr: |
+          histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket[5m])) > 0.5
+          and on (cluster, namespace, job, instance) tidemark_build_info
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: More than 1% of the fsyncs of member {{ $labels.instance }} take over 0.5 s.
+          runbook: docs/monitoring.md#tidemarkslowfsync
+
+      - alert: TidemarkSnapshotsFailing
+        expr: increase(tidemark_snapshot_checkpoint_failures_total[30m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: Member {{ $labels.instance }} failed to save a Raft snapshot.
+          runbook: docs/monitoring.md#tidemarksnapshotsfailing
+
+      - alert: TidemarkHighGcTime
+        expr: |
+          sum by (cluster, namespace, job, instance) (rate(jvm_gc_collection_seconds_sum[5m])) > 0.2
+          and on (cluster, namespace, job, instance) tidemark_build_info
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: Member {{ $labels.instance }} spends more than 20% of its time in GC pauses.
+          runbook: docs/monitoring.md#tidemarkhighgctime
