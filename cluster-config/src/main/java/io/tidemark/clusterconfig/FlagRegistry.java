@@ -246,7 +246,11 @@ final class FlagRegistry {
         "10000",
         "Number of applied Raft entries that triggers a snapshot. With 10000 or more, only"
             + " the size of the Raft log triggers snapshots.");
-    ignored("snapshot-catchup-entries", Kind.UINT, "5000");
+    uintFlag(
+        "snapshot-catchup-entries",
+        "0",
+        "Minimum number of Raft entries that a snapshot leaves in the log for slow followers."
+            + " The entries since the previous snapshot are always left.");
     boolFlag(
         "unsafe-no-fsync",
         false,

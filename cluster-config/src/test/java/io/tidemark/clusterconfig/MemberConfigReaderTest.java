@@ -46,7 +46,7 @@ class MemberConfigReaderTest {
             false,
             false),
         config.bootstrap());
-    assertEquals(new RaftConfig(100, 1000, 10_000, 5_000, false), config.raft());
+    assertEquals(new RaftConfig(100, 1000, 10_000, 0, false), config.raft());
     assertEquals(
         new MemberLimits(
             2_147_483_648L,

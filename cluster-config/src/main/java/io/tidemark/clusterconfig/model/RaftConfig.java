@@ -7,7 +7,7 @@ package io.tidemark.clusterconfig.model;
  * @param electionTimeoutMillis election timeout; at least five heartbeat intervals, at most 50,000
  * @param snapshotCount number of applied entries that triggers a snapshot; with 10,000 or more,
  *     only the size of the Raft log triggers snapshots
- * @param snapshotCatchupEntries value of {@code --snapshot-catchup-entries}, which has no effect
+ * @param snapshotCatchupEntries minimum number of entries that a snapshot leaves in the log
  * @param unsafeNoFsync whether to skip fsync of the Raft log, which loses data on power failure
  */
 public record RaftConfig(

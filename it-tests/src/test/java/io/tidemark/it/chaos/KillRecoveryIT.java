@@ -55,7 +55,16 @@ class KillRecoveryIT {
   @CsvSource({"20, 256, 16, 2000", "20, 1048576, 3, 100"})
   void membersRecoverQuicklyFromRepeatedKills(
       int rounds, int valueBytes, int writers, int snapshotCount) {
-    runKillRounds(rounds, valueBytes, writers, Duration.ZERO, snapshotCount, MAX_RECOVERY_TIME);
+    // At full rate, a restart misses more than one snapshot interval. It must replay the log, and
+    // not wait for a snapshot of several gigabytes.
+    runKillRounds(
+        rounds,
+        valueBytes,
+        writers,
+        Duration.ZERO,
+        snapshotCount,
+        MAX_RECOVERY_TIME,
+        "--snapshot-catchup-entries=1000");
   }
 
   private void runKillRounds(
@@ -64,11 +73,13 @@ class KillRecoveryIT {
       int writers,
       Duration thinkTime,
       int snapshotCount,
-      Duration maxRecoveryTime) {
+      Duration maxRecoveryTime,
+      String... flags) {
     ProcessCluster cluster =
         clustersExtension.start(
             ClusterSpec.of(3)
-                .flags("--snapshot-count=" + snapshotCount, "--quota-backend-bytes=17179869184"));
+                .flags("--snapshot-count=" + snapshotCount, "--quota-backend-bytes=17179869184")
+                .flags(flags));
     cluster.awaitLeader();
     List<UniqueKeyWriters.AcknowledgedPut> acknowledged = new ArrayList<>();
     List<Long> readyMillis = new ArrayList<>();

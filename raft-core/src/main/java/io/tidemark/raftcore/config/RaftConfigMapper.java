@@ -81,7 +81,8 @@ public final class RaftConfigMapper {
         Duration.ofMillis(config.raft().electionTimeoutMillis()),
         config.limits().warningApplyDuration(),
         RaftLimits.defaults(config.limits().maxRequestBytes())
-            .withSnapshotEntries(config.raft().snapshotCount()),
+            .withSnapshotEntries(
+                config.raft().snapshotCount(), config.raft().snapshotCatchupEntries()),
         MvccLimits.defaults()
             .withMemoryBytes(memory.blockCacheBytes(), memory.memtableBytes())
             .withCompactionBatches(

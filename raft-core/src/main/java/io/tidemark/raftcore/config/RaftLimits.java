@@ -14,6 +14,8 @@ import io.tidemark.clusterconfig.model.MemberLimits;
  *     entries appended while a snapshot is taken, and one segment, or more while a snapshot is sent
  *     to a follower
  * @param snapshotEntries the number of entries between two snapshots, or 0 to trigger on bytes only
+ * @param catchUpEntries the minimum number of entries that a purge leaves before the snapshot,
+ *     whatever their size
  * @param batchBytes the maximum size of an entry with more than one command
  * @param maxBatchesInFlight the maximum number of entries submitted but not yet applied locally
  * @param inFlightBytes the maximum total size of those entries
@@ -25,6 +27,7 @@ public record RaftLimits(
     int purgeGap,
     long snapshotBytes,
     long snapshotEntries,
+    long catchUpEntries,
     int batchBytes,
     int maxBatchesInFlight,
     long inFlightBytes,
@@ -49,6 +52,7 @@ public record RaftLimits(
         1,
         192 * MIB,
         0,
+        0,
         (int) MIB,
         8,
         Math.max(8 * MIB, 2 * (maxRequestBytes + MIB)),
@@ -66,17 +70,18 @@ public record RaftLimits(
   /**
    * Returns a copy that takes a snapshot at least every {@code entries} entries. Values of 10,000
    * or more are ignored, so that only {@code snapshotBytes} triggers snapshots.
+   *
+   * @param catchUp the new {@link #catchUpEntries}
    */
-  public RaftLimits withSnapshotEntries(long entries) {
-    if (entries >= 10_000) {
-      return this;
-    }
+  public RaftLimits withSnapshotEntries(long entries, long catchUp) {
+    boolean byCount = entries < 10_000;
     return new RaftLimits(
-        MIB,
-        Math.min(preallocatedBytes, MIB),
+        byCount ? MIB : segmentBytes,
+        byCount ? Math.min(preallocatedBytes, MIB) : preallocatedBytes,
         purgeGap,
         snapshotBytes,
-        entries,
+        byCount ? entries : snapshotEntries,
+        catchUp,
         batchBytes,
         maxBatchesInFlight,
         inFlightBytes,

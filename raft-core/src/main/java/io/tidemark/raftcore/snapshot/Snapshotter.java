@@ -24,8 +24,8 @@ import org.slf4j.LoggerFactory;
  * snapshot. The entries between the last two triggers are always retained: a busy disk can delay
  * one checkpoint until the next is due, which would leave almost no log for a briefly disconnected
  * follower. etcd decides this in {@code shouldSnapshotToDisk} and {@code compactRaftLog}. A {@code
- * --snapshot-count} below 10,000 sets the number of entries, and the retained entries take the
- * place of etcd's {@code SnapshotCatchUpEntries}.
+ * --snapshot-count} below 10,000 sets the number of entries, and {@code --snapshot-catchup-entries}
+ * can retain more.
  *
  * <p>Ratis's own snapshot requests are not used. They run on its apply thread, which may not get to
  * them under steady writes, so the log would never be purged.
@@ -160,7 +160,8 @@ public final class Snapshotter {
           .addKeyValue("took", GoDuration.formatMillis(System.nanoTime() - startNanos))
           .log("saved snapshot to disk");
       Failpoint.BEFORE_PURGE.hit();
-      purge.accept(Math.min(purgeIndex, previousTriggerIndex));
+      long catchUpIndex = Math.max(-1, position.index() - limits.catchUpEntries());
+      purge.accept(Math.min(Math.min(purgeIndex, previousTriggerIndex), catchUpIndex));
       storage.prune();
     } catch (IOException | RuntimeException e) {
       // Not fatal: the next snapshot is a retry, and a broken store fails on the apply thread.

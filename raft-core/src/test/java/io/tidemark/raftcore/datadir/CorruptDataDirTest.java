@@ -40,7 +40,7 @@ class CorruptDataDirTest {
 
   @BeforeEach
   void populate() throws Exception {
-    RaftLimits small = RaftLimits.defaults(1 << 20).withSnapshotEntries(15);
+    RaftLimits small = RaftLimits.defaults(1 << 20).withSnapshotEntries(15, 0);
     RaftLimits limits =
         new RaftLimits(
             4096,
@@ -48,6 +48,7 @@ class CorruptDataDirTest {
             1,
             small.snapshotBytes(),
             15,
+            0,
             small.batchBytes(),
             small.maxBatchesInFlight(),
             small.inFlightBytes(),

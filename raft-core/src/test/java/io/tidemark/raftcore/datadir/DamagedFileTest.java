@@ -273,6 +273,7 @@ final class DamagedFileTest {
             1,
             SNAPSHOT_BYTES,
             0,
+            0,
             defaults.batchBytes(),
             defaults.maxBatchesInFlight(),
             defaults.inFlightBytes(),

@@ -360,7 +360,7 @@ class ProposerTest {
   }
 
   private Proposer start(Duration timeout, long queueBytes, long entryBytes) {
-    RaftLimits limits = new RaftLimits(1, 1, 1, 1, 0, 1000, 8, 100_000, queueBytes);
+    RaftLimits limits = new RaftLimits(1, 1, 1, 1, 0, 0, 1000, 8, 100_000, queueBytes);
     Proposer created =
         new Proposer(
             "p",

@@ -42,7 +42,7 @@ class SnapshotterTest {
   @Test
   void purgesLogOnlyUpToPreviousSnapshot() throws IOException {
     try (RaftStorage ratis = EmptyRaftStorage.createIn(directory)) {
-      Snapshotter snapshotter = everyTenEntries(ratis, Runnable::run);
+      Snapshotter snapshotter = everyTenEntries(ratis, Runnable::run, 0);
       applyUpTo(snapshotter, 30);
     }
     assertEquals(List.of(new Purge(NO_INDEX, 10), new Purge(10, 20), new Purge(20, 30)), purges);
@@ -53,7 +53,7 @@ class SnapshotterTest {
   void delayedSnapshotsRetainOneIntervalOfLog() throws IOException {
     Queue<Runnable> background = new ArrayDeque<>();
     try (RaftStorage ratis = EmptyRaftStorage.createIn(directory)) {
-      Snapshotter snapshotter = everyTenEntries(ratis, background::add);
+      Snapshotter snapshotter = everyTenEntries(ratis, background::add, 0);
       for (long madeAt : List.of(10L, 45L, 46L, 50L)) {
         applyUpTo(snapshotter, madeAt);
         background.remove().run();
@@ -64,13 +64,23 @@ class SnapshotterTest {
         purges);
   }
 
-  private Snapshotter everyTenEntries(RaftStorage ratis, Executor background) throws IOException {
+  @Test
+  void retainsCatchUpEntriesBeyondPreviousSnapshot() throws IOException {
+    try (RaftStorage ratis = EmptyRaftStorage.createIn(directory)) {
+      applyUpTo(everyTenEntries(ratis, Runnable::run, 25), 30);
+    }
+    assertEquals(
+        List.of(new Purge(NO_INDEX, 10), new Purge(NO_INDEX, 20), new Purge(5, 30)), purges);
+  }
+
+  private Snapshotter everyTenEntries(RaftStorage ratis, Executor background, long catchUpEntries)
+      throws IOException {
     storage.init(ratis);
     return new Snapshotter(
         fakeCheckpointSource,
         storage,
         directory.resolve("building"),
-        RaftLimits.defaults(1 << 20).withSnapshotEntries(10),
+        RaftLimits.defaults(1 << 20).withSnapshotEntries(10, catchUpEntries),
         background,
         upTo -> purges.add(new Purge(upTo, latest())),
         new SnapshotMetrics(new MetricRegistry()));
