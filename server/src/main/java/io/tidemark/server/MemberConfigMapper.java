@@ -86,30 +86,31 @@ final class MemberConfigMapper {
   }
 
   /**
-   * Returns the peer TLS configuration, or null for plaintext. All members use one peer transport,
-   * so all peer URLs must have the same scheme.
+   * Returns the peer TLS configuration, or null if neither a certificate nor a CA is given. A
+   * member needs it even if it listens in plaintext, because its peers may have TLS URLs.
    *
-   * @throws IllegalArgumentException if the schemes differ
+   * @throws IllegalArgumentException if the peer URLs mix TCP and Unix sockets
    */
   private static @Nullable TlsConfig peerTls(MemberConfig config) {
-    String scheme = config.urls().listenPeer().get(0).getScheme();
+    boolean unix = Urls.isUnix(config.urls().listenPeer().get(0));
     List<URI> urls = new ArrayList<>(config.urls().listenPeer());
     if (!config.isInitialized()) {
       config.bootstrap().initialCluster().values().forEach(urls::addAll);
     }
     urls.stream()
-        .filter(url -> !scheme.equals(url.getScheme()))
+        .filter(url -> Urls.isUnix(url) != unix)
         .findFirst()
         .ifPresent(
             url -> {
               throw new IllegalArgumentException(
-                  "peer URLs must all have the same scheme: "
+                  "peer URLs must be either all TCP or all Unix sockets: "
                       + config.urls().listenPeer().get(0)
                       + ", "
                       + url);
             });
-    return Urls.isTls(urls.get(0))
-        ? tls(config.security().peer(), peerFixturesDir(config), config)
-        : null;
+    TlsInfo files = config.security().peer();
+    return files.enabled() || files.trustedCaFile() == null
+        ? tls(files, peerFixturesDir(config), config)
+        : TlsConfig.of(files, config.security());
   }
 }

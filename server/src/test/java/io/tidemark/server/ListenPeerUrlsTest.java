@@ -1,11 +1,15 @@
 package io.tidemark.server;
 
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.server.testing.SingleMemberCluster;
 import io.tidemark.server.testing.TestPortAllocator;
+import java.io.IOException;
 import java.net.Socket;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -22,6 +26,40 @@ final class ListenPeerUrlsTest {
         Socket first = new Socket("127.0.0.1", server.member.peerPort());
         Socket second = new Socket("127.0.0.2", port)) {
       assertTrue(first.isConnected() && second.isConnected());
+    }
+  }
+
+  @Test
+  void onlyTheHttpListenerAcceptsPlaintextAndEachMemberDialsTheSchemeOfItsPeer(@TempDir Path data)
+      throws Exception {
+    int httpPort = TestPortAllocator.take();
+    int httpsPort = TestPortAllocator.take();
+    String a = "http://127.0.0.1:" + httpPort;
+    String b = "https://127.0.0.1:" + TestPortAllocator.take();
+    String listeners =
+        "--listen-peer-urls=https://127.0.0.1:%d,http://0.0.0.0:%d".formatted(httpsPort, httpPort);
+    try (SingleMemberCluster first =
+            SingleMemberCluster.launch(
+                SingleMemberCluster.config(
+                    "a", a, data.resolve("a"), List.of("b=" + b), "--peer-auto-tls", listeners));
+        SingleMemberCluster second =
+            SingleMemberCluster.launch(
+                SingleMemberCluster.config(
+                    "b", b, data.resolve("b"), List.of("a=" + a), "--peer-auto-tls"))) {
+      first.member.ready().get();
+      second.member.ready().get();
+      assertTrue(acceptsPlaintext(httpPort));
+      assertFalse(acceptsPlaintext(httpsPort));
+    }
+  }
+
+  /** Returns whether the response to the HTTP/2 preface starts like a SETTINGS frame. */
+  private static boolean acceptsPlaintext(int port) throws IOException {
+    try (Socket socket = new Socket("127.0.0.1", port)) {
+      socket
+          .getOutputStream()
+          .write("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
+      return socket.getInputStream().read() == 0;
     }
   }
 }

@@ -169,7 +169,7 @@ class PeerTlsIT {
   }
 
   /** Returns whether the peer port rejects plaintext HTTP/2. */
-  private static boolean rejectsPlaintext(int port) throws IOException {
+  static boolean rejectsPlaintext(int port) throws IOException {
     try (Socket socket = new Socket("127.0.0.1", port)) {
       socket.setSoTimeout((int) TIMEOUT.toMillis());
       socket.getOutputStream().write(HTTP2_PREFACE);

@@ -22,9 +22,10 @@ import org.jspecify.annotations.Nullable;
  * @param clientUrls the advertised client URLs
  * @param dataDirectory the data directory, used by this member only
  * @param wal the location and durability of the Raft log
- * @param listenPeerUrls the peer URLs to listen on: at least one, all with the same scheme; port 0
- *     selects a free port
- * @param peerTls the TLS configuration of all peer connections, or null for plaintext
+ * @param listenPeerUrls the peer URLs to listen on: at least one, either all TCP or all Unix
+ *     sockets; port 0 selects a free port
+ * @param peerTls the TLS configuration for peer URLs with a TLS scheme, or null if no files are
+ *     given; it must have a certificate if a listen URL uses TLS
  * @param heartbeatInterval how often the leader sends heartbeats and checks its quorum
  * @param electionTimeout the minimum time that a follower waits for the leader before it campaigns
  * @param slowApplyThreshold entries that take longer than this to apply are logged

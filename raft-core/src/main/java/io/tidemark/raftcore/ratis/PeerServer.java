@@ -23,17 +23,22 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.net.URI;
+import java.util.Comparator;
 import java.util.EnumSet;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.function.LongPredicate;
 import org.apache.ratis.grpc.server.GrpcServices;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.thirdparty.io.grpc.DecompressorRegistry;
 import org.apache.ratis.thirdparty.io.grpc.Server;
 import org.apache.ratis.thirdparty.io.grpc.ServerServiceDefinition;
+import org.apache.ratis.thirdparty.io.grpc.netty.InternalProtocolNegotiator.ProtocolNegotiator;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
 import org.apache.ratis.thirdparty.io.netty.channel.ChannelOption;
 import org.apache.ratis.thirdparty.io.netty.channel.EventLoopGroup;
@@ -88,8 +93,7 @@ final class PeerServer implements GrpcServices.Customizer, AutoCloseable {
     this.unix = config.listensOnUnixSockets();
     UUID group = RatisNode.group(config.clusterId());
     this.connectionLimiter =
-        new PeerConnectionLimiter(
-            transport.serverNegotiator(), peerMetrics.connectionQuota(), group);
+        new PeerConnectionLimiter(negotiators(transport), peerMetrics.connectionQuota(), group);
     this.peerMetrics = peerMetrics;
     this.removedMembers = new RemovedMemberInterceptor(id, removedMembers);
     this.headerValidator = new RaftHeaderInterceptor(group, id, addressBook::contains);
@@ -194,6 +198,28 @@ final class PeerServer implements GrpcServices.Customizer, AutoCloseable {
             .flowControlWindow(RatisProperties.FLOW_CONTROL_WINDOW_BYTES);
     unstarted.shutdown();
     return builder;
+  }
+
+  /**
+   * Returns the function that selects TLS or plaintext for the address of a listener. If any URL
+   * uses TLS, a listener accepts plaintext only if its address is that of a plaintext URL and of no
+   * TLS URL.
+   */
+  private Function<SocketAddress, ProtocolNegotiator> negotiators(PeerTransport transport) {
+    Map<SocketAddress, ProtocolNegotiator> byAddress = new HashMap<>();
+    List<URI> tlsLast = urls.stream().sorted(Comparator.comparing(Urls::isTls)).toList();
+    tlsLast.forEach(url -> byAddress.put(normalize(address(url)), transport.serverNegotiator(url)));
+    ProtocolNegotiator strictest = transport.serverNegotiator(tlsLast.get(urls.size() - 1));
+    return listener -> byAddress.getOrDefault(normalize(listener), strictest);
+  }
+
+  /** A listener that was bound to 0.0.0.0 reports the IPv6 wildcard address. */
+  private static SocketAddress normalize(SocketAddress address) {
+    return address instanceof InetSocketAddress inet
+            && !inet.isUnresolved()
+            && inet.getAddress().isAnyLocalAddress()
+        ? new InetSocketAddress(inet.getPort())
+        : address;
   }
 
   private SocketAddress address(URI url) {

@@ -33,7 +33,7 @@ final class InlineResponseInterceptor implements ClientInterceptor, Executor {
         builder -> {
           builder.intercept(interceptor, new VoteLogInterceptor());
           TcpUserTimeout.configure(builder);
-          UnixSocketRedirectInterceptor.install(builder);
+          SchemeRedirectInterceptor.install(builder);
         });
   }
 

@@ -62,10 +62,9 @@ public final class PeerAddressBook implements AutoCloseable {
         .toList();
   }
 
-  /** Returns whether a member has peer URLs and all of them are Unix sockets. */
-  boolean usesUnixSockets(String memberId) {
-    List<URI> known = urls.getOrDefault(memberId, List.of());
-    return !known.isEmpty() && known.stream().allMatch(Urls::isUnix);
+  /** Returns the schemes of a member's peer URLs; empty if the member is unknown. */
+  List<PeerScheme> schemes(String memberId) {
+    return PeerScheme.allOf(urls.getOrDefault(memberId, List.of()));
   }
 
   /** Returns whether the ID belongs to a known current or former member. */

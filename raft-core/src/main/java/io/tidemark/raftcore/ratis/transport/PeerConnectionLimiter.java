@@ -2,6 +2,7 @@ package io.tidemark.raftcore.ratis.transport;
 
 import io.tidemark.raftcore.metrics.ConnectionQuota;
 import java.net.InetSocketAddress;
+import java.net.SocketAddress;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -11,6 +12,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.thirdparty.io.grpc.netty.GrpcHttp2ConnectionHandler;
 import org.apache.ratis.thirdparty.io.grpc.netty.InternalProtocolNegotiator.ProtocolNegotiator;
@@ -67,7 +69,7 @@ public final class PeerConnectionLimiter implements ProtocolNegotiator {
    */
   private static final long STALE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-  private final ProtocolNegotiator delegate;
+  private final Function<SocketAddress, ProtocolNegotiator> negotiators;
   private final ConnectionQuota quota;
   private final String groupName;
   private final ByteBuf groupBytes;
@@ -79,10 +81,12 @@ public final class PeerConnectionLimiter implements ProtocolNegotiator {
   /**
    * Creates the limiter of one member.
    *
-   * @param delegate negotiates TLS or plaintext
+   * @param negotiators returns the TLS or plaintext negotiator for the address of a listener; the
+   *     negotiators must not need closing
    */
-  public PeerConnectionLimiter(ProtocolNegotiator delegate, ConnectionQuota quota, UUID group) {
-    this.delegate = delegate;
+  public PeerConnectionLimiter(
+      Function<SocketAddress, ProtocolNegotiator> negotiators, ConnectionQuota quota, UUID group) {
+    this.negotiators = negotiators;
     this.quota = quota;
     this.groupName = group.toString();
     this.groupBytes =
@@ -91,7 +95,7 @@ public final class PeerConnectionLimiter implements ProtocolNegotiator {
 
   @Override
   public AsciiString scheme() {
-    return delegate.scheme();
+    return AsciiString.of("http"); // gRPC reads it only on the client side
   }
 
   @Override
@@ -101,6 +105,7 @@ public final class PeerConnectionLimiter implements ProtocolNegotiator {
       public void handlerAdded(ChannelHandlerContext ctx) {
         Connection connection = new Connection(ctx.channel());
         grpc.decoder().frameListener(new FrameInspector(grpc, connection));
+        ProtocolNegotiator delegate = negotiators.apply(ctx.channel().parent().localAddress());
         ctx.pipeline().addFirst(connection).replace(this, null, delegate.newHandler(grpc));
         admit(connection);
       }
@@ -108,9 +113,7 @@ public final class PeerConnectionLimiter implements ProtocolNegotiator {
   }
 
   @Override
-  public void close() {
-    delegate.close();
-  }
+  public void close() {}
 
   private void admit(Connection connection) {
     while (!quota.tryAcquire()) {

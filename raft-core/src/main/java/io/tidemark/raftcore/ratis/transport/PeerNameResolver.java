@@ -14,7 +14,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Executor;
-import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.apache.ratis.thirdparty.io.grpc.Attributes;
 import org.apache.ratis.thirdparty.io.grpc.EquivalentAddressGroup;
@@ -34,6 +33,9 @@ import org.jspecify.annotations.Nullable;
  * record, tries them in order, and requests a refresh whenever a connection fails. A name whose
  * lookup fails keeps its last addresses, so that members can reconnect during a DNS outage.
  *
+ * <p>A channel gets only the addresses of URLs with the scheme that it dials, so a TLS URL is never
+ * dialed in plaintext. {@link SchemeRedirectInterceptor} provides the channels for other schemes.
+ *
  * <p>All state is confined to the channel's synchronization context.
  */
 class PeerNameResolver extends NameResolver {
@@ -43,7 +45,7 @@ class PeerNameResolver extends NameResolver {
   private final String authority;
   private final Supplier<List<Endpoint>> endpoints;
   private final Executor syncContext;
-  private final UnixSocketRedirectInterceptor.@Nullable Target redirectTarget;
+  private final SchemeRedirectInterceptor.@Nullable Target redirectTarget;
   private final Map<String, List<InetAddress>> resolved = new HashMap<>();
   private final Set<String> inFlight = new HashSet<>();
   private @Nullable Listener2 listener;
@@ -55,7 +57,11 @@ class PeerNameResolver extends NameResolver {
    * @param socket the Unix socket, if the URL names one; {@code hostPort} is then unused
    * @param attributes for a TLS URL, the name that the peer's certificate must match
    */
-  record Endpoint(HostPort hostPort, @Nullable DomainSocketAddress socket, Attributes attributes) {
+  record Endpoint(
+      PeerScheme scheme,
+      HostPort hostPort,
+      @Nullable DomainSocketAddress socket,
+      Attributes attributes) {
     static Endpoint of(URI url, PeerAddressMapper addressMapper) {
       HostPort address = HostPort.of(url);
       Attributes.Builder attributes = Attributes.newBuilder();
@@ -63,8 +69,12 @@ class PeerNameResolver extends NameResolver {
         attributes.set(EquivalentAddressGroup.ATTR_AUTHORITY_OVERRIDE, Urls.serverName(url));
       }
       return Urls.isUnix(url)
-          ? new Endpoint(address, new DomainSocketAddress(Urls.address(url)), attributes.build())
-          : new Endpoint(addressMapper.map(address), null, attributes.build());
+          ? new Endpoint(
+              PeerScheme.of(url),
+              address,
+              new DomainSocketAddress(Urls.address(url)),
+              attributes.build())
+          : new Endpoint(PeerScheme.of(url), addressMapper.map(address), null, attributes.build());
     }
   }
 
@@ -72,18 +82,18 @@ class PeerNameResolver extends NameResolver {
    * Creates a resolver.
    *
    * @param endpoints called on each refresh; must not block
-   * @param usesUnixSockets tests whether the endpoints are Unix sockets; called for each RPC, and
-   *     must not block
+   * @param schemes returns the schemes of the endpoints; called for each RPC, and must not block
    */
   PeerNameResolver(
       String authority,
       Supplier<List<Endpoint>> endpoints,
-      BooleanSupplier usesUnixSockets,
+      Supplier<List<PeerScheme>> schemes,
       Args args) {
     this.authority = authority;
-    this.endpoints = endpoints;
+    PeerScheme dialed = SchemeRedirectInterceptor.schemeOf(args);
+    this.endpoints = () -> endpoints.get().stream().filter(e -> e.scheme().equals(dialed)).toList();
     this.syncContext = args.getSynchronizationContext();
-    this.redirectTarget = UnixSocketRedirectInterceptor.attach(args, usesUnixSockets);
+    this.redirectTarget = SchemeRedirectInterceptor.attach(args, schemes);
   }
 
   @Override
@@ -174,7 +184,8 @@ class PeerNameResolver extends NameResolver {
   }
 
   private Status unresolvedStatus() {
-    String reason = lastFailure == null ? "no peer URL is known" : lastFailure.getMessage();
+    String reason =
+        lastFailure == null ? "no peer URL with this scheme is known" : lastFailure.getMessage();
     return Status.UNAVAILABLE.withDescription("cannot resolve peer " + authority + ": " + reason);
   }
 }

@@ -102,7 +102,7 @@ public final class PeerNameResolverProvider extends NameResolverProvider {
     PeerNameResolver.Endpoint fixed = args.getArg(ENDPOINT);
     if (fixed != null) {
       return new PeerNameResolver(
-          target.getPath().substring(1), () -> List.of(fixed), () -> fixed.socket() != null, args);
+          target.getPath().substring(1), () -> List.of(fixed), () -> List.of(fixed.scheme()), args);
     }
     String localMemberId = target.getAuthority() == null ? "" : target.getAuthority();
     return new Resolver(localMemberId, target.getPath().substring(1), args);
@@ -124,9 +124,9 @@ public final class PeerNameResolverProvider extends NameResolverProvider {
     return addressBook == null ? List.of() : addressBook.endpoints(memberId);
   }
 
-  private boolean isUnix(String localMemberId, String memberId) {
+  private List<PeerScheme> schemes(String localMemberId, String memberId) {
     PeerAddressBook addressBook = findAddressBook(localMemberId, memberId);
-    return addressBook != null && addressBook.usesUnixSockets(memberId);
+    return addressBook == null ? List.of() : addressBook.schemes(memberId);
   }
 
   /** A resolver that is notified when its member's peer URLs change. */
@@ -138,7 +138,7 @@ public final class PeerNameResolverProvider extends NameResolverProvider {
       super(
           memberId,
           () -> endpoints(localMemberId, memberId),
-          () -> isUnix(localMemberId, memberId),
+          () -> schemes(localMemberId, memberId),
           args);
       this.localMemberId = localMemberId;
       this.memberId = memberId;

@@ -1,6 +1,7 @@
 package io.tidemark.raftcore.ratis.transport;
 
 import io.tidemark.clusterconfig.tls.CertificateReloader;
+import io.tidemark.clusterconfig.tls.ClientTls;
 import io.tidemark.clusterconfig.tls.LoggingReloadListener;
 import io.tidemark.clusterconfig.tls.TlsConfig;
 import io.tidemark.clusterconfig.types.Urls;
@@ -11,6 +12,9 @@ import java.io.IOException;
 import java.net.URI;
 import java.security.GeneralSecurityException;
 import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import javax.net.ssl.KeyManagerFactory;
 import org.apache.ratis.grpc.GrpcTlsConfig;
 import org.apache.ratis.grpc.GrpcUtil;
 import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
@@ -23,10 +27,13 @@ import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContext;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContextBuilder;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslProvider;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * Provides the plaintext or TLS settings of all peer connections: incoming and outgoing, Ratis's
- * and Tidemark's. Certificates are reloaded when their files change.
+ * Provides the TLS settings of all peer connections: incoming and outgoing, Ratis's and Tidemark's.
+ * The scheme of a URL decides whether a connection uses them. Certificates are reloaded when their
+ * files change.
  *
  * <p>With TLS, the dialing member verifies the peer's certificate against the trusted CAs and the
  * host of the peer URL, and presents its own certificate. Thread-safe.
@@ -36,22 +43,40 @@ public final class PeerTransport implements AutoCloseable {
     InlineResponseInterceptor.install();
   }
 
-  private final @Nullable TlsContexts tlsContexts;
+  private static final Logger LOG = LoggerFactory.getLogger(PeerTransport.class);
 
-  private record TlsContexts(
-      CertificateReloader certificates,
-      GrpcTlsConfig ratisConfig,
-      SslContext clientContext,
-      SslContext serverContext) {}
+  private final @Nullable CertificateReloader certificates;
+  private final @Nullable GrpcTlsConfig ratisConfig;
+  private final @Nullable SslContext clientContext;
+  private final @Nullable SslContext serverContext;
 
   /**
-   * Loads the TLS files, if peer TLS is configured. Blocks on disk I/O.
+   * Loads the TLS files, if any are configured. Blocks on disk I/O.
    *
    * @throws IOException if the TLS files are unreadable or invalid
    */
   public PeerTransport(RaftMemberConfig config) throws IOException {
     TlsConfig tls = config.peerTls();
-    this.tlsContexts = tls == null ? null : configureTls(config.name(), tls);
+    this.certificates =
+        tls == null || !tls.files().enabled()
+            ? null
+            : new CertificateReloader(
+                "tidemark-" + config.name() + "-peer-tls",
+                tls.files(),
+                new LoggingReloadListener("peer port"));
+    try {
+      List<String> suites = tls == null ? List.of() : tls.enabledCipherSuites();
+      this.ratisConfig = tls == null ? null : newRatisConfig(certificates, tls, suites);
+      this.clientContext =
+          ratisConfig == null ? null : GrpcUtil.buildSslContextForClient(ratisConfig);
+      this.serverContext =
+          tls == null || certificates == null ? null : newServerContext(certificates, tls, suites);
+    } catch (GeneralSecurityException | IOException | RuntimeException e) {
+      if (certificates != null) {
+        certificates.close();
+      }
+      throw new IOException("TLS files of the peer port: " + e.getMessage(), e);
+    }
   }
 
   /** Opens a channel to a {@link PeerAddressBook#target}. */
@@ -59,29 +84,32 @@ public final class PeerTransport implements AutoCloseable {
     return buildChannel(NettyChannelBuilder.forTarget(target));
   }
 
-  /** Opens a channel to a fixed peer URL. Does not block on DNS. */
+  /** Opens a channel to a fixed peer URL. May block on disk I/O, but not on DNS. */
   public ManagedChannel openChannel(URI peerUrl, PeerAddressMapper addressMapper) {
+    if (clientContext == null && Urls.isTls(peerUrl)) {
+      var unused = defaultClientContext().join(); // or the first call would fail
+    }
     return buildChannel(
         PeerNameResolverProvider.channelBuilderFor(peerUrl, addressMapper)
             .overrideAuthority(Urls.serverName(peerUrl)));
   }
 
-  /** Returns the TLS configuration for Ratis's channels, or null for plaintext. */
+  /** Returns the TLS configuration for Ratis's channels, or null if there is none. */
   public @Nullable GrpcTlsConfig ratisTlsConfig() {
-    return tlsContexts == null ? null : tlsContexts.ratisConfig();
+    return ratisConfig;
   }
 
-  /** Returns the TLS or plaintext negotiator for incoming connections. */
-  public ProtocolNegotiator serverNegotiator() {
-    return tlsContexts == null
-        ? InternalProtocolNegotiators.serverPlaintext()
-        : new PeerTlsNegotiator(tlsContexts.serverContext());
+  /** Returns the negotiator for incoming connections to a listen URL. */
+  public ProtocolNegotiator serverNegotiator(URI listenUrl) {
+    return Urls.isTls(listenUrl)
+        ? new PeerTlsNegotiator(Objects.requireNonNull(serverContext, "peer certificate"))
+        : InternalProtocolNegotiators.serverPlaintext();
   }
 
   @Override
   public void close() {
-    if (tlsContexts != null) {
-      tlsContexts.certificates().close();
+    if (certificates != null) {
+      certificates.close();
     }
   }
 
@@ -90,38 +118,61 @@ public final class PeerTransport implements AutoCloseable {
         .proxyDetector(address -> null)
         .disableRetry()
         .maxInboundMessageSize(RatisProperties.MAX_MESSAGE_BYTES);
-    if (tlsContexts == null) {
-      return builder.usePlaintext().build();
-    }
-    return builder.sslContext(tlsContexts.clientContext()).build();
+    return (clientContext == null ? builder.usePlaintext() : builder.sslContext(clientContext))
+        .build();
   }
 
-  private static TlsContexts configureTls(String memberName, TlsConfig tls) throws IOException {
-    CertificateReloader certificates =
-        new CertificateReloader(
-            "tidemark-" + memberName + "-peer-tls",
-            tls.files(),
-            new LoggingReloadListener("peer port"));
-    try {
-      List<String> suites = tls.enabledCipherSuites();
-      GrpcTlsConfig.Builder ratisConfig =
-          GrpcTlsConfig.newBuilder()
-              .setKeyManager(certificates.keyManager())
-              .setTrustManager(certificates.trustManager())
-              .setMutualTls(true) // sends the client certificate on request
-              .setSslProvider(SslProvider.JDK)
-              .setProtocols(tls.protocols())
-              .setCipherSuites(suites);
-      GrpcTlsConfig config = ratisConfig.build();
-      return new TlsContexts(
-          certificates,
-          config,
-          GrpcUtil.buildSslContextForClient(config),
-          newServerContext(certificates, tls, suites));
-    } catch (GeneralSecurityException | IOException | RuntimeException e) {
-      certificates.close();
-      throw new IOException("TLS files of the peer port: " + e.getMessage(), e);
+  /**
+   * Returns the context with which a member without peer TLS flags dials a TLS URL. As in etcd, it
+   * trusts the system's CAs and presents no certificate. The first call starts to load the CAs.
+   */
+  static CompletableFuture<SslContext> defaultClientContext() {
+    return DefaultClientContext.CONTEXT;
+  }
+
+  private static final class DefaultClientContext {
+    static final CompletableFuture<SslContext> CONTEXT =
+        CompletableFuture.supplyAsync(
+            DefaultClientContext::load,
+            InlineCallExecutorSupplier.newCachedPool("tidemark-peer-cas"));
+
+    private static SslContext load() {
+      LOG.warn(
+          "a peer URL uses TLS, but this member has no peer TLS flags, so it trusts only the"
+              + " system's CAs and presents no certificate; restart it with --peer-cert-file,"
+              + " --peer-key-file and --peer-trusted-ca-file");
+      try {
+        return GrpcSslContexts.configure(SslContextBuilder.forClient(), SslProvider.JDK)
+            .trustManager(ClientTls.trustManager(null))
+            .build();
+      } catch (GeneralSecurityException | IOException e) {
+        throw new IllegalStateException("cannot load the system's CAs", e);
+      }
     }
+  }
+
+  private static GrpcTlsConfig newRatisConfig(
+      @Nullable CertificateReloader certificates, TlsConfig tls, List<String> suites)
+      throws GeneralSecurityException, IOException {
+    GrpcTlsConfig.Builder builder =
+        GrpcTlsConfig.newBuilder()
+            .setMutualTls(true) // sends the client certificate on request
+            .setSslProvider(SslProvider.JDK)
+            .setProtocols(tls.protocols())
+            .setCipherSuites(suites);
+    if (certificates != null) {
+      return builder
+          .setKeyManager(certificates.keyManager())
+          .setTrustManager(certificates.trustManager())
+          .build();
+    }
+    // Only a CA file is configured. Ratis requires a key manager, so it gets one without keys.
+    KeyManagerFactory noKeys = KeyManagerFactory.getInstance("SunX509");
+    noKeys.init(null, null);
+    return builder
+        .setKeyManager(noKeys.getKeyManagers()[0])
+        .setTrustManager(ClientTls.trustManager(tls.files().trustedCaFile()))
+        .build();
   }
 
   private static SslContext newServerContext(
