@@ -106,13 +106,17 @@ public final class SnapshotRestore {
    * same initial cluster have identical stores.
    *
    * @throws IOException with a user-facing message, if the file is unreadable or corrupt or the
-   *     data directory is not empty
+   *     data directory or WAL directory is not empty
    * @throws IllegalArgumentException if the flags are invalid; the message lists one error per line
    */
   public static RestoreResult restore(RestoreOptions options) throws IOException {
     RaftMemberConfig raftConfig = RaftConfigMapper.map(parseConfig(options.flags()), null);
     Path dataDir = raftConfig.dataDirectory();
-    requireEmpty(dataDir);
+    requireEmpty("data-dir", dataDir);
+    Path walDir = raftConfig.wal().directory();
+    if (walDir != null) {
+      requireEmpty("wal-dir", walDir);
+    }
     SnapshotFileReader.HashCheck hashMode =
         options.verifyHash()
             ? SnapshotFileReader.HashCheck.REQUIRED
@@ -141,13 +145,17 @@ public final class SnapshotRestore {
         .accept(new ConfigExtractor());
   }
 
-  private static void requireEmpty(Path dataDir) throws IOException {
-    if (!Files.exists(dataDir)) {
+  private static void requireEmpty(String flag, Path directory) throws IOException {
+    if (!Files.exists(directory)) {
       return;
     }
-    try (Stream<Path> children = Files.list(dataDir)) {
-      if (children.anyMatch(child -> !child.endsWith(RestoredDataDir.STAGING_DIRECTORY))) {
-        throw new IOException("data-dir \"" + dataDir + "\" not empty or could not be read");
+    // A new ext4 file system has lost+found at its mount point.
+    try (Stream<Path> children = Files.list(directory)) {
+      if (children.anyMatch(
+          child ->
+              !child.endsWith(RestoredDataDir.STAGING_DIRECTORY)
+                  && !child.endsWith("lost+found"))) {
+        throw new IOException(flag + " \"" + directory + "\" not empty or could not be read");
       }
     }
   }

@@ -27,6 +27,7 @@ import io.tidemark.ctl.command.maintenance.DefragCommand;
 import io.tidemark.ctl.command.maintenance.DowngradeCommand;
 import io.tidemark.ctl.command.maintenance.EndpointCommand;
 import io.tidemark.ctl.command.maintenance.HashKvCommand;
+import io.tidemark.ctl.command.maintenance.OfflineDefragCommand;
 import io.tidemark.ctl.command.snapshot.ImportCommand;
 import io.tidemark.ctl.command.snapshot.SnapshotCommand;
 import io.tidemark.ctl.command.snapshot.SnapshotRestoreCommand;
@@ -39,46 +40,23 @@ import java.io.InputStream;
 import java.io.PrintStream;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Set;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.ArgSpec;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.ParseResult;
+import picocli.CommandLine.UnmatchedArgumentException;
 
-/** The entry point of {@code tidemarkctl}. */
+/**
+ * The entry point of {@code tidemarkctl}. The system property {@code tidemark.ctl.name} selects
+ * another {@link ProgramName}, in lower case.
+ */
 public final class CtlMain {
-  private static final Set<String> BOOLEAN_FLAGS =
-      Set.of(
-          "--prefix",
-          "--from-key",
-          "--prev-kv",
-          "--keys-only",
-          "--count-only",
-          "--print-value-only",
-          "--ignore-value",
-          "--ignore-lease",
-          "--range",
-          "--learner",
-          "--physical",
-          "--keys",
-          "--once",
-          "--listen",
-          "--progress-notify",
-          "--cluster",
-          "--detail",
-          "--no-password",
-          "--hex",
-          "--skip-hash-check",
-          "--mark-compacted",
-          "--insecure-skip-tls-verify",
-          "--insecure-transport");
-
   private CtlMain() {}
 
   /** Runs one command and exits the process with its exit code. */
@@ -94,20 +72,37 @@ public final class CtlMain {
             new BufferedOutputStream(new FileOutputStream(FileDescriptor.out)),
             false,
             StandardCharsets.UTF_8);
-    int exitCode = run(args, System.getenv(), System.in, out, System.err);
+    String name = System.getProperty("tidemark.ctl.name", "tidemarkctl");
+    int exitCode =
+        run(
+            ProgramName.valueOf(name.toUpperCase(Locale.ROOT)),
+            args,
+            System.getenv(),
+            new CliContext(new GlobalOptions(), System.in, out, System.err));
     out.flush();
     System.exit(exitCode);
+  }
+
+  /**
+   * Runs one {@code tidemarkctl} command without exiting the process, and returns the exit code.
+   */
+  public static int run(
+      String[] args, Map<String, String> env, InputStream in, PrintStream out, PrintStream err) {
+    return run(
+        ProgramName.TIDEMARKCTL, args, env, new CliContext(new GlobalOptions(), in, out, err));
   }
 
   /**
    * Runs one command without exiting the process.
    *
    * @param env the environment; {@code TIDEMARKCTL_<OPTION>} supplies the default of a global
-   *     option
+   *     option, and for etcdctl {@code ETCDCTL_<OPTION>} takes precedence over it
+   * @param context the standard streams, and options that no other command has used
    * @return the exit code
    */
   public static int run(
-      String[] args, Map<String, String> env, InputStream in, PrintStream out, PrintStream err) {
+      ProgramName program, String[] args, Map<String, String> env, CliContext context) {
+    PrintStream err = context.err();
     for (int i = 0; i < args.length; i++) {
       // The JVM replaces undecodable bytes with U+FFFD, so reject the argument: the command would
       // use the wrong key.
@@ -120,29 +115,56 @@ public final class CtlMain {
         return CommandException.BAD_ARGUMENTS;
       }
     }
-    CommandLine root = commandLine(args, env, new CliContext(new GlobalOptions(), in, out, err));
-    root.setOut(new PrintWriter(out, true, StandardCharsets.UTF_8));
-    root.setErr(new PrintWriter(err, true, StandardCharsets.UTF_8));
-    int exitCode = root.execute(normalizeBooleanFlags(args));
-    out.flush();
+    CommandLine root =
+        new CommandLine(new RootCommand(context.options())).setCommandName(program.executable());
+    if (program == ProgramName.ETCDUTL) {
+      useEtcdutlOptions(root.getCommandSpec());
+    }
+    String[] resolved;
+    try {
+      resolved = CommandResolver.resolve(program, root, commands(program, context), args);
+    } catch (CommandException e) {
+      err.println("Error: " + e.getMessage());
+      return e.exitCode();
+    }
+    configure(root, program, env, context);
+    int exitCode = root.execute(resolved);
+    context.out().flush();
     return exitCode;
   }
 
-  private static CommandLine commandLine(
-      String[] args, Map<String, String> env, CliContext context) {
-    CommandLine root = new CommandLine(new RootCommand(context.options()));
-    Map<String, Supplier<Object>> commands = commands(context);
-    // Register only the named command: building picocli's model for all of them would take half of
-    // a short command's run time. Only help, abbreviations and aliases need all of the commands.
-    Supplier<Object> selected = commands.get(commandName(root, args));
-    for (Supplier<Object> command : selected == null ? commands.values() : List.of(selected)) {
-      root.addSubcommand(command.get());
+  private static void useEtcdutlOptions(CommandSpec root) {
+    for (OptionSpec option : List.copyOf(root.options())) {
+      if (!option.usageHelp() && !option.longestName().equals("--write-out")) {
+        root.remove(option);
+      }
     }
-    root.setExpandAtFiles(false)
+    root.addOption(
+        OptionSpec.builder("--timeout")
+            .type(String.class)
+            .scopeType(CommandLine.ScopeType.INHERIT)
+            .description("Ignored; no command waits for a file lock.")
+            .build());
+  }
+
+  /** Configures the parser. picocli applies a setting only to the commands added before it. */
+  private static void configure(
+      CommandLine root, ProgramName program, Map<String, String> env, CliContext context) {
+    Map<String, String> etcdctlEnv = program == ProgramName.ETCDCTL ? env : Map.of();
+    root.setOut(new PrintWriter(context.out(), true, StandardCharsets.UTF_8))
+        .setErr(new PrintWriter(context.err(), true, StandardCharsets.UTF_8))
+        .setExpandAtFiles(false)
         .setOverwrittenOptionsAllowed(true)
-        .setPosixClusteredShortOptionsAllowed(false)
+        .setAllowOptionsAsOptionParameters(true)
         .setAbbreviatedSubcommandsAllowed(true)
-        .setDefaultValueProvider(argument -> defaultFromEnvironment(env, argument))
+        .registerConverter(boolean.class, CtlMain::parseBoolean)
+        .setDefaultValueProvider(
+            argument -> {
+              String value = etcdctlEnv.getOrDefault(variable("ETCDCTL_", argument), "");
+              value = value.isEmpty() ? env.get(variable("TIDEMARKCTL_", argument)) : value;
+              return value == null || value.isEmpty() ? null : value;
+            })
+        .setExecutionStrategy(parsed -> execute(parsed, etcdctlEnv, context.options()))
         .setParameterExceptionHandler(
             (failure, rawArgs) -> {
               String name = failure.getCommandLine().getCommandSpec().qualifiedName();
@@ -152,28 +174,34 @@ public final class CtlMain {
             })
         .setExecutionExceptionHandler(
             (failure, command, parsed) -> reportFailure(failure, context));
-    return root;
   }
 
-  /**
-   * Returns the first argument after the global options, or an empty string if there is none or
-   * help is requested.
-   */
-  private static String commandName(CommandLine root, String[] args) {
-    int i = 0;
-    while (i < args.length && args[i].startsWith("-")) {
-      OptionSpec option = root.getCommandSpec().optionsMap().get(args[i]);
-      if (option != null && option.usageHelp()) {
-        return "";
+  private static int execute(
+      ParseResult parsed, Map<String, String> etcdctlEnv, GlobalOptions options) {
+    for (CommandLine command : parsed.asCommandLineList()) {
+      // picocli ignores unknown arguments next to -h, so "put key -hello" would report success.
+      if (!command.getUnmatchedArguments().isEmpty()) {
+        throw new UnmatchedArgumentException(command, command.getUnmatchedArguments());
       }
-      i += option == null ? 1 : 1 + option.arity().min();
+      for (OptionSpec option : command.getParseResult().matchedOptions()) {
+        String variable = variable("ETCDCTL_", option);
+        if (!etcdctlEnv.getOrDefault(variable, "").isEmpty()) {
+          options.conflictingVariable = variable;
+        }
+      }
     }
-    return i < args.length ? args[i] : "";
+    return new CommandLine.RunLast().execute(parsed);
   }
 
   /** Returns the top-level commands by name, in the order in which the help lists them. */
-  private static Map<String, Supplier<Object>> commands(CliContext context) {
+  private static Map<String, Supplier<Object>> commands(ProgramName program, CliContext context) {
     Map<String, Supplier<Object>> commands = new LinkedHashMap<>();
+    if (program == ProgramName.ETCDUTL) {
+      commands.put("snapshot", () -> snapshotCommand(context));
+      commands.put("defrag", () -> new OfflineDefragCommand(context));
+      commands.put("version", () -> new VersionCommand(context, program.executable()));
+      return commands;
+    }
     commands.put("put", () -> new PutCommand(context));
     commands.put("get", () -> new GetCommand(context));
     commands.put("del", () -> new DeleteCommand(context));
@@ -181,8 +209,12 @@ public final class CtlMain {
     commands.put("compaction", () -> new CompactionCommand(context));
     commands.put("watch", () -> new WatchCommand(context));
     commands.put("lease", () -> leaseCommand(context));
-    // The arguments after the lock name belong to the child program.
-    commands.put("lock", () -> new CommandLine(new LockCommand(context)).setStopAtPositional(true));
+    // The arguments after the lock name belong to the child program. etcdctl needs "--" for that.
+    commands.put(
+        "lock",
+        () ->
+            new CommandLine(new LockCommand(context))
+                .setStopAtPositional(program == ProgramName.TIDEMARKCTL));
     commands.put("elect", () -> new ElectCommand(context));
     commands.put("member", () -> memberCommand(context));
     commands.put("endpoint", () -> endpointCommand(context));
@@ -196,7 +228,7 @@ public final class CtlMain {
     commands.put("move-leader", () -> new MoveLeaderCommand(context));
     commands.put("downgrade", () -> new DowngradeCommand(context));
     commands.put("top", () -> new TopCommand(context));
-    commands.put("version", () -> new VersionCommand(context));
+    commands.put("version", () -> new VersionCommand(context, program.executable()));
     return commands;
   }
 
@@ -251,38 +283,22 @@ public final class CtlMain {
     throw failure;
   }
 
-  private static @Nullable String defaultFromEnvironment(
-      Map<String, String> env, ArgSpec argument) {
-    if (!(argument instanceof OptionSpec option) || !isGlobal(option)) {
-      return null;
-    }
-    String name = option.longestName().substring(2).toUpperCase(Locale.ROOT).replace('-', '_');
-    String value = env.get("TIDEMARKCTL_" + name);
-    return value == null || value.isEmpty() ? null : value;
-  }
-
-  private static boolean isGlobal(OptionSpec option) {
-    return option.inherited() || option.scopeType() == CommandLine.ScopeType.INHERIT;
-  }
-
   /**
-   * Accepts Go's boolean syntax by rewriting {@code --flag=true} to {@code --flag} and dropping
-   * {@code --flag=false}.
+   * Returns the environment variable of a global option, or an empty string for other arguments.
    */
-  private static String[] normalizeBooleanFlags(String[] args) {
-    List<String> normalized = new ArrayList<>();
-    boolean parsingOptions = true;
-    for (String arg : args) {
-      parsingOptions = parsingOptions && !arg.equals("--");
-      int equals = arg.indexOf('=');
-      if (!parsingOptions || equals < 0 || !BOOLEAN_FLAGS.contains(arg.substring(0, equals))) {
-        normalized.add(arg);
-      } else if (arg.endsWith("=true")) {
-        normalized.add(arg.substring(0, equals));
-      } else if (!arg.endsWith("=false")) {
-        normalized.add(arg);
-      }
-    }
-    return normalized.toArray(String[]::new);
+  private static String variable(String prefix, ArgSpec argument) {
+    return argument instanceof OptionSpec option
+            && (option.inherited() || option.scopeType() == CommandLine.ScopeType.INHERIT)
+        ? prefix + option.longestName().substring(2).toUpperCase(Locale.ROOT).replace('-', '_')
+        : "";
+  }
+
+  /** Accepts the same spellings as Go's {@code strconv.ParseBool}. */
+  private static boolean parseBoolean(String text) {
+    return switch (text) {
+      case "1", "t", "T", "true", "True", "TRUE" -> true;
+      case "0", "f", "F", "false", "False", "FALSE" -> false;
+      default -> throw new CommandLine.TypeConversionException("'" + text + "' is not a boolean");
+    };
   }
 }

@@ -1,7 +1,9 @@
 package io.tidemark.ctl;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import io.tidemark.api.etcdserverpb.Compare;
@@ -70,6 +72,48 @@ class CommandArgumentsTest {
     assertEquals(notANumber, runFailing("--endpoints", "get", "compaction", "x"));
     assertEquals(notANumber, runFailing("compact", "x"));
     assertEquals(notANumber, runFailing("comp", "x"));
+  }
+
+  @Test
+  void optionsMayPrecedeTheirCommand() {
+    assertEquals("4 Error: bad sort order XX", runFailing("--order", "XX", "-wjson", "get", "a"));
+    assertEquals(
+        "4 Error: unknown consistency flag \"list\"",
+        runFailing("member", "--consistency", "list", "list"));
+    assertEquals(runSuccessfully("member", "add", "-h"), runSuccessfully("help", "member", "add"));
+    assertEquals(
+        "128 Error: Unknown option: '-ello'",
+        runFailing("put", "a", "-hello").replaceFirst(" \\(while.*", ""));
+  }
+
+  private static GlobalOptions parseOptions(Map<String, String> env, String... args) {
+    PrintStream out = new PrintStream(new ByteArrayOutputStream(), true, StandardCharsets.UTF_8);
+    CliContext context =
+        new CliContext(new GlobalOptions(), InputStream.nullInputStream(), out, out);
+    assertEquals(0, CtlMain.run(ProgramName.TIDEMARKCTL, args, env, context));
+    return context.options();
+  }
+
+  @Test
+  void booleanFlagsOverrideTheEnvironment() {
+    Map<String, String> env = Map.of("TIDEMARKCTL_HEX", "1");
+    assertTrue(parseOptions(env, "version").hex);
+    assertTrue(parseOptions(env, "version", "--hex").hex);
+    assertFalse(parseOptions(env, "--hex=false", "version").hex);
+    assertFalse(parseOptions(Map.of(), "--hex", "version", "--hex=0").hex);
+    assertEquals(
+        "128 Error: Invalid value for option '--hex': 'no' is not a boolean",
+        runFailing("version", "--hex=no"));
+  }
+
+  @Test
+  void insecureTransportSelectsTlsForEndpointsWithoutAScheme() {
+    String mixed = "128 Error: cannot mix TLS and plaintext endpoints";
+    assertEquals(
+        mixed, runFailing("get", "a", "--endpoints=a:1,http://b:1", "--insecure-transport=false"));
+    assertEquals(
+        mixed, runFailing("get", "a", "--endpoints=a:1,https://b:1", "--insecure-transport"));
+    assertEquals(mixed, runFailing("get", "a", "--endpoints=a:1,https://b:1"));
   }
 
   @Test

@@ -3,11 +3,13 @@ package io.tidemark.ctl.client;
 import io.grpc.Channel;
 import io.grpc.ClientInterceptors;
 import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
 import io.grpc.NameResolverRegistry;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.AbstractStub;
+import io.grpc.stub.MetadataUtils;
 import io.netty.channel.ChannelOption;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.ctl.cli.CommandException;
@@ -61,6 +63,7 @@ public final class ClusterConnection implements AutoCloseable {
    * user must be authenticated.
    */
   public static ClusterConnection open(GlobalOptions options, List<ClientEndpoint> endpoints) {
+    options.validateForConnection();
     boolean tls = options.usesTls(endpoints.get(0));
     for (ClientEndpoint clientEndpoint : endpoints) {
       if (options.usesTls(clientEndpoint) != tls) {
@@ -69,10 +72,25 @@ public final class ClusterConnection implements AutoCloseable {
     }
     NettyChannelBuilder builder =
         NettyChannelBuilder.forTarget(EndpointResolverProvider.target(endpoints))
-            .maxInboundMessageSize(Integer.MAX_VALUE)
+            .maxInboundMessageSize(
+                options.maxRecvBytes > 0 ? options.maxRecvBytes : Integer.MAX_VALUE)
             .withOption(
                 ChannelOption.CONNECT_TIMEOUT_MILLIS,
                 (int) GoFormat.parseDuration("--dial-timeout", options.dialTimeout).toMillis());
+    if (!options.keepaliveTime.isEmpty()) {
+      long time = GoFormat.parseDuration("--keepalive-time", options.keepaliveTime).toNanos();
+      long wait = GoFormat.parseDuration("--keepalive-timeout", options.keepaliveTimeout).toNanos();
+      if (time > 0 && wait > 0) {
+        builder
+            .keepAliveTime(time, TimeUnit.NANOSECONDS)
+            .keepAliveTimeout(wait, TimeUnit.NANOSECONDS);
+      }
+    }
+    if (!options.authToken.isEmpty()) {
+      Metadata headers = new Metadata();
+      headers.put(TokenAuthInterceptor.TOKEN, options.authToken);
+      builder.intercept(MetadataUtils.newAttachHeadersInterceptor(headers));
+    }
     if (tls) {
       builder.sslContext(ClientSslContextFactory.forGrpc(options));
     } else {
@@ -84,11 +102,14 @@ public final class ClusterConnection implements AutoCloseable {
         managedChannel, authenticate(managedChannel, options, timeout), timeout);
   }
 
-  /** Authenticates the user. Returns null if no user was given or authentication is disabled. */
+  /**
+   * Authenticates the user. Returns null if no user or a token was given, or authentication is
+   * disabled.
+   */
   private static @Nullable TokenAuthInterceptor authenticate(
       ManagedChannel managedChannel, GlobalOptions options, Duration timeout) {
     String user = options.userName();
-    if (user == null) {
+    if (user == null || !options.authToken.isEmpty()) {
       return null;
     }
     try {

@@ -1,10 +1,15 @@
 package io.tidemark.ctl.client;
 
+import io.tidemark.ctl.cli.CommandException;
+import java.io.Console;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ScopeType;
 
-/** The options that every command accepts, before or after the command name. */
+/**
+ * The options that every command accepts, before or after the command name. A boolean needs a
+ * {@code fallbackValue}: without one, picocli negates a default that the environment has set.
+ */
 public final class GlobalOptions {
   @Option(
       names = {"-h", "--help"},
@@ -27,7 +32,11 @@ public final class GlobalOptions {
       description = "Output format: simple, fields, json or table.")
   public String writeOut = "simple";
 
-  @Option(names = "--hex", scope = ScopeType.INHERIT, description = "Print keys and values in hex.")
+  @Option(
+      names = "--hex",
+      fallbackValue = "true",
+      scope = ScopeType.INHERIT,
+      description = "Print keys and values in hex.")
   public boolean hex;
 
   @Option(
@@ -67,16 +76,17 @@ public final class GlobalOptions {
 
   @Option(
       names = "--insecure-skip-tls-verify",
+      fallbackValue = "true",
       scope = ScopeType.INHERIT,
       description = "Skip server certificate verification (for testing only).")
   boolean insecureSkipTlsVerify;
 
   @Option(
       names = "--insecure-transport",
+      fallbackValue = "true",
       scope = ScopeType.INHERIT,
-      hidden = true,
-      description = "Ignored; TLS is used for https:// endpoints and when TLS files are given.")
-  boolean insecureTransport;
+      description = "If false, use TLS for endpoints without a scheme even without TLS files.")
+  boolean insecureTransport = true;
 
   @Option(
       names = "--user",
@@ -92,9 +102,75 @@ public final class GlobalOptions {
       description = "Password for authentication, if not included in --user.")
   String password = "";
 
+  @Option(
+      names = "--auth-jwt-token",
+      scope = ScopeType.INHERIT,
+      description = "JWT for authentication, instead of --user.")
+  String authToken = "";
+
+  @Option(
+      names = "--keepalive-time",
+      scope = ScopeType.INHERIT,
+      description = "Idle time before a keepalive ping, at least 10s (default: no pings).")
+  String keepaliveTime = "";
+
+  @Option(
+      names = "--keepalive-timeout",
+      scope = ScopeType.INHERIT,
+      description = "Timeout for the response to a keepalive ping (default: 6s).")
+  String keepaliveTimeout = "6s";
+
+  @Option(
+      names = "--max-recv-bytes",
+      scope = ScopeType.INHERIT,
+      description = "Maximum size of a response (default: no limit).")
+  int maxRecvBytes;
+
+  @Option(
+      names = {"-d", "--discovery-srv"},
+      hidden = true,
+      scope = ScopeType.INHERIT,
+      description = "Not supported.")
+  String discoverySrv = "";
+
+  @Option(
+      names = {"--discovery-srv-name", "--max-request-bytes"},
+      hidden = true,
+      scope = ScopeType.INHERIT,
+      description = "Ignored.")
+  String ignoredValue = "";
+
+  @Option(
+      names = {"--debug", "--insecure-discovery"},
+      hidden = true,
+      scope = ScopeType.INHERIT,
+      description = "Ignored.")
+  boolean ignoredFlag;
+
+  /** An {@code ETCDCTL_*} variable whose option was given too, or an empty string. */
+  public String conflictingVariable = "";
+
+  /** Rejects the options with which a command might reach a cluster that the user did not mean. */
+  void validateForConnection() {
+    if (!conflictingVariable.isEmpty()) {
+      throw new CommandException(
+          CommandException.ERROR,
+          "conflicting environment variable "
+              + conflictingVariable
+              + "; unset it or omit its flag");
+    }
+    if (!discoverySrv.isEmpty()) {
+      throw new CommandException(
+          CommandException.BAD_FEATURE,
+          "--discovery-srv is not supported; list the members in --endpoints");
+    }
+  }
+
   boolean usesTls(ClientEndpoint clientEndpoint) {
+    boolean hasFiles = !(caCert.isEmpty() && cert.isEmpty() && key.isEmpty());
     return clientEndpoint.tls()
-        || (!clientEndpoint.plaintext() && !(caCert.isEmpty() && cert.isEmpty() && key.isEmpty()));
+        || (!clientEndpoint.plaintext()
+            && (hasFiles || !insecureTransport || insecureSkipTlsVerify));
   }
 
   /** Returns the user name, or null if none was given. */
@@ -106,7 +182,13 @@ public final class GlobalOptions {
     return colon < 0 || !password.isEmpty() ? user : user.substring(0, colon);
   }
 
-  String userPassword() {
+  /** Returns the password. If none was given and there is a terminal, prompts for it once. */
+  synchronized String userPassword() {
+    Console console = password.isEmpty() && !user.contains(":") ? System.console() : null;
+    char[] typed = console == null ? null : console.readPassword("Password: ");
+    if (typed != null) {
+      password = new String(typed);
+    }
     int colon = user.indexOf(':');
     if (!password.isEmpty() || colon < 0) {
       return password;

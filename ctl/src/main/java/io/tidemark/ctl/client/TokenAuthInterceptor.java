@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * Thread-safe.
  */
 final class TokenAuthInterceptor implements ClientInterceptor {
-  private static final Metadata.Key<String> TOKEN =
+  static final Metadata.Key<String> TOKEN =
       Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
 
   private final Channel channel;

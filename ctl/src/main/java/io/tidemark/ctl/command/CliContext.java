@@ -78,6 +78,17 @@ public record CliContext(GlobalOptions options, InputStream in, PrintStream out,
     }
   }
 
+  /** Returns a builder for a child process with the standard streams and locale of the user. */
+  public static ProcessBuilder childProcess(List<String> command) {
+    ProcessBuilder builder = new ProcessBuilder(command).inheritIO();
+    // The launcher script overrode LC_ALL for this JVM.
+    String locale = System.getProperty("tidemark.caller.lc.all");
+    if (locale != null) {
+      builder.environment().compute("LC_ALL", (name, current) -> locale.isEmpty() ? null : locale);
+    }
+    return builder;
+  }
+
   public boolean isSimpleFormat() {
     return options.writeOut.equalsIgnoreCase("simple");
   }

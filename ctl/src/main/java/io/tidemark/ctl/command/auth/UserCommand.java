@@ -43,7 +43,7 @@ public final class UserCommand {
   static final class UserAddCommand extends AbstractAuthCommand {
     @Option(
         names = "--interactive",
-        arity = "1",
+        fallbackValue = "true",
         description = "If false, read the password from standard input instead of prompting.")
     boolean interactive = true;
 
@@ -147,7 +147,7 @@ public final class UserCommand {
   static final class UserChangePasswordCommand extends AbstractAuthCommand {
     @Option(
         names = "--interactive",
-        arity = "1",
+        fallbackValue = "true",
         description = "If false, read the password from standard input instead of prompting.")
     boolean interactive = true;
 

@@ -4,6 +4,7 @@ import io.tidemark.api.etcdserverpb.KVGrpc;
 import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.api.etcdserverpb.RangeRequest.SortOrder;
 import io.tidemark.api.etcdserverpb.RangeRequest.SortTarget;
+import io.tidemark.api.etcdserverpb.RangeResponse;
 import io.tidemark.ctl.cli.CommandException;
 import io.tidemark.ctl.cli.ConsistencyOption;
 import io.tidemark.ctl.cli.KeyRangeArgument;
@@ -72,6 +73,9 @@ public final class GetCommand implements Callable<Integer> {
   @Option(names = "--max-create-rev", defaultValue = "0", description = "Maximum create revision.")
   long maxCreateRevision;
 
+  @Option(names = "--stream", description = "Use the RangeStream RPC, for a large range.")
+  boolean stream;
+
   public GetCommand(CliContext context) {
     this.context = context;
   }
@@ -87,10 +91,15 @@ public final class GetCommand implements Callable<Integer> {
     }
     Printer printer = context.printer(content());
     try (ClusterConnection clusterConnection = context.connect()) {
-      printer.range(
-          clusterConnection
-              .withCommandTimeout(KVGrpc.newBlockingStub(clusterConnection.channel()))
-              .range(request));
+      var kv =
+          clusterConnection.withCommandTimeout(KVGrpc.newBlockingStub(clusterConnection.channel()));
+      if (stream) {
+        RangeResponse.Builder merged = RangeResponse.newBuilder();
+        kv.rangeStream(request).forEachRemaining(part -> merged.mergeFrom(part.getRangeResponse()));
+        printer.range(merged.build());
+      } else {
+        printer.range(kv.range(request));
+      }
     }
     return 0;
   }

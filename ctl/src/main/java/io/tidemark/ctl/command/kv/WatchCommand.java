@@ -8,27 +8,34 @@ import io.tidemark.api.etcdserverpb.WatchGrpc;
 import io.tidemark.api.etcdserverpb.WatchRequest;
 import io.tidemark.api.etcdserverpb.WatchResponse;
 import io.tidemark.ctl.cli.CommandException;
+import io.tidemark.ctl.cli.GoFormat;
 import io.tidemark.ctl.cli.KeyRangeArgument;
 import io.tidemark.ctl.client.ClusterConnection;
 import io.tidemark.ctl.command.CliContext;
 import io.tidemark.ctl.output.Printer;
 import io.tidemark.ctl.output.TablePrinter;
 import io.tidemark.mvcc.model.KeyRange;
+import java.io.IOException;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
 
 /**
- * The {@code watch KEY [RANGE_END]} command. Prints events until interrupted, and resumes the watch
- * after a member restart.
+ * The {@code watch KEY [RANGE_END] [-- COMMAND]} command. Prints events until interrupted, and
+ * resumes the watch after a member restart.
  */
 @Command(name = "watch", description = "Watch a key or a range of keys.")
 public final class WatchCommand implements Callable<Integer> {
   private final CliContext context;
 
-  @Parameters(arity = "0..*", paramLabel = "KEY [RANGE_END]")
+  @Parameters(arity = "0..*", paramLabel = "KEY [RANGE_END] [-- COMMAND]")
   List<String> args = List.of();
 
   @Option(names = "--prefix", description = "Watch all keys with the prefix KEY.")
@@ -48,6 +55,17 @@ public final class WatchCommand implements Callable<Integer> {
       description = "Request periodic progress notifications while there are no events.")
   boolean progressNotify;
 
+  @Option(
+      names = {"-i", "--interactive"},
+      hidden = true,
+      description = "Not supported.")
+  boolean interactive;
+
+  @Spec @Nullable CommandSpec spec;
+
+  /** The command to run for each event; empty for none. */
+  private List<String> program = List.of();
+
   /** The start revision of the next stream; 0 for the current revision. */
   private long nextRevision;
 
@@ -60,6 +78,17 @@ public final class WatchCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
+    if (interactive) {
+      throw new CommandException(
+          CommandException.BAD_FEATURE,
+          "watch --interactive is not supported; run one 'watch KEY' command for each key or range");
+    }
+    List<String> all = Objects.requireNonNull(spec).commandLine().getParseResult().originalArgs();
+    int afterDashes = all.contains("--") ? all.size() - all.indexOf("--") - 1 : 0;
+    if (afterDashes < args.size()) { // Otherwise "--" precedes a key that starts with a dash.
+      program = args.subList(args.size() - afterDashes, args.size());
+      args = args.subList(0, args.size() - afterDashes);
+    }
     WatchCreateRequest create = buildRequest();
     Printer printer = context.printer();
     if (printer instanceof TablePrinter) {
@@ -97,6 +126,9 @@ public final class WatchCommand implements Callable<Integer> {
           nextRevision = nextRevision > 0 ? nextRevision : response.getHeader().getRevision() + 1;
         } else {
           printer.watch(response);
+          if (!program.isEmpty()) {
+            runProgram(response);
+          }
           nextRevision = Math.max(nextRevision, lastRevision(response) + 1);
         }
       }
@@ -108,6 +140,26 @@ public final class WatchCommand implements Callable<Integer> {
       throw Status.CANCELLED.withDescription("interrupted").asRuntimeException();
     } finally {
       call.cancel("done", null);
+    }
+  }
+
+  private void runProgram(WatchResponse response) throws InterruptedException {
+    context.out().flush();
+    for (var event : response.getEventsList()) {
+      ProcessBuilder builder = CliContext.childProcess(program);
+      Map<String, String> env = builder.environment();
+      env.put("ETCD_WATCH_REVISION", Long.toString(response.getHeader().getRevision()));
+      env.put("ETCD_WATCH_EVENT_TYPE", GoFormat.quote(event.getType().name()));
+      env.put("ETCD_WATCH_KEY", GoFormat.quote(event.getKv().getKey()));
+      env.put("ETCD_WATCH_VALUE", GoFormat.quote(event.getKv().getValue()));
+      try {
+        int status = builder.start().waitFor();
+        if (status != 0) {
+          throw new IOException("exit status " + status);
+        }
+      } catch (IOException e) {
+        throw new CommandException(CommandException.ERROR, program.get(0) + ": " + e.getMessage());
+      }
     }
   }
 

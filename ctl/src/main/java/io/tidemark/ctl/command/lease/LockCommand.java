@@ -83,14 +83,9 @@ public final class LockCommand implements Callable<Integer> {
 
   private int runProgram(LeaseSession lease, LockResponse lockResponse, long revision)
       throws IOException, InterruptedException {
-    ProcessBuilder builder = new ProcessBuilder(args.subList(1, args.size())).inheritIO();
+    ProcessBuilder builder = CliContext.childProcess(args.subList(1, args.size()));
     builder.environment().put("ETCD_LOCK_KEY", lockResponse.getKey().toStringUtf8());
     builder.environment().put("ETCD_LOCK_REV", Long.toString(revision));
-    // Gives the child process the user's LC_ALL, which the launcher script overrode for this JVM.
-    String locale = System.getProperty("tidemark.caller.lc.all");
-    if (locale != null) {
-      builder.environment().compute("LC_ALL", (name, current) -> locale.isEmpty() ? null : locale);
-    }
     return lease.startProcess(builder).waitFor();
   }
 }

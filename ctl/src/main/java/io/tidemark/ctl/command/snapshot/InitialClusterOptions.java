@@ -27,6 +27,15 @@ final class InitialClusterOptions {
   String dataDir = "";
 
   @Option(
+      names = "--wal-dir",
+      description =
+          "The member's --wal-dir; must be absent or empty. Its first start creates the log.")
+  String walDir = "";
+
+  @Option(names = "--initial-memory-map-size", hidden = true, description = "Ignored.")
+  String memoryMapSize = "";
+
+  @Option(
       names = "--initial-cluster",
       defaultValue = "default=http://localhost:2380",
       description =
@@ -103,6 +112,9 @@ final class InitialClusterOptions {
     flags.add("--initial-cluster-state=new");
     flags.add("--initial-cluster-token=" + token);
     flags.add("--initial-advertise-peer-urls=" + peerUrls);
+    if (!walDir.isEmpty()) {
+      flags.add("--wal-dir=" + walDir);
+    }
     return flags;
   }
 }

@@ -1,0 +1,89 @@
+package io.tidemark.ctl;
+
+import io.tidemark.ctl.cli.CommandException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Model.OptionSpec;
+
+/**
+ * Finds the command that the arguments name. etcd's tools accept a command's options before its
+ * name, as in {@code etcdutl --data-dir DIR snapshot restore FILE}, and picocli does not.
+ */
+final class CommandResolver {
+  private CommandResolver() {}
+
+  /**
+   * Adds the necessary commands to {@code root}, and returns the arguments with the names of the
+   * command and its subcommand first.
+   *
+   * @throws CommandException if only etcd's tool has the command
+   */
+  static String[] resolve(
+      ProgramName program,
+      CommandLine root,
+      Map<String, Supplier<Object>> commands,
+      String[] args) {
+    List<String> rest = new ArrayList<>(List.of(args));
+    List<String> resolved = new ArrayList<>();
+    String name = removeFirstWord(root, rest);
+    if (name.equals("help") || name.equals("options")) {
+      rest.add("--help");
+      name = removeFirstWord(root, rest);
+    }
+    String alternative = program.alternativeTo(name);
+    if (alternative != null) {
+      throw new CommandException(
+          CommandException.BAD_FEATURE, "Tidemark has no " + name + " command; " + alternative);
+    }
+    // Register only the named command: building picocli's model for all of them would take half of
+    // a short command's run time. Only help, abbreviations and aliases need all of the commands.
+    Supplier<Object> selected = commands.get(name);
+    for (Supplier<Object> command : selected == null ? commands.values() : List.of(selected)) {
+      root.addSubcommand(command.get());
+    }
+    resolved.add(name);
+    CommandLine command = root.getSubcommands().get(name);
+    if (command != null && !command.getSubcommands().isEmpty()) {
+      resolved.add(removeFirstWord(command, rest));
+    }
+    resolved.removeIf(String::isEmpty);
+    resolved.addAll(rest);
+    return resolved.toArray(String[]::new);
+  }
+
+  /**
+   * Removes and returns the first argument that is neither an option nor an option's value. Returns
+   * an empty string if there is none before {@code --} or a request for help.
+   */
+  private static String removeFirstWord(CommandLine command, List<String> args) {
+    int i = 0;
+    while (i < args.size() && !args.get(i).equals("--")) {
+      String arg = args.get(i);
+      if (!arg.startsWith("-")) {
+        return args.remove(i);
+      }
+      OptionSpec option = findOption(command, arg);
+      if (option != null && option.usageHelp()) {
+        break;
+      }
+      // Like etcd's tools, assume that an option that is not known yet has a value.
+      boolean attached = arg.contains("=") || (!arg.startsWith("--") && arg.length() > 2);
+      i += attached || (option != null && option.arity().min() == 0) ? 1 : 2;
+    }
+    return "";
+  }
+
+  private static @Nullable OptionSpec findOption(CommandLine command, String name) {
+    for (CommandLine subcommand : command.getSubcommands().values()) {
+      OptionSpec option = findOption(subcommand, name);
+      if (option != null) {
+        return option;
+      }
+    }
+    return command.getCommandSpec().optionsMap().get(name);
+  }
+}

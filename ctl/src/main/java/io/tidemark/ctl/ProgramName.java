@@ -1,0 +1,37 @@
+package io.tidemark.ctl;
+
+import java.util.Locale;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** The names under which the command-line client is installed. */
+public enum ProgramName {
+  TIDEMARKCTL,
+  ETCDCTL,
+  /** Has only the commands that work on files. */
+  ETCDUTL;
+
+  private static final String NO_COMPLETION = "--help lists the commands and options";
+
+  private static final Map<String, String> ETCDCTL_ALTERNATIVES =
+      Map.of(
+          "check", "measure the cluster with tidemark-bench",
+          "make-mirror", "use etcd's own etcdctl, which works with Tidemark",
+          "completion", NO_COMPLETION);
+
+  private static final Map<String, String> ETCDUTL_ALTERNATIVES =
+      Map.of(
+          "hashkv", "run 'etcdctl endpoint hashkv' against a running member",
+          "migrate", "run 'etcdctl downgrade enable' before installing an earlier release",
+          "completion", NO_COMPLETION);
+
+  /** Returns the name of the executable. */
+  String executable() {
+    return name().toLowerCase(Locale.ROOT);
+  }
+
+  /** Returns what replaces a command that only etcd's tool has, or null for any other word. */
+  @Nullable String alternativeTo(String command) {
+    return (this == ETCDUTL ? ETCDUTL_ALTERNATIVES : ETCDCTL_ALTERNATIVES).get(command);
+  }
+}
