@@ -85,6 +85,7 @@
     <nullaway.version>0.13.1</nullaway.version>
     <bouncycastle.version>1.84</bouncycastle.version>
     <nimbus-jose-jwt.version>10.10</nimbus-jose-jwt.version>
+    <opentelemetry.version>1.68.0</opentelemetry.version>
     <picocli.version>4.7.7</picocli.version>
     <!-- The version grpc-protobuf is built against; generated code and runtime must not differ. -->
     <protobuf.version>3.25.9</protobuf.version>
@@ -119,6 +120,13 @@
         <groupId>com.google.protobuf</groupId>
         <artifactId>protobuf-bom</artifactId>
         <version>${protobuf.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
+      <dependency>
+        <groupId>io.opentelemetry</groupId>
+        <artifactId>opentelemetry-bom</artifactId>
+        <version>${opentelemetry.version}</version>
         <type>pom</type>
         <scope>import</scope>
       </dependency>

@@ -34,12 +34,6 @@ record Flag(String name, Kind kind, String defaultValue, Support support, String
   enum Support {
     /** The flag takes effect. */
     SUPPORTED,
-    /** The feature is not implemented yet. Setting the flag causes a warning. */
-    NOT_IMPLEMENTED,
-    /**
-     * The feature is not implemented and ignoring the flag would be unsafe. Setting it is an error.
-     */
-    REJECTED,
     /** The flag does not apply to Tidemark. Setting it causes a warning. */
     IGNORED
   }

@@ -159,17 +159,20 @@ final class FlagRegistry {
         "While this member is the leader, promote learners to voting members once they have"
             + " caught up. Not an etcd flag.");
     boolFlag(
+        "autopilot",
+        false,
+        "Let a member with an empty data directory join the cluster by itself, replacing a member"
+            + " that had its peer URL. Set it on every member. Not an etcd flag.");
+    boolFlag(
         "force-new-cluster",
         false,
         "Force a new single-member cluster from this member's data, removing all other members.");
   }
 
   private void addDiscoveryFlags() {
-    rejected(
-        "discovery-srv", Kind.STRING, "", "DNS domain whose SRV records list the initial cluster.");
-    rejected(
+    stringFlag("discovery-srv", "", "DNS domain whose SRV records list the initial cluster.");
+    stringFlag(
         "discovery-srv-name",
-        Kind.STRING,
         "",
         "Suffix of the DNS SRV service name queried for --discovery-srv.");
     stringFlag(
@@ -406,6 +409,15 @@ final class FlagRegistry {
         "Type of authentication token: 'simple', or 'jwt,sign-method=ALG,pub-key=FILE,priv-key=FILE,ttl=DURATION'.");
     uintFlag("auth-token-ttl", "300", "Lifetime in seconds of a simple authentication token.");
     uintFlag("bcrypt-cost", "10", "Cost factor for hashing passwords with bcrypt, from 4 to 31.");
+    stringFlag(
+        "root-password",
+        "",
+        "If authentication is disabled, give the user root this password and enable"
+            + " authentication before serving clients. Not an etcd flag.");
+    stringFlag(
+        "root-password-file",
+        "",
+        "Path to a file that contains the value of --root-password. Not an etcd flag.");
   }
 
   private void addPeerSecurityFlags() {
@@ -560,31 +572,31 @@ final class FlagRegistry {
   }
 
   private void addTracingFlags() {
-    notImplemented(
+    supported(
         "enable-distributed-tracing",
         Kind.BOOL,
         "false",
         "Enable OpenTelemetry distributed tracing.");
-    notImplemented(
+    supported(
         "distributed-tracing-address",
         Kind.STRING,
         "localhost:4317",
         "Address (HOST:PORT) of the OpenTelemetry collector for distributed tracing.");
-    notImplemented(
+    supported(
         "distributed-tracing-service-name",
         Kind.STRING,
         "etcd",
         "Service name reported in distributed traces.");
-    notImplemented(
+    supported(
         "distributed-tracing-instance-id",
         Kind.STRING,
         "",
         "Instance ID that identifies this member in distributed traces.");
-    notImplemented(
+    supported(
         "distributed-tracing-sampling-rate",
         Kind.UINT,
         "0",
-        "Number of spans sampled per million for distributed tracing.");
+        "Number of requests per million that are traced, besides those whose caller traces them.");
   }
 
   private void stringFlag(String name, String defaultValue, String help) {
@@ -601,14 +613,6 @@ final class FlagRegistry {
 
   private void supported(String name, Kind kind, String defaultValue, String help) {
     flags.put(name, new Flag(name, kind, defaultValue, Support.SUPPORTED, help));
-  }
-
-  private void notImplemented(String name, Kind kind, String defaultValue, String help) {
-    flags.put(name, new Flag(name, kind, defaultValue, Support.NOT_IMPLEMENTED, help));
-  }
-
-  private void rejected(String name, Kind kind, String defaultValue, String help) {
-    flags.put(name, new Flag(name, kind, defaultValue, Support.REJECTED, help));
   }
 
   private void ignored(String name, Kind kind, String defaultValue) {

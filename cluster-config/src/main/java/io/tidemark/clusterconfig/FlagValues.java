@@ -265,7 +265,8 @@ final class FlagValues {
   String invalidValueMessage(String name, String reason) {
     Assignment assignment = assignments.get(name);
     String source = assignment == null ? "flag -" + name : assignment.source();
-    return "invalid value \"" + string(name) + "\" for " + source + ": " + reason;
+    String value = name.endsWith("-password") ? "" : "\"" + string(name) + "\" ";
+    return "invalid value " + value + "for " + source + ": " + reason;
   }
 
   private static String defaultOf(String name) {

@@ -1,6 +1,8 @@
 package io.tidemark.clusterconfig;
 
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 
@@ -29,6 +31,7 @@ final class FlagValuesLoader {
     } else {
       flags.setFromFile();
       new ConfigFileParser(file, flags).parse();
+      rejectIgnoredRootPassword(env);
       if (args.values().keySet().stream().anyMatch(name -> !name.equals("config-file"))) {
         flags.addWarning(
             "loaded server configuration from "
@@ -38,6 +41,18 @@ final class FlagValuesLoader {
     }
     reportUnsupportedFlags();
     return flags;
+  }
+
+  /** Ignoring the password would leave a cluster open that its operator meant to protect. */
+  private void rejectIgnoredRootPassword(Map<String, String> env) {
+    for (String name : List.of("root-password", "root-password-file")) {
+      String variable = Objects.requireNonNull(FlagRegistry.INSTANCE.find(name)).envVarName();
+      if (args.values().containsKey(name) || !env.getOrDefault(variable, "").isEmpty()) {
+        flags.addError(
+            "--%1$s and %2$s cannot be combined with --config-file; set %1$s in the file"
+                .formatted(name, variable));
+      }
+    }
   }
 
   private void readEnvironment(Map<String, String> env) {
@@ -87,15 +102,8 @@ final class FlagValuesLoader {
 
   private void reportUnsupportedFlags() {
     for (Flag flag : FlagRegistry.INSTANCE.all()) {
-      if (!flags.differsFromDefault(flag.name())) {
-        continue;
-      }
-      switch (flag.support()) {
-        case NOT_IMPLEMENTED ->
-            flags.addWarning("--" + flag.name() + " is accepted but not supported yet");
-        case REJECTED -> flags.addError("--" + flag.name() + " is not supported yet");
-        case IGNORED -> flags.addWarning("--" + flag.name() + " is accepted but has no effect");
-        case SUPPORTED -> {}
+      if (flag.support() == Flag.Support.IGNORED && flags.differsFromDefault(flag.name())) {
+        flags.addWarning("--" + flag.name() + " is accepted but has no effect");
       }
     }
   }

@@ -21,11 +21,6 @@ final class HelpText {
         text.append(" '").append(flag.defaultValue()).append('\'');
       }
       text.append("\n    ").append(flag.usage());
-      switch (flag.support()) {
-        case NOT_IMPLEMENTED -> text.append(" Not supported yet; has no effect.");
-        case REJECTED -> text.append(" Not supported yet; setting it is an error.");
-        case IGNORED, SUPPORTED -> {}
-      }
       text.append('\n');
     }
     return text.toString();

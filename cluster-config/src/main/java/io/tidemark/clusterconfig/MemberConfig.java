@@ -9,6 +9,7 @@ import io.tidemark.clusterconfig.model.MemberLimits;
 import io.tidemark.clusterconfig.model.MemberUrls;
 import io.tidemark.clusterconfig.model.RaftConfig;
 import io.tidemark.clusterconfig.model.SecurityConfig;
+import io.tidemark.clusterconfig.model.TracingConfig;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -35,6 +36,7 @@ import org.jspecify.annotations.Nullable;
  * @param security TLS and authentication settings
  * @param http settings of the HTTP endpoints
  * @param logging log level, format and outputs
+ * @param tracing distributed tracing settings; null if tracing is disabled
  */
 public record MemberConfig(
     String name,
@@ -50,7 +52,8 @@ public record MemberConfig(
     GrpcKeepaliveConfig keepalive,
     SecurityConfig security,
     HttpConfig http,
-    LoggingConfig logging) {
+    LoggingConfig logging,
+    @Nullable TracingConfig tracing) {
   /**
    * Returns whether an earlier start or a restore has initialized the data directory. As in etcd,
    * the {@code --initial-*} flags are then ignored. Blocks on disk I/O.
@@ -68,7 +71,10 @@ public record MemberConfig(
             bootstrap.token(),
             bootstrap.strictReconfigCheck(),
             bootstrap.autoPromoteLearners(),
-            bootstrap.forceNewCluster());
+            bootstrap.autopilot(),
+            bootstrap.forceNewCluster(),
+            bootstrap.srvDomain(),
+            bootstrap.srvName());
     return new MemberConfig(
         name,
         dataDir,
@@ -83,6 +89,7 @@ public record MemberConfig(
         keepalive,
         security,
         http,
-        logging);
+        logging,
+        tracing);
   }
 }

@@ -7,12 +7,17 @@ import io.tidemark.clusterconfig.model.GrpcKeepaliveConfig;
 import io.tidemark.clusterconfig.model.HttpConfig;
 import io.tidemark.clusterconfig.model.MemberLimits;
 import io.tidemark.clusterconfig.model.MemberUrls;
+import io.tidemark.clusterconfig.model.Password;
 import io.tidemark.clusterconfig.model.RaftConfig;
 import io.tidemark.clusterconfig.model.SecurityConfig;
 import io.tidemark.clusterconfig.model.TlsInfo;
+import io.tidemark.clusterconfig.model.TracingConfig;
 import io.tidemark.clusterconfig.types.HostPort;
 import io.tidemark.clusterconfig.types.Urls;
+import java.io.IOException;
 import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -32,6 +37,7 @@ final class MemberConfigFactory {
   private static final long MIN_STORE_MEMORY_BYTES = 16L * 1024 * 1024;
   private static final long MAX_UINT32 = 4_294_967_295L;
   private static final int MAX_CERT_VALIDITY_YEARS = 1000;
+  private static final int MAX_PASSWORD_BYTES = 72; // bcrypt ignores the rest
   private static final int MIN_BCRYPT_COST = 4;
   private static final int MAX_BCRYPT_COST = 31;
   private static final int DEFAULT_BCRYPT_COST = 10;
@@ -100,7 +106,23 @@ final class MemberConfigFactory {
             flags.duration("grpc-keepalive-timeout")),
         security(),
         http(),
-        logging());
+        logging(),
+        tracing());
+  }
+
+  private @Nullable TracingConfig tracing() {
+    if (!flags.bool("enable-distributed-tracing")) {
+      return null;
+    }
+    String address = flags.string("distributed-tracing-address");
+    if (Urls.parse("http://" + address, new ArrayList<>()).size() != 1) {
+      flags.addInvalidValue("distributed-tracing-address", "expected HOST:PORT");
+    }
+    return new TracingConfig(
+        address,
+        flags.string("distributed-tracing-service-name"),
+        flags.string("distributed-tracing-instance-id"),
+        flags.intInRange("distributed-tracing-sampling-rate", 0, 1_000_000));
   }
 
   /**
@@ -168,8 +190,11 @@ final class MemberConfigFactory {
         flags.enumValue("initial-cluster-state", BootstrapConfig.ClusterState.class),
         discovery == null ? flags.string("initial-cluster-token") : discovery.token(),
         flags.bool("strict-reconfig-check"),
-        flags.bool("auto-promote-learners"),
-        flags.bool("force-new-cluster"));
+        flags.bool("auto-promote-learners") || flags.bool("autopilot"),
+        flags.bool("autopilot"),
+        flags.bool("force-new-cluster"),
+        flags.string("discovery-srv"),
+        flags.string("discovery-srv-name"));
   }
 
   private RaftConfig raft() {
@@ -267,7 +292,34 @@ final class MemberConfigFactory {
         (int) flags.cappedOrDefault("self-signed-cert-validity", MAX_CERT_VALIDITY_YEARS),
         flags.string("auth-token"),
         Duration.ofSeconds(flags.cappedOrDefault("auth-token-ttl", Integer.MAX_VALUE)),
-        bcryptCost());
+        bcryptCost(),
+        rootPassword());
+  }
+
+  /** Reads the root password from its flag or its file. No error message contains the password. */
+  private @Nullable Password rootPassword() {
+    String password = flags.string("root-password");
+    Path file = flags.path("root-password-file");
+    if (file == null && password.isEmpty()) {
+      return null;
+    }
+    if (file != null && !password.isEmpty()) {
+      flags.addError("--root-password and --root-password-file are mutually exclusive");
+    } else if (file != null) {
+      try {
+        password = Files.readString(file).replaceFirst("[\r\n]+\\z", "");
+      } catch (IOException e) {
+        flags.addInvalidValue("root-password-file", e.toString());
+        return null;
+      }
+    }
+    if (password.isEmpty()
+        || password.getBytes(StandardCharsets.UTF_8).length > MAX_PASSWORD_BYTES) {
+      flags.addError(
+          "the root password in %s must have from 1 to %s bytes"
+              .formatted(file == null ? flags.source("root-password") : file, MAX_PASSWORD_BYTES));
+    }
+    return new Password(password);
   }
 
   private int bcryptCost() {

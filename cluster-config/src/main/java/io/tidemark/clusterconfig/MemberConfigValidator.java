@@ -49,6 +49,7 @@ final class MemberConfigValidator {
     checkTiming();
     checkUrls();
     checkBootstrapMethod();
+    checkAutopilot();
     checkTls();
     checkV2Deprecation();
     checkCluster(malformedClusterEntries);
@@ -151,6 +152,9 @@ final class MemberConfigValidator {
       }
     }
     List<URI> localUrls = cluster.get(config.name());
+    if (localUrls == null && config.bootstrap().autopilot()) {
+      return; // the listed members are only the ones to contact
+    }
     if (localUrls == null) {
       report.accept(
           "couldn't find local name \""
@@ -215,6 +219,16 @@ final class MemberConfigValidator {
       flags.addError(
           "discovery URL should not be set when joining existing initial cluster; replace the"
               + " --discovery-* flags with the --initial-cluster that `member add` printed");
+    }
+  }
+
+  private void checkAutopilot() {
+    if (config.bootstrap().autopilot()
+        && (config.discovery() != null
+            || config.urls().listenPeer().stream().anyMatch(Urls::isUnix))) {
+      flags.addError(
+          "--autopilot supports neither --discovery-endpoints nor Unix sockets as peer URLs; use"
+              + " --initial-cluster or --discovery-srv with http or https URLs");
     }
   }
 

@@ -1,10 +1,16 @@
 package io.tidemark.clusterconfig;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 
+import io.tidemark.clusterconfig.model.Password;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 class ConfigValidationTest {
   @Test
@@ -133,20 +139,43 @@ class ConfigValidationTest {
   void rejectsMultipleBootstrapMethods() {
     assertEquals(
         List.of(
-            "--discovery-srv is not supported yet",
             "multiple discovery or bootstrap flags are set. Choose one of \"initial-cluster\","
                 + " \"discovery-endpoints\" or \"discovery-srv\""),
         ConfigTestUtils.errors(
             "--initial-cluster=default=http://localhost:2380", "--discovery-srv=example.com"));
   }
 
-  /** A member that ignored these flags would bootstrap a separate cluster. */
   @Test
-  void rejectsFlagsThatAreUnsafeToIgnore() {
+  void readsTheRootPasswordFromAFileAndNeverPrintsIt(@TempDir Path directory) throws IOException {
+    Path file = Files.writeString(directory.resolve("password"), "s3cret \n");
+    MemberConfig config = ConfigTestUtils.config("--root-password-file=" + file);
+    assertEquals(new Password("s3cret "), config.security().rootPassword());
+    assertFalse(config.toString().contains("s3cret"));
+    assertEquals(
+        List.of("--root-password and --root-password-file are mutually exclusive"),
+        ConfigTestUtils.errors("--root-password-file=" + file, "--root-password=a"));
+    Files.writeString(file, "\n");
+    assertEquals(
+        List.of("the root password in " + file + " must have from 1 to 72 bytes"),
+        ConfigTestUtils.errors("--root-password-file=" + file));
+    assertEquals(
+        List.of("the root password in flag -root-password must have from 1 to 72 bytes"),
+        ConfigTestUtils.errors("--root-password=" + "x".repeat(73)));
+  }
+
+  /** A member that ignored the variable would serve without authentication. */
+  @Test
+  void rejectsARootPasswordThatTheConfigurationFileWouldHide(@TempDir Path directory)
+      throws IOException {
+    Path file = Files.writeString(directory.resolve("etcd.yaml"), "name: a\n");
+    ConfigResult result =
+        MemberConfigReader.read(
+            new String[] {"--config-file=" + file}, Map.of("ETCD_ROOT_PASSWORD", "a"));
     assertEquals(
         List.of(
-            "--discovery-srv is not supported yet", "--discovery-srv-name is not supported yet"),
-        ConfigTestUtils.errors("--discovery-srv=example.com", "--discovery-srv-name=n"));
+            "--root-password and ETCD_ROOT_PASSWORD cannot be combined with --config-file; set"
+                + " root-password in the file"),
+        ((ConfigResult.Invalid) result).errors());
   }
 
   @Test

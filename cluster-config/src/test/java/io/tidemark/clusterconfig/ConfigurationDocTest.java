@@ -24,8 +24,6 @@ class ConfigurationDocTest {
   private static String effect(Flag.Support support) {
     return switch (support) {
       case SUPPORTED -> "yes";
-      case NOT_IMPLEMENTED -> "not yet; warns";
-      case REJECTED -> "rejected";
       case IGNORED -> "none; warns";
     };
   }

@@ -44,7 +44,10 @@ class MemberConfigReaderTest {
             "etcd-cluster",
             true,
             false,
-            false),
+            false,
+            false,
+            "",
+            ""),
         config.bootstrap());
     assertEquals(new RaftConfig(100, 1000, 10_000, 0, false), config.raft());
     assertEquals(
@@ -75,7 +78,7 @@ class MemberConfigReaderTest {
         new TlsInfo(null, null, null, null, null, false, false, null, List.of(), List.of(), false);
     assertEquals(
         new SecurityConfig(
-            plain, plain, List.of(), "TLS1.2", "", 1, "simple", Duration.ofSeconds(300), 10),
+            plain, plain, List.of(), "TLS1.2", "", 1, "simple", Duration.ofSeconds(300), 10, null),
         config.security());
     assertEquals(new HttpConfig(List.of("*"), List.of("*"), true, false, false), config.http());
     assertEquals(
@@ -252,12 +255,8 @@ class MemberConfigReaderTest {
   @Test
   void flagsWithoutEffectWarn() {
     assertEquals(
-        List.of(
-            "--enable-distributed-tracing is accepted but not supported yet",
-            "--max-wals is accepted but has no effect"),
-        ConfigTestUtils.warnings(Map.of(), "--max-wals=9", "--enable-distributed-tracing").stream()
-            .sorted()
-            .toList());
+        List.of("--max-wals is accepted but has no effect"),
+        ConfigTestUtils.warnings(Map.of(), "--max-wals=9"));
   }
 
   @Test

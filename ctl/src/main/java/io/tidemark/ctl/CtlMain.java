@@ -246,6 +246,7 @@ public final class CtlMain {
         .addSubcommand(new MemberCommand.ListCommand(context))
         .addSubcommand(new MemberChangeCommands.AddCommand(context))
         .addSubcommand(new MemberChangeCommands.RemoveCommand(context))
+        .addSubcommand(new MemberChangeCommands.RetainCommand(context))
         .addSubcommand(new MemberChangeCommands.UpdateCommand(context))
         .addSubcommand(new MemberChangeCommands.PromoteCommand(context));
   }

@@ -1,7 +1,10 @@
 package io.tidemark.raftcore;
 
+import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.AlarmMember;
 import io.tidemark.api.etcdserverpb.AlarmType;
+import io.tidemark.api.peerpb.JoinRequest;
+import io.tidemark.api.peerpb.JoinResponse;
 import io.tidemark.api.peerpb.PeerHashKvRequest;
 import io.tidemark.api.peerpb.PeerHashKvResponse;
 import io.tidemark.mvcc.ReadView;
@@ -14,15 +17,19 @@ import io.tidemark.raftcore.corruption.CorruptionChecker;
 import io.tidemark.raftcore.corruption.HashCheckContext;
 import io.tidemark.raftcore.failpoint.Failpoint;
 import io.tidemark.raftcore.membership.FeatureLevelMonitor;
+import io.tidemark.raftcore.membership.JoinCoordinator;
 import io.tidemark.raftcore.membership.LearnerAutoPromoter;
 import io.tidemark.raftcore.peer.PeerClient;
 import io.tidemark.raftcore.propose.ProposalResult;
 import io.tidemark.raftcore.propose.Proposer;
 import io.tidemark.raftcore.ratis.RatisNode;
+import io.tidemark.statemachine.auth.AuthInfo;
+import io.tidemark.statemachine.auth.AuthState;
 import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.feature.SupportedLevels;
 import io.tidemark.statemachine.member.MemberChange;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -30,7 +37,7 @@ import java.util.function.Consumer;
 
 /**
  * Runs a member's periodic maintenance: auto-compaction, KV hashing, the corruption check,
- * automatic learner promotion and raising the feature level. Also runs maintenance on request.
+ * automatic membership changes and raising the feature level. Also runs maintenance on request.
  * Thread-safe.
  */
 public final class BackgroundTasks {
@@ -47,6 +54,7 @@ public final class BackgroundTasks {
   private final MemberExecutors executors;
   private final BackgroundHasher hasher;
   private final FeatureLevelMonitor levelMonitor;
+  private final JoinCoordinator joinCoordinator;
   private final HashCheckContext hashCheckContext = new MemberHashCheckContext();
 
   BackgroundTasks(
@@ -67,6 +75,13 @@ public final class BackgroundTasks {
     this.peerClient = peerClient;
     this.executors = executors;
     this.hasher = new BackgroundHasher(replica::view, executors.hash, errorHandler);
+    this.joinCoordinator =
+        new JoinCoordinator(
+            config.memberId(),
+            config.backgroundTasks().joinToken(),
+            node.group(),
+            membership::members,
+            this::validateAndPropose);
     this.levelMonitor =
         new FeatureLevelMonitor(
             SupportedLevels.OF_PROCESS,
@@ -89,7 +104,11 @@ public final class BackgroundTasks {
     if (config.backgroundTasks().autoPromoteLearners()) {
       LearnerAutoPromoter promoter =
           new LearnerAutoPromoter(
-              config.memberId(), node.group(), membership::members, this::propose, executors.timer);
+              config.memberId(),
+              node.group(),
+              membership::members,
+              change -> propose(change).thenApply(Optional::isEmpty),
+              executors.timer);
       executors.schedulePeriodic(PROMOTION_CHECK_MILLIS, promoter::tick);
     }
   }
@@ -103,10 +122,24 @@ public final class BackgroundTasks {
         .thenCompose(check -> check);
   }
 
-  private CompletableFuture<Boolean> propose(MemberChange change) {
+  CompletableFuture<JoinResponse> join(JoinRequest request) {
+    return joinCoordinator.join(request);
+  }
+
+  private CompletableFuture<Optional<EtcdError>> validateAndPropose(MemberChange change) {
+    return membership
+        .validateMemberChange(change)
+        .thenCompose(
+            error ->
+                error.isPresent() ? CompletableFuture.completedFuture(error) : propose(change));
+  }
+
+  /** Proposes a change as root, a user that always exists while authentication is enabled. */
+  private CompletableFuture<Optional<EtcdError>> propose(MemberChange change) {
+    AuthInfo root = new AuthInfo(AuthState.ROOT, replica.authStore().state().revision());
     return proposer
-        .propose(new Command.ChangeMembers(change))
-        .thenApply(result -> result instanceof ProposalResult.Applied);
+        .propose(new Command.Authenticated(root, new Command.ChangeMembers(change)))
+        .thenApply(ProposalResult::failure);
   }
 
   private void startAutoCompactor(CompactionSchedule schedule) {

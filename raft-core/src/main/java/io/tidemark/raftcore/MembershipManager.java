@@ -314,6 +314,7 @@ final class MembershipManager implements ClusterAdmin {
     FeatureLevel level = replica.clusterVersion().level();
     try (ReadView view = replica.view()) {
       return DescribeClusterResponse.newBuilder()
+          .setBootstrapping(node.term() == 0 && !isLoaded())
           .setClusterId(config.clusterId())
           .setMemberId(config.memberId())
           .setRemoved(MemberTable.isRemoved(view, id))

@@ -4,6 +4,8 @@ import com.google.protobuf.ByteString;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.peerpb.DescribeClusterRequest;
 import io.tidemark.api.peerpb.DescribeClusterResponse;
+import io.tidemark.api.peerpb.JoinRequest;
+import io.tidemark.api.peerpb.JoinResponse;
 import io.tidemark.api.peerpb.PeerHashKvRequest;
 import io.tidemark.api.peerpb.PeerHashKvResponse;
 import io.tidemark.api.peerpb.ReadIndexRequest;
@@ -128,6 +130,11 @@ final class PeerRpcHandler implements PeerHandler {
     Futures.whenComplete(
         CompletableFuture.allOf(barrier, response), (any, failure) -> describePermits.release());
     return response;
+  }
+
+  @Override
+  public CompletableFuture<JoinResponse> join(JoinRequest request) {
+    return targets().backgroundTasks.join(request);
   }
 
   @Override

@@ -29,14 +29,15 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import sun.misc.Signal;
 
 /**
  * The entry point that runs one member as a process.
  *
- * <p>The exit status is 0 after {@code --help} or {@code --version} and when the member was removed
- * from its cluster, 1 after a startup failure or a fatal error, 2 for an invalid configuration, 3
- * when the heap is exhausted, and 128 + n after signal n. On a signal, the member transfers
- * leadership before it exits.
+ * <p>The exit status is 0 after {@code --help}, {@code --version} or SIGTERM, and when the member
+ * was removed from its cluster, 1 after a startup failure or a fatal error, 2 for an invalid
+ * configuration, 3 when the heap is exhausted, and 128 + n after any other signal n. On a signal,
+ * the member transfers leadership before it exits.
  */
 public final class Main {
   private static final int EXIT_FAILURE = 1;
@@ -71,6 +72,7 @@ public final class Main {
 
   public static void main(String[] args) {
     setDefaultProperties();
+    exitNormallyOnSigterm();
     DaemonThreads.create("tidemark-preload", Main::preload).start();
     int status = MemberConfigReader.read(args, System.getenv()).accept(new Launcher());
     System.out.flush();
@@ -97,6 +99,15 @@ public final class Main {
     // server name contains an underscore.
     setDefault("jdk.tls.server.disableExtensions", "server_name");
     shortenDnsCaches();
+  }
+
+  /** The JVM would exit with 143, which systemd and container runtimes report as a failure. */
+  private static void exitNormallyOnSigterm() {
+    try {
+      Signal.handle(new Signal("TERM"), signal -> System.exit(0));
+    } catch (IllegalArgumentException e) {
+      // With -Xrs, the signal keeps its default action.
+    }
   }
 
   private static void setDefault(String property, Object value) {
@@ -267,6 +278,7 @@ public final class Main {
                       .addKeyValue("member", config.name())
                       .addKeyValue("client-urls", config.urls().listenClient())
                       .log(READY_MESSAGE);
+                  SystemdNotifier.notifyReady();
                   if (config.bootstrap().forceNewCluster()) {
                     // scripts/recover waits for this line on stderr, because the log may be
                     // redirected.

@@ -12,6 +12,7 @@ import io.tidemark.raftcore.ResourceCloser;
 import io.tidemark.raftcore.ratis.workaround.RatisVersion;
 import io.tidemark.server.request.ReadHandler;
 import io.tidemark.server.rpc.ReadinessGate;
+import io.tidemark.server.service.auth.AuthBootstrap;
 import io.tidemark.server.service.health.ServingState;
 import io.tidemark.server.transport.TransportServer;
 import java.io.IOException;
@@ -35,6 +36,7 @@ public final class Member implements AutoCloseable {
 
   private final String name;
   private final RaftMember raft;
+  private final AuthBootstrap authBootstrap;
   private final ReadHandler readHandler;
   private final TransportServer transport;
   private final MetricRegistry metrics;
@@ -47,6 +49,7 @@ public final class Member implements AutoCloseable {
   Member(
       String name,
       RaftMember raft,
+      AuthBootstrap authBootstrap,
       ReadHandler readHandler,
       TransportServer transport,
       MetricRegistry metrics,
@@ -56,6 +59,7 @@ public final class Member implements AutoCloseable {
       TerminationListener termination) {
     this.name = name;
     this.raft = raft;
+    this.authBootstrap = authBootstrap;
     this.readHandler = readHandler;
     this.transport = transport;
     this.metrics = metrics;
@@ -81,8 +85,8 @@ public final class Member implements AutoCloseable {
 
   /**
    * Opens the data directory, joins the cluster and binds the ports. Returns without waiting for a
-   * leader; see {@link #ready}. With discovery, the first start blocks until all members have
-   * registered or the thread is interrupted. On failure, all resources are released.
+   * leader; see {@link #ready}. With discovery or {@code --autopilot}, the first start blocks until
+   * the cluster is known or the thread is interrupted. On failure, all resources are released.
    *
    * @throws IOException if a port or the data directory cannot be opened, or discovery fails
    * @throws IllegalArgumentException if the configuration is invalid or unsupported
@@ -217,10 +221,10 @@ public final class Member implements AutoCloseable {
                 ? "catching up with the leader"
                 : "no leader; a majority of the members must be running and reachable");
       }
-      Optional<EtcdError> failure = barrier.join();
+      Optional<EtcdError> failure = barrier.join().or(authBootstrap::run);
       while (failure.isPresent() && !Thread.interrupted()) {
         logNotReady(failure.get().message());
-        failure = readHandler.readBarrier().join();
+        failure = readHandler.readBarrier().join().or(authBootstrap::run);
       }
       if (failure.isEmpty() && !ready.isDone()) {
         servingState.setServing(true);

@@ -6,6 +6,7 @@ import io.tidemark.clusterconfig.LoggingConfig;
 import io.tidemark.clusterconfig.MemberConfig;
 import io.tidemark.clusterconfig.TidemarkVersion;
 import io.tidemark.clusterconfig.model.BootstrapConfig;
+import io.tidemark.clusterconfig.model.TracingConfig;
 import io.tidemark.clusterconfig.types.Urls;
 import io.tidemark.raftcore.RaftMember;
 import io.tidemark.raftcore.ResourceCloser;
@@ -17,6 +18,7 @@ import io.tidemark.raftcore.config.RaftConfigMapper;
 import io.tidemark.raftcore.config.RaftMemberConfig;
 import io.tidemark.raftcore.datadir.StorageOpener;
 import io.tidemark.server.discovery.Discovery;
+import io.tidemark.server.discovery.SrvDiscovery;
 import io.tidemark.server.http.HttpRouter;
 import io.tidemark.server.http.console.ConsoleAssetHandler;
 import io.tidemark.server.http.debug.DebugVarsHandler;
@@ -37,10 +39,12 @@ import io.tidemark.server.request.ReadHandler;
 import io.tidemark.server.request.RequireLeaderFilter;
 import io.tidemark.server.request.ResponseHeaders;
 import io.tidemark.server.request.WriteHandler;
+import io.tidemark.server.rpc.CallTracer;
 import io.tidemark.server.rpc.GrpcServerMetrics;
 import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.rpc.ReadinessGate;
 import io.tidemark.server.rpc.SlowCallLogger;
+import io.tidemark.server.service.auth.AuthBootstrap;
 import io.tidemark.server.service.auth.AuthService;
 import io.tidemark.server.service.auth.AuthenticationManager;
 import io.tidemark.server.service.cluster.ClusterService;
@@ -56,6 +60,7 @@ import io.tidemark.server.service.maintenance.HashRpcHandler;
 import io.tidemark.server.service.maintenance.MaintenanceService;
 import io.tidemark.server.service.maintenance.SnapshotRpcHandler;
 import io.tidemark.server.service.watch.WatchService;
+import io.tidemark.server.tracing.OpenTelemetryTracer;
 import io.tidemark.server.transport.TransportConfig;
 import io.tidemark.server.transport.TransportServer;
 import io.tidemark.server.transport.tls.SelfSignedCertificates;
@@ -128,6 +133,9 @@ final class MemberWiring {
    */
   private static MemberConfig discover(MemberConfig config) throws IOException {
     DiscoveryConfig discovery = config.discovery();
+    if (!config.bootstrap().srvDomain().isEmpty() && !config.isInitialized()) {
+      return config.withInitialCluster(SrvDiscovery.resolve(config));
+    }
     if (discovery == null) {
       return config;
     }
@@ -160,12 +168,23 @@ final class MemberWiring {
   }
 
   private ClusterBootstrap.Mode bootstrapMode() {
-    if (config.discovery() != null) {
+    if (config.discovery() != null
+        || (!config.bootstrap().srvDomain().isEmpty() && config.isInitialized())) {
       return ClusterBootstrap.Mode.DISCOVERY;
     }
     return config.bootstrap().state() == BootstrapConfig.ClusterState.EXISTING
         ? ClusterBootstrap.Mode.JOIN
         : ClusterBootstrap.Mode.STATIC;
+  }
+
+  private CallTracer openTracer() {
+    TracingConfig tracing = config.tracing();
+    if (tracing == null) {
+      return CallTracer.DISABLED;
+    }
+    OpenTelemetryTracer tracer = new OpenTelemetryTracer(tracing);
+    closer.add("tracer", tracer);
+    return tracer;
   }
 
   private void ensureSelfSignedCertificates() throws IOException {
@@ -231,6 +250,7 @@ final class MemberWiring {
                 .andThen(new RequireLeaderFilter(() -> hasLeader.getAsBoolean())),
             new GrpcServerMetrics(metrics, config.http().extensiveMetrics()),
             slowCallLogger,
+            openTracer(),
             readiness);
     HttpRouter probeRouter = new HttpRouter();
     HttpRouter clientRouter = new HttpRouter().add("/", probeRouter);
@@ -300,6 +320,8 @@ final class MemberWiring {
     return new Member(
         config.name(),
         raft,
+        new AuthBootstrap(
+            config.security().rootPassword(), authManager, store.authStore(), raft.proposals()),
         readHandler,
         server,
         metrics,

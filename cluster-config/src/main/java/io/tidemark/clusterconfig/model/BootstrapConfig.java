@@ -16,7 +16,10 @@ import java.util.stream.Collectors;
  *     different IDs
  * @param strictReconfigCheck whether to reject membership changes that would cause quorum loss
  * @param autoPromoteLearners whether to promote learners once they have caught up
+ * @param autopilot whether members with an empty data directory join the cluster by themselves
  * @param forceNewCluster whether to restart as a single-member cluster, keeping the data
+ * @param srvDomain the DNS domain whose SRV records list the initial cluster; empty for none
+ * @param srvName the suffix of the service name in those records; empty for none
  */
 public record BootstrapConfig(
     Map<String, List<URI>> initialCluster,
@@ -24,7 +27,10 @@ public record BootstrapConfig(
     String token,
     boolean strictReconfigCheck,
     boolean autoPromoteLearners,
-    boolean forceNewCluster) {
+    boolean autopilot,
+    boolean forceNewCluster,
+    String srvDomain,
+    String srvName) {
   public BootstrapConfig {
     Map<String, List<URI>> copy = new LinkedHashMap<>();
     initialCluster.forEach((name, urls) -> copy.put(name, List.copyOf(urls)));

@@ -2,6 +2,7 @@ package io.tidemark.clusterconfig.model;
 
 import java.time.Duration;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * TLS and authentication settings.
@@ -15,6 +16,8 @@ import java.util.List;
  * @param authToken the token type and its options: {@code simple} or {@code jwt,...}
  * @param authTokenTtl lifetime of a simple token
  * @param bcryptCost bcrypt cost factor for password hashes
+ * @param rootPassword the password with which authentication is enabled at startup; null to leave
+ *     authentication as it is
  */
 public record SecurityConfig(
     TlsInfo client,
@@ -25,7 +28,8 @@ public record SecurityConfig(
     int selfSignedCertValidityYears,
     String authToken,
     Duration authTokenTtl,
-    int bcryptCost) {
+    int bcryptCost,
+    @Nullable Password rootPassword) {
   public SecurityConfig {
     cipherSuites = List.copyOf(cipherSuites);
   }

@@ -6,6 +6,8 @@ import io.tidemark.tools.chaos.nemesis.FaultKind;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
@@ -60,5 +62,15 @@ class ChaosIT {
     List<FaultKind> all = List.of(FaultKind.values());
     ChaosTestRunner.run(
         ChaosTestRunner.newSeed(), members, all, ChaosConfig.FULL_LOAD_THINK_TIME, directory);
+  }
+
+  @Test
+  @Tag("long")
+  @Timeout(value = 20, unit = TimeUnit.MINUTES)
+  void historyPassesCheckersWhileDisksAreWiped() throws IOException {
+    List<FaultKind> faults = new ArrayList<>(Collections.nCopies(6, FaultKind.WIPE));
+    faults.addAll(List.of(FaultKind.KILL, FaultKind.SPLIT, FaultKind.BLACKOUT));
+    ChaosTestRunner.run(
+        ChaosTestRunner.newSeed(), 3, faults, ChaosConfig.FULL_LOAD_THINK_TIME, directory);
   }
 }

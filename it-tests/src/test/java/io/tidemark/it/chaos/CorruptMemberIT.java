@@ -32,7 +32,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Tag("chaos")
 class CorruptMemberIT {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
-  private static final int SIGTERM_EXIT_CODE = 143;
+  private static final int SIGTERM_EXIT_CODE = 0;
   private static final String HASH_CHECK_PASSED = "successfully checked hash on whole cluster";
 
   @RegisterExtension final ClustersExtension clustersExtension = ClustersExtension.perTest();

@@ -28,7 +28,7 @@ class GracefulStopIT {
 
   private static final Duration PROGRESS_TIMEOUT = Duration.ofSeconds(30);
   private static final Duration THINK_TIME = Duration.ofMillis(5);
-  private static final int SIGTERM_EXIT_CODE = 128 + 15;
+  private static final int SIGTERM_EXIT_CODE = 0;
 
   @RegisterExtension final ClustersExtension clustersExtension = ClustersExtension.perTest();
 

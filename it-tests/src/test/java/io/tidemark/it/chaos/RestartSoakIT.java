@@ -63,8 +63,7 @@ class RestartSoakIT {
       for (int member = 0; member < 3; member++) {
         load.awaitAcknowledged(200, PROGRESS_TIMEOUT);
         cluster.member(member).terminate();
-        assertEquals(
-            128 + 15, cluster.member(member).awaitExit(TimeoutScale.scale(PROGRESS_TIMEOUT)));
+        assertEquals(0, cluster.member(member).awaitExit(TimeoutScale.scale(PROGRESS_TIMEOUT)));
         load.awaitAcknowledged(200, PROGRESS_TIMEOUT);
         cluster.restart(member);
       }

@@ -51,7 +51,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 class HealthProbesIT {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
   private static final long SLOW_MILLIS = 250;
-  private static final int SIGTERM_EXIT_CODE = 128 + 15;
+  private static final int SIGTERM_EXIT_CODE = 0;
   private static final String HEALTHY = "200 {\"health\":\"true\",\"reason\":\"\"}";
   private static final String NO_LEADER =
       "503 {\"health\":\"false\",\"reason\":\"RAFT NO LEADER\"}";

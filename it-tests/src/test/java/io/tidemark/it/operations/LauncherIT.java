@@ -95,7 +95,7 @@ class LauncherIT {
                 data.toString(),
                 "--no-such-flag=1",
                 "--heartbeat-interval=fast",
-                "--discovery-srv=example.com",
+                "--discovery-token=t",
                 "-listen-client-urls",
                 "ftp://127.0.0.1:1")
             .run(TIMEOUT);
@@ -104,7 +104,7 @@ class LauncherIT {
         List.of(
             "no-such-flag",
             "heartbeat-interval",
-            "--discovery-srv is not supported yet",
+            "both --discovery-token and --discovery-endpoints must be set",
             "ftp://127.0.0.1:1")) {
       assertTrue(
           result.err().contains(invalidFlag), () -> invalidFlag + " in " + result.describe());
@@ -398,7 +398,7 @@ class LauncherIT {
       member.process().destroy();
       assertTrue(
           member.process().waitFor(TIMEOUT.toSeconds(), TimeUnit.SECONDS), "the member must exit");
-      assertEquals(143, member.process().exitValue());
+      assertEquals(0, member.process().exitValue());
     }
   }
 

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** Tests the log output of a member during a run without failures. */
 @Tag("operations")
 class NormalRunLogIT {
-  private static final int SIGTERM_EXIT_CODE = 128 + 15;
+  private static final int SIGTERM_EXIT_CODE = 0;
 
   @RegisterExtension final ClustersExtension clustersExtension = ClustersExtension.perTest();
 

@@ -92,7 +92,7 @@ class RollingRestartIT {
     try (KvWorkload load = KvWorkload.start("r" + member + "-", cluster.clients(), 6, 5, member)) {
       load.awaitChanges(50, TIMEOUT);
       cluster.member(member).terminate();
-      assertEquals(128 + 15, cluster.member(member).awaitExit(TimeoutScale.scale(TIMEOUT)));
+      assertEquals(0, cluster.member(member).awaitExit(TimeoutScale.scale(TIMEOUT)));
       load.awaitChanges(50, TIMEOUT);
       cluster.restart(member);
       load.awaitChanges(50, TIMEOUT);

@@ -237,7 +237,8 @@ class RollingUpgradeIT {
     putLargeValue();
     load.awaitWrites();
     cluster.member(member).terminate();
-    assertEquals(128 + 15, cluster.member(member).awaitExit(TimeoutScale.scale(TIMEOUT)));
+    int exitCode = builds.get(member).version().equals("0.1.0") ? 128 + 15 : 0;
+    assertEquals(exitCode, cluster.member(member).awaitExit(TimeoutScale.scale(TIMEOUT)));
   }
 
   private void start(int member, Build build) {

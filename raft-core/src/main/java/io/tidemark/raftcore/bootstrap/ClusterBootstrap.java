@@ -10,15 +10,12 @@ import io.tidemark.raftcore.config.RaftMemberConfig;
 import io.tidemark.raftcore.datadir.FeatureLevelFile;
 import io.tidemark.raftcore.datadir.MemberIdentityFile;
 import io.tidemark.raftcore.datadir.MembersFile;
-import io.tidemark.raftcore.datadir.RecoveryAdvice;
-import io.tidemark.raftcore.peer.PeerClient;
-import io.tidemark.raftcore.ratis.transport.PeerTransport;
 import java.io.IOException;
-import java.io.InterruptedIOException;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -27,14 +24,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiPredicate;
 import java.util.stream.Collectors;
-import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
-import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -43,14 +34,13 @@ import org.slf4j.LoggerFactory;
  * cluster, from the peers when joining an existing one, and from the data directory on a restart.
  *
  * <p>Used once, by the starting thread. Blocks for a few seconds, or for up to a minute while no
- * peer responds to a join.
+ * peer responds to a join. With {@code --autopilot}, {@link AutopilotBootstrap} decides instead.
  *
  * <p>Compare etcd's {@code bootstrapCluster}, {@code isMemberBootstrapped} and {@code
  * ValidateClusterAndAssignIDs}.
  */
 public final class ClusterBootstrap {
   private static final Logger LOG = LoggerFactory.getLogger(ClusterBootstrap.class);
-  private static final long RPC_TIMEOUT_SECONDS = 5;
 
   /** Covers a restart of the other members, and DNS records that appear after the pod does. */
   private static final Duration JOIN_TIMEOUT = Duration.ofMinutes(1);
@@ -68,14 +58,11 @@ public final class ClusterBootstrap {
   }
 
   private final RaftMemberConfig configured;
-  private final PeerAddressMapper addressMapper;
+  private final InitialClusterClient client;
 
-  /** The error of the latest failed request to each peer URL. */
-  private final Map<URI, String> failures = new LinkedHashMap<>();
-
-  private ClusterBootstrap(RaftMemberConfig configured, PeerAddressMapper addressMapper) {
+  private ClusterBootstrap(RaftMemberConfig configured, InitialClusterClient client) {
     this.configured = configured;
-    this.addressMapper = addressMapper;
+    this.client = client;
   }
 
   /**
@@ -91,14 +78,28 @@ public final class ClusterBootstrap {
       RaftMemberConfig configured, Mode mode, PeerAddressMapper addressMapper) throws IOException {
     Path directory = configured.dataDirectory().resolve("member");
     Optional<MemberIdentityFile.Ids> storedIds = MemberIdentityFile.read(directory);
-    ClusterBootstrap bootstrap = new ClusterBootstrap(configured, addressMapper);
+    boolean autopilot = configured.backgroundTasks().joinToken() != null;
     if (storedIds.isEmpty()) {
-      return mode == Mode.JOIN ? bootstrap.joinExistingCluster() : bootstrap.bootstrapNewCluster();
+      try (InitialClusterClient client = new InitialClusterClient(configured, addressMapper)) {
+        if (autopilot) {
+          return new AutopilotBootstrap(configured, client, mode != Mode.JOIN).run();
+        }
+        ClusterBootstrap bootstrap = new ClusterBootstrap(configured, client);
+        return mode == Mode.JOIN
+            ? bootstrap.joinExistingCluster()
+            : bootstrap.bootstrapNewCluster();
+      }
     }
     RaftMemberConfig stored =
         MemberIdentityFile.storedConfig(directory, storedIds.get(), configured);
-    bootstrap.warnAboutIgnoredFlags(
-        stored, MembersFile.open(directory, stored.initialMembers()).members(), mode);
+    if (autopilot) {
+      try (InitialClusterClient client = new InitialClusterClient(configured, addressMapper)) {
+        AutopilotBootstrap.requireSameCluster(stored, client);
+      }
+    } else {
+      List<PeerInfo> members = MembersFile.open(directory, stored.initialMembers()).members();
+      warnAboutIgnoredFlags(configured, stored, members, mode);
+    }
     return stored;
   }
 
@@ -106,7 +107,8 @@ public final class ClusterBootstrap {
    * Warns about {@code --initial-*} flags that differ from the data directory, which takes
    * precedence as in etcd.
    */
-  private void warnAboutIgnoredFlags(RaftMemberConfig stored, List<PeerInfo> members, Mode mode) {
+  private static void warnAboutIgnoredFlags(
+      RaftMemberConfig configured, RaftMemberConfig stored, List<PeerInfo> members, Mode mode) {
     Set<URI> advertised = peerUrls(configured.initialMembers(), configured.memberId());
     Set<URI> registered = peerUrls(members, stored.memberId());
     if (!registered.isEmpty() && !registered.equals(advertised)) {
@@ -181,16 +183,28 @@ public final class ClusterBootstrap {
             .findFirst()
             .orElse(responses.get(0));
     Member self = findLocalMember(cluster, matcher);
+    requireSupportedLevel(responses);
+    return joined(configured, cluster, self.getID());
+  }
+
+  /** Fails if this build does not support the highest feature level that a peer has applied. */
+  static void requireSupportedLevel(Collection<DescribeClusterResponse> responses)
+      throws IOException {
     DescribeClusterResponse newest =
         Collections.max(responses, Comparator.comparing(DescribeClusterResponse::getFeatureLevel));
     FeatureLevelFile.requireSupported(
         "join cluster " + Long.toHexString(newest.getClusterId()),
         newest.getFeatureLevel(),
         newest.getFeatureLevelRelease());
+  }
+
+  /** Returns the configuration of a member that was added to an existing cluster. */
+  static RaftMemberConfig joined(
+      RaftMemberConfig configured, DescribeClusterResponse cluster, long memberId) {
     LOG.atInfo()
         .addKeyValue("name", configured.name())
         .addKeyValue("cluster-id", Long.toHexString(cluster.getClusterId()))
-        .addKeyValue("local-member-id", Long.toHexString(self.getID()))
+        .addKeyValue("local-member-id", Long.toHexString(memberId))
         .log("joining an existing cluster");
     List<PeerInfo> initialMembers = new ArrayList<>();
     for (Member initialMember : cluster.getInitialMembersList()) {
@@ -200,7 +214,7 @@ public final class ClusterBootstrap {
               Long.toHexString(initialMember.getID()),
               initialMember.getPeerURLsList().stream().map(URI::create).toList()));
     }
-    return configured.withIdentity(cluster.getClusterId(), self.getID(), initialMembers);
+    return configured.withIdentity(cluster.getClusterId(), memberId, initialMembers);
   }
 
   /**
@@ -210,12 +224,13 @@ public final class ClusterBootstrap {
   private List<DescribeClusterResponse> fetchCluster() throws IOException {
     long deadline = System.nanoTime() + JOIN_TIMEOUT.toNanos();
     while (true) {
-      Map<URI, String> logged = Map.copyOf(failures);
+      Map<URI, String> logged = client.failures();
       List<DescribeClusterResponse> responses =
           describeFromPeers(DescribeClusterRequest.newBuilder().setLinearizable(true).build());
       if (!responses.isEmpty()) {
         return responses;
       }
+      Map<URI, String> failures = client.failures();
       if (failures.isEmpty() || System.nanoTime() - deadline > 0) {
         throw new IOException(
             "cannot fetch cluster info from peer urls: could not retrieve cluster information from"
@@ -231,24 +246,8 @@ public final class ClusterBootstrap {
                   .log("failed to get cluster response; retrying");
             }
           });
-      LockSupport.parkNanos(JOIN_BACKOFF.toNanos());
-      if (Thread.currentThread().isInterrupted()) {
-        throw new InterruptedIOException("interrupted while joining the cluster: " + failures);
-      }
+      client.backOff(JOIN_BACKOFF);
     }
-  }
-
-  /** Formats the gRPC status together with the underlying socket, DNS or TLS error. */
-  private static String describeFailure(Throwable failure) {
-    Status status = Status.fromThrowable(failure);
-    if (status.getCode() == Status.Code.DEADLINE_EXCEEDED) {
-      return "no response within " + RPC_TIMEOUT_SECONDS + " s";
-    }
-    Throwable cause = status.getCause();
-    return status.getCode()
-        + ": "
-        + status.getDescription()
-        + (cause == null ? "" : ": " + RecoveryAdvice.rootCauseMessage(cause));
   }
 
   /**
@@ -319,39 +318,10 @@ public final class ClusterBootstrap {
     }
   }
 
-  /**
-   * Sends the request to all other members of the initial cluster and returns their responses.
-   * Records errors in {@link #failures}.
-   */
-  private List<DescribeClusterResponse> describeFromPeers(DescribeClusterRequest request)
-      throws IOException {
-    List<ManagedChannel> channels = new ArrayList<>();
-    Map<URI, CompletableFuture<DescribeClusterResponse>> inFlight = new LinkedHashMap<>();
-    try (PeerTransport transport = new PeerTransport(configured)) {
-      for (PeerInfo other : configured.initialMembers()) {
-        if (other.name().equals(configured.name())) {
-          continue;
-        }
-        for (URI url : other.peerUrls()) {
-          ManagedChannel channel = transport.openChannel(url, addressMapper);
-          channels.add(channel);
-          inFlight.put(
-              url,
-              PeerClient.describe(channel, request, TimeUnit.SECONDS.toNanos(RPC_TIMEOUT_SECONDS)));
-        }
-      }
-      List<DescribeClusterResponse> responses = new ArrayList<>();
-      inFlight.forEach(
-          (url, response) -> {
-            try {
-              responses.add(response.join());
-            } catch (CompletionException e) {
-              failures.put(url, describeFailure(e));
-            }
-          });
-      return responses;
-    } finally {
-      channels.forEach(ManagedChannel::shutdownNow);
-    }
+  /** Returns the responses of the peers that are members of a cluster. */
+  private List<DescribeClusterResponse> describeFromPeers(DescribeClusterRequest request) {
+    return client.describe(request).values().stream()
+        .filter(response -> response.getMemberId() != 0)
+        .toList();
   }
 }

@@ -1,6 +1,7 @@
 package io.tidemark.raftcore.config;
 
 import java.time.Duration;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Configures the periodic tasks that a member runs while it is the leader.
@@ -14,16 +15,19 @@ import java.time.Duration;
  * @param corruptCheckInterval how often the leader compares the members' KV hashes unconditionally;
  *     zero disables the check
  * @param autoPromoteLearners whether learners are promoted once they have caught up
+ * @param joinToken with {@code --autopilot}, the cluster token that a member must present to be
+ *     added; otherwise null
  */
 public record BackgroundTasksConfig(
     Duration retentionPeriod,
     long retentionRevisions,
     Duration compactHashCheckInterval,
     Duration corruptCheckInterval,
-    boolean autoPromoteLearners) {
+    boolean autoPromoteLearners,
+    @Nullable String joinToken) {
   /** Disables all tasks. */
   public static final BackgroundTasksConfig NONE =
-      new BackgroundTasksConfig(Duration.ZERO, 0, Duration.ZERO, Duration.ZERO, false);
+      new BackgroundTasksConfig(Duration.ZERO, 0, Duration.ZERO, Duration.ZERO, false, null);
 
   public BackgroundTasksConfig {
     if (retentionPeriod.isNegative()
@@ -41,7 +45,7 @@ public record BackgroundTasksConfig(
   /** Returns a copy with periodic auto-compaction that retains {@code time} of history. */
   public BackgroundTasksConfig withRetention(Duration time) {
     return new BackgroundTasksConfig(
-        time, 0, compactHashCheckInterval, corruptCheckInterval, autoPromoteLearners);
+        time, 0, compactHashCheckInterval, corruptCheckInterval, autoPromoteLearners, joinToken);
   }
 
   /** Returns a copy with auto-compaction that retains the given number of revisions. */
@@ -51,7 +55,8 @@ public record BackgroundTasksConfig(
         revisions,
         compactHashCheckInterval,
         corruptCheckInterval,
-        autoPromoteLearners);
+        autoPromoteLearners,
+        joinToken);
   }
 
   /**
@@ -60,12 +65,22 @@ public record BackgroundTasksConfig(
    */
   public BackgroundTasksConfig withHashChecks(Duration afterCompaction, Duration period) {
     return new BackgroundTasksConfig(
-        retentionPeriod, retentionRevisions, afterCompaction, period, autoPromoteLearners);
+        retentionPeriod,
+        retentionRevisions,
+        afterCompaction,
+        period,
+        autoPromoteLearners,
+        joinToken);
   }
 
   /** Returns a copy with automatic learner promotion enabled. */
   public BackgroundTasksConfig withLearnerAutoPromotion() {
     return new BackgroundTasksConfig(
-        retentionPeriod, retentionRevisions, compactHashCheckInterval, corruptCheckInterval, true);
+        retentionPeriod,
+        retentionRevisions,
+        compactHashCheckInterval,
+        corruptCheckInterval,
+        true,
+        joinToken);
   }
 }

@@ -96,6 +96,7 @@ public final class RaftConfigMapper {
             config.compaction().retentionRevisions(),
             config.corruption().compactHashCheckInterval(),
             config.corruption().checkInterval(),
-            config.bootstrap().autoPromoteLearners()));
+            config.bootstrap().autoPromoteLearners(),
+            config.bootstrap().autopilot() ? token : null));
   }
 }

@@ -6,6 +6,8 @@ import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.peerpb.DescribeClusterRequest;
 import io.tidemark.api.peerpb.DescribeClusterResponse;
 import io.tidemark.api.peerpb.ForwardRequest;
+import io.tidemark.api.peerpb.JoinRequest;
+import io.tidemark.api.peerpb.JoinResponse;
 import io.tidemark.api.peerpb.LeaseRenewRequest;
 import io.tidemark.api.peerpb.PeerHashKvRequest;
 import io.tidemark.api.peerpb.PeerHashKvResponse;
@@ -156,6 +158,12 @@ public final class PeerClient implements AutoCloseable {
       Channel channel, DescribeClusterRequest request, long timeoutNanos) {
     return unaryCall(
         channel.newCall(PeerRpcMethods.DESCRIBE_CLUSTER, callOptions(timeoutNanos)), request);
+  }
+
+  /** Asks a peer to add this member to its cluster. */
+  public static CompletableFuture<JoinResponse> join(
+      Channel channel, JoinRequest request, long timeoutNanos) {
+    return unaryCall(channel.newCall(PeerRpcMethods.JOIN, callOptions(timeoutNanos)), request);
   }
 
   /**

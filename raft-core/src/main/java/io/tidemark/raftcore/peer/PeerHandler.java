@@ -4,6 +4,8 @@ import com.google.protobuf.ByteString;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.peerpb.DescribeClusterRequest;
 import io.tidemark.api.peerpb.DescribeClusterResponse;
+import io.tidemark.api.peerpb.JoinRequest;
+import io.tidemark.api.peerpb.JoinResponse;
 import io.tidemark.api.peerpb.PeerHashKvRequest;
 import io.tidemark.api.peerpb.PeerHashKvResponse;
 import io.tidemark.api.peerpb.ReadIndexRequest;
@@ -49,6 +51,9 @@ public interface PeerHandler {
    * Returns this member's view of the cluster. The future fails if too many requests are pending.
    */
   CompletableFuture<DescribeClusterResponse> describe(DescribeClusterRequest request);
+
+  /** Takes the next step towards adding a member that has no data. See {@code --autopilot}. */
+  CompletableFuture<JoinResponse> join(JoinRequest request);
 
   /**
    * Returns whether Raft messages from a member are rejected because it was removed and has left

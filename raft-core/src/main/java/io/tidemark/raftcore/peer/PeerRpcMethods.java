@@ -6,6 +6,8 @@ import io.tidemark.api.peerpb.DescribeClusterRequest;
 import io.tidemark.api.peerpb.DescribeClusterResponse;
 import io.tidemark.api.peerpb.ForwardRequest;
 import io.tidemark.api.peerpb.ForwardResponse;
+import io.tidemark.api.peerpb.JoinRequest;
+import io.tidemark.api.peerpb.JoinResponse;
 import io.tidemark.api.peerpb.LeaseRenewRequest;
 import io.tidemark.api.peerpb.LeaseRenewResponse;
 import io.tidemark.api.peerpb.PeerHashKvRequest;
@@ -38,6 +40,9 @@ final class PeerRpcMethods {
           "DescribeCluster",
           DescribeClusterRequest.parser(),
           DescribeClusterResponse.parser());
+
+  static final MethodDescriptor<JoinRequest, JoinResponse> JOIN =
+      unary(DISCOVERY_SERVICE, "Join", JoinRequest.parser(), JoinResponse.parser());
 
   final String service;
   final String reverseService;

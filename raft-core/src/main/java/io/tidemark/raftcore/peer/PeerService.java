@@ -3,6 +3,10 @@ package io.tidemark.raftcore.peer;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import io.tidemark.api.errors.EtcdError;
+import io.tidemark.api.peerpb.DescribeClusterRequest;
+import io.tidemark.api.peerpb.DescribeClusterResponse;
+import io.tidemark.api.peerpb.JoinRequest;
+import io.tidemark.api.peerpb.JoinResponse;
 import io.tidemark.api.peerpb.LeaseRenewRequest;
 import io.tidemark.api.peerpb.LeaseRenewResponse;
 import io.tidemark.api.peerpb.ReadIndexRequest;
@@ -50,9 +54,12 @@ public final class PeerService {
    * Returns the {@code Discovery} service, which any client may call, whether or not it is a
    * member.
    */
-  public static ServerServiceDefinition defineDiscovery(PeerHandler handler) {
+  public static ServerServiceDefinition defineDiscovery(
+      Function<DescribeClusterRequest, CompletableFuture<DescribeClusterResponse>> describe,
+      Function<JoinRequest, CompletableFuture<JoinResponse>> join) {
     return ServerServiceDefinition.builder(PeerRpcMethods.DISCOVERY_SERVICE)
-        .addMethod(new BoundMethod<>(PeerRpcMethods.DESCRIBE_CLUSTER, handler::describe).unary())
+        .addMethod(new BoundMethod<>(PeerRpcMethods.DESCRIBE_CLUSTER, describe).unary())
+        .addMethod(new BoundMethod<>(PeerRpcMethods.JOIN, join).unary())
         .build();
   }
 

@@ -2,6 +2,7 @@ package io.tidemark.raftcore.propose;
 
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.statemachine.command.CommandResult;
+import java.util.Optional;
 
 /** The outcome of a proposal. */
 public sealed interface ProposalResult {
@@ -15,6 +16,29 @@ public sealed interface ProposalResult {
   }
 
   <R> R accept(Visitor<R> visitor);
+
+  /** Returns the error, or empty if the command is known to have succeeded. */
+  default Optional<EtcdError> failure() {
+    return accept(
+        new Visitor<>() {
+          @Override
+          public Optional<EtcdError> applied(Applied applied) {
+            return applied.commandResult() instanceof CommandResult.Rejected rejected
+                ? Optional.of(rejected.error())
+                : Optional.empty();
+          }
+
+          @Override
+          public Optional<EtcdError> notStarted(NotStarted notStarted) {
+            return Optional.of(notStarted.error());
+          }
+
+          @Override
+          public Optional<EtcdError> unknown(Unknown unknown) {
+            return Optional.of(unknown.error());
+          }
+        });
+  }
 
   /**
    * The command was applied on this member.

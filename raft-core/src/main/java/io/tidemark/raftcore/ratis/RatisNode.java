@@ -167,7 +167,7 @@ public final class RatisNode implements LeaderLog {
             peerHandler::rejectsMessagesFrom);
     peerServer.setServices(
         PeerService.define(groupUuid, peerHandler),
-        PeerService.defineDiscovery(peerHandler),
+        PeerService.defineDiscovery(peerHandler::describe, peerHandler::join),
         reverseStreams.service());
     for (PeerInfo initialMember : config.initialMembers()) {
       addressBook.put(peerId(initialMember.id()), initialMember.peerUrls());

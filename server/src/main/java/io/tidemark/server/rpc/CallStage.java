@@ -2,7 +2,7 @@ package io.tidemark.server.rpc;
 
 import java.util.Locale;
 
-/** The stages of a unary call, as reported in the slow request log. */
+/** The stages of a unary call, as reported in the slow request log and in traces. */
 public enum CallStage {
   /** Authorization, limit checks, request validation, and any work not covered by another stage. */
   HANDLING,

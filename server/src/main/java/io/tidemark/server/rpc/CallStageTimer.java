@@ -1,6 +1,8 @@
 package io.tidemark.server.rpc;
 
+import io.grpc.Status;
 import io.tidemark.raftcore.propose.ProposalTimestamps;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks the current stage and the longest completed stage of one unary call. {@link Responder}
@@ -8,7 +10,7 @@ import io.tidemark.raftcore.propose.ProposalTimestamps;
  *
  * <p>Not synchronized: the threads that process a call update the timer one after another, using
  * {@link System#nanoTime}. If a call is cancelled while another thread is processing it, the values
- * read may be one stage out of date. This is harmless because they are only logged.
+ * read may be one stage out of date. This is harmless because they are only logged and traced.
  */
 public abstract class CallStageTimer {
   private long startNanos;
@@ -17,6 +19,7 @@ public abstract class CallStageTimer {
   private CallStage callStage = CallStage.HANDLING;
   private CallStage longestStage = CallStage.HANDLING;
   private boolean readOnlyTxn;
+  private CallTracer.@Nullable Trace trace;
 
   /**
    * Marks the call as a read-only Txn, whose latency is recorded separately from other
@@ -30,7 +33,9 @@ public abstract class CallStageTimer {
     return readOnlyTxn;
   }
 
-  final void startTiming() {
+  /** Starts the first stage. Stages are also added to {@code sampled}, unless it is null. */
+  final void startTiming(CallTracer.@Nullable Trace sampled) {
+    trace = sampled;
     startNanos = System.nanoTime();
     stageStartNanos = startNanos;
   }
@@ -57,8 +62,19 @@ public abstract class CallStageTimer {
       longestStageNanos = elapsedNanos;
       longestStage = callStage;
     }
+    if (trace != null) {
+      trace.addStage(callStage, stageStartNanos, nowNanos);
+    }
     callStage = next;
     stageStartNanos = nowNanos;
+  }
+
+  final void endTrace(Status status) {
+    if (trace != null) {
+      long now = System.nanoTime();
+      trace.addStage(callStage, stageStartNanos, now);
+      trace.end(status, now);
+    }
   }
 
   final long elapsedNanos(long nowNanos) {

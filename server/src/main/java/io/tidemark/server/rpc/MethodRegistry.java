@@ -35,6 +35,7 @@ public final class MethodRegistry extends HandlerRegistry {
   private final CallFilter callFilter;
   private final GrpcServerMetrics grpcMetrics;
   private final SlowCallLogger slowCallLogger;
+  private final CallTracer tracer;
   private final ReadinessGate readiness;
 
   /** Creates a registry that accepts all calls, exports no metrics and logs no slow requests. */
@@ -44,6 +45,7 @@ public final class MethodRegistry extends HandlerRegistry {
         CallFilter.ALLOW_ALL,
         new GrpcServerMetrics(new MetricRegistry(), false),
         SlowCallLogger.DISABLED,
+        CallTracer.DISABLED,
         ReadinessGate.alreadyOpen());
   }
 
@@ -55,6 +57,7 @@ public final class MethodRegistry extends HandlerRegistry {
    * @param callFilter checked before a call reaches its handler
    * @param grpcMetrics counts the calls
    * @param slowCallLogger receives the duration of each unary call
+   * @param tracer traces unary calls
    * @param readiness holds back all calls until it opens
    */
   public MethodRegistry(
@@ -62,11 +65,13 @@ public final class MethodRegistry extends HandlerRegistry {
       CallFilter callFilter,
       GrpcServerMetrics grpcMetrics,
       SlowCallLogger slowCallLogger,
+      CallTracer tracer,
       ReadinessGate readiness) {
     this.maxMessageBytes = maxMessageBytes;
     this.callFilter = callFilter;
     this.grpcMetrics = grpcMetrics;
     this.slowCallLogger = slowCallLogger;
+    this.tracer = tracer;
     this.readiness = readiness;
     this.requestMarshaller = new RawRequestMarshaller(maxMessageBytes);
   }
@@ -224,7 +229,7 @@ public final class MethodRegistry extends HandlerRegistry {
       rawRequest = new RawRequest(ByteString.EMPTY, 0);
       try {
         ReqT message = parse(received, parser);
-        responder.onRequest(message);
+        responder.onRequest(message, tracer);
         handler.handle(message, responder);
       } catch (InvalidMessageException e) {
         responder.fail(e.status());

@@ -82,13 +82,13 @@ public final class Responder extends CallStageTimer {
   /**
    * Starts timing a unary call, unless its method is expected to block, as Lock and Campaign are.
    */
-  void onRequest(MessageLite message) {
+  void onRequest(MessageLite message, CallTracer tracer) {
     MethodDescriptor<?, ?> method = call.getMethodDescriptor();
     if (method.getType() != MethodDescriptor.MethodType.UNARY
         || !SlowCallLogger.isTimed(method.getFullMethodName())) {
       return;
     }
-    startTiming();
+    startTiming(tracer.start(method, headers));
     synchronized (lock) {
       request = message;
     }
@@ -323,6 +323,7 @@ public final class Responder extends CallStageTimer {
     MessageLite timedRequest = request;
     if (timedRequest != null) {
       request = null;
+      endTrace(status);
       slowCallLogger.onCallCompleted(
           this, call.getMethodDescriptor().getFullMethodName(), timedRequest, status, sentBytes);
     }

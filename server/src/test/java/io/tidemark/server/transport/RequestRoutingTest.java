@@ -20,6 +20,7 @@ import io.tidemark.api.tidemarkpb.ConsoleGrpc;
 import io.tidemark.server.http.HttpRouter;
 import io.tidemark.server.http.gateway.GatewayHandler;
 import io.tidemark.server.rpc.CallFilter;
+import io.tidemark.server.rpc.CallTracer;
 import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.rpc.GrpcServerMetrics;
 import io.tidemark.server.rpc.MethodRegistry;
@@ -231,6 +232,7 @@ final class RequestRoutingTest {
             CallFilter.ALLOW_ALL,
             new GrpcServerMetrics(new MetricRegistry(), false),
             SlowCallLogger.DISABLED,
+            CallTracer.DISABLED,
             gate);
     methods
         .add(

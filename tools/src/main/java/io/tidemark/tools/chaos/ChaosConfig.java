@@ -3,6 +3,7 @@ package io.tidemark.tools.chaos;
 import io.tidemark.tools.chaos.nemesis.FaultKind;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -44,8 +45,13 @@ public record ChaosConfig(
    * get a longer election timeout.
    */
   List<String> memberFlags() {
-    return members == 3
-        ? List.of("--snapshot-count=300")
-        : List.of("--snapshot-count=300", "--election-timeout=2000");
+    List<String> flags = new ArrayList<>(List.of("--snapshot-count=300"));
+    if (members == 5) {
+      flags.add("--election-timeout=2000");
+    }
+    if (kinds.contains(FaultKind.WIPE)) {
+      flags.add("--autopilot");
+    }
+    return flags;
   }
 }

@@ -99,9 +99,9 @@ public final class ChaosRunner {
       chaosWorkload.kvWorkload().awaitChanges(config.writesBetweenFaults(), WRITE_PROGRESS_TIMEOUT);
       ScheduledFault scheduledFault = faultSchedule.next();
       // Suspend the membership workload while a member is replaced, because the new member's
-      // --initial-cluster must list exactly the current members.
+      // --initial-cluster must list exactly the current members, and it may join as a learner.
       FaultRecord fault =
-          scheduledFault.kind() == FaultKind.REPLACE
+          scheduledFault.kind() == FaultKind.REPLACE || scheduledFault.kind() == FaultKind.WIPE
               ? chaosWorkload
                   .membership()
                   .runWithStableMembership(() -> nemesis.execute(scheduledFault))

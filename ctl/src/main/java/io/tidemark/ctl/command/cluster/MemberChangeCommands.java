@@ -4,6 +4,7 @@ import io.tidemark.api.etcdserverpb.ClusterGrpc;
 import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.api.etcdserverpb.MemberAddRequest;
 import io.tidemark.api.etcdserverpb.MemberAddResponse;
+import io.tidemark.api.etcdserverpb.MemberListRequest;
 import io.tidemark.api.etcdserverpb.MemberPromoteRequest;
 import io.tidemark.api.etcdserverpb.MemberPromoteResponse;
 import io.tidemark.api.etcdserverpb.MemberRemoveRequest;
@@ -17,13 +18,14 @@ import io.tidemark.ctl.client.ClusterConnection;
 import io.tidemark.ctl.command.CliContext;
 import io.tidemark.ctl.output.Printer;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** The {@code member add|remove|update|promote} commands. Their output matches etcdctl's. */
+/** The {@code member add|remove|retain|update|promote} commands. Their output matches etcdctl's. */
 public final class MemberChangeCommands {
   private MemberChangeCommands() {}
 
@@ -139,6 +141,55 @@ public final class MemberChangeCommands {
             clusterStub(clusterConnection)
                 .memberRemove(MemberRemoveRequest.newBuilder().setID(id).build());
         printer.memberChange(response, formatResult(id, "removed from", response.getHeader()));
+      }
+      return 0;
+    }
+  }
+
+  /**
+   * Scales a cluster down without a script that looks up member IDs. etcdctl has no such command.
+   */
+  @Command(
+      name = "retain",
+      description = "Remove all members except those with the given peer URLs.")
+  public static final class RetainCommand implements Callable<Integer> {
+    private final CliContext context;
+
+    @Parameters(arity = "1..*", paramLabel = "PEER-URL")
+    List<String> urls = List.of();
+
+    public RetainCommand(CliContext context) {
+      this.context = context;
+    }
+
+    @Override
+    public Integer call() {
+      Printer printer = context.printer();
+      try (ClusterConnection connection = context.connect()) {
+        List<Member> members =
+            clusterStub(connection)
+                .memberList(MemberListRequest.newBuilder().setLinearizable(true).build())
+                .getMembersList();
+        List<Member> surplus =
+            members.stream()
+                .filter(member -> Collections.disjoint(member.getPeerURLsList(), urls))
+                .toList();
+        List<String> unknown = new ArrayList<>(urls);
+        members.forEach(member -> unknown.removeAll(member.getPeerURLsList()));
+        if (!surplus.isEmpty() && !unknown.isEmpty()) {
+          // A mistyped URL would otherwise remove its member.
+          throw CommandException.badArguments(
+              "no member has the peer URLs "
+                  + unknown
+                  + "; nothing was removed, see `member list`");
+        }
+        for (Member member : surplus) {
+          MemberRemoveResponse response =
+              clusterStub(connection)
+                  .memberRemove(MemberRemoveRequest.newBuilder().setID(member.getID()).build());
+          printer.memberChange(
+              response, formatResult(member.getID(), "removed from", response.getHeader()));
+        }
       }
       return 0;
     }

@@ -44,6 +44,8 @@ public enum FaultKind {
   ROLLING_RESTART,
   /** Removes a member and adds a new one in its place. */
   REPLACE,
+  /** Kills a member and deletes its data. With {@code --autopilot}, it rejoins by itself. */
+  WIPE,
   /** Keeps a member down until it needs a snapshot to catch up. */
   INSTALL,
   /** Fills a member's disk. The member must exit, and is restarted once space is freed. */

@@ -111,6 +111,7 @@ public final class Nemesis {
       case LOSS -> NetworkFault.loss(cluster, random);
       case ROLLING_RESTART -> new RollingRestartFault(cluster, random);
       case REPLACE -> new MemberReplacementFault(cluster, target);
+      case WIPE -> new DiskWipeFault(cluster, target);
       case INSTALL -> new SnapshotInstallFault(cluster, target);
       case DISK_FULL -> new DiskFullFault(cluster, SMALL_DISK_MEMBER);
       case FSYNC_ERROR -> FsyncFault.error(cluster, target);

@@ -50,7 +50,7 @@ final class RollingRestartFault implements Fault {
 
   @Override
   public String evidence() {
-    return exitCodes.stream().allMatch(code -> code == 143) ? "exit codes " + exitCodes : "";
+    return exitCodes.stream().allMatch(code -> code == 0) ? "exit codes " + exitCodes : "";
   }
 
   @Override
