@@ -38,7 +38,6 @@
       <directory>src</directory>
       <outputDirectory>.</outputDirectory>
       <includes>
-        <include>Containerfile</include>
         <include>README.md</include>
       </includes>
       <fileMode>0644</fileMode>

@@ -2,7 +2,9 @@
 # Finds the JVM and its common flags. Sourced by the launchers, which set `home`.
 die() { printf '%s: %s\n' "${0##*/}" "$*" >&2 && exit 1; }
 
-jdk=${TIDEMARK_JAVA_HOME:-${JAVA_HOME:-}}
+jdk=${JAVA_HOME:-}
+if [ -d "${home:?}/runtime" ]; then jdk=$home/runtime; fi # in the image and the Debian package
+jdk=${TIDEMARK_JAVA_HOME:-$jdk}
 java=$(command -v "${jdk:+$jdk/bin/}java") ||
   die "no java in ${jdk:-PATH}; install Java 17 or newer, and set JAVA_HOME or TIDEMARK_JAVA_HOME to it"
 jdk=$(readlink -f "$java")
@@ -12,7 +14,7 @@ if [[ $release =~ JAVA_VERSION=\"([0-9]+) ]]; then feature=${BASH_REMATCH[1]}; e
 
 # JDK 25 may use an AOT cache that was made from other jars, so the name is a checksum of the JDK's
 # version and our jars. The manifest of tidemark.jar names the other jars with their versions.
-sum=$({ printf %s "$release" && cat "${home:?}"/lib/tidemark{-*,}.jar; } | cksum)
+sum=$({ printf %s "$release" && cat "$home"/lib/tidemark{-*,}.jar; } | cksum)
 cache=$home/cache/${sum%% *}
 
 flags=(-cp "$home/lib/tidemark.jar" "-Djava.library.path=$home/lib/native:$home/lib/native/META-INF/native"

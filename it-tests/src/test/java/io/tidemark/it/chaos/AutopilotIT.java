@@ -2,13 +2,16 @@ package io.tidemark.it.chaos;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.it.support.ClustersExtension;
 import io.tidemark.tools.harness.ClusterSpec;
 import io.tidemark.tools.harness.ProcessCluster;
+import io.tidemark.tools.process.ExternalCommand;
 import io.tidemark.tools.process.MemberProcess;
 import io.tidemark.tools.process.MemberSpec;
+import io.tidemark.tools.process.Product;
 import java.nio.file.Files;
 import java.time.Duration;
 import java.util.List;
@@ -96,6 +99,15 @@ final class AutopilotIT {
 
     cluster.eraseData(3);
     cluster.restart(3);
+    ExternalCommand.Result mistyped =
+        ExternalCommand.of(
+                Product.script("tidemarkctl").toString(),
+                "--endpoints=" + cluster.endpoint(0),
+                "member",
+                "retain")
+            .withArgs(cluster.member(0).spec().peerUrl().toString(), "http://127.0.0.1:1")
+            .run(TIMEOUT);
+    assertTrue(mistyped.err().contains("nothing was removed"), mistyped::describe);
     assertEquals(4, cluster.client(3).memberList().orThrow().getMembersCount());
   }
 

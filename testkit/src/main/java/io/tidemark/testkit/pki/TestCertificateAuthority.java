@@ -9,6 +9,9 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.Date;
 import org.bouncycastle.asn1.x509.CRLReason;
+import org.bouncycastle.asn1.x509.Extension;
+import org.bouncycastle.asn1.x509.GeneralName;
+import org.bouncycastle.asn1.x509.GeneralNamesBuilder;
 import org.bouncycastle.cert.X509v2CRLBuilder;
 import org.bouncycastle.cert.jcajce.JcaX509v2CRLBuilder;
 import org.bouncycastle.operator.ContentSigner;
@@ -47,15 +50,25 @@ public final class TestCertificateAuthority {
   /**
    * Issues a certificate for servers and clients, valid for {@code localhost} and the loopback
    * addresses.
+   *
+   * @param dnsNames further names for which the certificate is valid
    */
-  public Identity issue(String commonName) {
+  public Identity issue(String commonName, String... dnsNames) {
     String name = commonName + "-" + ++issuedCount;
     try {
+      // CertificateBuilder.addSanDnsName does not accept wildcards.
+      GeneralNamesBuilder names =
+          new GeneralNamesBuilder()
+              .addName(new GeneralName(GeneralName.dNSName, "localhost"))
+              .addName(new GeneralName(GeneralName.iPAddress, "127.0.0.1"))
+              .addName(new GeneralName(GeneralName.iPAddress, "::1"));
+      for (String dnsName : dnsNames) {
+        names.addName(new GeneralName(GeneralName.dNSName, dnsName));
+      }
       X509Bundle issued =
           builder(commonName)
-              .addSanDnsName("localhost")
-              .addSanIpAddress("127.0.0.1")
-              .addSanIpAddress("::1")
+              .addExtensionOctetString(
+                  Extension.subjectAlternativeName.getId(), false, names.build().getEncoded())
               .addExtendedKeyUsageServerAuth()
               .addExtendedKeyUsageClientAuth()
               .buildIssuedBy(ca);

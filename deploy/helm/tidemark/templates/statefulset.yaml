@@ -1,0 +1,142 @@
+{{- $name := include "tidemark.name" . }}
+{{- $scheme := include "tidemark.scheme" . }}
+{{- $tls := .Values.tls }}
+{{- if and (not $tls.enabled) (or $tls.issuerRef $tls.serverSecret $tls.peerSecret $tls.clientCertAuth) }}
+{{- fail "the tls settings have no effect without tls.enabled=true" }}
+{{- end }}
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: {{ $name }}
+  labels: {{- include "tidemark.labels" . | nindent 4 }}
+spec:
+  replicas: {{ .Values.replicas }}
+  serviceName: {{ $name }}-headless
+  # No member becomes ready before a majority runs.
+  podManagementPolicy: Parallel
+  minReadySeconds: 5
+  # The data of a removed member can never be used again.
+  persistentVolumeClaimRetentionPolicy:
+    whenScaled: Delete
+    whenDeleted: Retain
+  selector:
+    matchLabels: {{- include "tidemark.selector" . | nindent 6 }}
+  template:
+    metadata:
+      labels:
+        {{- include "tidemark.selector" . | nindent 8 }}
+        {{- with .Values.podLabels }}{{ toYaml . | nindent 8 }}{{ end }}
+      annotations: {{ toJson .Values.podAnnotations }}
+    spec:
+      {{- include "tidemark.pod" . | nindent 6 }}
+      priorityClassName: {{ quote .Values.priorityClassName }}
+      topologySpreadConstraints: {{ toJson .Values.topologySpreadConstraints }}
+      {{- $term := dict "topologyKey" "kubernetes.io/hostname" "labelSelector" (dict "matchLabels" (include "tidemark.selector" . | fromYaml)) }}
+      affinity:
+        podAntiAffinity:
+          {{- if eq .Values.antiAffinity "required" }}
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - {{ toJson $term }}
+          {{- else }}
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - weight: 100
+              podAffinityTerm: {{ toJson $term }}
+          {{- end }}
+      containers:
+        - name: tidemark
+          {{- include "tidemark.container" . | nindent 10 }}
+          command:
+            - etcd
+            - --autopilot
+            - --name=$(POD_NAME)
+            - --data-dir=/var/lib/etcd/data
+            - --initial-cluster-token={{ .Release.Namespace }}/{{ $name }}
+            - --initial-advertise-peer-urls={{ include "tidemark.url" (list . "$(POD_NAME)" 2380) }}
+            - --advertise-client-urls={{ include "tidemark.url" (list . "$(POD_NAME)" 2379) }}
+            - --listen-peer-urls={{ $scheme }}://0.0.0.0:2380
+            - --listen-client-urls={{ $scheme }}://0.0.0.0:2379
+            - --listen-metrics-urls=http://0.0.0.0:2381
+            {{- if $tls.enabled }}
+            - --cert-file=/etc/tidemark/server/tls.crt
+            - --key-file=/etc/tidemark/server/tls.key
+            - --peer-cert-file=/etc/tidemark/peer/tls.crt
+            - --peer-key-file=/etc/tidemark/peer/tls.key
+            - --peer-trusted-ca-file=/etc/tidemark/peer/ca.crt
+            - --peer-client-cert-auth
+            {{- end }}
+            {{- if $tls.clientCertAuth }}
+            - --trusted-ca-file=/etc/tidemark/server/ca.crt
+            - --client-cert-auth
+            {{- end }}
+            {{- if .Values.auth.rootPasswordSecret }}
+            - --root-password-file=/etc/tidemark/auth/password
+            {{- end }}
+          args: {{ toJson .Values.extraArgs }}
+          env:
+            - name: POD_NAME
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.name
+            - name: ETCD_INITIAL_CLUSTER
+              valueFrom:
+                configMapKeyRef:
+                  name: {{ $name }}
+                  key: initial-cluster
+            {{- with .Values.extraEnv }}{{ toYaml . | nindent 12 }}{{ end }}
+          ports:
+            - {name: client, containerPort: 2379}
+            - {name: peer, containerPort: 2380}
+            - {name: metrics, containerPort: 2381}
+          # A member without data does not respond while it waits for the others.
+          startupProbe:
+            httpGet: {path: /livez, port: metrics}
+            periodSeconds: 2
+            failureThreshold: 1800
+          livenessProbe:
+            httpGet: {path: /livez, port: metrics}
+            timeoutSeconds: 10
+            failureThreshold: 6
+          readinessProbe:
+            httpGet: {path: /readyz, port: metrics}
+            periodSeconds: 2
+            timeoutSeconds: 10
+          resources: {{ toJson .Values.resources }}
+          volumeMounts:
+            - {name: data, mountPath: /var/lib/etcd}
+            - {name: tmp, mountPath: /tmp}
+            {{- if $tls.enabled }}
+            - {name: server-tls, mountPath: /etc/tidemark/server, readOnly: true}
+            - {name: peer-tls, mountPath: /etc/tidemark/peer, readOnly: true}
+            {{- end }}
+            {{- if .Values.auth.rootPasswordSecret }}
+            - {name: auth, mountPath: /etc/tidemark/auth, readOnly: true}
+            {{- end }}
+      volumes:
+        # For profiles, and for snapshots that are saved with kubectl exec.
+        - name: tmp
+          emptyDir: {}
+        {{- if $tls.enabled }}
+        {{- range list "server" "peer" }}
+        - name: {{ . }}-tls
+          secret:
+            secretName: {{ include "tidemark.tlsSecret" (list $ .) }}
+        {{- end }}
+        {{- end }}
+        {{- with .Values.auth.rootPasswordSecret }}
+        - name: auth
+          secret:
+            secretName: {{ . }}
+            items:
+              - {key: {{ quote $.Values.auth.rootPasswordKey }}, path: password}
+        {{- end }}
+  volumeClaimTemplates:
+    - metadata:
+        name: data
+      spec:
+        accessModes: [ReadWriteOnce]
+        {{- with .Values.persistence.storageClass }}
+        storageClassName: {{ quote . }}
+        {{- end }}
+        resources:
+          requests:
+            storage: {{ .Values.persistence.size }}

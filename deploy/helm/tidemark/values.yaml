@@ -1,0 +1,71 @@
+# The number of members: 1, 3 or 5. Change it with `helm upgrade`, never with `kubectl scale`.
+replicas: 3
+
+image:
+  repository: tidemark
+  # Default: the chart's appVersion.
+  tag: ""
+  pullPolicy: IfNotPresent
+  pullSecrets: []
+
+# Further flags of each member, such as --auto-compaction-retention=1h, and further variables.
+extraArgs: []
+extraEnv: []
+
+# A member sizes its heap, caches and queues from the memory limit, which must be at least 256Mi.
+resources:
+  requests:
+    cpu: 500m
+    memory: 1Gi
+  limits:
+    memory: 1Gi
+
+# Kubernetes cannot change these after the installation.
+persistence:
+  size: 10Gi
+  storageClass: ""
+
+auth:
+  # A secret with the password of the user root. Authentication is then enabled before the first client is served.
+  rootPasswordSecret: ""
+  rootPasswordKey: password
+
+tls:
+  # TLS for clients and peers. Choose it at the installation: it is part of the peer URLs.
+  enabled: false
+  # Either a cert-manager issuer that fills in ca.crt, such as {name: my-ca, kind: Issuer} ...
+  issuerRef: {}
+  # ... or two secrets with ca.crt, tls.crt and tls.key.
+  serverSecret: ""
+  peerSecret: ""
+  # Whether clients must present a certificate from the CA in the server's secret.
+  clientCertAuth: false
+
+metrics:
+  # Both need the Prometheus Operator.
+  serviceMonitor: false
+  prometheusRule: false
+  # Labels by which your Prometheus selects the two.
+  labels: {}
+
+# "required" never runs two members on one node. "preferred" does so if it must, as in a test cluster.
+antiAffinity: required
+topologySpreadConstraints: []
+nodeSelector: {}
+tolerations: []
+priorityClassName: ""
+podAnnotations: {}
+podLabels: {}
+
+# On OpenShift, set the three IDs to null.
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 10001
+  runAsGroup: 10001
+  fsGroup: 10001
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile:
+    type: RuntimeDefault
+
+clusterDomain: cluster.local
+fullnameOverride: ""

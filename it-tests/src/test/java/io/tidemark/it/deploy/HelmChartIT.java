@@ -1,0 +1,296 @@
+package io.tidemark.it.deploy;
+
+import static io.tidemark.it.deploy.Commands.kubernetes;
+import static io.tidemark.it.deploy.Commands.parseYaml;
+import static io.tidemark.it.deploy.Commands.run;
+import static io.tidemark.it.deploy.Commands.string;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.gson.JsonObject;
+import io.tidemark.clusterconfig.TidemarkVersion;
+import io.tidemark.it.support.ClustersExtension;
+import io.tidemark.testkit.pki.TestCertificateAuthority;
+import io.tidemark.tools.harness.ClusterSpec;
+import io.tidemark.tools.harness.ProcessCluster;
+import io.tidemark.tools.process.Await;
+import io.tidemark.tools.process.EtcdBinaries;
+import io.tidemark.tools.process.ExternalCommand;
+import io.tidemark.tools.process.ExternalCommand.Result;
+import io.tidemark.tools.process.PortAllocator;
+import io.tidemark.tools.process.Product;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Tests the Helm chart: its rendered containers run from the image, with TLS and authentication.
+ */
+@Tag("operations")
+@Timeout(value = 10, unit = TimeUnit.MINUTES)
+final class HelmChartIT {
+  private static final String SECURE =
+      "tls.enabled=true,tls.issuerRef.name=ca,tls.clientCertAuth=true,auth.rootPasswordSecret=root,extraArgs={--bcrypt-cost=4}";
+
+  private static final String FIRST_POD = "--endpoints=" + HelmRelease.url(0, 2379);
+
+  @RegisterExtension final ClustersExtension clustersExtension = ClustersExtension.perTest();
+  @TempDir Path directory;
+
+  private HelmRelease release;
+  private ExternalCommand etcdctl;
+
+  @Test
+  void lintsAndRejectsInvalidValues() throws IOException {
+    ExternalCommand helm = ExternalCommand.of(kubernetes("helm"));
+    String chart = HelmRelease.CHART.toString();
+    String all = SECURE + ",metrics.serviceMonitor=true,metrics.prometheusRule=true";
+    run(helm.withArgs("lint", "--strict", chart));
+    run(helm.withArgs("lint", "--strict", chart, "--set=" + all));
+    List<JsonObject> objects = parseYaml(run(helm.withArgs("template", chart, "--set=" + all)));
+    assertEquals(
+        parseYaml(
+            Files.readString(Product.repositoryRoot().resolve("deploy/monitoring/alerts.yaml"))),
+        objects.stream()
+            .filter(o -> string(o, "kind").equals("PrometheusRule"))
+            .map(o -> o.get("spec"))
+            .toList());
+    assertEquals(
+        TidemarkVersion.TIDEMARK,
+        string(parseYaml(run(helm.withArgs("show", "chart", chart))).get(0), "appVersion"));
+    Map.of(
+            "replicas=2", "replicas",
+            "replica=3", "replica",
+            "tls.enabled=true", "needs either tls.issuerRef",
+            "tls.serverSecret=a", "no effect without tls.enabled=true")
+        .forEach(
+            (values, error) -> {
+              Result result =
+                  helm.withArgs("template", chart, "--set=" + values).run(Commands.TIMEOUT);
+              assertTrue(result.exitCode() == 1 && result.err().contains(error), result::describe);
+            });
+  }
+
+  @Test
+  void installsAndReplacesALostVolume() throws IOException {
+    install();
+    String withoutPassword =
+        etcdctl.withArgs("put", "key", "value", FIRST_POD).run(Commands.TIMEOUT).err();
+    assertTrue(withoutPassword.contains("permission denied"), withoutPassword);
+    run(asRoot("put", "key", "value", FIRST_POD));
+    Map<String, String> before = memberIds(3);
+    loseVolume(0);
+    Map<String, String> after = memberIds(3);
+    assertNotEquals(before.remove(HelmRelease.podName(0)), after.remove(HelmRelease.podName(0)));
+    assertEquals(before, after);
+    assertEquals("key\nvalue\n", run(asRoot("get", "key", FIRST_POD)));
+  }
+
+  @Test
+  @Tag("long")
+  void scalesAndRollsWithoutLosingAWrite() throws IOException {
+    install();
+    Set<String> acknowledged = ConcurrentHashMap.newKeySet();
+    AtomicBoolean stopped = new AtomicBoolean();
+    clustersExtension.register(() -> stopped.set(true));
+    CompletableFuture<Void> writer =
+        CompletableFuture.runAsync(
+            () -> {
+              for (int i = 0; !stopped.get(); i++) {
+                if (asRoot("put", "key" + i, "", "--endpoints=" + HelmRelease.url(i % 3, 2379))
+                        .run(Commands.TIMEOUT)
+                        .exitCode()
+                    == 0) {
+                  acknowledged.add("key" + i);
+                }
+              }
+            });
+    long pid = release.pid(0);
+    for (int replicas : List.of(5, 3)) {
+      release.apply(SECURE + ",replicas=" + replicas);
+      memberIds(replicas);
+    }
+    assertEquals(pid, release.pid(0), "scaling must restart no member");
+    loseVolume(1);
+    Map<String, String> ids = memberIds(3);
+    String changed = SECURE + ",podAnnotations.restarted=yes";
+    release.apply(changed);
+    assertNotEquals(pid, release.pid(0));
+    assertEquals(ids, memberIds(3));
+    for (int replicas : List.of(1, 3)) {
+      release.apply(changed + ",replicas=" + replicas);
+      memberIds(replicas);
+    }
+    stopped.set(true);
+    writer.join();
+
+    assertFalse(acknowledged.isEmpty());
+    for (int ordinal = 0; ordinal < 3; ordinal++) {
+      Set<String> missing = new TreeSet<>(acknowledged);
+      run(asRoot(
+              "get",
+              "key",
+              "--prefix",
+              "--keys-only",
+              "--endpoints=" + HelmRelease.url(ordinal, 2379)))
+          .lines()
+          .forEach(missing::remove);
+      assertEquals(Set.of(), missing);
+    }
+  }
+
+  /**
+   * The kinds of cert-manager and the Prometheus Operator are left out: their CRDs are not
+   * installed.
+   */
+  @Test
+  @Tag("long")
+  void kubeApiserverAcceptsTheObjectsUnderRestrictedPodSecurity() throws IOException {
+    ExternalCommand kubectl = ExternalCommand.of(kubernetes("kubectl")).env(startApiserver());
+    ExternalCommand helm =
+        ExternalCommand.of(kubernetes("helm"), "--namespace=apps")
+            .env(Map.of("KUBECONFIG", directory.resolve("kubeconfig").toString()));
+    Await.until(
+        "kube-apiserver",
+        Commands.TIMEOUT,
+        () ->
+            kubectl.withArgs("create", "namespace", "apps").run(Commands.TIMEOUT).exitCode() == 0);
+    run(
+        kubectl.withArgs(
+            "label",
+            "namespace",
+            "apps",
+            "pod-security.kubernetes.io/enforce=restricted",
+            "pod-security.kubernetes.io/warn=restricted"));
+    String chart = HelmRelease.CHART.toString();
+    for (String values :
+        List.of(
+            "replicas=3",
+            "replicas=5,antiAffinity=preferred,tls.enabled=true,tls.serverSecret=a,tls.peerSecret=b,auth.rootPasswordSecret=c")) {
+      run(
+          kubectl
+              .withArgs(
+                  "apply",
+                  "--namespace=apps",
+                  "--dry-run=server",
+                  "--validate=strict",
+                  "--warnings-as-errors",
+                  "--filename=-")
+              .withInput(run(helm.withArgs("template", "db", chart, "--set=" + values))));
+    }
+    run(helm.withArgs("install", "db", chart));
+    for (int replicas : List.of(1, 3, 5)) {
+      String upgrade =
+          run(
+              helm.withArgs(
+                  "upgrade", "db", chart, "--dry-run=server", "--set=replicas=" + replicas));
+      assertEquals(replicas < 3, upgrade.contains("kind: Job"), upgrade);
+    }
+  }
+
+  /** Returns the environment of its clients. */
+  private Map<String, String> startApiserver() throws IOException {
+    ProcessCluster store = clustersExtension.start(ClusterSpec.of(1));
+    TestCertificateAuthority ca = new TestCertificateAuthority(directory.resolve("ca"), "ca");
+    TestCertificateAuthority.Identity server = ca.issue("apiserver");
+    int port = PortAllocator.allocate();
+    clustersExtension.register(
+        ExternalCommand.of(
+                kubernetes("kube-apiserver"),
+                "--etcd-servers=http://" + store.endpoint(0),
+                "--bind-address=127.0.0.1",
+                "--advertise-address=10.0.0.1",
+                "--secure-port=" + port,
+                "--tls-cert-file=" + server.certificate(),
+                "--tls-private-key-file=" + server.key(),
+                "--token-auth-file="
+                    + Files.writeString(directory.resolve("tokens"), "t,admin,1,system:masters\n"),
+                "--service-account-issuer=https://localhost",
+                "--service-account-key-file=" + server.certificate(),
+                "--service-account-signing-key-file=" + server.key())
+            .start(directory.resolve("apiserver.log")));
+    String config =
+        """
+        apiVersion: v1
+        kind: Config
+        clusters: [{name: c, cluster: {server: "https://127.0.0.1:%s", certificate-authority: "%s"}}]
+        users: [{name: u, user: {token: t}}]
+        contexts: [{name: x, context: {cluster: c, user: u}}]
+        current-context: x
+        """
+            .formatted(port, ca.certificate());
+    return Map.of(
+        "KUBECONFIG", Files.writeString(directory.resolve("kubeconfig"), config).toString(),
+        "KUBECACHEDIR", directory.resolve("cache").toString());
+  }
+
+  private void install() throws IOException {
+    kubernetes("helm");
+    VirtualNetwork network = clustersExtension.register(new VirtualNetwork(directory));
+    release = new HelmRelease(ContainerImage.get(), network, directory);
+    Files.writeString(release.secret("root").resolve("password"), "secret");
+    release.apply(SECURE);
+    Path tls = release.secret("db-tidemark-server-tls");
+    etcdctl =
+        network
+            .addHost("client")
+            .command(EtcdBinaries.directory().resolve("etcdctl").toString())
+            .withArgs(
+                "--cacert=" + tls.resolve("ca.crt"),
+                "--cert=" + tls.resolve("tls.crt"),
+                "--key=" + tls.resolve("tls.key"),
+                "--command-timeout=20s");
+  }
+
+  private ExternalCommand asRoot(String... args) {
+    return etcdctl.withArgs("--user=root:secret").withArgs(args);
+  }
+
+  private void loseVolume(int ordinal) throws IOException {
+    release.deletePod(ordinal);
+    release.deleteVolume(ordinal);
+    release.createPod(ordinal);
+    release.awaitReady(ordinal);
+  }
+
+  /**
+   * Asserts that exactly the first pods are members, all of them voters. Returns their IDs by name.
+   */
+  private Map<String, String> memberIds(int replicas) {
+    List<List<String>> rows =
+        run(asRoot("member", "list", FIRST_POD))
+            .lines()
+            .map(line -> List.of(line.split(", ", -1)))
+            .toList();
+    assertEquals(
+        IntStream.range(0, replicas)
+            .mapToObj(
+                i ->
+                    List.of(
+                        "started",
+                        HelmRelease.podName(i),
+                        HelmRelease.url(i, 2380),
+                        HelmRelease.url(i, 2379),
+                        "false"))
+            .collect(Collectors.toSet()),
+        rows.stream().map(row -> row.subList(1, row.size())).collect(Collectors.toSet()));
+    return rows.stream().collect(Collectors.toMap(row -> row.get(2), row -> row.get(0)));
+  }
+}
