@@ -1,6 +1,10 @@
 # The number of members: 1, 3 or 5. Change it with `helm upgrade`, never with `kubectl scale`.
 replicas: 3
 
+# A hook that removes the surplus members before an upgrade or a rollback deletes their pods.
+# Set it to false for Argo CD, which would run it before the first installation.
+scaleDownJob: true
+
 image:
   repository: tidemark
   # Default: the chart's appVersion.
@@ -35,7 +39,7 @@ tls:
   enabled: false
   # Either a cert-manager issuer that fills in ca.crt, such as {name: my-ca, kind: Issuer} ...
   issuerRef: {}
-  # ... or two secrets with ca.crt, tls.crt and tls.key.
+  # ... or two secrets with ca.crt, tls.crt and tls.key. The peers' CA must not sign the certificates of clients.
   serverSecret: ""
   peerSecret: ""
   # Whether clients must present a certificate from the CA in the server's secret.

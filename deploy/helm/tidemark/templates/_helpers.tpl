@@ -59,3 +59,32 @@ securityContext:
     drop: [ALL]
 terminationMessagePolicy: FallbackToLogsOnError
 {{- end }}
+
+{{/* These two take a list of the root context and the TLS secrets to mount: "server", "peer" or both. */}}
+{{- define "tidemark.mounts" -}}
+- {name: tmp, mountPath: /tmp}
+{{- range (first .).Values.tls.enabled | ternary (rest .) list }}
+- {name: {{ . }}-tls, mountPath: /etc/tidemark/{{ . }}, readOnly: true}
+{{- end }}
+{{- if (first .).Values.auth.rootPasswordSecret }}
+- {name: auth, mountPath: /etc/tidemark/auth, readOnly: true}
+{{- end }}
+{{- end }}
+
+{{- define "tidemark.volumes" -}}
+{{- $root := first . -}}
+- name: tmp
+  emptyDir: {}
+{{- range $root.Values.tls.enabled | ternary (rest .) list }}
+- name: {{ . }}-tls
+  secret:
+    secretName: {{ include "tidemark.tlsSecret" (list $root .) }}
+{{- end }}
+{{- with $root.Values.auth.rootPasswordSecret }}
+- name: auth
+  secret:
+    secretName: {{ . }}
+    items:
+      - {key: {{ quote $root.Values.auth.rootPasswordKey }}, path: password}
+{{- end }}
+{{- end }}

@@ -1,10 +1,11 @@
 {{- /*
-Removes the surplus members before their pods stop, so that the rest keep a quorum. If the current size cannot be
-looked up, as with `helm template`, the job runs before every upgrade and usually finds nothing to remove.
+Removes the surplus members before their pods stop, so that the rest keep a quorum. An upgrade runs the job unless
+it is known not to shrink the cluster. A rollback always does: it uses the hooks that were stored with its target.
 */ -}}
+{{- if .Values.scaleDownJob }}
 {{- $name := include "tidemark.name" . }}
 {{- $current := lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
-{{- if or (not $current) (gt (int $current.spec.replicas) (int .Values.replicas)) }}
+{{- $mayShrink := or (not $current) (gt (int $current.spec.replicas) (int .Values.replicas)) }}
 {{- $endpoints := list }}
 {{- range until (int .Values.replicas) }}
 {{- $endpoints = append $endpoints (include "tidemark.url" (list $ (printf "%s-%d" $name .) 2379)) }}
@@ -15,7 +16,7 @@ metadata:
   name: {{ $name }}-scale-down
   labels: {{- include "tidemark.labels" . | nindent 4 }}
   annotations:
-    helm.sh/hook: pre-upgrade
+    helm.sh/hook: pre-rollback{{ if $mayShrink }},pre-upgrade{{ end }}
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
 spec:
   backoffLimit: 4
@@ -40,27 +41,18 @@ spec:
             - --cert=/etc/tidemark/server/tls.crt
             - --key=/etc/tidemark/server/tls.key
             {{- end }}
+            {{- if .Values.auth.rootPasswordSecret }}
+            - --user=root
+            - --password-file=/etc/tidemark/auth/password
+            {{- end }}
             - member
             - retain
             {{- range until (int .Values.replicas) }}
             - {{ include "tidemark.url" (list $ (printf "%s-%d" $name .) 2380) }}
             {{- end }}
-          {{- with .Values.auth.rootPasswordSecret }}
-          env:
-            - {name: TIDEMARKCTL_USER, value: root}
-            - name: TIDEMARKCTL_PASSWORD
-              valueFrom:
-                secretKeyRef: {name: {{ quote . }}, key: {{ quote $.Values.auth.rootPasswordKey }}}
-          {{- end }}
           resources:
             requests: {cpu: 100m, memory: 256Mi}
             limits: {memory: 256Mi}
-      {{- if .Values.tls.enabled }}
-          volumeMounts:
-            - {name: server-tls, mountPath: /etc/tidemark/server, readOnly: true}
-      volumes:
-        - name: server-tls
-          secret:
-            secretName: {{ include "tidemark.tlsSecret" (list . "server") }}
-      {{- end }}
+          volumeMounts: {{- include "tidemark.mounts" (list . "server") | nindent 12 }}
+      volumes: {{- include "tidemark.volumes" (list . "server") | nindent 8 }}
 {{- end }}

@@ -64,6 +64,10 @@ spec:
             - --peer-trusted-ca-file=/etc/tidemark/peer/ca.crt
             - --peer-client-cert-auth
             {{- end }}
+            {{- if $tls.issuerRef }}
+            {{- /* The issuer also signs the certificates of clients. */}}
+            - --peer-cert-allowed-cn={{ $name }}-peer
+            {{- end }}
             {{- if $tls.clientCertAuth }}
             - --trusted-ca-file=/etc/tidemark/server/ca.crt
             - --client-cert-auth
@@ -103,32 +107,8 @@ spec:
           resources: {{ toJson .Values.resources }}
           volumeMounts:
             - {name: data, mountPath: /var/lib/etcd}
-            - {name: tmp, mountPath: /tmp}
-            {{- if $tls.enabled }}
-            - {name: server-tls, mountPath: /etc/tidemark/server, readOnly: true}
-            - {name: peer-tls, mountPath: /etc/tidemark/peer, readOnly: true}
-            {{- end }}
-            {{- if .Values.auth.rootPasswordSecret }}
-            - {name: auth, mountPath: /etc/tidemark/auth, readOnly: true}
-            {{- end }}
-      volumes:
-        # For profiles, and for snapshots that are saved with kubectl exec.
-        - name: tmp
-          emptyDir: {}
-        {{- if $tls.enabled }}
-        {{- range list "server" "peer" }}
-        - name: {{ . }}-tls
-          secret:
-            secretName: {{ include "tidemark.tlsSecret" (list $ .) }}
-        {{- end }}
-        {{- end }}
-        {{- with .Values.auth.rootPasswordSecret }}
-        - name: auth
-          secret:
-            secretName: {{ . }}
-            items:
-              - {key: {{ quote $.Values.auth.rootPasswordKey }}, path: password}
-        {{- end }}
+            {{- include "tidemark.mounts" (list . "server" "peer") | nindent 12 }}
+      volumes: {{- include "tidemark.volumes" (list . "server" "peer") | nindent 8 }}
   volumeClaimTemplates:
     - metadata:
         name: data

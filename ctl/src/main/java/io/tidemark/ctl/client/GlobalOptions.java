@@ -2,6 +2,9 @@ package io.tidemark.ctl.client;
 
 import io.tidemark.ctl.cli.CommandException;
 import java.io.Console;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ScopeType;
@@ -103,6 +106,14 @@ public final class GlobalOptions {
   String password = "";
 
   @Option(
+      names = "--password-file",
+      defaultValue = "",
+      scope = ScopeType.INHERIT,
+      paramLabel = "FILE",
+      description = "File that contains the password, in place of --password.")
+  String passwordFile = "";
+
+  @Option(
       names = "--auth-jwt-token",
       scope = ScopeType.INHERIT,
       description = "JWT for authentication, instead of --user.")
@@ -184,6 +195,13 @@ public final class GlobalOptions {
 
   /** Returns the password. If none was given and there is a terminal, prompts for it once. */
   synchronized String userPassword() {
+    if (password.isEmpty() && !passwordFile.isEmpty()) {
+      try {
+        password = Files.readString(Path.of(passwordFile)).replaceFirst("[\r\n]+\\z", "");
+      } catch (IOException e) {
+        throw CommandException.badArguments("cannot read --password-file: " + e);
+      }
+    }
     Console console = password.isEmpty() && !user.contains(":") ? System.console() : null;
     char[] typed = console == null ? null : console.readPassword("Password: ");
     if (typed != null) {

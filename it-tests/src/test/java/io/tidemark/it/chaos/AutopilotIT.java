@@ -15,6 +15,7 @@ import io.tidemark.tools.process.Product;
 import java.nio.file.Files;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -61,6 +62,35 @@ final class AutopilotIT {
           "value", cluster.client(member).get("key").orThrow().getKvs(0).getValue().toStringUtf8());
     }
     assertEquals(3, cluster.client(0).memberList().orThrow().getMembersCount());
+  }
+
+  @Test
+  void firstMemberOfAGrownClusterDoesNotBootstrapAgain() {
+    ProcessCluster cluster = clustersExtension.start(ClusterSpec.of(1).flags("--autopilot"));
+    cluster.client(0).put("key", "value").orThrow();
+    MemberProcess first = cluster.member(0);
+    for (int member : List.of(cluster.allocateMember(), cluster.allocateMember())) {
+      cluster
+          .member(member)
+          .setSpec(
+              cluster
+                  .member(member)
+                  .spec()
+                  .withInitialCluster(first.spec().initialCluster(), List.of("--autopilot")));
+      cluster.restart(member);
+    }
+    cluster.kill(0);
+    cluster.eraseData(0);
+    cluster.awaitLeader(Set.of(1, 2));
+    first.start();
+    awaitLog(first, "members of a cluster call this peer URL");
+    first.kill();
+    assertFalse(Files.exists(first.spec().dataDir().resolve("member/identity")));
+
+    first.setSpec(
+        first.spec().withFlags("--initial-cluster=m1=" + cluster.member(1).spec().peerUrl()));
+    cluster.restart(0);
+    assertEquals(1, cluster.client(0).get("key").orThrow().getCount());
   }
 
   @Test

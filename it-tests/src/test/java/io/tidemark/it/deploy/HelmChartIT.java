@@ -201,7 +201,7 @@ final class HelmChartIT {
           run(
               helm.withArgs(
                   "upgrade", "db", chart, "--dry-run=server", "--set=replicas=" + replicas));
-      assertEquals(replicas < 3, upgrade.contains("kind: Job"), upgrade);
+      assertEquals(replicas < 3, upgrade.contains("pre-upgrade"), upgrade);
     }
   }
 
@@ -245,7 +245,7 @@ final class HelmChartIT {
     kubernetes("helm");
     VirtualNetwork network = clustersExtension.register(new VirtualNetwork(directory));
     release = new HelmRelease(ContainerImage.get(), network, directory);
-    Files.writeString(release.secret("root").resolve("password"), "secret");
+    Files.writeString(release.secret("root").resolve("password"), "secret\n");
     release.apply(SECURE);
     Path tls = release.secret("db-tidemark-server-tls");
     etcdctl =

@@ -9,6 +9,7 @@ import static io.tidemark.it.deploy.Commands.run;
 import static io.tidemark.it.deploy.Commands.string;
 import static io.tidemark.it.deploy.Commands.strings;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
@@ -16,6 +17,7 @@ import io.tidemark.testkit.pki.TestCertificateAuthority;
 import io.tidemark.tools.process.Await;
 import io.tidemark.tools.process.Directories;
 import io.tidemark.tools.process.ExternalCommand;
+import io.tidemark.tools.process.ExternalCommand.Result;
 import io.tidemark.tools.process.ExternalCommand.Running;
 import io.tidemark.tools.process.Product;
 import java.io.IOException;
@@ -80,7 +82,18 @@ final class HelmRelease {
     if (oldTemplate == null) {
       issueCertificates();
     } else {
-      run(container(network.addHost("job"), "job", object("Job")));
+      // The job is retried: removals are rejected for a few seconds after a member has started.
+      ExternalCommand job = container(network.addHost("job"), "job", object("Job"));
+      Await.until(
+          "the scale-down job",
+          Commands.TIMEOUT,
+          () -> {
+            Result result = job.run(Commands.TIMEOUT);
+            assertTrue(
+                result.exitCode() == 0 || result.err().contains("unhealthy cluster"),
+                result::describe);
+            return result.exitCode() == 0;
+          });
     }
     int replicas = at(object("StatefulSet"), "spec.replicas").getAsInt();
     List<Integer> oldPods = List.copyOf(pods.keySet());
@@ -195,16 +208,13 @@ final class HelmRelease {
     return container.command(spec);
   }
 
-  private String value(JsonElement variable, String podName) throws IOException {
+  private String value(JsonElement variable, String podName) {
     JsonElement configMap = find(variable, "valueFrom.configMapKeyRef");
-    JsonElement secret = find(variable, "valueFrom.secretKeyRef");
     if (configMap != null) {
       return string(object("ConfigMap"), "data." + string(configMap, "key"));
     }
-    if (secret != null) {
-      return Files.readString(secret(string(secret, "name")).resolve(string(secret, "key")));
-    }
-    return find(variable, "valueFrom.fieldRef") == null ? string(variable, "value") : podName;
+    assertEquals("metadata.name", string(variable, "valueFrom.fieldRef.fieldPath"));
+    return podName;
   }
 
   private JsonObject object(String kind) {

@@ -95,6 +95,11 @@ final class SrvDiscoveryIT {
                 "cannot find local etcd member \"n1\" in SRV records",
             List.of("--discovery-srv=example.test", "--discovery-srv-name=tls"),
                 "need --peer-trusted-ca-file",
+            List.of(
+                    "--discovery-srv=example.test",
+                    "--discovery-srv-name=a",
+                    "--initial-advertise-peer-urls=https://n1.example.test:2380"),
+                "delete those records",
             List.of("--discovery-srv=refused.invalid"), "error querying DNS SRV records")
         .forEach(
             (flags, error) -> {

@@ -11,6 +11,7 @@ import java.net.URI;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -35,6 +36,10 @@ import org.slf4j.LoggerFactory;
 final class AutopilotBootstrap {
   private static final Logger LOG = LoggerFactory.getLogger(AutopilotBootstrap.class);
   private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
+  private static final int IDLE_ELECTION_TIMEOUTS = 3;
+
+  /** Delays a restart while a peer is unreachable, so it is short. */
+  private static final Duration CLUSTER_CHECK_TIMEOUT = Duration.ofMillis(1500);
 
   private final RaftMemberConfig configured;
   private final InitialClusterClient client;
@@ -43,20 +48,20 @@ final class AutopilotBootstrap {
   /** The peers that this process has seen before their first election. */
   private final Set<PeerInfo> seenBootstrapping = new HashSet<>();
 
-  private boolean mayBootstrap;
+  private final boolean mustJoin;
+  private boolean mayBootstrap = true;
   private long newId = random.nextLong();
   private String loggedStatus = "";
 
   /**
    * Creates the procedure.
    *
-   * @param mayBootstrap false if the member must join an existing cluster
+   * @param mustJoin whether the flags forbid bootstrapping a cluster
    */
-  AutopilotBootstrap(
-      RaftMemberConfig configured, InitialClusterClient client, boolean mayBootstrap) {
+  AutopilotBootstrap(RaftMemberConfig configured, InitialClusterClient client, boolean mustJoin) {
     this.configured = configured;
     this.client = client;
-    this.mayBootstrap = mayBootstrap;
+    this.mustJoin = mustJoin;
   }
 
   /**
@@ -66,7 +71,10 @@ final class AutopilotBootstrap {
   static void requireSameCluster(RaftMemberConfig stored, InitialClusterClient client)
       throws IOException {
     List<Long> clusterIds =
-        client.describe(DescribeClusterRequest.getDefaultInstance()).values().stream()
+        client
+            .describe(DescribeClusterRequest.getDefaultInstance(), CLUSTER_CHECK_TIMEOUT)
+            .values()
+            .stream()
             .filter(response -> !response.getBootstrapping())
             .map(DescribeClusterResponse::getClusterId)
             .toList();
@@ -84,20 +92,19 @@ final class AutopilotBootstrap {
 
   /** Returns the configuration to start the member with. */
   RaftMemberConfig run() throws IOException {
-    if (client.peers().isEmpty() && !mayBootstrap) {
+    if (client.peers().isEmpty() && mustJoin) {
       throw new IOException("cannot join a cluster: --initial-cluster lists no other member");
     }
-    BootstrapServer server = new BootstrapServer(configured, client.transport());
-    try (server) {
+    try (BootstrapServer server = new BootstrapServer(configured, client.transport())) {
       RaftMemberConfig resolved;
-      while ((resolved = poll()) == null) {
+      while ((resolved = poll(server)) == null) {
         client.backOff(POLL_INTERVAL);
       }
       return resolved;
     }
   }
 
-  private @Nullable RaftMemberConfig poll() throws IOException {
+  private @Nullable RaftMemberConfig poll(BootstrapServer server) throws IOException {
     Map<PeerInfo, DescribeClusterResponse> responses =
         client.describe(DescribeClusterRequest.newBuilder().setMemberId(newId).build());
     Map<PeerInfo, DescribeClusterResponse> members = new LinkedHashMap<>();
@@ -118,10 +125,11 @@ final class AutopilotBootstrap {
             otherFlags.add(peer.name());
           }
         });
-    if (mayBootstrap && otherFlags.isEmpty() && responses.size() == client.peers().size()) {
-      return configured;
+    boolean allAgree = otherFlags.isEmpty() && responses.size() == client.peers().size();
+    if (!mustJoin && allAgree && (mayBootstrap || members.isEmpty())) {
+      return isFree(server, responses.values()) ? configured : null;
     }
-    if (!mayBootstrap && !members.isEmpty()) {
+    if ((mustJoin || !mayBootstrap) && !members.isEmpty()) {
       return join(members);
     }
     if (responses.size() < client.peers().size()) {
@@ -133,6 +141,25 @@ final class AutopilotBootstrap {
           "these members have another --initial-cluster or --initial-cluster-token: " + otherFlags);
     }
     return null;
+  }
+
+  /**
+   * Returns whether no cluster counts on this peer URL. The members of a cluster that has grown may
+   * be missing from {@code --initial-cluster}, but they keep calling a member that they lost.
+   */
+  private boolean isFree(BootstrapServer server, Collection<DescribeClusterResponse> responses) {
+    // A listed peer that has an identity made this check, and its own calls would defeat ours.
+    if (responses.stream().anyMatch(response -> response.getMemberId() != 0)
+        || server
+                .idleTime()
+                .compareTo(configured.electionTimeout().multipliedBy(IDLE_ELECTION_TIMEOUTS))
+            > 0) {
+      return true;
+    }
+    if (server.wasCalledByMember()) {
+      logStatus("members of a cluster call this peer URL; list them in --initial-cluster");
+    }
+    return false;
   }
 
   private @Nullable RaftMemberConfig join(Map<PeerInfo, DescribeClusterResponse> members)

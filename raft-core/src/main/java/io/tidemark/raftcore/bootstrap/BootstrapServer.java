@@ -9,13 +9,17 @@ import io.tidemark.raftcore.ratis.transport.PeerTransport;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.URI;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.apache.ratis.thirdparty.io.grpc.HandlerRegistry;
 import org.apache.ratis.thirdparty.io.grpc.Server;
+import org.apache.ratis.thirdparty.io.grpc.ServerMethodDefinition;
 import org.apache.ratis.thirdparty.io.grpc.ServerServiceDefinition;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Serves the peer URLs while {@link AutopilotBootstrap} runs, so that the other members can tell a
@@ -27,6 +31,8 @@ final class BootstrapServer implements AutoCloseable {
   private static final long CLOSE_TIMEOUT_SECONDS = 5;
 
   private final List<Server> servers = new ArrayList<>();
+  private final long startNanos = System.nanoTime();
+  private volatile long lastMemberCallNanos = startNanos;
 
   BootstrapServer(RaftMemberConfig config, PeerTransport transport) throws IOException {
     DescribeClusterResponse description =
@@ -38,6 +44,15 @@ final class BootstrapServer implements AutoCloseable {
         PeerService.defineDiscovery(
             request -> CompletableFuture.completedFuture(description),
             request -> CompletableFuture.completedFuture(JoinResponse.getDefaultInstance()));
+    HandlerRegistry memberCalls =
+        new HandlerRegistry() {
+          @Override
+          public @Nullable ServerMethodDefinition<?, ?> lookupMethod(
+              String method, @Nullable String authority) {
+            lastMemberCallNanos = System.nanoTime();
+            return null;
+          }
+        };
     try {
       for (URI url : config.listenPeerUrls()) {
         HostPort address = HostPort.of(url);
@@ -48,6 +63,7 @@ final class BootstrapServer implements AutoCloseable {
                 .maxInboundMessageSize(MAX_MESSAGE_BYTES)
                 .maxConcurrentCallsPerConnection(MAX_CALLS_PER_CONNECTION)
                 .addService(service)
+                .fallbackHandlerRegistry(memberCalls)
                 .build()
                 .start());
       }
@@ -55,6 +71,16 @@ final class BootstrapServer implements AutoCloseable {
       close();
       throw e;
     }
+  }
+
+  /** Returns whether a running member has called this peer URL, for example with a Raft message. */
+  boolean wasCalledByMember() {
+    return lastMemberCallNanos != startNanos;
+  }
+
+  /** Returns the time since the last such call, or since this server started. */
+  Duration idleTime() {
+    return Duration.ofNanos(System.nanoTime() - lastMemberCallNanos);
   }
 
   /** Blocks until the ports are free. */

@@ -82,7 +82,7 @@ public final class ClusterBootstrap {
     if (storedIds.isEmpty()) {
       try (InitialClusterClient client = new InitialClusterClient(configured, addressMapper)) {
         if (autopilot) {
-          return new AutopilotBootstrap(configured, client, mode != Mode.JOIN).run();
+          return new AutopilotBootstrap(configured, client, mode == Mode.JOIN).run();
         }
         ClusterBootstrap bootstrap = new ClusterBootstrap(configured, client);
         return mode == Mode.JOIN

@@ -70,7 +70,12 @@ final class InitialClusterClient implements AutoCloseable {
 
   /** Returns the response of each peer that responded, in the order of the initial cluster. */
   Map<PeerInfo, DescribeClusterResponse> describe(DescribeClusterRequest request) {
-    return callAll(peers, channel -> PeerClient.describe(channel, request, RPC_TIMEOUT_NANOS));
+    return describe(request, Duration.ofNanos(RPC_TIMEOUT_NANOS));
+  }
+
+  Map<PeerInfo, DescribeClusterResponse> describe(
+      DescribeClusterRequest request, Duration timeout) {
+    return callAll(peers, channel -> PeerClient.describe(channel, request, timeout.toNanos()));
   }
 
   Collection<JoinResponse> join(Collection<PeerInfo> targets, JoinRequest request) {

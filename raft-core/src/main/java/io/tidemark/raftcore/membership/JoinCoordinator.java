@@ -30,8 +30,8 @@ import org.slf4j.LoggerFactory;
 public final class JoinCoordinator {
   private static final Logger LOG = LoggerFactory.getLogger(JoinCoordinator.class);
 
-  /** Members join one at a time: the next is added once the last has been promoted. */
-  private static final int MAX_LEARNERS = 1;
+  /** Several learners may catch up at once, so that an abandoned one blocks no replacement. */
+  private static final int MAX_LEARNERS = 4;
 
   private static final String BUSY = "another membership change is in progress";
 

@@ -4,6 +4,7 @@ import io.tidemark.clusterconfig.MemberConfig;
 import io.tidemark.clusterconfig.model.BootstrapConfig;
 import io.tidemark.clusterconfig.model.TlsInfo;
 import io.tidemark.clusterconfig.types.PeerUrlMatcher;
+import io.tidemark.clusterconfig.types.Urls;
 import java.io.IOException;
 import java.net.URI;
 import java.time.Duration;
@@ -53,7 +54,17 @@ public final class SrvDiscovery {
       throw new IOException(
           "--discovery-srv found https peer URLs, which need --peer-trusted-ca-file");
     }
-    urls.addAll(lookUp("http", "_etcd-server" + suffix));
+    Set<URI> plaintext = lookUp("http", "_etcd-server" + suffix);
+    if (!plaintext.isEmpty() && config.urls().advertisePeer().stream().allMatch(Urls::isTls)) {
+      // A forged record could add a member that needs no certificate.
+      throw new IOException(
+          "this member's peer URLs are https, but _etcd-server"
+              + suffix
+              + " lists "
+              + plaintext
+              + "; delete those records");
+    }
+    urls.addAll(plaintext);
     PeerUrlMatcher matcher = new PeerUrlMatcher(Duration.ZERO);
     Map<String, List<URI>> cluster = new TreeMap<>();
     for (URI url : urls) {
