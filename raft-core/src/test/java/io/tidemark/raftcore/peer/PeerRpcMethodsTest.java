@@ -26,6 +26,7 @@ class PeerRpcMethodsTest {
   private List<MethodDescriptor<?, ?>> allMethods() {
     List<MethodDescriptor<?, ?>> all = new ArrayList<>();
     all.add(PeerRpcMethods.DESCRIBE_CLUSTER);
+    all.add(PeerRpcMethods.JOIN);
     all.addAll(methods.leaderMethods());
     all.addAll(List.of(methods.hashKv, methods.status));
     methods.leaderMethods().forEach(method -> all.add(methods.reverse(method)));

@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import javax.naming.CompositeName;
 import javax.naming.Context;
 import javax.naming.NameNotFoundException;
 import javax.naming.NamingException;
@@ -94,7 +95,7 @@ public final class SrvDiscovery {
    * Returns the URLs of a name's SRV records. Only a missing name is not an error: members that
    * missed some records would bootstrap different clusters.
    */
-  @SuppressWarnings("JdkObsolete") // JNDI takes a Hashtable
+  @SuppressWarnings("BanJNDI") // the DNS provider returns text, and deserializes nothing
   private static Set<URI> lookUp(String scheme, String name) throws IOException {
     Set<URI> urls = new TreeSet<>();
     try {
@@ -103,7 +104,8 @@ public final class SrvDiscovery {
               new Hashtable<>(
                   Map.of(Context.INITIAL_CONTEXT_FACTORY, "com.sun.jndi.dns.DnsContextFactory")));
       try {
-        Attribute records = dns.getAttributes(name, new String[] {"SRV"}).get("SRV");
+        Attribute records =
+            dns.getAttributes(new CompositeName().add(name), new String[] {"SRV"}).get("SRV");
         for (int i = 0; records != null && i < records.size(); i++) {
           String[] fields =
               records.get(i).toString().split(" ", -1); // priority, weight, port, target
