@@ -98,6 +98,7 @@ class MonitoringIT {
   }
 
   @Test
+  @Tag("long")
   void queriesReturnDataAndAlertsFollowTheClustersHealth() throws IOException {
     assumeTrue(Product.underTest() == Product.TIDEMARK, "applies only to Tidemark");
     ProcessCluster cluster = clusters.start(ClusterSpec.of(3).flags("--metrics=extensive"));

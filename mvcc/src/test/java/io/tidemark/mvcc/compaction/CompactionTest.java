@@ -363,6 +363,40 @@ class CompactionTest {
     }
   }
 
+  /**
+   * 300 MB of files are rewritten in several parts, each of which holds live values and garbage.
+   */
+  @Test
+  @Tag("long")
+  @Timeout(120)
+  void collectsSeparatedValuesInParts() throws Exception {
+    Path db = directory.resolve("db");
+    byte[] value = new byte[1_000_000];
+    try (MvccStore store =
+        MvccStore.open(db, MvccLimits.defaults().withCompactionThresholds(7, 1L << 30))) {
+      for (int i = 1; i <= 300; i++) {
+        new Random(i).nextBytes(value);
+        try (WriteTxn txn = store.begin(1, i)) {
+          txn.separateLargeValues();
+          txn.put(utf8(i % 3 == 0 ? "k" + i : "overwritten"), ByteString.copyFrom(value), 0);
+          txn.finishCommand();
+          txn.commit();
+        }
+      }
+      compact(store, 301, 301);
+      store.physicalCompaction(301).join();
+      store.defragment().join();
+      awaitSstBytesAtMost(db, 102L * value.length - 1);
+      try (ReadView view = store.view()) {
+        for (int i = 3; i <= 300; i += 3) {
+          new Random(i).nextBytes(value);
+          assertEquals(
+              ByteString.copyFrom(value), requireNonNull(view.get(utf8("k" + i), 0)).getValue());
+        }
+      }
+    }
+  }
+
   /** The size can only fall when RocksDB deletes a file. */
   private static void awaitSstBytesAtMost(Path directory, long bytes)
       throws IOException, InterruptedException {
