@@ -13,7 +13,6 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.it.support.ClustersExtension;
-import io.tidemark.it.support.ResourceIntensive;
 import io.tidemark.tools.process.Await;
 import io.tidemark.tools.process.ExternalCommand;
 import io.tidemark.tools.process.ExternalCommand.Running;
@@ -21,8 +20,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.LocalTime;
-import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -40,10 +37,9 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Runs the procedures of {@code docs/kubeadm.md} with the real kubeadm and control plane. A {@link
- * StandInKubelet} runs kubeadm's manifests, and uses the same image for every tag.
+ * StandInKubelet} runs kubeadm's manifests, and uses the same image for each tag that exists.
  */
 @Tag("operations")
-@ResourceIntensive
 @Timeout(value = 20, unit = TimeUnit.MINUTES)
 final class KubeadmIT {
   private static final String TAG = "3.7.0-tidemark.0.2.0";
@@ -98,6 +94,7 @@ final class KubeadmIT {
     awaitScheduledKubeProxies(api);
 
     killLeader();
+    rollBackFailedUpgrade(third);
     upgrade();
     writers.forEach(ConfigMapWriter::close);
     Map<String, String> acknowledged = new HashMap<>();
@@ -235,22 +232,48 @@ final class KubeadmIT {
         () -> nodes.stream().filter(KubeadmNode::isLeader).findFirst().orElse(null));
   }
 
+  private void rollBackFailedUpgrade(KubeadmNode node) throws IOException {
+    setImageTag(StandInKubelet.MISSING_TAG);
+    String config =
+        """
+        apiVersion: kubeadm.k8s.io/v1beta4
+        kind: UpgradeConfiguration
+        timeouts: {upgradeManifests: 10s}
+        """;
+    Running kubeadm =
+        network.start("rollback", node.kubeadm("upgrade node phase control-plane", config));
+    await("kubeadm's rollback", () -> !kubeadm.process().isAlive());
+    kubeadm
+        .output()
+        .awaitLine(
+            "the rollback",
+            "[upgrade/etcd] Etcd was rolled back and is now available"::equals,
+            Commands.TIMEOUT);
+    awaitPods();
+    assertTrue(string(node.etcdManifest(), "spec.containers.0.image").endsWith(TAG));
+    assertEquals(
+        "etcd-data\n", node.shell("readlink /etc/kubernetes/tmp/kubeadm-backup-etcd-*/etcd"));
+  }
+
+  private void setImageTag(String tag) throws IOException {
+    KubeadmNode first = nodes.get(0);
+    run(first.kubeadm("init phase upload-config kubeadm", config(first, tag, "")));
+  }
+
   private void upgrade() throws IOException {
     KubeadmNode first = nodes.get(0);
     first.shell(
         "for i in $(seq 30); do mkdir /var/lib/copy; cp -r /var/lib/etcd /var/lib/copy; rm -r /var/lib/copy; done");
-    // kubeadm's rollback makes this copy, which must not keep the member from starting.
+    // kubeadm's data rollback starts only after many minutes. Its copy must not harm the member.
     first.shell(
         "mkdir /run/backup; cp -r /var/lib/etcd /run/backup; cp -r /run/backup /var/lib/etcd");
-    run(first.kubeadm("init phase upload-config kubeadm", config(first, NEXT_TAG, "")));
+    setImageTag(NEXT_TAG);
     for (KubeadmNode node : nodes) {
       long pid = node.kubelet.etcd().pid();
       runWithKubelets(
           "upgrade-" + node.host.name(), node.kubeadm("upgrade node phase control-plane"));
       assertNotEquals(pid, node.kubelet.etcd().pid());
       assertTrue(string(node.etcdManifest(), "spec.containers.0.image").endsWith(NEXT_TAG));
-      assertEquals(
-          "etcd-data\n", node.shell("readlink /etc/kubernetes/tmp/kubeadm-backup-etcd-*/etcd"));
       writers.forEach(ConfigMapWriter::awaitProgress);
     }
   }
@@ -357,7 +380,6 @@ final class KubeadmIT {
 
   /** Runs the kubelets until the condition holds. Probes cost CPU time, so it limits their rate. */
   private void await(String description, BooleanSupplier condition) {
-    System.out.println(LocalTime.now(ZoneOffset.UTC) + " waiting for " + description);
     long[] next = {System.nanoTime()};
     Await.until(
         description,

@@ -37,6 +37,9 @@ final class StandInKubelet {
   static final List<String> COMPONENTS =
       List.of("etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler");
 
+  /** A pod with this image tag never starts, as if the registry did not have it. */
+  static final String MISSING_TAG = "3.7.0-tidemark.0.3.0";
+
   private static final String PODS = "namespaces/kube-system/pods";
 
   private final ContainerImage image;
@@ -94,7 +97,7 @@ final class StandInKubelet {
       } else if (pod != null && !pod.manifest.equals(manifest)) {
         stop(component);
       }
-      if (!manifest.isEmpty()) {
+      if (!manifest.isEmpty() && !manifest.contains(MISSING_TAG)) {
         pod = pods.computeIfAbsent(component, name -> start(name, manifest));
         pod.ready = pod.ready || pod.running == null || probesSucceed(pod.object);
         pod.published = pod.published || (pod.ready && (api == null || publish(api, pod)));
