@@ -54,7 +54,10 @@ final class HelmChartIT {
   @RegisterExtension final ClustersExtension clustersExtension = ClustersExtension.perTest();
   @TempDir Path directory;
 
+  @SuppressWarnings("NullAway.Init") // set by install()
   private HelmRelease release;
+
+  @SuppressWarnings("NullAway.Init")
   private ExternalCommand etcdctl;
 
   @Test
