@@ -36,15 +36,13 @@ class RollingRestartIT {
    */
   private static final Duration MAX_WRITE_PAUSE = Duration.ofMillis(2_500);
 
-  /**
-   * The regular test suite shares the CPU with other tests, so this limit only detects a hung
-   * cluster.
-   */
+  /** Only detects a hung cluster, so that a busy machine still checks for lost writes. */
   private static final Duration MAX_WRITE_PAUSE_ON_SHARED_CPU = Duration.ofSeconds(30);
 
   @RegisterExtension final ClustersExtension clustersExtension = ClustersExtension.perTest();
 
-  @Tag("operations")
+  /** In the gate, {@code RollingUpgradeIT} restarts every member under load. */
+  @Tag("long")
   @Test
   void losesNoAcknowledgedWrite() {
     restartAll(MAX_WRITE_PAUSE_ON_SHARED_CPU);
