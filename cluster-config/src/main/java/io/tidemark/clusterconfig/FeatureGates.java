@@ -1,5 +1,6 @@
 package io.tidemark.clusterconfig;
 
+import io.tidemark.clusterconfig.types.GoBool;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -44,7 +45,7 @@ final class FeatureGates {
   private void add(String gate) {
     int equals = gate.indexOf('=');
     Optional<Boolean> enabled =
-        equals < 0 ? Optional.empty() : FlagValues.parseBool(gate.substring(equals + 1).trim());
+        equals < 0 ? Optional.empty() : GoBool.parse(gate.substring(equals + 1).trim());
     if (enabled.isEmpty()) {
       flags.addInvalidValue("feature-gates", "missing bool value for " + gate);
       return;

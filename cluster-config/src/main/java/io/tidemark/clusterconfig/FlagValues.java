@@ -1,5 +1,6 @@
 package io.tidemark.clusterconfig;
 
+import io.tidemark.clusterconfig.types.GoBool;
 import io.tidemark.clusterconfig.types.GoDuration;
 import io.tidemark.clusterconfig.types.Urls;
 import java.math.BigInteger;
@@ -130,20 +131,11 @@ final class FlagValues {
   }
 
   boolean bool(String name) {
-    Optional<Boolean> value = parseBool(string(name));
+    Optional<Boolean> value = GoBool.parse(string(name));
     if (value.isEmpty()) {
       addInvalidValue(name, "parse error");
     }
     return value.orElseGet(() -> Boolean.parseBoolean(defaultOf(name)));
-  }
-
-  /** Parses a boolean like Go's {@code strconv.ParseBool}. */
-  static Optional<Boolean> parseBool(String text) {
-    return switch (text) {
-      case "1", "t", "T", "true", "TRUE", "True" -> Optional.of(true);
-      case "0", "f", "F", "false", "FALSE", "False" -> Optional.of(false);
-      default -> Optional.empty();
-    };
   }
 
   int intInRange(String name, int min, int max) {

@@ -1,5 +1,6 @@
 package io.tidemark.clusterconfig;
 
+import io.tidemark.clusterconfig.types.GoBool;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -46,7 +47,7 @@ record ParsedArgs(
         continue;
       }
       if (name.equals("version")) {
-        version = equals < 0 || FlagValues.parseBool(body.substring(equals + 1)).orElse(true);
+        version = equals < 0 || GoBool.parse(body.substring(equals + 1)).orElse(true);
         continue;
       }
       Flag flag = FlagRegistry.INSTANCE.find(name);

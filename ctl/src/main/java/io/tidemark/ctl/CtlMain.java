@@ -1,6 +1,7 @@
 package io.tidemark.ctl;
 
 import io.grpc.StatusRuntimeException;
+import io.tidemark.clusterconfig.types.GoBool;
 import io.tidemark.ctl.cli.CommandException;
 import io.tidemark.ctl.cli.RpcErrorFormatter;
 import io.tidemark.ctl.client.GlobalOptions;
@@ -294,12 +295,9 @@ public final class CtlMain {
         : "";
   }
 
-  /** Accepts the same spellings as Go's {@code strconv.ParseBool}. */
   private static boolean parseBoolean(String text) {
-    return switch (text) {
-      case "1", "t", "T", "true", "True", "TRUE" -> true;
-      case "0", "f", "F", "false", "False", "FALSE" -> false;
-      default -> throw new CommandLine.TypeConversionException("'" + text + "' is not a boolean");
-    };
+    return GoBool.parse(text)
+        .orElseThrow(
+            () -> new CommandLine.TypeConversionException("'" + text + "' is not a boolean"));
   }
 }
