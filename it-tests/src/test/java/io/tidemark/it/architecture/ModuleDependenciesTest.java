@@ -26,7 +26,8 @@ final class ModuleDependenciesTest {
 
   @ArchTest
   static final ArchRule WATCH_DEPENDENCIES =
-      dependsOnlyOn("watch", "mvcc", "api.mvccpb", "api.errors", "api.concurrent", "api.memory");
+      dependsOnlyOn(
+          "watch", "mvcc", "api.mvccpb", "api.errors", "api.concurrent", "api.memory", "api.flow");
 
   @ArchTest
   static final ArchRule STATE_MACHINE_DEPENDENCIES = dependsOnlyOn("statemachine", "mvcc", "api");
