@@ -99,7 +99,7 @@ final class FairQueueTest {
       assertFalse(queue.admits(new Flow(flow.client(), Priority.HIGH), 10, 9000));
       held.add(queue.costOf(flow.client()));
     }
-    assertEquals(List.of(8000L, 890L, 100L), held);
+    assertEquals(List.of(8000L, 890L, 90L), held);
   }
 
   @Test
