@@ -6,7 +6,7 @@ import io.tidemark.mvcc.BulkLoader;
 import io.tidemark.mvcc.ReadView;
 import java.io.IOException;
 
-/** Converts between one of etcd's bbolt buckets and the corresponding data in a Tidemark store. */
+/** Converts between a bbolt bucket and the corresponding data in a Tidemark store. */
 interface BucketCodec {
   /** Receives the entries of a bucket in ascending key order. */
   @FunctionalInterface
@@ -15,6 +15,11 @@ interface BucketCodec {
   }
 
   String name();
+
+  /** Returns whether the file gets this bucket. It gets all of etcd's, even if they are empty. */
+  default boolean isWritten(ReadView view) {
+    return true;
+  }
 
   /**
    * Writes the bucket's entries in ascending key order. Must produce the same entries on every call

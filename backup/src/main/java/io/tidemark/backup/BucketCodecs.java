@@ -2,7 +2,7 @@ package io.tidemark.backup;
 
 import java.util.List;
 
-/** Lists the codecs of all etcd buckets, sorted by bucket name. */
+/** Lists the codecs of all buckets, sorted by bucket name. */
 final class BucketCodecs {
   private BucketCodecs() {}
 
@@ -18,6 +18,7 @@ final class BucketCodecs {
         new LeaseBucket(),
         new MembersBucket(),
         new EmptyBucket("members_removed"),
-        new MetaBucket());
+        new MetaBucket(),
+        new PolicyBucket());
   }
 }

@@ -33,7 +33,8 @@ public final class SnapshotFileWriter {
    *     abort
    */
   public static SnapshotFileWriter measure(ReadView view, Runnable throttle) throws IOException {
-    List<BucketCodec> buckets = BucketCodecs.all(throttle);
+    List<BucketCodec> buckets =
+        BucketCodecs.all(throttle).stream().filter(bucket -> bucket.isWritten(view)).toList();
     BboltWriter.Source source =
         out -> {
           for (BucketCodec bucket : buckets) {

@@ -31,6 +31,7 @@ import io.tidemark.statemachine.lease.LeaseTxn;
 import io.tidemark.statemachine.member.InitialCluster;
 import io.tidemark.statemachine.member.MemberApplier;
 import io.tidemark.statemachine.member.MemberTable;
+import io.tidemark.statemachine.policy.PolicyTable;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -45,10 +46,10 @@ import java.util.Set;
  * in the store. An entry's changes and the applied index (etcd's consistent index) are written in
  * one atomic batch, so replay after a crash neither repeats nor skips an entry.
  *
- * <p>Confined to the apply thread, except for {@link #alarms}, {@link #clusterVersion} and {@link
- * #leases}. Blocks on disk reads and on one write per entry. Any exception is fatal: the failed
- * entry has not changed the store, and this instance must not be used again. After a snapshot
- * replaces the store, create a new instance, which reloads the leases.
+ * <p>Confined to the apply thread, except for {@link #alarms}, {@link #policies}, {@link
+ * #clusterVersion} and {@link #leases}. Blocks on disk reads and on one write per entry. Any
+ * exception is fatal: the failed entry has not changed the store, and this instance must not be
+ * used again. After a snapshot replaces the store, create a new instance, which reloads the leases.
  *
  * <p>See also etcd's {@code applyEntryNormal} and {@code consistentIndex}.
  */
@@ -62,6 +63,7 @@ public final class KvStateMachine {
   private volatile ActiveAlarms activeAlarms;
   private final SupportedLevels supportedLevels;
   private volatile ClusterVersion clusterVersion;
+  private volatile PolicyTable policies;
   private final LeaseTable leases;
   private boolean needsBootstrap;
 
@@ -106,6 +108,7 @@ public final class KvStateMachine {
       this.clusterVersion = ClusterVersion.load(view, supportedLevels);
       authStore.load(view);
       this.activeAlarms = ActiveAlarms.load(view);
+      this.policies = PolicyTable.load(view);
       this.deduplicator = ProposalDeduplicator.load(view);
     }
     this.leases = LeaseTable.load(store);
@@ -173,10 +176,24 @@ public final class KvStateMachine {
       removed.forEach(deduplicator::markRemoved);
       activeAlarms = alarmApplier.alarms();
       clusterVersion = versionApplier.version();
+      if (applier.policiesChanged()) {
+        reloadPolicies();
+      }
       needsBootstrap = false;
       return new AppliedEntry(
           id, results, batches, applier.compactRevision(), leaseTxn.publish(), membersChanged);
     }
+  }
+
+  private void reloadPolicies() {
+    try (ReadView view = store.view()) {
+      policies = PolicyTable.load(view);
+    }
+  }
+
+  /** Returns the policies as of the last applied entry. Thread-safe. */
+  public PolicyTable policies() {
+    return policies;
   }
 
   /** Returns the active alarms as of the last applied entry. Thread-safe. */

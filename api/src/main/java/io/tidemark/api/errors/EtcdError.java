@@ -94,7 +94,12 @@ public enum EtcdError {
       60, Code.FAILED_PRECONDITION, "etcdserver: cluster has a downgrade job in progress"),
   NO_INFLIGHT_DOWNGRADE(61, Code.FAILED_PRECONDITION, "etcdserver: no inflight downgrade job"),
   CANCELED(62, Code.CANCELED, "etcdserver: request canceled"),
-  DEADLINE_EXCEEDED(63, Code.DEADLINE_EXCEEDED, "etcdserver: context deadline exceeded");
+  DEADLINE_EXCEEDED(63, Code.DEADLINE_EXCEEDED, "etcdserver: context deadline exceeded"),
+
+  // The following errors are Tidemark's own.
+  POLICY_NOT_FOUND(64, Code.NOT_FOUND, "etcdserver: policy not found"),
+  TOO_MANY_POLICIES(
+      65, Code.FAILED_PRECONDITION, "etcdserver: too many policies; delete one first");
 
   private static final EtcdError[] BY_ID = index();
 

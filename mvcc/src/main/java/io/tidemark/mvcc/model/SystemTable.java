@@ -12,7 +12,9 @@ public enum SystemTable {
   /** The outcomes of recently applied proposal batches, for deduplication. */
   BATCH(7),
   /** The IDs of removed members, kept permanently. */
-  REMOVED_MEMBER(8);
+  REMOVED_MEMBER(8),
+  /** The options of users, certificates and key prefixes. */
+  POLICY(9);
 
   private final byte code;
 

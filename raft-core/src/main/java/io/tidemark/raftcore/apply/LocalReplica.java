@@ -30,6 +30,7 @@ import io.tidemark.statemachine.feature.SupportedLevels;
 import io.tidemark.statemachine.kv.KvCounters;
 import io.tidemark.statemachine.lease.LeaseTable;
 import io.tidemark.statemachine.member.InitialCluster;
+import io.tidemark.statemachine.policy.PolicyTable;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -206,6 +207,11 @@ public final class LocalReplica implements LocalStore, CheckpointSource, LeaseSt
   @Override
   public ActiveAlarms alarms() {
     return stateMachine.alarms();
+  }
+
+  @Override
+  public PolicyTable policies() {
+    return stateMachine.policies();
   }
 
   @Override

@@ -5,6 +5,7 @@ import io.tidemark.statemachine.alarm.ActiveAlarms;
 import io.tidemark.statemachine.auth.AuthStore;
 import io.tidemark.statemachine.feature.ClusterVersion;
 import io.tidemark.statemachine.kv.KvCounters;
+import io.tidemark.statemachine.policy.PolicyTable;
 import io.tidemark.watch.history.HistorySource;
 import java.util.concurrent.CompletableFuture;
 
@@ -27,6 +28,9 @@ public interface LocalStore extends HistorySource {
 
   /** Returns the active alarms as of the last applied entry. */
   ActiveAlarms alarms();
+
+  /** Returns the policies as of the last applied entry. */
+  PolicyTable policies();
 
   /** Returns the feature level and the downgrade status as of the last applied entry. */
   ClusterVersion clusterVersion();

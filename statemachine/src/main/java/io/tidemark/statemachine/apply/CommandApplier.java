@@ -23,6 +23,7 @@ import io.tidemark.statemachine.kv.TxnPlan;
 import io.tidemark.statemachine.kv.TxnValidator;
 import io.tidemark.statemachine.lease.LeaseTxn;
 import io.tidemark.statemachine.member.MemberApplier;
+import io.tidemark.statemachine.policy.PolicyApplier;
 import io.tidemark.statemachine.request.RequestValidator;
 import java.util.List;
 import java.util.Optional;
@@ -54,6 +55,7 @@ public final class CommandApplier implements Command.Visitor<CommandResult> {
   private final AlarmApplier alarms;
   private final ClusterVersionApplier clusterVersion;
   private final MemberApplier members;
+  private final PolicyApplier policies;
   private final KvApplier kvApplier;
   private final KvCounters counters;
   private long compactRevision;
@@ -78,6 +80,7 @@ public final class CommandApplier implements Command.Visitor<CommandResult> {
     this.auth = auth;
     this.alarms = alarms;
     this.members = new MemberApplier(txn);
+    this.policies = new PolicyApplier(txn);
     this.kvApplier = new KvApplier(txn, kvView, leases);
   }
 
@@ -121,6 +124,11 @@ public final class CommandApplier implements Command.Visitor<CommandResult> {
   /** Returns the applier that holds this entry's membership changes. */
   public MemberApplier members() {
     return members;
+  }
+
+  /** Returns whether a command of this entry has changed the policy table. */
+  public boolean policiesChanged() {
+    return policies.hasChanges();
   }
 
   @Override
@@ -249,6 +257,14 @@ public final class CommandApplier implements Command.Visitor<CommandResult> {
   public CommandResult downgrade(Command.Downgrade command) {
     return clusterVersion
         .downgrade(command)
+        .map(CommandApplier::rejected)
+        .orElseGet(() -> success(ResponseEncoder.headerOnly(kvView.revision())));
+  }
+
+  @Override
+  public CommandResult changePolicy(Command.ChangePolicy change) {
+    return policies
+        .apply(change.policy())
         .map(CommandApplier::rejected)
         .orElseGet(() -> success(ResponseEncoder.headerOnly(kvView.revision())));
   }

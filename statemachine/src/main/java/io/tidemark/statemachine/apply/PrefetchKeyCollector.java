@@ -89,6 +89,11 @@ public final class PrefetchKeyCollector implements Command.Visitor<PrefetchKeyCo
   }
 
   @Override
+  public PrefetchKeyCollector changePolicy(Command.ChangePolicy change) {
+    return this;
+  }
+
+  @Override
   public PrefetchKeyCollector leaseGrant(Command.LeaseGrant grant) {
     return this;
   }

@@ -11,11 +11,13 @@ import io.tidemark.api.etcdserverpb.LeaseRevokeRequest;
 import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.etcdserverpb.TxnRequest;
+import io.tidemark.api.tidemarkpb.Policy;
 import io.tidemark.statemachine.auth.AuthChange;
 import io.tidemark.statemachine.auth.AuthInfo;
 import io.tidemark.statemachine.lease.LeaseExpiry;
 import io.tidemark.statemachine.lease.LeaseRenewals;
 import io.tidemark.statemachine.member.MemberChange;
+import io.tidemark.statemachine.policy.PolicySchema;
 
 /**
  * A state change proposed by a client or a member, as stored in the Raft log. The counterpart of
@@ -53,6 +55,8 @@ public sealed interface Command {
     R downgrade(Downgrade downgrade);
 
     R raiseFeatureLevel(RaiseFeatureLevel raise);
+
+    R changePolicy(ChangePolicy change);
 
     R leaseGrant(LeaseGrant grant);
 
@@ -237,6 +241,27 @@ public sealed interface Command {
     @Override
     public <R> R accept(Visitor<R> visitor) {
       return visitor.raiseFeatureLevel(this);
+    }
+  }
+
+  /**
+   * Creates or replaces the policy of a subject, or deletes it if no option is set.
+   *
+   * @param policy must pass {@link PolicySchema#validate}
+   */
+  record ChangePolicy(Policy policy) implements Command {
+    public ChangePolicy {
+      policy = PolicySchema.validate(policy);
+    }
+
+    @Override
+    public ByteString encode() {
+      return CommandCodec.encode(CommandCodec.CHANGE_POLICY, policy);
+    }
+
+    @Override
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.changePolicy(this);
     }
   }
 

@@ -17,6 +17,7 @@ import io.tidemark.api.etcdserverpb.LeaseRevokeRequest;
 import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.etcdserverpb.TxnRequest;
+import io.tidemark.api.tidemarkpb.Policy;
 import io.tidemark.statemachine.lease.LeaseExpiry;
 import io.tidemark.statemachine.lease.LeaseRenewals;
 import java.io.IOException;
@@ -49,6 +50,7 @@ final class CommandCodec {
   static final byte LEASE_REVOKE = 17;
   static final byte RENEW_LEASES = 18;
   static final byte EXPIRE_LEASE = 19;
+  static final byte CHANGE_POLICY = 20;
 
   /** The size of the kind and length fields. */
   static final int HEADER_BYTES = 5;
@@ -107,6 +109,7 @@ final class CommandCodec {
         case LEASE_REVOKE -> new Command.LeaseRevoke(parse(LeaseRevokeRequest.parser(), message));
         case RENEW_LEASES -> new Command.RenewLeases(LeaseRenewals.decode(message));
         case EXPIRE_LEASE -> new Command.ExpireLease(LeaseExpiry.decode(message));
+        case CHANGE_POLICY -> new Command.ChangePolicy(parse(Policy.parser(), message));
         default -> AuthCommandCodec.decode(kind, message);
       };
     } catch (InvalidProtocolBufferException | IllegalArgumentException e) {

@@ -42,13 +42,19 @@ public record FeatureLevel(
               /* maxLeaseTtlSeconds= */ 9_000_000_000L),
           /* separatesLargeValues= */ false);
 
-  /** Differs from level 1 only in how large values are stored. */
+  /** Adds policies, and changes how large values are stored. */
   public static final FeatureLevel LEVEL_2 =
       new FeatureLevel(
-          2, "0.2", LEVEL_1.commandKinds, LEVEL_1.limits, /* separatesLargeValues= */ true);
+          2, "0.2", LEVEL_1.commandKindsWith(20), LEVEL_1.limits, /* separatesLargeValues= */ true);
 
   public FeatureLevel {
     commandKinds = Collections.unmodifiableSet(new HashSet<>(commandKinds));
+  }
+
+  private Set<Integer> commandKindsWith(Integer... added) {
+    Set<Integer> kinds = new HashSet<>(commandKinds);
+    Collections.addAll(kinds, added);
+    return kinds;
   }
 
   /**

@@ -1,0 +1,5 @@
+/** The replicated policy table, which gives options to users, certificates and key prefixes. */
+@NullMarked
+package io.tidemark.statemachine.policy;
+
+import org.jspecify.annotations.NullMarked;
