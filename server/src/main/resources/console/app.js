@@ -7,6 +7,7 @@ import { helpDialog } from "./help.js";
 import { loginForm } from "./login.js";
 import { Sampler } from "./rates.js";
 import * as alarms from "./alarms.js";
+import * as clients from "./clients.js";
 import * as feed from "./feed.js";
 import * as keys from "./keys.js";
 import * as leases from "./leases.js";
@@ -22,6 +23,7 @@ const VIEWS = [
   ["watchers", "Watchers", watchers],
   ["leases", "Leases", leases],
   ["alarms", "Alarms", alarms],
+  ["clients", "Clients", clients],
 ];
 const THEME_KEY = "tidemark.theme";
 const TOAST_MS = 6000;

@@ -125,6 +125,7 @@ function parseMember({ member, status, round_trip_micros: roundTrip = "0" }) {
     compacted: number("compact_revision"),
     bytes: number("db_size"),
     bytesInUse: number("db_size_in_use"),
+    clients: status.clients ?? [],
     watchers: {
       streams: watchers.streams ?? 0,
       synced: watchers.synced ?? 0,

@@ -3,7 +3,7 @@
 import { h } from "./dom.js";
 
 const GROUPS = [
-  ["Global", [["1 … 7", "Switch view"], ["d", "Toggle dark theme"], ["?", "Show this dialog"], ["Esc", "Leave an input field, or close this dialog"]]],
+  ["Global", [["1 … 8", "Switch view"], ["d", "Toggle dark theme"], ["?", "Show this dialog"], ["Esc", "Leave an input field, or close this dialog"]]],
   [
     "Keys",
     [

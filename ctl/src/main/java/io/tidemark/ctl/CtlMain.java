@@ -29,6 +29,7 @@ import io.tidemark.ctl.command.maintenance.DowngradeCommand;
 import io.tidemark.ctl.command.maintenance.EndpointCommand;
 import io.tidemark.ctl.command.maintenance.HashKvCommand;
 import io.tidemark.ctl.command.maintenance.OfflineDefragCommand;
+import io.tidemark.ctl.command.policy.PolicyCommand;
 import io.tidemark.ctl.command.snapshot.ImportCommand;
 import io.tidemark.ctl.command.snapshot.SnapshotCommand;
 import io.tidemark.ctl.command.snapshot.SnapshotRestoreCommand;
@@ -222,6 +223,7 @@ public final class CtlMain {
     commands.put("auth", () -> AuthCommand.group(context));
     commands.put("user", () -> UserCommand.group(context));
     commands.put("role", () -> RoleCommand.group(context));
+    commands.put("policy", () -> PolicyCommand.group(context));
     commands.put("snapshot", () -> snapshotCommand(context));
     commands.put("import", () -> new ImportCommand(context));
     commands.put("alarm", () -> alarmCommand(context));

@@ -1,6 +1,7 @@
 package io.tidemark.raftcore;
 
 import io.tidemark.api.etcdserverpb.Member;
+import io.tidemark.api.tidemarkpb.ClientUsage;
 import io.tidemark.api.tidemarkpb.MemberStatus;
 import io.tidemark.api.tidemarkpb.MemberView;
 import io.tidemark.api.tidemarkpb.WatcherStats;
@@ -20,6 +21,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 
 /**
  * Reports the status of this member and fetches the status of the others by peer RPC. Thread-safe.
@@ -38,6 +40,7 @@ public final class StatusReporter {
   private final MembershipManager membership;
   private final PeerClient peerClient;
   private final Executor completionExecutor;
+  private volatile Supplier<List<ClientUsage>> clientUsage = List::of;
 
   StatusReporter(
       RaftMemberConfig config,
@@ -56,6 +59,11 @@ public final class StatusReporter {
     this.membership = membership;
     this.peerClient = peerClient;
     this.completionExecutor = completionExecutor;
+  }
+
+  /** Sets the source of the clients in this member's status. It must not block. */
+  public void setClientUsage(Supplier<List<ClientUsage>> source) {
+    clientUsage = source;
   }
 
   /** Returns this member's local Raft and store status. */
@@ -151,6 +159,7 @@ public final class StatusReporter {
         .setDbSizeInUse(status.dbSizeInUse())
         .setIsLearner(status.isLearner())
         .setWatchers(watcherStats(status, slowest))
+        .addAllClients(clientUsage.get())
         .setVersion(TidemarkVersion.TIDEMARK)
         .setFeatureLevel(replica.clusterVersion().level().number())
         .setMinFeatureLevel(SupportedLevels.OF_PROCESS.min().number())

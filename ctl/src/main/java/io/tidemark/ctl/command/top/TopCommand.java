@@ -24,11 +24,11 @@ import picocli.CommandLine.Option;
 /**
  * The {@code top} command. Periodically redraws a table of the members until it is interrupted or
  * standard output is closed. Member state comes from the {@code Status} RPC; rates and watcher
- * counts come from {@code /metrics}.
+ * counts come from {@code /metrics}, and clients from {@code Console/Members}.
  */
 @Command(
     name = "top",
-    description = "Show a live view of members, request rates, lag and watchers.")
+    description = "Show a live view of members, request rates, lag, watchers and clients.")
 public final class TopCommand implements Callable<Integer> {
   private static final String CLEAR_SCREEN = "\u001b[H\u001b[2J";
 
@@ -71,8 +71,10 @@ public final class TopCommand implements Callable<Integer> {
       while (true) {
         List<TopSample> current =
             sampleAll(executor, samplers, previous.isEmpty() ? Duration.ZERO : delay);
+        // Also needed if nothing is drawn, because the members' next rates start here.
+        List<TopClient> clients = clients(samplers, current);
         if (!once || !previous.isEmpty()) {
-          draw(previous, current);
+          draw(previous, current, clients);
         }
         if ((once && !previous.isEmpty()) || context.out().checkError()) {
           return current.stream().allMatch(sample -> sample.status() == null)
@@ -85,6 +87,16 @@ public final class TopCommand implements Callable<Integer> {
       executor.shutdownNow();
       samplers.forEach(TopSampler::close);
     }
+  }
+
+  /** Requests the clients of all members through the first member that is up. */
+  private static List<TopClient> clients(List<TopSampler> samplers, List<TopSample> samples) {
+    for (int i = 0; i < samples.size(); i++) {
+      if (samples.get(i).status() != null) {
+        return samplers.get(i).clients();
+      }
+    }
+    return List.of();
   }
 
   private void validateFormat() {
@@ -138,18 +150,17 @@ public final class TopCommand implements Callable<Integer> {
     }
   }
 
-  private void draw(List<TopSample> previous, List<TopSample> current) {
+  private void draw(List<TopSample> previous, List<TopSample> current, List<TopClient> clients) {
     List<TopRow> rows = new ArrayList<>();
     for (int i = 0; i < current.size(); i++) {
       rows.add(TopRow.of(previous.isEmpty() ? null : previous.get(i), current.get(i)));
     }
     boolean clearScreen = !once && isTerminal(System.console());
     String text =
-        switch (format()) {
-          case "json" -> TopFormatter.toJson(rows) + "\n";
-          case "table" -> (clearScreen ? CLEAR_SCREEN : "") + TopFormatter.toTable(rows);
-          default -> (clearScreen ? CLEAR_SCREEN : "") + TopFormatter.toPlainText(rows);
-        };
+        format().equals("json")
+            ? TopFormatter.toJson(rows, clients) + "\n"
+            : (clearScreen ? CLEAR_SCREEN : "")
+                + TopFormatter.toText(rows, clients, format().equals("table"));
     context.out().print(text);
     context.out().flush();
   }

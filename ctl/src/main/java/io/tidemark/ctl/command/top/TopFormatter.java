@@ -2,14 +2,15 @@ package io.tidemark.ctl.command.top;
 
 import com.google.gson.stream.JsonWriter;
 import io.tidemark.api.json.JsonText;
+import io.tidemark.api.tidemarkpb.ClientUsage;
 import io.tidemark.ctl.cli.GoFormat;
 import io.tidemark.ctl.output.GoJsonEncoder;
 import io.tidemark.ctl.output.TextTable;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /** Formats the rows of {@code top} as text or JSON. Stateless. */
@@ -34,6 +35,19 @@ final class TopFormatter {
           "victims",
           "errors");
 
+  private static final List<String> CLIENT_HEADINGS =
+      List.of(
+          "client",
+          "member",
+          "requests/s",
+          "received/s",
+          "sent/s",
+          "queue",
+          "rejected/s",
+          "synced",
+          "unsynced",
+          "victims");
+  private static final int MAX_CLIENT_ROWS = 20;
   private static final String UNKNOWN = "-";
 
   private TopFormatter() {}
@@ -74,43 +88,69 @@ final class TopFormatter {
     return value == null ? UNKNOWN : String.format(Locale.ROOT, "%.1fms", value);
   }
 
-  /** Returns aligned columns separated by two spaces, without trailing whitespace. */
-  static String toPlainText(List<TopRow> rows) {
-    List<List<String>> lines = new ArrayList<>();
-    lines.add(HEADINGS.stream().map(name -> name.toUpperCase(Locale.ROOT)).toList());
-    rows.forEach(row -> lines.add(cells(row)));
-    int[] widths = new int[HEADINGS.size()];
-    for (List<String> line : lines) {
-      for (int column = 0; column < widths.length; column++) {
-        widths[column] = Math.max(widths[column], line.get(column).length());
-      }
-    }
-    StringBuilder text = new StringBuilder();
-    for (List<String> line : lines) {
-      StringBuilder built = new StringBuilder();
-      for (int column = 0; column < widths.length; column++) {
-        String cell = line.get(column);
-        built.append(cell).append(" ".repeat(widths[column] - cell.length() + 2));
-      }
-      text.append(built.toString().stripTrailing()).append('\n');
-    }
-    return text.toString();
+  /**
+   * Returns the table of members and, if there are clients, a table of the most active ones.
+   *
+   * @param borders whether to draw the tables' borders
+   */
+  static String toText(List<TopRow> rows, List<TopClient> clients, boolean borders) {
+    BiFunction<List<String>, List<List<String>>, String> table =
+        borders ? TextTable::render : TextTable::renderPlain;
+    String members = table.apply(HEADINGS, rows.stream().map(TopFormatter::cells).toList());
+    List<List<String>> clientRows =
+        clients.stream().limit(MAX_CLIENT_ROWS).map(TopFormatter::clientCells).toList();
+    return clients.isEmpty() ? members : members + "\n" + table.apply(CLIENT_HEADINGS, clientRows);
   }
 
-  static String toTable(List<TopRow> rows) {
-    return TextTable.render(HEADINGS, rows.stream().map(TopFormatter::cells).toList());
+  private static List<String> clientCells(TopClient client) {
+    ClientUsage usage = client.usage();
+    return List.of(
+        usage.getName(),
+        client.member(),
+        formatRate(usage.getRequestsPerSecond()),
+        GoFormat.formatSize(Math.round(usage.getReceivedBytesPerSecond())),
+        GoFormat.formatSize(Math.round(usage.getSentBytesPerSecond())),
+        formatMillis(usage.getQueueMillis()),
+        formatRate(usage.getRejectionsPerSecond()),
+        String.valueOf(usage.getSynced()),
+        String.valueOf(usage.getUnsynced()),
+        String.valueOf(usage.getVictims()));
   }
 
   /** Returns one JSON object; unknown values are null. */
-  static String toJson(List<TopRow> rows) {
+  static String toJson(List<TopRow> rows, List<TopClient> clients) {
     return GoJsonEncoder.encode(
         json -> {
           json.beginObject().name("members").beginArray();
           for (TopRow row : rows) {
             write(json, row);
           }
+          json.endArray().name("clients").beginArray();
+          for (TopClient client : clients) {
+            writeClient(json, client);
+          }
           json.endArray().endObject();
         });
+  }
+
+  private static void writeClient(JsonWriter json, TopClient client) throws IOException {
+    ClientUsage usage = client.usage();
+    json.beginObject();
+    json.name("client").value(usage.getName());
+    json.name("member").value(client.member());
+    json.name("requests").value(usage.getRequests());
+    json.name("rejections").value(usage.getRejections());
+    json.name("requests_per_second").value(usage.getRequestsPerSecond());
+    json.name("received_bytes_per_second").value(usage.getReceivedBytesPerSecond());
+    json.name("sent_bytes_per_second").value(usage.getSentBytesPerSecond());
+    json.name("queue_millis").value(usage.getQueueMillis());
+    json.name("rejections_per_second").value(usage.getRejectionsPerSecond());
+    json.name("watchers").beginObject();
+    json.name("streams").value(usage.getWatchStreams());
+    json.name("synced").value(usage.getSynced());
+    json.name("unsynced").value(usage.getUnsynced());
+    json.name("victims").value(usage.getVictims());
+    json.endObject().endObject();
   }
 
   private static void write(JsonWriter json, TopRow row) throws IOException {

@@ -4,6 +4,8 @@ import io.grpc.StatusRuntimeException;
 import io.tidemark.api.etcdserverpb.MaintenanceGrpc;
 import io.tidemark.api.etcdserverpb.StatusRequest;
 import io.tidemark.api.etcdserverpb.StatusResponse;
+import io.tidemark.api.tidemarkpb.ConsoleGrpc;
+import io.tidemark.api.tidemarkpb.MembersRequest;
 import io.tidemark.ctl.cli.GoFormat;
 import io.tidemark.ctl.cli.RpcErrorFormatter;
 import io.tidemark.ctl.client.ClientEndpoint;
@@ -11,7 +13,9 @@ import io.tidemark.ctl.client.ClusterConnection;
 import io.tidemark.ctl.client.EndpointHttpClient;
 import io.tidemark.ctl.command.CliContext;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -53,6 +57,22 @@ final class TopSampler implements AutoCloseable {
         "",
         metricsText == null ? Map.of() : TopSample.parseMetrics(metricsText),
         System.nanoTime());
+  }
+
+  /**
+   * Returns the most active clients of all members. The last sample must have succeeded. The list
+   * is empty if the RPC fails, as it does with etcd, or if the user is not root.
+   */
+  List<TopClient> clients() {
+    ClusterConnection current = Objects.requireNonNull(clusterConnection);
+    try {
+      return TopClient.of(
+          current
+              .withCommandTimeout(ConsoleGrpc.newBlockingStub(current.channel()))
+              .members(MembersRequest.getDefaultInstance()));
+    } catch (StatusRuntimeException unavailable) {
+      return List.of();
+    }
   }
 
   private StatusResponse fetchStatus() {

@@ -3,8 +3,13 @@ package io.tidemark.ctl.command.top;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
+import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.api.etcdserverpb.ResponseHeader;
 import io.tidemark.api.etcdserverpb.StatusResponse;
+import io.tidemark.api.tidemarkpb.ClientUsage;
+import io.tidemark.api.tidemarkpb.MemberStatus;
+import io.tidemark.api.tidemarkpb.MemberView;
+import io.tidemark.api.tidemarkpb.MembersResponse;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -87,6 +92,53 @@ class TopTest {
   }
 
   @Test
+  void listsTheClientsOfAllMembersByActivity() {
+    ClientUsage quiet = ClientUsage.newBuilder().setName("10.0.0.1:5").setActivity(1).build();
+    ClientUsage noisy =
+        ClientUsage.newBuilder()
+            .setName("user:batch")
+            .setActivity(2)
+            .setRequests(900)
+            .setRejections(8)
+            .setRequestsPerSecond(450)
+            .setReceivedBytesPerSecond(29e6)
+            .setSentBytesPerSecond(13e3)
+            .setQueueMillis(1.5)
+            .setRejectionsPerSecond(4)
+            .setWatchStreams(1)
+            .setSynced(5)
+            .setUnsynced(6)
+            .setVictims(7)
+            .build();
+    List<TopClient> clients =
+        TopClient.of(
+            MembersResponse.newBuilder()
+                .addMembers(view("a", quiet))
+                .addMembers(view("b", noisy))
+                .build());
+    assertEquals(
+        List.of(
+            "",
+            "CLIENT      MEMBER  REQUESTS/S  RECEIVED/S  SENT/S  QUEUE  REJECTED/S  SYNCED  UNSYNCED  VICTIMS",
+            "user:batch  b       450         29 MB       13 kB   1.5ms  4           5       6         7",
+            "10.0.0.1:5  a       0           0 B         0 B     0.0ms  0           0       0         0"),
+        TopFormatter.toText(List.of(), clients, false).lines().skip(1).toList());
+    assertEquals(
+        "{'members':[],'clients':[{'client':'user:batch','member':'b','requests':900,"
+            + "'rejections':8,'requests_per_second':450.0,'received_bytes_per_second':2.9E7,"
+            + "'sent_bytes_per_second':13000.0,'queue_millis':1.5,'rejections_per_second':4.0,"
+            + "'watchers':{'streams':1,'synced':5,'unsynced':6,'victims':7}}]}",
+        TopFormatter.toJson(List.of(), clients.subList(0, 1)).replace('"', '\''));
+  }
+
+  private static MemberView view(String member, ClientUsage client) {
+    return MemberView.newBuilder()
+        .setMember(Member.newBuilder().setName(member))
+        .setStatus(MemberStatus.newBuilder().addClients(client))
+        .build();
+  }
+
+  @Test
   void showsPlaceholdersForUnknownValues() {
     TopSample down = new TopSample("a:1", null, "gone", Map.of(), 0);
     TopRow row = TopRow.of(null, down);
@@ -96,9 +148,9 @@ class TopTest {
             + "\"writes_per_second\":null,\"reads_per_second\":null,\"events_per_second\":null,"
             + "\"fsync_millis\":null,\"commit_millis\":null,\"pending\":null,"
             + "\"watchers\":{\"streams\":null,\"synced\":null,\"unsynced\":null,"
-            + "\"victims\":null},\"errors\":[\"gone\"]}]}",
-        TopFormatter.toJson(List.of(row)));
-    String[] lines = TopFormatter.toPlainText(List.of(row)).split("\n", -1);
+            + "\"victims\":null},\"errors\":[\"gone\"]}],\"clients\":[]}",
+        TopFormatter.toJson(List.of(row), List.of()));
+    String[] lines = TopFormatter.toText(List.of(row), List.of(), false).split("\n", -1);
     assertEquals(3, lines.length);
     assertEquals("a:1       down  -     -", lines[1].substring(0, 23));
   }

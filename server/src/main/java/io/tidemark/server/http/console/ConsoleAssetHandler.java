@@ -42,6 +42,7 @@ public final class ConsoleAssetHandler implements HttpHandler {
           "plot.js",
           "prometheus.js",
           "alarms.js",
+          "clients.js",
           "feed.js",
           "history.js",
           "keys.js",

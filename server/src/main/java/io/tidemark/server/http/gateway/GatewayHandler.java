@@ -24,8 +24,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The JSON gateway, the counterpart of etcd's grpc-gateway. Serves etcd's API under {@code /v3/}
- * and the legacy {@code /v3beta/}, and the console's API under {@code /console/api/}. May be called
- * from any event loop.
+ * and the legacy {@code /v3beta/}, the console's API under {@code /console/api/}, and policies
+ * under {@code /tidemark/policy/}. May be called from any event loop.
  */
 public final class GatewayHandler implements HttpHandler {
   private static final Logger LOG = LoggerFactory.getLogger(GatewayHandler.class);
@@ -37,7 +37,9 @@ public final class GatewayHandler implements HttpHandler {
           "/v3beta/",
           ETCD_ROUTES,
           "/console/api/",
-          GatewayRoutes.consoleRoutes());
+          GatewayRoutes.consoleRoutes(),
+          "/tidemark/policy/",
+          GatewayRoutes.policyRoutes());
 
   private final MethodRegistry methodRegistry;
   private final Executor encodeExecutor;

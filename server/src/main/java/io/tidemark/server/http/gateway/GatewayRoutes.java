@@ -8,6 +8,7 @@ import io.tidemark.api.etcdserverpb.LeaseGrpc;
 import io.tidemark.api.etcdserverpb.MaintenanceGrpc;
 import io.tidemark.api.etcdserverpb.WatchGrpc;
 import io.tidemark.api.tidemarkpb.ConsoleGrpc;
+import io.tidemark.api.tidemarkpb.PoliciesGrpc;
 import io.tidemark.api.v3electionpb.ElectionGrpc;
 import io.tidemark.api.v3lockpb.LockGrpc;
 import java.util.Map;
@@ -37,6 +38,14 @@ final class GatewayRoutes {
         .add("members", ConsoleGrpc.getMembersMethod())
         .add("children", ConsoleGrpc.getChildrenMethod())
         .add("history", ConsoleGrpc.getHistoryMethod());
+  }
+
+  /** Returns the routes of the policy service, relative to {@code /tidemark/policy/}. */
+  static GatewayRoutes policyRoutes() {
+    return new GatewayRoutes()
+        .add("set", PoliciesGrpc.getSetMethod())
+        .add("delete", PoliciesGrpc.getDeleteMethod())
+        .add("list", PoliciesGrpc.getListMethod());
   }
 
   @Nullable GatewayRoute find(String path) {

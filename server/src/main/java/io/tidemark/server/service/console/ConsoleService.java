@@ -66,7 +66,7 @@ public final class ConsoleService {
 
   /**
    * Responds with the status of every member. Any authenticated user may see it, but only root may
-   * see which keys are watched.
+   * see the clients, and which keys are watched.
    */
   private void members(MembersRequest request, Responder responder) {
     authorizer.authorizeThen(
@@ -85,14 +85,14 @@ public final class ConsoleService {
   private MembersResponse members(List<MemberView> views, boolean isRoot) {
     MembersResponse.Builder response =
         MembersResponse.newBuilder().setHeader(responseHeaders.build(readHandler.revision()));
-    views.forEach(view -> response.addMembers(isRoot ? view : withoutKeys(view)));
+    views.forEach(view -> response.addMembers(isRoot ? view : redact(view)));
     return response.build();
   }
 
-  private static MemberView withoutKeys(MemberView view) {
+  private static MemberView redact(MemberView view) {
     MemberView.Builder copy = view.toBuilder();
     if (view.hasStatus()) {
-      copy.getStatusBuilder().getWatchersBuilder().clearSlowest();
+      copy.getStatusBuilder().clearClients().getWatchersBuilder().clearSlowest();
     }
     return copy.build();
   }

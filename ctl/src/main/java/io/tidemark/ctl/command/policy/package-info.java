@@ -1,0 +1,5 @@
+/** The {@code policy} commands. */
+@NullMarked
+package io.tidemark.ctl.command.policy;
+
+import org.jspecify.annotations.NullMarked;
