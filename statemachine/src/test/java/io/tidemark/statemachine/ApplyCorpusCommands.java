@@ -28,6 +28,7 @@ import static io.tidemark.api.errors.EtcdError.PEER_URL_EXIST;
 import static io.tidemark.api.errors.EtcdError.PERMISSION_DENIED;
 import static io.tidemark.api.errors.EtcdError.PERMISSION_NOT_GIVEN;
 import static io.tidemark.api.errors.EtcdError.PERMISSION_NOT_GRANTED;
+import static io.tidemark.api.errors.EtcdError.READ_REPLICA_NOT_PROMOTABLE;
 import static io.tidemark.api.errors.EtcdError.ROLE_ALREADY_EXIST;
 import static io.tidemark.api.errors.EtcdError.ROLE_EMPTY;
 import static io.tidemark.api.errors.EtcdError.ROLE_NOT_FOUND;
@@ -337,6 +338,17 @@ final class ApplyCorpusCommands {
         "remove the last voter",
         MEMBER_NOT_ENOUGH_STARTED,
         change(new MemberChange.Remove(5, false)));
+    Command addReadReplica =
+        change(
+            MemberChange.Add.ofReadReplica(
+                Member.newBuilder().setID(10).addPeerURLs("http://r").build()));
+    log.accept("add a read replica and a learner", addReadReplica, add(11, "l", true));
+    log.reject("add the read replica again", MEMBER_EXIST, addReadReplica);
+    log.reject(
+        "promote a read replica",
+        READ_REPLICA_NOT_PROMOTABLE,
+        change(new MemberChange.Promote(10, false)));
+    log.accept("remove a read replica", change(new MemberChange.Remove(10, true)));
   }
 
   private static void alarms(ApplyCorpusSection log) {

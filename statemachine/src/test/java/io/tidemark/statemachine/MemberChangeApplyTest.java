@@ -19,6 +19,7 @@ import io.tidemark.statemachine.member.MemberTable;
 import io.tidemark.statemachine.testing.TestRequests;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -188,6 +189,44 @@ final class MemberChangeApplyTest {
         EtcdError.TOO_MANY_LEARNERS, fixture.applyExpectingError(learner(8, "http://d:2380")));
     applyOk(change(new MemberChange.Add(member(8, "http://d:2380", true), true, 2)));
     assertEquals(List.of(A, C, 8L, B), ids());
+  }
+
+  @Test
+  void readReplicasAreNeitherPromotedNorCountedAsLearners() {
+    applyOk(readReplica(C, "http://c:2380"));
+    applyOk(learner(8, "http://d:2380"));
+    applyOk(readReplica(-9, "http://e:2380"));
+    assertEquals(member(C, "http://c:2380", true), members().get(1));
+    assertEquals(
+        EtcdError.TOO_MANY_LEARNERS, fixture.applyExpectingError(learner(10, "http://f:2380")));
+    assertEquals(
+        EtcdError.PEER_URL_EXIST, fixture.applyExpectingError(readReplica(10, "http://c:2380")));
+    assertEquals(EtcdError.READ_REPLICA_NOT_PROMOTABLE, fixture.applyExpectingError(promote(C)));
+    assertEquals(Set.of(C, -9L), readReplicas());
+    applyOk(remove(C));
+    assertEquals(Set.of(-9L), readReplicas());
+    applyOk(remove(-9));
+    assertEquals(Set.of(), readReplicas());
+  }
+
+  @Test
+  void forcingANewClusterMakesAReadReplicaTheOnlyVoter() {
+    applyOk(readReplica(C, "http://c:2380"));
+    applyOk(readReplica(8, "http://d:2380"));
+    Member self = member(C, "http://c:2380", false);
+    fixture.stateMachine().forceNewCluster(9, 99, self);
+    assertEquals(List.of(self), members());
+    assertEquals(Set.of(), readReplicas());
+  }
+
+  private static Command readReplica(long id, String url) {
+    return change(MemberChange.Add.ofReadReplica(member(id, url, false)));
+  }
+
+  private Set<Long> readReplicas() {
+    try (ReadView view = fixture.store().view()) {
+      return MemberTable.readReplicas(view);
+    }
   }
 
   @Test

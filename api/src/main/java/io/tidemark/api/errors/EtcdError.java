@@ -99,7 +99,15 @@ public enum EtcdError {
   // The following errors are Tidemark's own.
   POLICY_NOT_FOUND(64, Code.NOT_FOUND, "etcdserver: policy not found"),
   TOO_MANY_POLICIES(
-      65, Code.FAILED_PRECONDITION, "etcdserver: too many policies; delete one first");
+      65, Code.FAILED_PRECONDITION, "etcdserver: too many policies; delete one first"),
+  READ_REPLICA_NOT_PROMOTABLE(
+      66,
+      Code.FAILED_PRECONDITION,
+      "etcdserver: a read replica cannot be promoted; remove it and add a voter or a learner"),
+  READ_REPLICA_NOT_SUPPORTED(
+      67,
+      Code.FAILED_PRECONDITION,
+      "etcdserver: read replicas need feature level 2; finish the upgrade of all members first");
 
   private static final EtcdError[] BY_ID = index();
 

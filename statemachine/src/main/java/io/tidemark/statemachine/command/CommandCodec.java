@@ -46,6 +46,7 @@ final class CommandCodec {
   static final byte MEMBER_PROMOTE = 12;
   static final byte AUTO_COMPACT = 13;
   static final byte RAISE_FEATURE_LEVEL = 14;
+  static final byte READ_REPLICA_ADD = 15;
   static final byte LEASE_GRANT = 16;
   static final byte LEASE_REVOKE = 17;
   static final byte RENEW_LEASES = 18;
@@ -103,7 +104,7 @@ final class CommandCodec {
             new Command.Downgrade(
                 level(message), parse(DowngradeInfo.parser(), message.substring(Integer.BYTES)));
         case RAISE_FEATURE_LEVEL -> Command.RaiseFeatureLevel.decode(message);
-        case MEMBER_ADD, MEMBER_REMOVE, MEMBER_UPDATE, MEMBER_PROMOTE ->
+        case MEMBER_ADD, MEMBER_REMOVE, MEMBER_UPDATE, MEMBER_PROMOTE, READ_REPLICA_ADD ->
             new Command.ChangeMembers(MemberCommandCodec.decode(kind, message));
         case LEASE_GRANT -> new Command.LeaseGrant(parse(LeaseGrantRequest.parser(), message));
         case LEASE_REVOKE -> new Command.LeaseRevoke(parse(LeaseRevokeRequest.parser(), message));

@@ -7,7 +7,7 @@ import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.statemachine.member.MemberChange;
 import java.nio.ByteBuffer;
 
-/** Encodes and decodes the membership commands, which are kinds 9 to 12 of {@link CommandCodec}. */
+/** Encodes and decodes the membership commands, kinds 9 to 12 and 15 of {@link CommandCodec}. */
 final class MemberCommandCodec implements MemberChange.Visitor<ByteString> {
   private static final int ID_BYTES = 1 + Long.BYTES;
   private static final int ADD_HEADER_BYTES = 1 + Integer.BYTES;
@@ -15,6 +15,8 @@ final class MemberCommandCodec implements MemberChange.Visitor<ByteString> {
   static MemberChange decode(byte kind, ByteString message) throws InvalidProtocolBufferException {
     return switch (kind) {
       case CommandCodec.MEMBER_ADD -> add(message);
+      case CommandCodec.READ_REPLICA_ADD ->
+          MemberChange.Add.ofReadReplica(Member.parseFrom(message));
       case CommandCodec.MEMBER_REMOVE ->
           new MemberChange.Remove(requireIdMessage(message).getLong(1), decodeStrict(message));
       case CommandCodec.MEMBER_PROMOTE ->
@@ -56,9 +58,15 @@ final class MemberCommandCodec implements MemberChange.Visitor<ByteString> {
     };
   }
 
-  /** Encodes the strict flag (1 byte), the learner limit (4) and the serialized member. */
+  /**
+   * Encodes the strict flag (1 byte), the learner limit (4) and the serialized member. A read
+   * replica needs only the member.
+   */
   @Override
   public ByteString add(MemberChange.Add add) {
+    if (add.readReplica()) {
+      return CommandCodec.encode(CommandCodec.READ_REPLICA_ADD, add.member());
+    }
     byte[] header =
         ByteBuffer.allocate(ADD_HEADER_BYTES)
             .put(encodeFlag(add.strict()))

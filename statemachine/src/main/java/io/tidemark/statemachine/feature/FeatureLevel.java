@@ -42,10 +42,14 @@ public record FeatureLevel(
               /* maxLeaseTtlSeconds= */ 9_000_000_000L),
           /* separatesLargeValues= */ false);
 
-  /** Adds policies, and changes how large values are stored. */
+  /** Adds read replicas and policies, and changes how large values are stored. */
   public static final FeatureLevel LEVEL_2 =
       new FeatureLevel(
-          2, "0.2", LEVEL_1.commandKindsWith(20), LEVEL_1.limits, /* separatesLargeValues= */ true);
+          2,
+          "0.2",
+          LEVEL_1.commandKindsWith(15, 20),
+          LEVEL_1.limits,
+          /* separatesLargeValues= */ true);
 
   public FeatureLevel {
     commandKinds = Collections.unmodifiableSet(new HashSet<>(commandKinds));

@@ -82,8 +82,12 @@ public final class MemberApplier implements MemberChange.Visitor<Optional<EtcdEr
     if (isPeerUrlInUse(newMember.getPeerURLsList(), newMember.getID(), members)) {
       return Optional.of(EtcdError.PEER_URL_EXIST);
     }
-    long learners = members.stream().filter(Member::getIsLearner).count();
-    if (newMember.getIsLearner() && learners + 1 > add.maxLearners()) {
+    List<Long> readReplicas = readReplicas();
+    long learners = members.stream().filter(Member::getIsLearner).count() - readReplicas.size();
+    if (add.readReplica()) {
+      readReplicas.add(newMember.getID());
+      writeReadReplicas(readReplicas);
+    } else if (newMember.getIsLearner() && learners + 1 > add.maxLearners()) {
       return Optional.of(EtcdError.TOO_MANY_LEARNERS);
     }
     write(newMember);
@@ -114,6 +118,7 @@ public final class MemberApplier implements MemberChange.Visitor<Optional<EtcdEr
         markRemoved(member.getID());
       }
     }
+    unmarkReadReplica(self.getID());
     Member existing = find(self.getID());
     write((existing == null ? self : existing).toBuilder().setIsLearner(false).build());
   }
@@ -122,8 +127,29 @@ public final class MemberApplier implements MemberChange.Visitor<Optional<EtcdEr
     ByteString key = MemberTable.encodeId(id);
     txn.tableDelete(SystemTable.MEMBER, key);
     txn.tablePut(SystemTable.REMOVED_MEMBER, key, ByteString.EMPTY);
+    unmarkReadReplica(id);
     removedIds.add(id);
     changed = true;
+  }
+
+  private List<Long> readReplicas() {
+    return MemberTable.decodeIds(txn.tableGet(SystemTable.META, MemberTable.READ_REPLICAS_KEY));
+  }
+
+  private void unmarkReadReplica(long id) {
+    List<Long> ids = readReplicas();
+    if (ids.removeIf(other -> other == id)) {
+      writeReadReplicas(ids);
+    }
+  }
+
+  private void writeReadReplicas(List<Long> ids) {
+    if (ids.isEmpty()) {
+      txn.tableDelete(SystemTable.META, MemberTable.READ_REPLICAS_KEY);
+    } else {
+      ByteString row = ByteString.copyFrom(ids.stream().map(MemberTable::encodeId).toList());
+      txn.tablePut(SystemTable.META, MemberTable.READ_REPLICAS_KEY, row);
+    }
   }
 
   @Override
@@ -141,6 +167,9 @@ public final class MemberApplier implements MemberChange.Visitor<Optional<EtcdEr
 
   @Override
   public Optional<EtcdError> promote(MemberChange.Promote promote) {
+    if (readReplicas().contains(promote.id())) {
+      return Optional.of(EtcdError.READ_REPLICA_NOT_PROMOTABLE);
+    }
     Optional<EtcdError> quorumError = new StrictReconfigCheck(members()).promote(promote);
     if (quorumError.isPresent()) {
       return quorumError;

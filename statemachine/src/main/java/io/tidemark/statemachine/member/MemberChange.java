@@ -26,8 +26,23 @@ public sealed interface MemberChange {
    * @param member has only the ID, peer URLs and learner flag set
    * @param strict whether to reject the change if it could cause quorum loss
    * @param maxLearners the maximum number of learners, including the new member
+   * @param readReplica whether the member is a read replica; see {@link #ofReadReplica}
    */
-  record Add(Member member, boolean strict, int maxLearners) implements MemberChange {
+  record Add(Member member, boolean strict, int maxLearners, boolean readReplica)
+      implements MemberChange {
+    /** Adds a voter or an ordinary learner. */
+    public Add(Member member, boolean strict, int maxLearners) {
+      this(member, strict, maxLearners, false);
+    }
+
+    /**
+     * Adds a read replica: a learner that is never promoted. It cannot affect the quorum, so
+     * neither the strict check nor the limit on learners applies.
+     */
+    public static Add ofReadReplica(Member member) {
+      return new Add(member.toBuilder().setIsLearner(true).build(), false, 0, true);
+    }
+
     @Override
     public <R> R accept(Visitor<R> visitor) {
       return visitor.add(this);

@@ -11,6 +11,8 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads and encodes the cluster ID and the members in the store.
@@ -25,7 +27,23 @@ public final class MemberTable {
   /** The META key of the initial members, which are stored as a {@code MemberListResponse}. */
   public static final ByteString INITIAL_MEMBERS_KEY = ByteString.copyFromUtf8("initial_cluster");
 
+  /** The META key of the IDs of the read replicas, 8 bytes each. Absent if there are none. */
+  static final ByteString READ_REPLICAS_KEY = ByteString.copyFromUtf8("read_replicas");
+
   private MemberTable() {}
+
+  /** Returns the IDs of the learners that are read replicas. */
+  public static Set<Long> readReplicas(ReadView view) {
+    return Set.copyOf(decodeIds(view.tableGet(SystemTable.META, READ_REPLICAS_KEY)));
+  }
+
+  static List<Long> decodeIds(@Nullable ByteString row) {
+    List<Long> ids = new ArrayList<>();
+    for (int at = 0; row != null && at < row.size(); at += Long.BYTES) {
+      ids.add(row.substring(at).asReadOnlyByteBuffer().getLong());
+    }
+    return ids;
+  }
 
   /** Returns all members in unsigned ID order. */
   public static List<Member> members(ReadView view) {
