@@ -1,6 +1,7 @@
 package io.tidemark.server;
 
 import com.codahale.metrics.MetricRegistry;
+import io.tidemark.api.flow.ClientRegistry;
 import io.tidemark.clusterconfig.DiscoveryConfig;
 import io.tidemark.clusterconfig.LoggingConfig;
 import io.tidemark.clusterconfig.MemberConfig;
@@ -28,12 +29,14 @@ import io.tidemark.server.http.probes.HealthHandler;
 import io.tidemark.server.http.probes.MetricsHandler;
 import io.tidemark.server.http.probes.StatusHandler;
 import io.tidemark.server.http.probes.VersionHandler;
+import io.tidemark.server.metrics.ClientMetrics;
 import io.tidemark.server.metrics.Scrape;
 import io.tidemark.server.preflight.DataDirValidator;
 import io.tidemark.server.request.Authorizer;
 import io.tidemark.server.request.BackendQuota;
 import io.tidemark.server.request.LeaderLossMonitor;
 import io.tidemark.server.request.LearnerCallFilter;
+import io.tidemark.server.request.PolicyClassifier;
 import io.tidemark.server.request.ReadExecutors;
 import io.tidemark.server.request.ReadHandler;
 import io.tidemark.server.request.RequireLeaderFilter;
@@ -278,6 +281,7 @@ final class MemberWiring {
     hasLeader = raft.statusReporter()::hasLeaderOrTransferInProgress;
     Authorizer authorizer =
         new Authorizer(authManager.authenticator(), store.authStore(), raft.reads());
+    methodRegistry.setClassifier(new PolicyClassifier(authorizer, methodRegistry.clients()));
     ReadHandler readHandler =
         new ReadHandler(
             store, authorizer, readExecutors.scans(), readExecutors.oversizeReads(), metrics);
@@ -303,6 +307,7 @@ final class MemberWiring {
     addProbeRoutes(
         probeRouter,
         metrics,
+        methodRegistry.clients(),
         raft,
         new RaftGauges(raft, raftConfig),
         new ReplicaHealthChecks(
@@ -484,6 +489,7 @@ final class MemberWiring {
   private void addProbeRoutes(
       HttpRouter router,
       MetricRegistry metrics,
+      ClientRegistry clients,
       RaftMember raft,
       RaftGauges raftGauges,
       ReplicaHealthChecks healthChecks) {
@@ -494,6 +500,7 @@ final class MemberWiring {
         scrape -> {
           gauges.addTo(scrape);
           raftGauges.addTo(scrape);
+          ClientMetrics.addTo(scrape, clients);
           addRejections(scrape, "client", transport);
           addRejections(scrape, "metrics", metricsTransport);
           addFeatureGates(scrape);

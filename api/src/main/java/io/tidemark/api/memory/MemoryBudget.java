@@ -181,9 +181,12 @@ public record MemoryBudget(long totalBytes, Heap heap, long networkBytes, long s
       return bytes / 8;
     }
 
-    /** Returns the limit for all watchers. */
+    /**
+     * Returns the limit for all watchers. On a large heap, they also get what the caches and queues
+     * with an upper limit leave.
+     */
     public long watcherBytes() {
-      return bytes / 8;
+      return bytes / 8 + Math.max(0, bytes - 2048 * MIB) / 4;
     }
 
     /** Returns the size of the ring of recent revisions. More processors fill it faster. */

@@ -21,6 +21,12 @@ public record FileDescriptorLimits(
   private static final int RESERVED = 256;
 
   /**
+   * Bounds the memory of inbound peer connections. A peer opens three, so this is ample for any
+   * cluster.
+   */
+  private static final int MAX_PEER_CONNECTIONS = 128;
+
+  /**
    * Returns the limits for this process. The JVM raises the soft limit to the hard limit at
    * startup.
    */
@@ -33,6 +39,8 @@ public record FileDescriptorLimits(
     int shared = Math.max(limit / 2, limit - RESERVED);
     // These shares leave one sixteenth for the second RocksDB store that is open while a snapshot
     // is installed.
-    return new FileDescriptorLimits(shared / 4, shared / 2, shared / 16, shared / 8);
+    int peers = Math.min(shared / 8, MAX_PEER_CONNECTIONS);
+    return new FileDescriptorLimits(
+        shared / 4, shared / 2 + shared / 8 - peers, shared / 16, peers);
   }
 }

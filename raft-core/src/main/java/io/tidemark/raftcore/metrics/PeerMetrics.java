@@ -15,12 +15,6 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * counts exclude HTTP/2 and TLS overhead. Thread-safe.
  */
 public final class PeerMetrics {
-  /**
-   * Bounds the memory of inbound peer connections. A peer opens three, so this is ample for any
-   * cluster.
-   */
-  private static final int MAX_CONNECTIONS = 128;
-
   private final Map<String, Peer> peers = new ConcurrentHashMap<>();
   private final MetricRegistry registry;
   private final String localId;
@@ -29,8 +23,7 @@ public final class PeerMetrics {
   private final BucketHistogram snapshotSaveSeconds = BucketHistogram.exponential(0.1, 2, 10);
 
   private final ConnectionQuota connections =
-      new ConnectionQuota(
-          "peer", Math.min(MAX_CONNECTIONS, FileDescriptorLimits.ofProcess().peerConnections()));
+      new ConnectionQuota("peer", FileDescriptorLimits.ofProcess().peerConnections());
 
   /**
    * Registers the metrics in the member's registry.

@@ -10,6 +10,10 @@ import io.tidemark.statemachine.ProposalDeduplicator;
  * CongestionDetector} reports congestion, only one may be, and the next batch lingers briefly to
  * collect new commands from the clients that just received responses.
  *
+ * <p>Entries in flight are applied in FIFO order, so a backlog must wait in the fair queue instead.
+ * Their total size is therefore limited to a window: what the cluster applies within its minimum
+ * latency plus a short queueing delay, like the bandwidth-delay product in TCP BBR.
+ *
  * <p>Guarded by the proposer's lock.
  */
 final class BatchingPolicy {
@@ -27,11 +31,27 @@ final class BatchingPolicy {
 
   private static final int DEEP_QUEUE_COMMANDS = 64;
 
+  /**
+   * The time by which a backlog may delay the command of another client, beyond twice the minimum
+   * latency.
+   */
+  private static final double TARGET_QUEUEING_NANOS = 10e6;
+
+  /**
+   * The number of batches into which the window is divided, so that replication, fsync and apply
+   * overlap.
+   */
+  private static final int BATCHES_PER_WINDOW = 4;
+
+  /** The approximate number of entries over which the window is averaged. */
+  private static final int WINDOW_SMOOTHING = 4;
+
   private final RaftLimits limits;
   private final ProposalQueue queue;
   private final InFlightBatches inFlight;
   private final WriteThrottle throttle;
   private final CongestionDetector congestion = new CongestionDetector();
+  private double windowBytes;
   private long lingerUntilNanos = System.nanoTime();
 
   BatchingPolicy(
@@ -40,15 +60,27 @@ final class BatchingPolicy {
     this.limits = limits;
     this.queue = queue;
     this.inFlight = inFlight;
+    this.windowBytes = (double) limits.inFlightBytes();
   }
 
   /** Records that a batch finished applying at {@code endNanos}. */
   void onApplied(ProposalBatch batch, long endNanos) {
-    congestion.recordLatency(endNanos - batch.sentNanos);
+    long latencyNanos = Math.max(1, endNanos - batch.sentNanos);
+    congestion.recordLatency(latencyNanos);
+    double bytesPerNano = (double) batch.bytesInFlight / latencyNanos; // Little's law
+    double target = bytesPerNano * (2 * congestion.minLatencyNanos() + TARGET_QUEUEING_NANOS);
+    windowBytes +=
+        (Math.min(target, (double) limits.inFlightBytes()) - windowBytes) / WINDOW_SMOOTHING;
     // After a batch of one command, do not wait for more: there is probably only one client, which
     // would just be delayed.
     long lingerNanos = batch.proposals.size() > 1 ? congestion.lingerNanos() : 0;
     lingerUntilNanos = endNanos + lingerNanos;
+  }
+
+  /** Returns the maximum size of the next batch, unless it has only one command. */
+  long maxBatchBytes() {
+    return Math.min(
+        limits.batchBytes(), Math.max(DEEP_QUEUE_BYTES, (long) windowBytes / BATCHES_PER_WINDOW));
   }
 
   /**
@@ -86,7 +118,7 @@ final class BatchingPolicy {
     }
     int active = inFlight.count();
     if (deepQueue) {
-      return active < Math.max(2, limits.maxBatchesInFlight());
+      return active < 2 || (active < limits.maxBatchesInFlight() && inFlight.bytes() < windowBytes);
     }
     return active < 2 && !congestion.shouldWaitForInFlight(System.nanoTime() - oldest.sentNanos);
   }

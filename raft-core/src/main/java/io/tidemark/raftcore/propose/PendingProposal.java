@@ -1,6 +1,7 @@
 package io.tidemark.raftcore.propose;
 
 import com.google.protobuf.ByteString;
+import io.tidemark.api.flow.FairQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
@@ -19,6 +20,9 @@ final class PendingProposal {
 
   /** The encoded command; cleared once it has been handed over for encoding into a Raft entry. */
   ByteString encoded;
+
+  /** The position in the fair queue, or null if the command is queued ahead of it. */
+  FairQueue.@Nullable Entry<PendingProposal> position;
 
   @Nullable ProposalBatch batch;
   boolean done;

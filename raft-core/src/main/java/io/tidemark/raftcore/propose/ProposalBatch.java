@@ -44,6 +44,10 @@ final class ProposalBatch {
   boolean sealed;
 
   final long bytes;
+
+  /** The size of all batches in flight, including this one, when it was formed. */
+  long bytesInFlight;
+
   State state = State.WAITING_FOR_LEADER;
 
   /** Whether an earlier attempt may have appended the entry to a log. */

@@ -1,6 +1,7 @@
 package io.tidemark.raftcore.propose;
 
 import com.google.protobuf.ByteString;
+import io.tidemark.api.flow.Flow;
 import io.tidemark.statemachine.command.Command;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -21,8 +22,9 @@ public interface Proposals {
   CompletableFuture<ProposalResult> propose(ByteString encoded);
 
   /**
-   * Like {@link #propose(ByteString)}, but if the command is applied, the future completes on
-   * {@code callbackExecutor}.
+   * Like {@link #propose(ByteString)}, but queues the command in a client's flow instead of the
+   * member's own. If the command is applied, the future completes on {@code callbackExecutor}.
    */
-  CompletableFuture<ProposalResult> propose(ByteString encoded, Executor callbackExecutor);
+  CompletableFuture<ProposalResult> propose(
+      ByteString encoded, Flow flow, Executor callbackExecutor);
 }

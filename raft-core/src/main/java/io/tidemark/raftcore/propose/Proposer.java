@@ -4,6 +4,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import io.tidemark.api.concurrent.DaemonThreads;
 import io.tidemark.api.errors.EtcdError;
+import io.tidemark.api.flow.Flow;
 import io.tidemark.raftcore.concurrent.Futures;
 import io.tidemark.raftcore.config.RaftLimits;
 import io.tidemark.raftcore.metrics.WriteMetrics;
@@ -41,11 +42,11 @@ import org.slf4j.LoggerFactory;
  * otherwise. A command that was rejected only because its entry exceeded the limit on apply work
  * ({@code ApplyBudget}) is proposed again.
  *
- * <p>The queue is bounded in bytes; when it is full, proposals are rejected with "too many
- * requests" (backpressure). While RocksDB is behind, the {@link WriteThrottle} delays or rejects
- * key writes, and other commands overtake them. Thread-safe; {@link #propose} does not block.
- * Futures complete in apply order on each executor, which is either the caller's or the completion
- * executor.
+ * <p>The queue is fair among clients and bounded in bytes; when a client has filled its share, its
+ * proposals are rejected with "too many requests" (backpressure). While RocksDB is behind, the
+ * {@link WriteThrottle} delays or rejects key writes, and other commands overtake them.
+ * Thread-safe; {@link #propose} does not block. Futures complete in apply order on each executor,
+ * which is either the caller's or the completion executor.
  */
 public final class Proposer implements Proposals {
   private static final Logger LOG = LoggerFactory.getLogger(Proposer.class);
@@ -141,11 +142,12 @@ public final class Proposer implements Proposals {
 
   @Override
   public CompletableFuture<ProposalResult> propose(ByteString encoded) {
-    return propose(encoded, completionExecutor);
+    return propose(encoded, Flow.INTERNAL, completionExecutor);
   }
 
   @Override
-  public CompletableFuture<ProposalResult> propose(ByteString encoded, Executor callbackExecutor) {
+  public CompletableFuture<ProposalResult> propose(
+      ByteString encoded, Flow flow, Executor callbackExecutor) {
     lock.lock();
     try {
       if (closed) {
@@ -154,7 +156,7 @@ public final class Proposer implements Proposals {
       if (EntryCodec.overheadBytes() + encoded.size() > maxEntryBytes) {
         return reject(EtcdError.REQUEST_TOO_LARGE);
       }
-      if (queue.bytes() + encoded.size() > limits.queueBytes()) {
+      if (!queue.admits(flow, encoded.size(), limits.queueBytes())) {
         return reject(EtcdError.TOO_MANY_REQUESTS);
       }
       if (!isAllowed.test(encoded)) {
@@ -162,7 +164,7 @@ public final class Proposer implements Proposals {
       }
       boolean throttled = throttle.isActive() && EntryCodec.isKvWrite(encoded);
       if (throttled) {
-        boolean admitted = throttle.admits(queue.bytes());
+        boolean admitted = throttle.admits(queue.bytesAhead(flow, encoded.size()));
         metrics.recordThrottled(admitted);
         if (!admitted) {
           return reject(EtcdError.TOO_MANY_REQUESTS);
@@ -173,7 +175,7 @@ public final class Proposer implements Proposals {
         proposal.bypassesThrottle = true;
         queue.requeue(List.of(proposal));
       } else {
-        queue.add(proposal);
+        queue.add(flow, proposal);
       }
       signalIfReady();
       return proposal.future;
@@ -400,11 +402,12 @@ public final class Proposer implements Proposals {
   private ProposalBatch formBatch() {
     long overhead = EntryCodec.overheadBytes();
     List<PendingProposal> proposals =
-        queue.take(limits.batchBytes() - overhead, throttle.nanosUntilNextBatch() > 0);
+        queue.take(batchingPolicy.maxBatchBytes() - overhead, throttle.nanosUntilNextBatch() > 0);
     long bytes = overhead + proposals.stream().mapToLong(c -> c.size).sum();
     ProposalBatch batch = new ProposalBatch(nextSequence++, proposals, bytes);
     proposals.forEach(c -> c.batch = batch);
     inFlight.add(batch);
+    batch.bytesInFlight = inFlight.bytes();
     if (!proposals.get(proposals.size() - 1).bypassesThrottle) {
       throttle.onBatchFormed(bytes);
     }
@@ -419,6 +422,7 @@ public final class Proposer implements Proposals {
     ByteString entry = encode(batch);
     long now = System.nanoTime();
     int attempt;
+    long timeoutNanos = 0;
     lock.lock();
     try {
       if (batch.state != ProposalBatch.State.WAITING_FOR_LEADER) {
@@ -433,10 +437,12 @@ public final class Proposer implements Proposals {
       batch.target = leader;
       batch.entry = entry;
       attempt = ++batch.attempt;
+      for (PendingProposal proposal : batch.proposals) {
+        timeoutNanos = Math.max(timeoutNanos, proposal.deadlineNanos - now);
+      }
     } finally {
       lock.unlock();
     }
-    long timeoutNanos = batch.proposals.get(batch.proposals.size() - 1).deadlineNanos - now;
     Futures.logFailure(
         send(leader, entry, timeoutNanos)
             .thenAccept(result -> onSubmitResult(batch, attempt, result)));

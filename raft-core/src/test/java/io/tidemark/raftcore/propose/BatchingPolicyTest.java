@@ -4,11 +4,14 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
+import io.tidemark.api.flow.Flow;
 import io.tidemark.raftcore.config.RaftLimits;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class BatchingPolicyTest {
   private static final long MINUTE = 60_000_000_000L;
@@ -47,7 +50,7 @@ class BatchingPolicyTest {
   @Test
   void sendsImmediatelyWithUpToTwoInFlight() {
     assertEquals(BatchingPolicy.BLOCKED, untilNext());
-    queue.add(deadlines.register(ByteString.EMPTY, Runnable::run));
+    queue.add(Flow.INTERNAL, deadlines.register(ByteString.EMPTY, Runnable::run));
     assertEquals(0, untilNext());
     inFlight.add(entry(1));
     assertEquals(0, untilNext());
@@ -58,19 +61,41 @@ class BatchingPolicyTest {
   @Test
   void lingersUnderCongestion() {
     simulateCongestion(2);
-    queue.add(deadlines.register(ByteString.EMPTY, Runnable::run));
+    queue.add(Flow.INTERNAL, deadlines.register(ByteString.EMPTY, Runnable::run));
     long wait = untilNext();
     assertTrue(wait > 15 * MINUTE && wait < 21 * MINUTE, () -> "waits " + wait);
     for (int n = 0; n < 63; n++) {
-      queue.add(deadlines.register(ByteString.EMPTY, Runnable::run));
+      queue.add(Flow.INTERNAL, deadlines.register(ByteString.EMPTY, Runnable::run));
     }
     assertEquals(0, untilNext(), "a deep queue does not linger");
+  }
+
+  /**
+   * Returns the size of the next batch after many round trips through a pipeline with the given
+   * minimum latency and throughput.
+   */
+  private long settledBatchBytes(long minLatencyNanos, double bytesPerNano) {
+    for (int n = 0; n < 100; n++) {
+      ProposalBatch batch = entry(1);
+      batch.bytesInFlight = n == 0 ? 0 : 4 * policy.maxBatchBytes();
+      policy.onApplied(
+          batch,
+          batch.sentNanos + Math.max(minLatencyNanos, (long) (batch.bytesInFlight / bytesPerNano)));
+    }
+    return policy.maxBatchBytes();
+  }
+
+  @ParameterizedTest(name = "{0} ms, {1} MB/s")
+  @CsvSource({"1, 20, 131072", "1, 200, 600000", "40, 20, 450000", "1, 2000, 1048576"})
+  void bytesInFlightFollowTheBandwidthDelayProduct(long millis, double megabytes, double expected) {
+    assertEquals(
+        expected, (double) settledBatchBytes(millis * 1_000_000, megabytes / 1000), expected / 100);
   }
 
   @Test
   void allowsOneInFlightUnderCongestion() {
     simulateCongestion(1);
-    queue.add(deadlines.register(ByteString.EMPTY, Runnable::run));
+    queue.add(Flow.INTERNAL, deadlines.register(ByteString.EMPTY, Runnable::run));
     inFlight.add(entry(1));
     assertEquals(BatchingPolicy.BLOCKED, untilNext());
   }

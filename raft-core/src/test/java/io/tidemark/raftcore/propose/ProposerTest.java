@@ -11,6 +11,9 @@ import com.google.protobuf.ByteString;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.CompactionRequest;
 import io.tidemark.api.etcdserverpb.PutRequest;
+import io.tidemark.api.flow.ClientAccount;
+import io.tidemark.api.flow.Flow;
+import io.tidemark.api.flow.Priority;
 import io.tidemark.raftcore.config.RaftLimits;
 import io.tidemark.raftcore.metrics.WriteMetrics;
 import io.tidemark.raftcore.peer.SubmitResult;
@@ -100,6 +103,30 @@ class ProposerTest {
   }
 
   @Test
+  void quietClientIsNeitherRejectedNorQueuedBehindABacklog() throws Exception {
+    Proposer proposer = start(Duration.ofSeconds(30));
+    Flow busy = new Flow(new ClientAccount("busy"), Priority.NORMAL);
+    ByteString large = put("k".repeat(191));
+    List<SentEntry> inFlight = new ArrayList<>();
+    for (int n = 0; n < 2; n++) {
+      var unused = proposer.propose(large, busy, Runnable::run);
+      inFlight.add(fakeLeader.next());
+    }
+    while (!proposer.propose(large, busy, Runnable::run).isDone()) {
+      assertTrue(proposer.stats().queuedBytes() < 9_000, "a client gets 8/9 of the queue");
+    }
+
+    CompletableFuture<ProposalResult> quiet =
+        proposer.propose(
+            put("quiet"), new Flow(new ClientAccount("quiet"), Priority.NORMAL), Runnable::run);
+    inFlight.get(0).applyAndRespond(proposer);
+    SentEntry next = fakeLeader.next();
+    assertEquals(new Command.Put(request("quiet")), next.commandBatch.commands().get(0));
+    next.applyAndRespond(proposer);
+    assertDone(quiet);
+  }
+
+  @Test
   void compactionPressureDelaysAndThenRejectsOnlyKeyWrites() throws Exception {
     Proposer proposer = start(Duration.ofMinutes(2), 100 << 20, 100 << 20);
     ProposalResult rejected = new ProposalResult.NotStarted(EtcdError.TOO_MANY_REQUESTS);
@@ -137,15 +164,16 @@ class ProposerTest {
         task -> {
           throw new RejectedExecutionException();
         };
-    CompletableFuture<ProposalResult> orphan = proposer.propose(put("first"), stopped);
+    CompletableFuture<ProposalResult> orphan =
+        proposer.propose(put("first"), Flow.INTERNAL, stopped);
     SentEntry first = fakeLeader.next();
     var unused = proposer.propose(put("second"));
     SentEntry second = fakeLeader.next();
     List<Runnable> tasks = new ArrayList<>();
     Executor loop = tasks::add;
-    CompletableFuture<ProposalResult> one = proposer.propose(put("one"), loop);
+    CompletableFuture<ProposalResult> one = proposer.propose(put("one"), Flow.INTERNAL, loop);
     CompletableFuture<ProposalResult> between = proposer.propose(put("between"));
-    CompletableFuture<ProposalResult> other = proposer.propose(put("other"), loop);
+    CompletableFuture<ProposalResult> other = proposer.propose(put("other"), Flow.INTERNAL, loop);
     first.applyAndRespond(proposer);
     second.applyAndRespond(proposer);
     fakeLeader.next().applyAndRespond(proposer);

@@ -4,6 +4,9 @@ import com.codahale.metrics.MetricRegistry;
 import io.grpc.Attributes;
 import io.grpc.Metadata;
 import io.tidemark.api.errors.EtcdError;
+import io.tidemark.api.flow.FairExecutor;
+import io.tidemark.api.flow.Flow;
+import io.tidemark.api.flow.Priority;
 import io.tidemark.api.memory.MemoryBudget;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.model.ResponseTooLargeException;
@@ -19,12 +22,16 @@ import io.tidemark.statemachine.auth.AuthState;
 import io.tidemark.statemachine.lease.LeaseReader;
 import io.tidemark.statemachine.read.KvReader;
 import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -56,6 +63,12 @@ public final class ReadHandler {
    * wait for the disk, the remaining ones are submitted separately, so that they run in parallel.
    */
   static final long MAX_BATCH_NANOS = 1_000_000;
+
+  /**
+   * A flow with more point reads in one event loop iteration gets a task of its own, which is
+   * queued and charged as that flow's.
+   */
+  private static final int MAX_SHARED_READS_PER_FLOW = 16;
 
   private final EventLoopBatcher<PendingRead> readsWithBarrier =
       new EventLoopBatcher<>(this::dispatchAfterBarrier);
@@ -185,14 +198,31 @@ public final class ReadHandler {
         submit(other.executor, other.responder, other.action);
       }
     }
-    if (batch.isEmpty()) {
-      return;
-    }
+    // Clients with few reads share a task, since a task costs more than a read.
+    Map<Flow, List<PointRead>> byFlow =
+        batch.stream()
+            .collect(
+                Collectors.groupingBy(
+                    read -> read.responder.flow(), LinkedHashMap::new, Collectors.toList()));
+    Map<Priority, List<PointRead>> shared = new EnumMap<>(Priority.class);
+    byFlow.forEach(
+        (flow, own) -> {
+          if (own.size() > MAX_SHARED_READS_PER_FLOW) {
+            submitBatch(eventLoop, flow, own);
+          } else {
+            shared.computeIfAbsent(flow.priority(), absent -> new ArrayList<>()).addAll(own);
+          }
+        });
+    shared.forEach((priority, few) -> submitBatch(eventLoop, Flow.shared(priority), few));
+  }
+
+  private void submitBatch(Executor eventLoop, Flow flow, List<PointRead> batch) {
+    long bytes = batch.stream().mapToLong(read -> read.responder.retainedBytes()).sum();
     try {
       batch
           .get(0)
           .executor
-          .execute(new ReadExecutors.Batch(batch.size(), () -> readBatch(eventLoop, batch)));
+          .execute(new FairExecutor.Task(flow, bytes, () -> readBatch(eventLoop, batch)));
     } catch (RejectedExecutionException full) {
       batch.forEach(this::submitSeparately); // some of them may still fit
     }
@@ -404,7 +434,7 @@ public final class ReadHandler {
   private static void submit(Executor executor, Responder responder, Runnable action) {
     responder.enterStage(CallStage.THREAD);
     try {
-      executor.execute(() -> runOrFail(responder, action));
+      executor.execute(responder.task(() -> runOrFail(responder, action)));
     } catch (RejectedExecutionException full) {
       responder.fail(EtcdError.TOO_MANY_REQUESTS);
     }

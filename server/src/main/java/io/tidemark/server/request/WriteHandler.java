@@ -153,7 +153,10 @@ public final class WriteHandler {
     responder.enterStage(CallStage.LOG);
     responder.failOnException(
         proposals
-            .propose(command.encode(), CallAttributes.eventLoop(responder.attributes()))
+            .propose(
+                command.encode(),
+                responder.flow(),
+                CallAttributes.eventLoop(responder.attributes()))
             .thenAccept(
                 result -> result.accept(new ResultHandler(responder, onSuccess, onRejected))));
   }

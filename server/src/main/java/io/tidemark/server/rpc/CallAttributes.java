@@ -39,6 +39,13 @@ public final class CallAttributes {
   public static final Attributes.Key<Function<Metadata, LongSupplier>> SEND_PROGRESS =
       Attributes.Key.create("tidemark-send-progress");
 
+  /**
+   * The accounts to which the connection's calls are charged. Absent if the call has no network
+   * connection.
+   */
+  public static final Attributes.Key<ConnectionAccounts> ACCOUNTS =
+      Attributes.Key.create("tidemark-accounts");
+
   private CallAttributes() {}
 
   /**

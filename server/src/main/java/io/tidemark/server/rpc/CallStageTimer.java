@@ -62,12 +62,18 @@ public abstract class CallStageTimer {
       longestStageNanos = elapsedNanos;
       longestStage = callStage;
     }
+    if (callStage == CallStage.QUEUE || callStage == CallStage.THREAD) {
+      onQueued(Math.max(0, elapsedNanos));
+    }
     if (trace != null) {
       trace.addStage(callStage, stageStartNanos, nowNanos);
     }
     callStage = next;
     stageStartNanos = nowNanos;
   }
+
+  /** Called with the time that the call has waited to be proposed, or for a thread. */
+  abstract void onQueued(long nanos);
 
   final void endTrace(Status status) {
     if (trace != null) {

@@ -7,6 +7,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
+import io.grpc.Attributes;
 import io.grpc.HandlerRegistry;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
@@ -15,6 +16,9 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.Status;
 import io.tidemark.api.errors.EtcdError;
+import io.tidemark.api.flow.ClientAccount.Usage;
+import io.tidemark.api.flow.ClientOptions;
+import io.tidemark.api.flow.ClientRegistry;
 import io.tidemark.server.transport.limits.InboundBytesLimiter;
 import java.util.HashMap;
 import java.util.Map;
@@ -37,6 +41,8 @@ public final class MethodRegistry extends HandlerRegistry {
   private final SlowCallLogger slowCallLogger;
   private final CallTracer tracer;
   private final ReadinessGate readiness;
+  private final ClientRegistry clients = new ClientRegistry();
+  private CallClassifier classifier = CallClassifier.BY_CONNECTION;
 
   /** Creates a registry that accepts all calls, exports no metrics and logs no slow requests. */
   public MethodRegistry(int maxMessageBytes) {
@@ -106,10 +112,15 @@ public final class MethodRegistry extends HandlerRegistry {
         method,
         (call, headers) -> {
           EtcdError rejection = callFilter.check(name, headers, null);
-          if (rejection == null) {
-            return handler.startCall(call, headers);
+          try {
+            if (rejection == null) {
+              classify(headers, call.getAttributes()).client().add(Usage.REQUESTS, 1);
+              return handler.startCall(call, headers);
+            }
+            call.close(RpcStatus.of(rejection), new Metadata());
+          } catch (InvalidMessageException e) {
+            call.close(e.status(), new Metadata());
           }
-          call.close(RpcStatus.of(rejection), new Metadata());
           return new ServerCall.Listener<>() {};
         });
   }
@@ -135,6 +146,38 @@ public final class MethodRegistry extends HandlerRegistry {
   /** Looks up a method for an in-process caller. Returns null if the method is not registered. */
   public @Nullable ServerMethodDefinition<RawRequest, CompositeMessage> find(String methodName) {
     return byName.get(methodName);
+  }
+
+  /**
+   * Replaces the default classifier, {@link CallClassifier#BY_CONNECTION}. Must be called before
+   * the port opens.
+   */
+  public void setClassifier(CallClassifier classifier) {
+    this.classifier = classifier;
+  }
+
+  /**
+   * Determines the client and the options of a call.
+   *
+   * @throws InvalidMessageException if the metadata has an option with an unknown value
+   */
+  public CallClassifier.Classification classify(Metadata headers, Attributes attributes)
+      throws InvalidMessageException {
+    ClientOptions requested;
+    try {
+      requested = OptionHeaders.parse(headers);
+    } catch (IllegalArgumentException e) {
+      throw new InvalidMessageException(Status.INVALID_ARGUMENT.withDescription(e.getMessage()));
+    }
+    CallClassifier.Classification classification =
+        classifier.classify(headers, attributes, requested);
+    ConnectionAccounts.of(attributes).setLastCaller(classification.client());
+    return classification;
+  }
+
+  /** Returns the accounts of the clients that call these methods. */
+  public ClientRegistry clients() {
+    return clients;
   }
 
   public ReadinessGate readiness() {
@@ -169,7 +212,7 @@ public final class MethodRegistry extends HandlerRegistry {
     }
   }
 
-  /** Thrown when a request message is too large or malformed. */
+  /** Thrown when a request message is too large or malformed, or its metadata is invalid. */
   public static final class InvalidMessageException extends Exception {
     private static final long serialVersionUID = 1;
     private final transient Status status;
@@ -229,6 +272,10 @@ public final class MethodRegistry extends HandlerRegistry {
       rawRequest = new RawRequest(ByteString.EMPTY, 0);
       try {
         ReqT message = parse(received, parser);
+        responder.setFlow(
+            classify(responder.headers(), responder.attributes())
+                .flow(RequestKeys.firstKey(message)),
+            received.bytes().size());
         responder.onRequest(message, tracer);
         handler.handle(message, responder);
       } catch (InvalidMessageException e) {

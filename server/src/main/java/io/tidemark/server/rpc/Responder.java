@@ -8,6 +8,10 @@ import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.tidemark.api.errors.EtcdError;
+import io.tidemark.api.flow.ClientAccount.Usage;
+import io.tidemark.api.flow.FairExecutor;
+import io.tidemark.api.flow.Flow;
+import io.tidemark.api.flow.Priority;
 import io.tidemark.raftcore.concurrent.Futures;
 import io.tidemark.server.transport.limits.ByteSemaphore;
 import java.util.concurrent.CompletionStage;
@@ -66,6 +70,11 @@ public final class Responder extends CallStageTimer {
   @GuardedBy("lock")
   private boolean unwritten;
 
+  // Set on the event loop before the request is handled. Until then, the flow is that of the
+  // connection's previous call.
+  private Flow flow;
+  private int requestBytes;
+
   private volatile boolean done;
   private volatile @Nullable Runnable readyCallback;
   private final AtomicReference<@Nullable Runnable> doneCallback = new AtomicReference<>();
@@ -77,6 +86,35 @@ public final class Responder extends CallStageTimer {
     this.call = call;
     this.headers = headers;
     this.slowCallLogger = slowCallLogger;
+    this.flow = new Flow(ConnectionAccounts.of(call.getAttributes()).lastCaller(), Priority.NORMAL);
+  }
+
+  /** Assigns the call to its flow, and counts its request. */
+  void setFlow(Flow flow, int requestBytes) {
+    this.flow = flow;
+    this.requestBytes = requestBytes;
+    flow.client().add(Usage.REQUESTS, 1);
+    flow.client().add(Usage.RECEIVED_BYTES, requestBytes);
+  }
+
+  /** Returns the client and the priority of the call. */
+  public Flow flow() {
+    return flow;
+  }
+
+  /** Returns the estimated heap that the call holds while it waits in a queue. */
+  public long retainedBytes() {
+    return (long) FairExecutor.TASK_OVERHEAD_BYTES + requestBytes;
+  }
+
+  /** Returns an action as a task of this call, for a {@link FairExecutor}. */
+  public FairExecutor.Task task(Runnable action) {
+    return new FairExecutor.Task(flow, retainedBytes(), action);
+  }
+
+  @Override
+  void onQueued(long nanos) {
+    flow.client().add(Usage.QUEUE_NANOS, nanos);
   }
 
   /**
@@ -166,6 +204,9 @@ public final class Responder extends CallStageTimer {
   }
 
   public void fail(EtcdError error) {
+    if (error == EtcdError.TOO_MANY_REQUESTS) {
+      flow.client().add(Usage.REJECTIONS, 1);
+    }
     fail(RpcStatus.of(error));
   }
 
@@ -308,6 +349,7 @@ public final class Responder extends CallStageTimer {
     }
     call.sendMessage(message);
     sentBytes += message.size();
+    flow.client().add(Usage.SENT_BYTES, message.size());
   }
 
   @GuardedBy("lock")

@@ -8,6 +8,7 @@ import io.netty.channel.ChannelOutboundBuffer;
 import io.netty.channel.ChannelPromise;
 import io.netty.handler.codec.http2.Http2ConnectionHandler;
 import io.netty.util.AttributeKey;
+import io.tidemark.server.rpc.ConnectionAccounts;
 import io.tidemark.server.transport.limits.ByteSemaphore;
 import io.tidemark.server.transport.limits.SendProgressTracker;
 import java.util.concurrent.ScheduledExecutorService;
@@ -30,6 +31,7 @@ final class ClientConnection extends ChannelDuplexHandler {
 
   private final Channel channel;
   private final TransportLimiters limiters;
+  private final ConnectionAccounts accounts;
   private final ByteSemaphore.Account requestAccount;
   private final ByteSemaphore.Account responseAccount;
   private @Nullable SendProgressTracker progressTracker;
@@ -39,6 +41,8 @@ final class ClientConnection extends ChannelDuplexHandler {
   private ClientConnection(Channel channel, TransportLimiters limiters) {
     this.channel = channel;
     this.limiters = limiters;
+    this.accounts =
+        new ConnectionAccounts(limiters.clients().openConnection(channel.remoteAddress()));
     this.requestAccount =
         limiters.requestBytes().newAccount(new Direction("request", () -> readBytes));
     this.responseAccount =
@@ -50,6 +54,10 @@ final class ClientConnection extends ChannelDuplexHandler {
     ClientConnection connection = new ClientConnection(channel, limiters);
     channel.attr(KEY).set(connection);
     channel.pipeline().addFirst(connection);
+    var unused =
+        channel
+            .closeFuture()
+            .addListener(closed -> limiters.clients().close(connection.accounts.own()));
   }
 
   /** Returns the handler of a connection, or of the parent connection of an HTTP/2 stream. */
@@ -63,7 +71,7 @@ final class ClientConnection extends ChannelDuplexHandler {
    */
   RequestAdmission newAdmission(RequestAdmission.Reader reader) {
     return new RequestAdmission(
-        limiters, requestAccount, channel.eventLoop(), () -> readBytes, reader);
+        limiters, requestAccount, accounts, channel.eventLoop(), () -> readBytes, reader);
   }
 
   /**
@@ -89,6 +97,10 @@ final class ClientConnection extends ChannelDuplexHandler {
   /** Returns the socket channel. */
   Channel channel() {
     return channel;
+  }
+
+  ConnectionAccounts accounts() {
+    return accounts;
   }
 
   ByteSemaphore.Account responseAccount() {

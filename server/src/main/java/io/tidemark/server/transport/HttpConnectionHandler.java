@@ -159,7 +159,7 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
     boolean probe = !busy && pending.isEmpty() && CallMemoryLimiter.isProbe(request.uri(), size);
     long bytes = probe ? 0 : size;
     if (!ConnectionLimiter.tryAdmitRequest(connection, request.method().equals(HttpMethod.GET))
-        || (!probe && !callMemory.tryAcquire(bytes))) {
+        || (!probe && !callMemory.tryAcquire(requestLimiter.client(), bytes))) {
       return rejected(HttpErrorResponses.tooManyRequests());
     }
     heldBytes += bytes;
@@ -222,7 +222,7 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
   private void release(long bytes) {
     long released = Math.min(bytes, heldBytes);
     heldBytes -= released;
-    callMemory.release(released);
+    callMemory.release(requestLimiter.client(), released);
   }
 
   private CompletionStage<ServerHttpResponse> dispatch(ServerHttpRequest serverRequest) {

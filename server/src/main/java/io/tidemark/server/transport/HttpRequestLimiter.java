@@ -20,6 +20,7 @@ import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.LastHttpContent;
 import io.netty.util.ReferenceCountUtil;
 import io.netty.util.concurrent.Future;
+import io.tidemark.api.flow.ClientAccount;
 import io.tidemark.server.http.WebSocket;
 import io.tidemark.server.transport.limits.InboundBytesLimiter;
 import java.util.concurrent.TimeUnit;
@@ -50,6 +51,7 @@ final class HttpRequestLimiter extends ChannelDuplexHandler implements RequestAd
 
   private final int maxBodyBytes;
   private final InboundBytesLimiter.Budget budget;
+  private final ClientAccount client;
   private final InboundBytesLimiter inboundBytes;
   private final RequestAdmission admission;
   private final TransportConfig.Timeouts timeouts;
@@ -93,7 +95,8 @@ final class HttpRequestLimiter extends ChannelDuplexHandler implements RequestAd
       TransportConfig.Timeouts timeouts) {
     this.maxBodyBytes = maxBodyBytes;
     this.budget = budget;
-    this.inboundBytes = budget.newLimiter();
+    this.client = connection.accounts().lastCaller();
+    this.inboundBytes = budget.newLimiter(client);
     this.admission = connection.newAdmission(this);
     this.timeouts = timeouts;
   }
@@ -105,6 +108,11 @@ final class HttpRequestLimiter extends ChannelDuplexHandler implements RequestAd
   ChannelHandler rawBytesCounter() {
     countsRawBytes = true;
     return new RawBytesCounter();
+  }
+
+  /** Returns the account to which the memory of the requests is charged. */
+  ClientAccount client() {
+    return client;
   }
 
   /** Switches an upgraded connection to the WebSocket codec, with the same limits. */

@@ -139,7 +139,11 @@ final class MultiProtocolNegotiator implements InternalProtocolNegotiator.Protoc
     attributes.set(CallAttributes.SEND_PROGRESS, progress::forCall);
     GrpcFlowControl.install(grpc, TransportServer.maxInboundMessageSize(config.maxMessageBytes()));
     Http2StreamRouter router = Http2StreamRouter.install(grpc, mode, this::configureHttpStream);
-    Http2StreamLimiter.install(grpc, limiters.callMemory(), router::isGrpc);
+    Http2StreamLimiter.install(
+        grpc,
+        limiters.callMemory(),
+        ClientConnection.of(ctx.channel()).accounts()::lastCaller,
+        router::isGrpc);
     // The handler must be in the pipeline before handleProtocolNegotiationCompleted is called.
     pipeline.addAfter(ctx.name(), null, grpc);
     pipeline.addAfter(ctx.name(), null, new OutOfMemoryHandler());
@@ -172,6 +176,7 @@ final class MultiProtocolNegotiator implements InternalProtocolNegotiator.Protoc
         .set(Grpc.TRANSPORT_ATTR_LOCAL_ADDR, channel.localAddress())
         .set(Grpc.TRANSPORT_ATTR_REMOTE_ADDR, channel.remoteAddress())
         .set(CallAttributes.EVENT_LOOP, channel.eventLoop())
+        .set(CallAttributes.ACCOUNTS, connection.accounts())
         .set(CallAttributes.RESPONSE_ACCOUNT, connection.responseAccount())
         .set(CallAttributes.SEND_PROGRESS, headers -> connection.sendProgress(channel))
         // Bypass the pipeline, because the HTTP/2 handler would wait for open streams to finish.

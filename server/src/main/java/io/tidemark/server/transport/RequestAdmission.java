@@ -1,5 +1,7 @@
 package io.tidemark.server.transport;
 
+import io.tidemark.api.flow.ClientAccount.Usage;
+import io.tidemark.server.rpc.ConnectionAccounts;
 import io.tidemark.server.transport.limits.ByteSemaphore;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
@@ -58,6 +60,7 @@ final class RequestAdmission {
 
   private final TransportLimiters limiters;
   private final ByteSemaphore.Account account;
+  private final ConnectionAccounts clients;
   private final ScheduledExecutorService eventLoop;
   private final Reader reader;
   private final ByteSemaphore.Permit permit;
@@ -77,11 +80,13 @@ final class RequestAdmission {
   RequestAdmission(
       TransportLimiters limiters,
       ByteSemaphore.Account account,
+      ConnectionAccounts clients,
       ScheduledExecutorService eventLoop,
       LongSupplier readBytes,
       Reader reader) {
     this.limiters = limiters;
     this.account = account;
+    this.clients = clients;
     this.eventLoop = eventLoop;
     this.reader = reader;
     this.permit = account.newPermit(readBytes, this::reject);
@@ -139,6 +144,7 @@ final class RequestAdmission {
   private void reject() {
     if (waiting) {
       release();
+      clients.lastCaller().add(Usage.REJECTIONS, 1);
       reader.reject();
     }
   }

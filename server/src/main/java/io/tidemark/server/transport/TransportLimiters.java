@@ -1,5 +1,7 @@
 package io.tidemark.server.transport;
 
+import io.tidemark.api.flow.ClientRegistry;
+import io.tidemark.server.rpc.ConnectionAccounts;
 import io.tidemark.server.rpc.ReadinessGate;
 import io.tidemark.server.transport.limits.ByteSemaphore;
 import io.tidemark.server.transport.limits.CallMemoryLimiter;
@@ -12,16 +14,20 @@ record TransportLimiters(
     ByteSemaphore requestBytes,
     int maxWaitingRequests,
     ByteSemaphore responseBytes,
-    ReadinessGate readiness) {
-  static TransportLimiters of(TransportLimits limits, ReadinessGate readiness) {
+    ReadinessGate readiness,
+    ClientRegistry clients) {
+  static TransportLimiters of(
+      TransportLimits limits, ReadinessGate readiness, ClientRegistry clients) {
     long admitted = limits.maxAdmittedBytes();
     long responseBytes = limits.maxResponseBytes();
     return new TransportLimiters(
         new CallMemoryLimiter(limits.maxCallMemoryBytes()),
-        new InboundBytesLimiter.Budget(limits.maxInboundBytes()),
+        new InboundBytesLimiter.Budget(
+            limits.maxInboundBytes(), attributes -> ConnectionAccounts.of(attributes).lastCaller()),
         new ByteSemaphore(admitted, TransportLimits.spareRequestBytes(admitted), admitted / 4),
         limits.maxWaitingRequests(),
         new ByteSemaphore(responseBytes, responseBytes / 4, responseBytes / 32),
-        readiness);
+        readiness,
+        clients);
   }
 }

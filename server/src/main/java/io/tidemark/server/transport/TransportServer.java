@@ -14,7 +14,6 @@ import io.tidemark.raftcore.metrics.ConnectionQuota;
 import io.tidemark.server.http.HttpHandler;
 import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.rpc.MetricsTracerFactory;
-import io.tidemark.server.rpc.ReadinessGate;
 import io.tidemark.server.transport.limits.ConnectionLimiter;
 import io.tidemark.server.transport.tls.ServerTlsContext;
 import java.io.IOException;
@@ -72,9 +71,10 @@ public final class TransportServer implements AutoCloseable {
   private int grpcListenerCount;
 
   private TransportServer(
-      TransportEventLoops eventLoops, TransportConfig config, ReadinessGate readiness) {
+      TransportEventLoops eventLoops, TransportConfig config, MethodRegistry methodRegistry) {
     this.eventLoops = eventLoops;
-    this.limiters = TransportLimiters.of(config.limits(), readiness);
+    this.limiters =
+        TransportLimiters.of(config.limits(), methodRegistry.readiness(), methodRegistry.clients());
     String listener = config.listenUrls().isEmpty() ? "metrics" : "client";
     this.quota = new ConnectionQuota(listener, config.limits().maxConnections());
     this.limiter = new ConnectionLimiter(quota);
@@ -102,8 +102,7 @@ public final class TransportServer implements AutoCloseable {
       TransportConfig config, MethodRegistry methodRegistry, HttpHandler httpHandler)
       throws IOException {
     TransportServer transport =
-        new TransportServer(
-            new TransportEventLoops(config.member()), config, methodRegistry.readiness());
+        new TransportServer(new TransportEventLoops(config.member()), config, methodRegistry);
     try {
       TlsConfig tlsConfig = config.tls();
       transport.tls = tlsConfig == null ? null : new ServerTlsContext(config.member(), tlsConfig);

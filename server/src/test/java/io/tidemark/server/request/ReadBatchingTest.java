@@ -1,12 +1,12 @@
 package io.tidemark.server.request;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.tidemark.api.etcdserverpb.KVGrpc;
 import io.tidemark.api.etcdserverpb.RangeRequest;
+import io.tidemark.api.flow.FairExecutor;
 import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.testing.FakeServerCall;
 import io.tidemark.server.testing.ServiceFixture;
@@ -16,7 +16,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.RejectedExecutionException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -53,8 +52,8 @@ final class ReadBatchingTest {
       }
 
       services.manualTimerEventLoop.execute(() -> arrivals.forEach(Runnable::run));
-      ReadExecutors.Batch batch = (ReadExecutors.Batch) tasks.take();
-      assertEquals(3, batch.reads());
+      FairExecutor.Task batch = (FairExecutor.Task) tasks.take();
+      assertEquals(3 * (FairExecutor.TASK_OVERHEAD_BYTES + 4), batch.bytes());
       batch.run();
       assertEquals(2, tasks.size());
       tasks.forEach(Runnable::run);
@@ -63,16 +62,6 @@ final class ReadBatchingTest {
         assertEquals(Status.OK, calls.get(i).closed.get());
         assertEquals("k" + i, calls.get(i).messages.remove().toByteString().toStringUtf8());
       }
-    }
-  }
-
-  @Test
-  void eachReadOfBatchCountsAgainstQueueLimit() {
-    try (ReadExecutors executors = new ReadExecutors("test")) {
-      assertThrows(
-          RejectedExecutionException.class,
-          () -> executors.shortReads().execute(new ReadExecutors.Batch(20_001, () -> {})));
-      executors.shortReads().execute(new ReadExecutors.Batch(20_000, () -> {}));
     }
   }
 

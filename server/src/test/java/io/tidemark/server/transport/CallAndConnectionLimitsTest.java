@@ -31,7 +31,12 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(30)
 final class CallAndConnectionLimitsTest {
   private static final int FIELD_BYTES = 6000;
-  private static final int MAX_CALLS = 10;
+
+  /**
+   * The calls that one client may have open. The budget has room for one more, of another client.
+   */
+  private static final int MAX_CALLS = 9;
+
   private static final String STREAM = "/" + TestTransportServer.ECHO_STREAM.getFullMethodName();
 
   /** The bytes charged for one call with {@link #headers}. */
@@ -45,7 +50,7 @@ final class CallAndConnectionLimitsTest {
           + bytes("te", "trailers")
           + bytes("junk", "x".repeat(FIELD_BYTES));
 
-  private static final long MAX_BYTES = MAX_CALLS * CALL_BYTES;
+  private static final long MAX_BYTES = (MAX_CALLS + 1) * CALL_BYTES;
 
   private TestTransportServer server;
 
@@ -88,7 +93,7 @@ final class CallAndConnectionLimitsTest {
         assertEquals(
             "200", client.decodeHeaders(client.read(Http2FrameClient.HEADERS)).status().toString());
       }
-      assertEquals(MAX_BYTES, openCallBytes());
+      assertEquals(MAX_CALLS * CALL_BYTES, openCallBytes());
       for (int i = MAX_CALLS; i < 3 * MAX_CALLS; i++) {
         int id = 2 * i + 1;
         client.openStream(id, headers(STREAM, "application/grpc"));
@@ -110,7 +115,7 @@ final class CallAndConnectionLimitsTest {
         // Simulates DATA that the client sent before it saw the reset.
         client.write(Http2FrameClient.DATA, 0, id, new byte[100]);
       }
-      assertEquals(MAX_BYTES, openCallBytes());
+      assertEquals(MAX_CALLS * CALL_BYTES, openCallBytes());
       assertEquals(MAX_CALLS, server.streams.size());
       // Cancelling one stream frees capacity for another.
       client.write(Http2FrameClient.RST_STREAM, 0, 1, new byte[] {0, 0, 0, 8});
@@ -170,13 +175,17 @@ final class CallAndConnectionLimitsTest {
   }
 
   @Test
-  void rejectedClientsGetResourceExhausted() throws Exception {
+  void otherClientsAreRejectedOnlyWhenTheWholeBudgetIsInUse() throws Exception {
     ManagedChannel channel = server.client().build();
-    try (Http2FrameClient client = Http2FrameClient.connect(server)) {
+    try (Http2FrameClient client = Http2FrameClient.connect(server);
+        Http2FrameClient other = Http2FrameClient.connect(server)) {
       for (int i = 0; i < MAX_CALLS; i++) {
         client.openStream(2 * i + 1, headers(STREAM, "application/grpc"));
         server.streams.take();
       }
+      other.openStream(1, headers(STREAM, "application/grpc"));
+      server.streams.take();
+      assertEquals(MAX_BYTES, openCallBytes());
       StatusRuntimeException rejection =
           assertThrows(
               StatusRuntimeException.class,

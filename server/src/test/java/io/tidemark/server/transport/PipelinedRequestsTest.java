@@ -14,6 +14,7 @@ import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.util.ReferenceCountUtil;
+import io.tidemark.api.flow.ClientRegistry;
 import io.tidemark.server.http.ServerHttpResponse;
 import io.tidemark.server.rpc.ReadinessGate;
 import io.tidemark.server.transport.limits.CallMemoryLimiter;
@@ -36,7 +37,9 @@ final class PipelinedRequestsTest {
   PipelinedRequestsTest() {
     TransportLimiters bounds =
         TransportLimiters.of(
-            TestTransportServer.limits(1 << 20, 1 << 20, 1), ReadinessGate.alreadyOpen());
+            TestTransportServer.limits(1 << 20, 1 << 20, 1),
+            ReadinessGate.alreadyOpen(),
+            new ClientRegistry());
     ClientConnection.install(channel, bounds);
     channel
         .pipeline()

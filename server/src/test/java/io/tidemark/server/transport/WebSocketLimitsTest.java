@@ -21,6 +21,7 @@ import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.handler.codec.http.HttpServerCodec;
 import io.netty.handler.codec.http.websocketx.CloseWebSocketFrame;
 import io.netty.util.ReferenceCountUtil;
+import io.tidemark.api.flow.ClientAccount;
 import io.tidemark.server.transport.limits.InboundBytesLimiter;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -37,7 +38,8 @@ import org.junit.jupiter.api.Test;
 final class WebSocketLimitsTest {
   private static final int MAX_MESSAGE_BYTES = 1000;
 
-  private final InboundBytesLimiter.Budget budget = new InboundBytesLimiter.Budget(10_000);
+  private final InboundBytesLimiter.Budget budget =
+      new InboundBytesLimiter.Budget(10_000, attributes -> new ClientAccount("unused"));
   private final EmbeddedChannel channel = new EmbeddedChannel(new HttpServerCodec());
   private final WebSocketConnection socket =
       new WebSocketConnection(

@@ -49,6 +49,7 @@ import picocli.CommandLine.Spec;
       LeaseBenchCommands.KeepAliveCommand.class,
       LeaseBenchCommands.ChurnCommand.class,
       LeaseBenchCommands.ExpireCommand.class,
+      BenchCommand.NoisyNeighborCommand.class,
       BenchCommand.BackupCommand.class
     })
 public final class BenchCommand implements Runnable {
@@ -271,6 +272,29 @@ public final class BenchCommand implements Runnable {
     @Override
     BenchWorkload workload() {
       return new BenchWorkload.WatchBehind(revisions, matchingOneIn, rate());
+    }
+  }
+
+  @Command(
+      name = "noisy-neighbor",
+      description =
+          "Measure put latency while another client saturates the cluster with large puts.")
+  static final class NoisyNeighborCommand extends BackgroundPutsCommand {
+    @Option(
+        names = "--noisy-puts",
+        defaultValue = "500",
+        description = "Concurrent puts of the other client (default: ${DEFAULT-VALUE}).")
+    private int puts;
+
+    @Option(
+        names = "--noisy-value-bytes",
+        defaultValue = "65536",
+        description = "Size of the other client's values (default: ${DEFAULT-VALUE}).")
+    private int valueBytes;
+
+    @Override
+    BenchWorkload workload() {
+      return new BenchWorkload.NoisyNeighbor(puts, valueBytes, rate());
     }
   }
 

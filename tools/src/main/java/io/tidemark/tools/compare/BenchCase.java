@@ -55,6 +55,8 @@ record BenchCase(
   private static final int FANOUT_STREAMS = 1_000;
   private static final int FANOUT_WRITERS = 4;
   private static final int QUIET_RATE = 50;
+  private static final int NOISY_PUTS = 500;
+  private static final int NOISY_VALUE_BYTES = 64 * 1024;
 
   /** The puts per second that keep a cluster busy without saturating it. */
   private static final int HALF_LOAD_RATE = 3_000;
@@ -319,6 +321,14 @@ record BenchCase(
             "lease-expire",
             routing,
             new BenchWorkload.LeaseExpire(LEASES, LEASE_TTL_SECONDS, rate)),
+        fixed(
+                "noisy-neighbor",
+                routing,
+                new BenchWorkload.NoisyNeighbor(NOISY_PUTS, NOISY_VALUE_BYTES, QUIET_RATE))
+            .withDescription(
+                "puts of %s, "
+                    + QUIET_RATE
+                    + "/s, beside a client with 500 concurrent puts of 64 KiB"),
         fixed("backup", routing, new BenchWorkload.Backup(rate)),
         duringEvent("compaction", routing, rate, cluster -> cluster::compact),
         duringEvent("leader-move", routing, rate, cluster -> cluster::moveLeader),

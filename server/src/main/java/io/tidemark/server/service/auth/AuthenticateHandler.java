@@ -48,8 +48,10 @@ final class AuthenticateHandler {
   private void submitCheck(Executor executor, AuthenticateRequest request, Responder responder) {
     try {
       executor.execute(
-          () ->
-              ReadHandler.runOrFail(responder, () -> checkPassword(executor, request, responder)));
+          responder.task(
+              () ->
+                  ReadHandler.runOrFail(
+                      responder, () -> checkPassword(executor, request, responder))));
     } catch (RejectedExecutionException full) {
       responder.fail(EtcdError.TOO_MANY_REQUESTS);
     }

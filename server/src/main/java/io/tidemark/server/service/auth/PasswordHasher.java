@@ -3,15 +3,12 @@ package io.tidemark.server.service.auth;
 import at.favre.lib.crypto.bcrypt.BCrypt;
 import at.favre.lib.crypto.bcrypt.LongPasswordStrategies;
 import com.google.protobuf.ByteString;
-import io.tidemark.api.concurrent.DaemonThreads;
 import io.tidemark.api.concurrent.ThreadCounts;
+import io.tidemark.api.flow.FairExecutor;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Locale;
-import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.Executor;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -25,8 +22,9 @@ import org.jspecify.annotations.Nullable;
  * hashes are valid in etcd, so they are not rejected. They are verified on one separate thread,
  * where they cannot delay the logins of other users; see {@link #executorFor}.
  *
- * <p>Each queue is bounded by task count. When it is full, the executor throws {@link
- * java.util.concurrent.RejectedExecutionException}, which callers report as "too many requests".
+ * <p>Each pool is a {@link FairExecutor}. When a client has filled its share of a queue, the
+ * executor throws {@link java.util.concurrent.RejectedExecutionException}, which callers report as
+ * "too many requests".
  */
 final class PasswordHasher implements AutoCloseable {
   /** bcrypt ignores input beyond this length. */
@@ -57,8 +55,8 @@ final class PasswordHasher implements AutoCloseable {
           BCrypt.Version.VERSION_2A, LongPasswordStrategies.truncate(BCrypt.Version.VERSION_2A));
 
   private final int cost;
-  private final ThreadPoolExecutor executor;
-  private final ThreadPoolExecutor slowExecutor;
+  private final FairExecutor executor;
+  private final FairExecutor slowExecutor;
   private final byte[] dummyHash;
 
   /**
@@ -69,22 +67,13 @@ final class PasswordHasher implements AutoCloseable {
   PasswordHasher(String member, int cost) {
     this.cost = cost;
     int threads = ThreadCounts.current().passwordThreads();
-    this.executor = newExecutor(threads, MAX_QUEUED, "tidemark-" + member + "-password-");
-    this.slowExecutor = newExecutor(1, MAX_QUEUED_SLOW, "tidemark-" + member + "-password-slow-");
+    this.executor = new FairExecutor("tidemark-" + member + "-password-", threads, MAX_QUEUED);
+    this.slowExecutor =
+        new FairExecutor("tidemark-" + member + "-password-slow-", 1, MAX_QUEUED_SLOW);
     // An all-zero salt and hash matches no password, but costs as much to verify as a real hash.
     this.dummyHash =
         String.format(Locale.ROOT, "$2a$%02d$%s", cost, ".".repeat(SALT_AND_HASH_LENGTH))
             .getBytes(StandardCharsets.US_ASCII);
-  }
-
-  private static ThreadPoolExecutor newExecutor(int threads, int maxQueued, String namePrefix) {
-    return new ThreadPoolExecutor(
-        threads,
-        threads,
-        0,
-        TimeUnit.SECONDS,
-        new ArrayBlockingQueue<>(maxQueued),
-        DaemonThreads.numberedFactory(namePrefix));
   }
 
   /** Returns the shared bcrypt thread pool, on which {@link #hash} must run. */

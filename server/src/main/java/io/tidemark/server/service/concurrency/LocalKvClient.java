@@ -18,6 +18,7 @@ import io.tidemark.server.request.BackendQuota;
 import io.tidemark.server.request.ReadHandler;
 import io.tidemark.server.request.RequiredPermission;
 import io.tidemark.server.request.StreamAuthorizer;
+import io.tidemark.server.rpc.CallAttributes;
 import io.tidemark.server.rpc.Responder;
 import io.tidemark.statemachine.auth.AuthInfo;
 import io.tidemark.statemachine.command.Command;
@@ -249,7 +250,10 @@ final class LocalKvClient {
     }
     lastAuthInfo = authorization.authInfo();
     return proposals
-        .propose(authorization.withAuthInfo(command))
+        .propose(
+            authorization.withAuthInfo(command).encode(),
+            requireCall().flow(),
+            CallAttributes.eventLoop(requireCall().attributes()))
         .thenCompose(
             result ->
                 usedStaleAuthState(authorization, result)

@@ -158,7 +158,7 @@ final class RangeStreamCall {
 
   private void scheduleNextChunk() {
     try {
-      executor.execute(() -> ReadHandler.runOrFail(responder, this::sendNextChunk));
+      executor.execute(responder.task(() -> ReadHandler.runOrFail(responder, this::sendNextChunk)));
     } catch (RejectedExecutionException full) {
       responder.fail(EtcdError.TOO_MANY_REQUESTS);
     }

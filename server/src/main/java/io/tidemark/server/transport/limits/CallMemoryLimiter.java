@@ -1,5 +1,7 @@
 package io.tidemark.server.transport.limits;
 
+import io.tidemark.api.flow.ClientAccount;
+import io.tidemark.api.flow.ClientAccount.Usage;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.regex.Pattern;
 
@@ -7,8 +9,8 @@ import java.util.regex.Pattern;
  * Limits the heap held by open calls across all connections. Each call is charged for its headers,
  * which the transport and the call retain, plus a fixed overhead.
  *
- * <p>A call that would exceed the limit is rejected before any of its state is retained.
- * Thread-safe.
+ * <p>A call that would exceed the limit, or its client's {@linkplain ClientAccount#isWithinShare
+ * share} of it, is rejected before any of its state is retained. Thread-safe.
  */
 public final class CallMemoryLimiter {
   /**
@@ -40,15 +42,19 @@ public final class CallMemoryLimiter {
    * Acquires the bytes if they fit within the limit. After a successful call, the caller must
    * {@link #release} them.
    */
-  public boolean tryAcquire(long bytes) {
-    if (usedBytes.addAndGet(bytes) <= maxBytes) {
+  public boolean tryAcquire(ClientAccount client, long bytes) {
+    if (ClientAccount.isWithinShare(
+        client.get(Usage.CALL_BYTES), maxBytes - usedBytes.addAndGet(bytes))) {
+      client.add(Usage.CALL_BYTES, bytes);
       return true;
     }
-    release(bytes);
+    usedBytes.addAndGet(-bytes);
+    client.add(Usage.REJECTIONS, 1);
     return false;
   }
 
-  public void release(long bytes) {
+  public void release(ClientAccount client, long bytes) {
+    client.add(Usage.CALL_BYTES, -bytes);
     usedBytes.addAndGet(-bytes);
   }
 

@@ -1,9 +1,13 @@
 package io.tidemark.server.transport.limits;
 
+import io.grpc.Attributes;
 import io.grpc.Context;
 import io.grpc.Metadata;
 import io.grpc.ServerStreamTracer;
+import io.tidemark.api.flow.ClientAccount;
+import io.tidemark.api.flow.ClientAccount.Usage;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,6 +29,10 @@ public final class InboundBytesLimiter extends ServerStreamTracer {
 
   private final Budget budget;
   private final boolean webSocket;
+
+  /** Null for a WebSocket, and for a gRPC call that has not started. */
+  private @Nullable ClientAccount client;
+
   private long bytes;
   private boolean retained;
   private @Nullable Runnable onOverflow;
@@ -55,6 +63,13 @@ public final class InboundBytesLimiter extends ServerStreamTracer {
   }
 
   @Override
+  public void serverCallStarted(ServerCallInfo<?, ?> call) {
+    ClientAccount caller = budget.clientOf.apply(call.getAttributes());
+    caller.add(Usage.INBOUND_BYTES, bytes);
+    client = caller;
+  }
+
+  @Override
   public Context filterContext(Context context) {
     return context.withValue(KEY, this);
   }
@@ -68,8 +83,16 @@ public final class InboundBytesLimiter extends ServerStreamTracer {
     bytes += cost;
     long limit =
         bytes > Budget.SMALL_MESSAGE_BYTES ? budget.maxBytes : budget.maxBytesForSmallMessages;
+    long total = budget.bytes.addAndGet(cost);
     boolean withinShare = !webSocket || budget.webSocketBytes.addAndGet(cost) <= limit / 4;
-    return budget.bytes.addAndGet(cost) <= limit && withinShare;
+    if (client != null) {
+      client.add(Usage.INBOUND_BYTES, cost);
+      long otherMessages = client.get(Usage.INBOUND_BYTES) - bytes;
+      withinShare =
+          otherMessages <= Budget.SMALL_MESSAGE_BYTES
+              || ClientAccount.isWithinShare(otherMessages, budget.maxBytes - total);
+    }
+    return total <= limit && withinShare;
   }
 
   @Override
@@ -97,6 +120,9 @@ public final class InboundBytesLimiter extends ServerStreamTracer {
   /** Releases all charged bytes, after the message has been delivered or discarded. */
   public void release() {
     budget.bytes.addAndGet(-bytes);
+    if (client != null) {
+      client.add(Usage.INBOUND_BYTES, -bytes);
+    }
     if (webSocket) {
       budget.webSocketBytes.addAndGet(-bytes);
     }
@@ -106,25 +132,35 @@ public final class InboundBytesLimiter extends ServerStreamTracer {
   /**
    * The limit on partially received bytes across all connections.
    *
-   * <p>A call that exceeds it fails with "too many requests". Messages of up to 64 KiB may use an
-   * extra 50%, so that large messages cannot starve them. Thread-safe.
+   * <p>A call that exceeds it, or its client's {@linkplain ClientAccount#isWithinShare share} of
+   * it, fails with "too many requests". Messages of up to 64 KiB from clients that hold little may
+   * use an extra 50%, so that large messages cannot starve them. Thread-safe.
    */
   public static final class Budget extends ServerStreamTracer.Factory {
     private static final int SMALL_MESSAGE_BYTES = 64 * 1024;
 
+    private final Function<Attributes, ClientAccount> clientOf;
     private final long maxBytes;
     private final long maxBytesForSmallMessages;
     private final AtomicLong bytes = new AtomicLong();
     private final AtomicLong webSocketBytes = new AtomicLong();
 
-    public Budget(long maxBytes) {
+    /**
+     * Creates the budget.
+     *
+     * @param clientOf returns the account to which a gRPC call with the given attributes is charged
+     */
+    public Budget(long maxBytes, Function<Attributes, ClientAccount> clientOf) {
+      this.clientOf = clientOf;
       this.maxBytes = maxBytes;
       this.maxBytesForSmallMessages = maxBytes + maxBytes / 2;
     }
 
     /** Creates a limiter for a request that is not a gRPC call. */
-    public InboundBytesLimiter newLimiter() {
-      return new InboundBytesLimiter(this, false);
+    public InboundBytesLimiter newLimiter(ClientAccount client) {
+      InboundBytesLimiter limiter = new InboundBytesLimiter(this, false);
+      limiter.client = client;
+      return limiter;
     }
 
     /**

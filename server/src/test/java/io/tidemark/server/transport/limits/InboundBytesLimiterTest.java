@@ -8,6 +8,7 @@ import io.grpc.Context;
 import io.grpc.Metadata;
 import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
+import io.tidemark.api.flow.ClientAccount;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
@@ -17,7 +18,8 @@ final class InboundBytesLimiterTest {
   /** The overhead charged for each received chunk. */
   private static final int FRAME_OVERHEAD_BYTES = 512;
 
-  private final InboundBytesLimiter.Budget budget = new InboundBytesLimiter.Budget(200 * KIB);
+  private final InboundBytesLimiter.Budget budget =
+      new InboundBytesLimiter.Budget(200 * KIB, attributes -> new ClientAccount("client"));
   private final AtomicInteger rejections = new AtomicInteger();
 
   private ServerStreamTracer call() {
@@ -97,5 +99,21 @@ final class InboundBytesLimiterTest {
     assertEquals(100 * KIB + FRAME_OVERHEAD_BYTES, budget.usedBytes());
     call.streamClosed(Status.OK);
     assertEquals(0, budget.usedBytes());
+  }
+
+  @Test
+  void clientLeavesANinthOfTheBudgetToOthers() {
+    int chunk = 10_000 - 512;
+    InboundBytesLimiter.Budget shared =
+        new InboundBytesLimiter.Budget(900_000, attributes -> new ClientAccount("unused"));
+    ClientAccount busy = new ClientAccount("busy");
+    for (int i = 0; i < 80; i++) {
+      assertTrue(shared.newLimiter(busy).record(chunk));
+    }
+    InboundBytesLimiter rejected = shared.newLimiter(busy);
+    assertFalse(rejected.record(chunk));
+    rejected.release();
+    assertEquals(800_000, busy.get(ClientAccount.Usage.INBOUND_BYTES));
+    assertTrue(shared.newLimiter(new ClientAccount("quiet")).record(99_000));
   }
 }

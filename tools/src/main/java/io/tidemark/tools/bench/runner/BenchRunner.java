@@ -166,6 +166,11 @@ public final class BenchRunner {
               }
 
               @Override
+              public WorkloadTask visitNoisyNeighbor(BenchWorkload.NoisyNeighbor noisy) {
+                return () -> runNoisyNeighbor(noisy, recorder);
+              }
+
+              @Override
               public WorkloadTask visitDuringEvent(BenchWorkload.DuringEvent duringEvent) {
                 return () -> new ClusterEventWorkloadRunner(config).run(duringEvent);
               }
@@ -258,6 +263,30 @@ public final class BenchRunner {
       BenchReport report = BenchReport.of(workload.name(), measurement, recorder);
       long unfinished = loops.stop(config.benchPhases().grace().toNanos());
       return unfinished == 0 ? report : report.withNote(UNFINISHED, unfinished);
+    }
+  }
+
+  private BenchReport runNoisyNeighbor(BenchWorkload.NoisyNeighbor workload, LatencyRecorder noisy)
+      throws InterruptedException {
+    BenchKeySpace keys =
+        new BenchKeySpace(
+            config.keys().prefix() + "noisy/", workload.puts(), workload.valueBytes(), 1);
+    try (BenchChannelPool quietChannels = new BenchChannelPool(config.benchTarget());
+        BenchChannelPool noisyChannels =
+            new BenchChannelPool(new BenchTarget(config.benchTarget().endpoints(), 1, 1))) {
+      BackgroundPuts quiet = BackgroundPuts.start(quietChannels, config, workload.rate());
+      RateLimitedPuts load = new RateLimitedPuts(noisyChannels, keys, workload.puts(), 0, noisy);
+      long startNanos = System.nanoTime();
+      load.start();
+      Measurement measurement =
+          quiet.newMeasurement(config.benchPhases().warmup(), config.benchPhases().measured());
+      measurement.run();
+      double perSecond = load.acknowledged() * 1e9 / (System.nanoTime() - startNanos);
+      BenchReport report = quiet.finish(workload.name(), measurement);
+      load.stop(config.benchPhases().grace().toNanos());
+      return report
+          .withNote("noisy_puts_per_second", ReportJson.round(perSecond, 1))
+          .withNote("noisy_errors", noisy.errors());
     }
   }
 

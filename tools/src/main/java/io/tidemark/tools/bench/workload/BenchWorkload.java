@@ -35,6 +35,8 @@ public sealed interface BenchWorkload {
 
     R visitBackup(Backup backup);
 
+    R visitNoisyNeighbor(NoisyNeighbor noisy);
+
     R visitDuringEvent(DuringEvent duringEvent);
 
     R visitWatchIdle(WatchIdle idle);
@@ -315,6 +317,32 @@ public sealed interface BenchWorkload {
     @Override
     public <R> R accept(Visitor<R> visitor) {
       return visitor.visitBackup(this);
+    }
+  }
+
+  /**
+   * One client that saturates the cluster with large puts, over one connection to each endpoint.
+   * The operations, latency and errors are those of another client's background puts.
+   *
+   * @param puts the number of concurrent puts of the noisy client
+   * @param valueBytes the size of its values
+   * @param rate background puts per second
+   */
+  record NoisyNeighbor(int puts, int valueBytes, int rate) implements BenchWorkload {
+    public NoisyNeighbor {
+      requirePositive(puts, "the number of concurrent puts");
+      requirePositive(valueBytes, "the value size");
+      requirePositive(rate, "rate");
+    }
+
+    @Override
+    public String name() {
+      return "noisy-neighbor";
+    }
+
+    @Override
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.visitNoisyNeighbor(this);
     }
   }
 

@@ -1,0 +1,49 @@
+package io.tidemark.server.request;
+
+import io.grpc.Attributes;
+import io.grpc.Metadata;
+import io.tidemark.api.flow.ClientAccount;
+import io.tidemark.api.flow.ClientOptions;
+import io.tidemark.api.flow.ClientRegistry;
+import io.tidemark.server.rpc.CallClassifier;
+import io.tidemark.server.rpc.ConnectionAccounts;
+import io.tidemark.statemachine.auth.AuthState;
+
+/**
+ * Classifies calls by their credentials. With authentication enabled, each user is one client, and
+ * a call can lower its priority but not raise it. Otherwise each connection is one client, and gets
+ * the priority that it requests. Thread-safe.
+ */
+public final class PolicyClassifier implements CallClassifier {
+  private final Authorizer authorizer;
+  private final ClientRegistry clients;
+
+  public PolicyClassifier(Authorizer authorizer, ClientRegistry clients) {
+    this.authorizer = authorizer;
+    this.clients = clients;
+  }
+
+  @Override
+  public Classification classify(Metadata headers, Attributes attributes, ClientOptions requested) {
+    AuthorizationResult caller = authorizer.authorize(headers, attributes, RequiredPermission.NONE);
+    AuthState state = caller.state();
+    String user = caller.authInfo().user();
+    ClientAccount client =
+        state.user(user) == null
+            ? ConnectionAccounts.of(attributes).own()
+            : clients.user(user, name -> state.user(name) != null);
+    return new Classification(
+        client, key -> resolve(requested, ClientOptions.NONE, state.isEnabled()));
+  }
+
+  private static ClientOptions resolve(
+      ClientOptions requested, ClientOptions policy, boolean authEnabled) {
+    ClientOptions options = requested.orElse(policy);
+    return authEnabled
+        ? new ClientOptions(
+            options.priorityOrDefault().atMost(policy.priorityOrDefault()),
+            options.coalesce(),
+            options.keysOnly())
+        : options;
+  }
+}

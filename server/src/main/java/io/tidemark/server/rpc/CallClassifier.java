@@ -1,0 +1,38 @@
+package io.tidemark.server.rpc;
+
+import com.google.protobuf.ByteString;
+import io.grpc.Attributes;
+import io.grpc.Metadata;
+import io.tidemark.api.flow.ClientAccount;
+import io.tidemark.api.flow.ClientOptions;
+import io.tidemark.api.flow.Flow;
+import java.util.function.Function;
+
+/** Determines the client and the options of a call. Called on event loops; must not block. */
+@FunctionalInterface
+public interface CallClassifier {
+  /** Treats each connection as a client, and grants the options that it requests. */
+  CallClassifier BY_CONNECTION =
+      (headers, attributes, requested) ->
+          new Classification(ConnectionAccounts.of(attributes).own(), key -> requested);
+
+  /**
+   * Classifies a call. It does not reject invalid credentials, which the call's handler does.
+   *
+   * @param requested the options in the call's metadata
+   */
+  Classification classify(Metadata headers, Attributes attributes, ClientOptions requested);
+
+  /**
+   * The client and the options of a call.
+   *
+   * @param options returns the options in effect for a request or a watcher, given its key or the
+   *     start of its range; the key is empty for a request without one
+   */
+  record Classification(ClientAccount client, Function<ByteString, ClientOptions> options) {
+    /** Returns the flow of a request or a watcher with the given key. */
+    public Flow flow(ByteString key) {
+      return new Flow(client, options.apply(key).priorityOrDefault());
+    }
+  }
+}
