@@ -52,6 +52,7 @@ import io.tidemark.server.service.auth.AuthService;
 import io.tidemark.server.service.auth.AuthenticationManager;
 import io.tidemark.server.service.cluster.ClusterService;
 import io.tidemark.server.service.concurrency.ConcurrencyServices;
+import io.tidemark.server.service.console.ClientUsageSampler;
 import io.tidemark.server.service.console.ConsoleService;
 import io.tidemark.server.service.health.HealthService;
 import io.tidemark.server.service.health.ServingState;
@@ -62,6 +63,7 @@ import io.tidemark.server.service.maintenance.DowngradeRpcHandler;
 import io.tidemark.server.service.maintenance.HashRpcHandler;
 import io.tidemark.server.service.maintenance.MaintenanceService;
 import io.tidemark.server.service.maintenance.SnapshotRpcHandler;
+import io.tidemark.server.service.policy.PolicyService;
 import io.tidemark.server.service.watch.WatchService;
 import io.tidemark.server.tracing.OpenTelemetryTracer;
 import io.tidemark.server.transport.TransportConfig;
@@ -281,7 +283,10 @@ final class MemberWiring {
     hasLeader = raft.statusReporter()::hasLeaderOrTransferInProgress;
     Authorizer authorizer =
         new Authorizer(authManager.authenticator(), store.authStore(), raft.reads());
-    methodRegistry.setClassifier(new PolicyClassifier(authorizer, methodRegistry.clients()));
+    methodRegistry.setClassifier(
+        new PolicyClassifier(authorizer, store::policies, methodRegistry.clients()));
+    raft.statusReporter()
+        .setClientUsage(new ClientUsageSampler(methodRegistry.clients(), System::nanoTime)::sample);
     ReadHandler readHandler =
         new ReadHandler(
             store, authorizer, readExecutors.scans(), readExecutors.oversizeReads(), metrics);
@@ -462,6 +467,8 @@ final class MemberWiring {
     hashHandler.register(methodRegistry);
     new ConsoleService(
             authorizer, raft.statusReporter(), readHandler, readExecutors, responseHeaders)
+        .register(methodRegistry);
+    new PolicyService(authorizer, raft.store(), writeHandler, responseHeaders)
         .register(methodRegistry);
     new DowngradeRpcHandler(
             authorizer, raft.store(), writeHandler, responseHeaders, version.cluster())

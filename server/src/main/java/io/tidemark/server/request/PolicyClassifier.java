@@ -5,20 +5,27 @@ import io.grpc.Metadata;
 import io.tidemark.api.flow.ClientAccount;
 import io.tidemark.api.flow.ClientOptions;
 import io.tidemark.api.flow.ClientRegistry;
+import io.tidemark.server.rpc.CallAttributes;
 import io.tidemark.server.rpc.CallClassifier;
 import io.tidemark.server.rpc.ConnectionAccounts;
 import io.tidemark.statemachine.auth.AuthState;
+import io.tidemark.statemachine.policy.PolicyTable;
+import java.util.Optional;
+import java.util.function.Supplier;
 
 /**
- * Classifies calls by their credentials. With authentication enabled, each user is one client, and
- * a call can lower its priority but not raise it. Otherwise each connection is one client, and gets
- * the priority that it requests. Thread-safe.
+ * Classifies calls by their credentials and the policy table. With authentication enabled, each
+ * user is one client, and a call can lower the priority that the policies give it but not raise it.
+ * Otherwise each connection is one client, and gets the priority that it requests. Thread-safe.
  */
 public final class PolicyClassifier implements CallClassifier {
   private final Authorizer authorizer;
+  private final Supplier<PolicyTable> policies;
   private final ClientRegistry clients;
 
-  public PolicyClassifier(Authorizer authorizer, ClientRegistry clients) {
+  public PolicyClassifier(
+      Authorizer authorizer, Supplier<PolicyTable> policies, ClientRegistry clients) {
+    this.policies = policies;
     this.authorizer = authorizer;
     this.clients = clients;
   }
@@ -32,8 +39,11 @@ public final class PolicyClassifier implements CallClassifier {
         state.user(user) == null
             ? ConnectionAccounts.of(attributes).own()
             : clients.user(user, name -> state.user(name) != null);
+    boolean authEnabled = state.isEnabled();
+    Supplier<Optional<String>> certificate = () -> CallAttributes.commonName(attributes);
     return new Classification(
-        client, key -> resolve(requested, ClientOptions.NONE, state.isEnabled()));
+        client,
+        range -> resolve(requested, policies.get().options(user, certificate, range), authEnabled));
   }
 
   private static ClientOptions resolve(

@@ -1,11 +1,18 @@
 package io.tidemark.server.rpc;
 
 import io.grpc.Attributes;
+import io.grpc.Grpc;
 import io.grpc.Metadata;
+import io.tidemark.clusterconfig.tls.SubjectNames;
 import io.tidemark.server.transport.limits.ByteSemaphore;
+import java.security.cert.Certificate;
+import java.security.cert.X509Certificate;
+import java.util.Optional;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
+import javax.net.ssl.SSLPeerUnverifiedException;
+import javax.net.ssl.SSLSession;
 
 /** The keys of the gRPC attributes that the transport sets on each call. */
 public final class CallAttributes {
@@ -59,5 +66,21 @@ public final class CallAttributes {
       throw new IllegalStateException("the transport did not set the call's event loop attribute");
     }
     return eventLoop;
+  }
+
+  /** Returns the common name of the connection's verified client certificate, if there is one. */
+  public static Optional<String> commonName(Attributes attributes) {
+    SSLSession session = attributes.get(Grpc.TRANSPORT_ATTR_SSL_SESSION);
+    if (session == null) {
+      return Optional.empty();
+    }
+    try {
+      Certificate[] chain = session.getPeerCertificates();
+      return chain.length > 0 && chain[0] instanceof X509Certificate leaf
+          ? SubjectNames.commonName(leaf)
+          : Optional.empty();
+    } catch (SSLPeerUnverifiedException noCertificate) {
+      return Optional.empty();
+    }
   }
 }

@@ -6,6 +6,7 @@ import io.grpc.Metadata;
 import io.tidemark.api.flow.ClientAccount;
 import io.tidemark.api.flow.ClientOptions;
 import io.tidemark.api.flow.Flow;
+import io.tidemark.mvcc.model.KeyRange;
 import java.util.function.Function;
 
 /** Determines the client and the options of a call. Called on event loops; must not block. */
@@ -14,7 +15,7 @@ public interface CallClassifier {
   /** Treats each connection as a client, and grants the options that it requests. */
   CallClassifier BY_CONNECTION =
       (headers, attributes, requested) ->
-          new Classification(ConnectionAccounts.of(attributes).own(), key -> requested);
+          new Classification(ConnectionAccounts.of(attributes).own(), range -> requested);
 
   /**
    * Classifies a call. It does not reject invalid credentials, which the call's handler does.
@@ -26,13 +27,13 @@ public interface CallClassifier {
   /**
    * The client and the options of a call.
    *
-   * @param options returns the options in effect for a request or a watcher, given its key or the
-   *     start of its range; the key is empty for a request without one
+   * @param options returns the options that are currently in effect for a watcher, given its whole
+   *     range. A policy for a prefix must not coalesce the events of other keys.
    */
-  record Classification(ClientAccount client, Function<ByteString, ClientOptions> options) {
-    /** Returns the flow of a request or a watcher with the given key. */
+  record Classification(ClientAccount client, Function<KeyRange, ClientOptions> options) {
+    /** Returns the flow of a request, given its first key, which is empty if it has none. */
     public Flow flow(ByteString key) {
-      return new Flow(client, options.apply(key).priorityOrDefault());
+      return new Flow(client, options.apply(KeyRange.single(key)).priorityOrDefault());
     }
   }
 }

@@ -1,19 +1,14 @@
 package io.tidemark.server.service.auth;
 
 import io.grpc.Attributes;
-import io.grpc.Grpc;
 import io.grpc.Metadata;
-import io.tidemark.clusterconfig.tls.SubjectNames;
 import io.tidemark.server.request.AuthenticationResult;
 import io.tidemark.server.request.Authenticator;
+import io.tidemark.server.rpc.CallAttributes;
 import io.tidemark.statemachine.auth.AuthInfo;
 import io.tidemark.statemachine.auth.AuthState;
-import java.security.cert.Certificate;
-import java.security.cert.X509Certificate;
 import java.util.Iterator;
 import java.util.List;
-import javax.net.ssl.SSLPeerUnverifiedException;
-import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -58,7 +53,9 @@ final class CredentialsAuthenticator implements Authenticator {
       return tokenProvider.authenticate(token, state);
     }
     String name =
-        clientCertAuth && !headers.containsKey(GATEWAY_ACCEPT) ? commonName(attributes) : null;
+        clientCertAuth && !headers.containsKey(GATEWAY_ACCEPT)
+            ? CallAttributes.commonName(attributes).orElse(null)
+            : null;
     return name == null
         ? AuthenticationResult.ANONYMOUS
         : AuthenticationResult.of(new AuthInfo(name, state.revision()));
@@ -101,20 +98,5 @@ final class CredentialsAuthenticator implements Authenticator {
     Iterable<String> all = headers.getAll(key);
     Iterator<String> values = all == null ? null : all.iterator();
     return values != null && values.hasNext() ? values.next() : null;
-  }
-
-  private static @Nullable String commonName(Attributes attributes) {
-    SSLSession session = attributes.get(Grpc.TRANSPORT_ATTR_SSL_SESSION);
-    if (session == null) {
-      return null;
-    }
-    try {
-      Certificate[] chain = session.getPeerCertificates();
-      return chain.length > 0 && chain[0] instanceof X509Certificate leaf
-          ? SubjectNames.commonName(leaf).orElse(null)
-          : null;
-    } catch (SSLPeerUnverifiedException noCertificate) {
-      return null;
-    }
   }
 }
