@@ -1,10 +1,12 @@
 package io.tidemark.watch;
 
+import io.tidemark.api.flow.Priority;
 import io.tidemark.mvcc.history.RevisionFragment;
 import io.tidemark.mvcc.model.RevisionBatch;
 import io.tidemark.watch.history.RevisionRing;
 import io.tidemark.watch.history.WatchHistory;
 import io.tidemark.watch.index.EventBatch;
+import io.tidemark.watch.index.NewestEvents;
 import io.tidemark.watch.index.RevisionEvents;
 import io.tidemark.watch.index.WatcherGroup;
 import io.tidemark.watch.index.WatcherSet;
@@ -46,6 +48,10 @@ final class CatchUpTask {
   private final List<EventBatch> eventBatches = new ArrayList<>();
   private final WatcherGroup<Watcher> group = new WatcherGroup<>();
   private final Map<WatcherSet<Watcher>, EventBatch> eventBatchBySet = new HashMap<>();
+
+  /** The number of watchers whose results the dispatcher has delivered. */
+  int deliveredWatchers;
+
   private int nextSub;
   private long scannedRevisions;
   private long scannedBytes;
@@ -68,6 +74,20 @@ final class CatchUpTask {
 
   List<Watcher> watchers() {
     return watchers;
+  }
+
+  /** Returns the priority that all its watchers have. */
+  Priority priority() {
+    return watchers.get(0).priority();
+  }
+
+  long scannedBytes() {
+    return scannedBytes;
+  }
+
+  /** Returns the size of the batch from which a watcher gets its events. */
+  long producedBytes(int watcherIndex) {
+    return eventBatches.get(watcherIndex).bytes();
   }
 
   /** Returns the last revision that the scan covered. */
@@ -134,6 +154,11 @@ final class CatchUpTask {
    */
   List<EncodedEvent> events(int watcherIndex) {
     return eventBatches.get(watcherIndex).eventsFrom(minRevs[watcherIndex]);
+  }
+
+  /** Returns the newest event of each key among a watcher's earlier events and {@link #events}. */
+  NewestEvents newestEvents(int watcherIndex, NewestEvents earlier) {
+    return eventBatches.get(watcherIndex).newestFrom(earlier, minRevs[watcherIndex]);
   }
 
   /**

@@ -25,15 +25,22 @@ final class EventSender {
    * minRev}.
    *
    * @param headerRevision the last revision that the batch covers
+   * @param publishedNanos see {@link WatchMessage.Events}
    * @return false if the send queue is full, in which case nothing was queued
    */
-  boolean trySend(Watcher watcher, List<EncodedEvent> events, long headerRevision) {
+  boolean trySend(
+      Watcher watcher, List<EncodedEvent> events, long headerRevision, long publishedNanos) {
     EncodedEvent last = events.get(events.size() - 1);
-    WatchInvariants.checkAtLeast(
-        events.get(0).revision(), watcher.minRev(), "event revision is below the watcher's minRev");
+    if (!watcher.spec.options().coalesce()) { // Events that were held back are below minRev.
+      WatchInvariants.checkAtLeast(
+          events.get(0).revision(),
+          watcher.minRev(),
+          "event revision is below the watcher's minRev");
+    }
     WatchInvariants.checkAtLeast(
         headerRevision, last.revision(), "header revision is below the last event's revision");
-    return offer(watcher, toFragments(watcher, events, headerRevision), events.size());
+    return offer(
+        watcher, toFragments(watcher, events, headerRevision, publishedNanos), events.size());
   }
 
   /**
@@ -63,9 +70,10 @@ final class EventSender {
    * fragment does not pin events that were already sent.
    */
   private List<WatchMessage.Events> toFragments(
-      Watcher watcher, List<EncodedEvent> events, long headerRevision) {
+      Watcher watcher, List<EncodedEvent> events, long headerRevision, long publishedNanos) {
     if (!watcher.spec.fragment() || events.size() == 1 || totalBytes(events) < fragmentBytes) {
-      return List.of(new WatchMessage.Events(watcher.id, headerRevision, events, false));
+      return List.of(
+          new WatchMessage.Events(watcher.id, headerRevision, events, false, publishedNanos));
     }
     List<WatchMessage.Events> fragments = new ArrayList<>();
     int first = 0;
@@ -74,14 +82,16 @@ final class EventSender {
       long size = events.get(i).size();
       if (i > first && bytes + size >= fragmentBytes) {
         List<EncodedEvent> fragment = List.copyOf(events.subList(first, i));
-        fragments.add(new WatchMessage.Events(watcher.id, headerRevision, fragment, true));
+        fragments.add(
+            new WatchMessage.Events(watcher.id, headerRevision, fragment, true, publishedNanos));
         first = i;
         bytes = 0;
       }
       bytes += size;
     }
     List<EncodedEvent> lastFragment = List.copyOf(events.subList(first, events.size()));
-    fragments.add(new WatchMessage.Events(watcher.id, headerRevision, lastFragment, false));
+    fragments.add(
+        new WatchMessage.Events(watcher.id, headerRevision, lastFragment, false, publishedNanos));
     return fragments;
   }
 

@@ -137,12 +137,14 @@ final class SyncedWatcherNotifier {
       if (events.isEmpty()) {
         continue;
       }
-      if (sender.trySend(watcher, events, lastRevision)) {
+      long firstRevision = events.get(0).revision();
+      if (!registry.mustAwaitClient(watcher)
+          && sender.trySend(watcher, events, lastRevision, ring.publishedNanos(firstRevision))) {
         watcher.advanceMinRev(lastRevision + 1);
       } else {
         // The send queue is full. The watcher becomes a victim and later resumes at its first
         // undelivered event.
-        registry.markVictim(watcher, events.get(0).revision());
+        registry.markVictim(watcher, firstRevision);
       }
     }
   }

@@ -1,9 +1,16 @@
 package io.tidemark.watch;
 
+import io.tidemark.api.flow.FairQueue;
+import io.tidemark.api.flow.Priority;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -12,7 +19,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The unsynced and victim watchers, ordered by {@code minRev}, so that a compaction finds the
  * watchers it cancels without visiting the others. Unsynced watchers that are ready for a catch-up
- * task are also kept in a FIFO queue.
+ * task are also kept in a {@link FairQueue}. A task serves watchers of one priority only, so that
+ * those of a lower priority cannot slow it.
  *
  * <p>Confined to the dispatcher thread. A watcher's {@code minRev} must not change while it is in
  * this group.
@@ -21,19 +29,27 @@ final class UnsyncedWatcherGroup {
   private static final Comparator<Watcher> BY_MIN_REV =
       Comparator.comparingLong(Watcher::minRev).thenComparingLong(watcher -> watcher.sequence);
 
+  /**
+   * The bytes that a task is charged when it starts. Its real cost is known only afterwards, and a
+   * flow must not win every free thread until then.
+   */
+  static final long MIN_TASK_COST = 1 << 20;
+
   private final TreeSet<Watcher> all = new TreeSet<>(BY_MIN_REV);
-  private final TreeMap<Long, Set<Watcher>> readyByMinRev = new TreeMap<>();
-  private final LinkedHashSet<Watcher> readyQueue = new LinkedHashSet<>();
+  private final Map<Priority, TreeMap<Long, Set<Watcher>>> readyByMinRev =
+      new EnumMap<>(Priority.class);
+  private final FairQueue<Watcher> readyQueue = new FairQueue<>();
+  private final Map<Watcher, FairQueue.Entry<Watcher>> readyEntries = new HashMap<>();
 
   void add(Watcher watcher, boolean ready) {
     all.add(watcher);
     if (ready) {
-      readyQueue.add(watcher);
+      readyEntries.put(watcher, readyQueue.add(watcher.flow(), watcher, MIN_TASK_COST));
     }
     // A watcher that is partway through a fragmented revision needs a task of its own, so it is not
     // indexed for grouping by minRev.
     if (ready && !watcher.isStreaming()) {
-      readyByMinRev
+      readyAt(watcher.priority())
           .computeIfAbsent(watcher.minRev(), minRev -> new LinkedHashSet<>(2))
           .add(watcher);
     }
@@ -41,9 +57,7 @@ final class UnsyncedWatcherGroup {
 
   void remove(Watcher watcher) {
     all.remove(watcher);
-    if (readyQueue.remove(watcher)) {
-      removeReady(watcher);
-    }
+    removeReady(watcher);
   }
 
   /** Returns the watchers whose {@code minRev} is below {@code revision}. */
@@ -63,56 +77,63 @@ final class UnsyncedWatcherGroup {
     return all.stream().limit(max).map(SlowWatcherInfo::of).toList();
   }
 
-  /**
-   * Returns the watcher that has waited longest for a catch-up task, or null if none is waiting.
-   */
+  /** Returns the watcher whose turn is next, or null if none is waiting for a catch-up task. */
   @Nullable Watcher peekReady() {
-    return readyQueue.isEmpty() ? null : readyQueue.iterator().next();
+    return readyQueue.peek();
+  }
+
+  /** Dequeues the watcher that {@link #peekReady} returns, and charges its flow for a task. */
+  Watcher pollReady() {
+    Watcher watcher = Objects.requireNonNull(readyQueue.poll());
+    removeReady(watcher);
+    return watcher;
+  }
+
+  /** Charges a watcher's flow for bytes that were scanned or produced for it. */
+  void charge(Watcher watcher, long bytes) {
+    readyQueue.charge(watcher.flow(), bytes);
   }
 
   /**
-   * Returns the highest {@code minRev} of the watchers that wait for a catch-up task and can share
-   * one, or 0 if there are none.
+   * Dequeues, for one catch-up task, at most {@code max} waiting watchers of a priority with {@code
+   * minRev} in {@code [lowest, highest]}, lowest first.
+   *
+   * @param overdue whether to include the watchers that are {@linkplain Watcher#isOverdue overdue}
    */
-  long highestReadyMinRev() {
-    return readyByMinRev.isEmpty() ? 0 : readyByMinRev.lastKey();
-  }
-
-  /**
-   * Dequeues, for one catch-up task, at most {@code max} waiting watchers with {@code minRev} in
-   * {@code [lowest, highest]}, lowest first.
-   */
-  List<Watcher> choose(long lowest, long highest, int max) {
+  List<Watcher> choose(Priority priority, long lowest, long highest, int max, boolean overdue) {
     List<Watcher> chosen = new ArrayList<>();
-    for (Set<Watcher> sameMinRev : readyByMinRev.subMap(lowest, true, highest, true).values()) {
-      for (Watcher watcher : sameMinRev) {
-        if (chosen.size() < max) {
+    for (Set<Watcher> sameMinRev : readyAt(priority).subMap(lowest, true, highest, true).values()) {
+      for (Iterator<Watcher> next = sameMinRev.iterator();
+          next.hasNext() && chosen.size() < max; ) {
+        Watcher watcher = next.next();
+        if (overdue || !watcher.isOverdue()) {
           chosen.add(watcher);
         }
       }
+      if (chosen.size() == max) {
+        break;
+      }
     }
-    for (Watcher watcher : chosen) {
-      readyQueue.remove(watcher);
-      removeReady(watcher);
-    }
+    chosen.forEach(this::removeReady);
     return chosen;
   }
 
-  /**
-   * Dequeues a watcher that is partway through a fragmented revision, for a catch-up task of its
-   * own.
-   */
-  List<Watcher> chooseStreaming(Watcher watcher) {
-    readyQueue.remove(watcher);
-    return List.of(watcher);
+  private TreeMap<Long, Set<Watcher>> readyAt(Priority priority) {
+    return readyByMinRev.computeIfAbsent(priority, absent -> new TreeMap<>());
   }
 
   private void removeReady(Watcher watcher) {
-    Set<Watcher> sameMinRev = readyByMinRev.get(watcher.minRev());
+    FairQueue.Entry<Watcher> entry = readyEntries.remove(watcher);
+    if (entry == null) {
+      return;
+    }
+    readyQueue.remove(entry);
+    TreeMap<Long, Set<Watcher>> index = readyAt(watcher.priority());
+    Set<Watcher> sameMinRev = index.get(watcher.minRev());
     if (sameMinRev != null) {
       sameMinRev.remove(watcher);
       if (sameMinRev.isEmpty()) {
-        readyByMinRev.remove(watcher.minRev());
+        index.remove(watcher.minRev());
       }
     }
   }

@@ -1,11 +1,15 @@
 package io.tidemark.watch;
 
+import io.tidemark.api.flow.Priority;
 import io.tidemark.mvcc.model.RevisionBatch;
 import io.tidemark.watch.history.RevisionRing;
 import io.tidemark.watch.history.WatchHistory;
+import io.tidemark.watch.index.NewestEvents;
 import io.tidemark.watch.index.RevisionEvents;
 import io.tidemark.watch.model.EncodedEvent;
 import io.tidemark.watch.model.WatchLimits;
+import io.tidemark.watch.model.WatchMessage;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
 
@@ -13,7 +17,8 @@ import java.util.function.Function;
  * Catches up the unsynced watchers; the counterpart of etcd's {@code syncWatchers}. Watchers at
  * most {@link #MAX_INLINE_LAG_REVISIONS} behind are served on the dispatcher thread from the
  * in-memory ring of recent revisions, so that they become synced without missing or repeating an
- * event. The others are served in FIFO order by the catch-up threads, one bounded scan at a time.
+ * event. The others are served by the catch-up threads, one bounded scan at a time, in the fair
+ * order of {@link UnsyncedWatcherGroup}.
  *
  * <p>Confined to the dispatcher thread.
  */
@@ -21,12 +26,23 @@ final class UnsyncedWatcherSyncer {
   private static final long MAX_INLINE_LAG_REVISIONS = 256;
 
   /**
-   * Watchers whose {@code minRev} is within this distance of the longest-waiting watcher's share
-   * its catch-up task, so that one scan serves them all.
+   * Watchers whose {@code minRev} is within this distance of the watcher whose turn it is share its
+   * catch-up task, so that one scan serves them all.
    */
   private static final long TASK_REVISION_WINDOW = 4_096;
 
   private static final int MAX_WATCHERS_PER_SYNC = 8_192;
+
+  /**
+   * The results of a large task are delivered over several iterations, so that it delays neither
+   * synced watchers nor the tasks of another priority.
+   */
+  private static final int MAX_DELIVERIES_PER_ITERATION = 256;
+
+  /** The bytes that a flow is charged for the work on each of its watchers in a task. */
+  private static final long WATCHER_COST = 1_024;
+
+  private static final List<Priority> PRIORITIES = List.of(Priority.values());
 
   /**
    * The state and limits that all dispatchers and catch-up tasks share.
@@ -48,6 +64,10 @@ final class UnsyncedWatcherSyncer {
   private final Dependencies dependencies;
   private final CatchUpQueue catchUpQueue;
   private final Runnable onTaskSubmitted;
+
+  /** The completed tasks with undelivered results. They still count as in flight. */
+  private final List<CatchUpTask> delivering = new ArrayList<>();
+
   private int tasksInFlight;
 
   /**
@@ -95,33 +115,51 @@ final class UnsyncedWatcherSyncer {
         && dependencies.ring().get(inlineFrom) == null) {
       inlineFrom++;
     }
-    if (unsynced.highestReadyMinRev() < inlineFrom) {
-      return 0;
+    int started = 0;
+    for (Priority priority : PRIORITIES) {
+      List<Watcher> watchers =
+          unsynced.choose(priority, inlineFrom, Long.MAX_VALUE, MAX_WATCHERS_PER_SYNC, true);
+      if (!watchers.isEmpty()) {
+        CatchUpTask task = newTask(watchers);
+        task.runFromRing();
+        deliver(task, watchers.size());
+        started++;
+      }
     }
-    CatchUpTask task = newTask(unsynced.choose(inlineFrom, Long.MAX_VALUE, MAX_WATCHERS_PER_SYNC));
-    task.runFromRing();
-    complete(task);
-    return 1;
+    return started;
   }
 
   private int submitBackgroundTasks(UnsyncedWatcherGroup unsynced) {
     int started = 0;
     while (tasksInFlight < catchUpQueue.maxTasks()) {
-      Watcher first = unsynced.peekReady();
-      if (first == null) {
+      Watcher next = unsynced.peekReady();
+      // Wait for the other watchers of a partly delivered task, which can share the next scan too.
+      if (next == null
+          || delivering.stream().anyMatch(task -> task.priority() == next.priority())) {
         break;
       }
-      long minRev = first.minRev();
-      long lowest = Math.max(1, minRev - TASK_REVISION_WINDOW);
-      CatchUpTask task =
-          newTask(
-              first.isStreaming()
-                  ? unsynced.chooseStreaming(first)
-                  : unsynced.choose(lowest, minRev + TASK_REVISION_WINDOW, MAX_WATCHERS_PER_SYNC));
-      submit(task);
+      submit(newTask(chooseWatchers(unsynced)));
       started++;
     }
     return started;
+  }
+
+  /** Dequeues the watcher whose turn it is, followed by those that can share its scan. */
+  private static List<Watcher> chooseWatchers(UnsyncedWatcherGroup unsynced) {
+    Watcher first = unsynced.pollReady();
+    List<Watcher> watchers = new ArrayList<>(List.of(first));
+    if (!first.isStreaming()) {
+      long minRev = first.minRev();
+      long lowest = first.isOverdue() ? minRev : minRev - TASK_REVISION_WINDOW;
+      watchers.addAll(
+          unsynced.choose(
+              first.priority(),
+              lowest,
+              minRev + TASK_REVISION_WINDOW,
+              MAX_WATCHERS_PER_SYNC - 1,
+              first.isOverdue()));
+    }
+    return watchers;
   }
 
   private void submit(CatchUpTask task) {
@@ -131,19 +169,29 @@ final class UnsyncedWatcherSyncer {
   }
 
   /**
-   * Delivers the results of the tasks that the catch-up threads have completed, and returns their
-   * number.
+   * Delivers some results of each task that the catch-up threads have completed, and returns the
+   * number of those tasks.
    */
   int processCompletedTasks() {
-    int finished = 0;
     for (CatchUpTask task = catchUpQueue.pollCompleted();
         task != null;
         task = catchUpQueue.pollCompleted()) {
-      tasksInFlight--;
-      complete(task);
-      finished++;
+      delivering.add(task);
     }
-    return finished;
+    int tasks = delivering.size();
+    for (int i = 0; i < tasks; i++) {
+      CatchUpTask task = delivering.remove(0);
+      // A task that must be split is delivered at once, because one half needs its thread.
+      int count =
+          task.oversizedRevision() > 0 ? MAX_WATCHERS_PER_SYNC : MAX_DELIVERIES_PER_ITERATION;
+      if (task.deliveredWatchers + count < task.watchers().size()) {
+        delivering.add(task);
+      } else {
+        tasksInFlight--;
+      }
+      deliver(task, count);
+    }
+    return tasks;
   }
 
   private CatchUpTask newTask(List<Watcher> watchers) {
@@ -154,7 +202,8 @@ final class UnsyncedWatcherSyncer {
     return task;
   }
 
-  private void complete(CatchUpTask task) {
+  /** Delivers the results of at most {@code count} more watchers of a task. */
+  private void deliver(CatchUpTask task, int count) {
     RuntimeException failure = task.failure();
     if (failure != null) {
       throw failure;
@@ -170,18 +219,57 @@ final class UnsyncedWatcherSyncer {
       submit(newTask(half));
     }
     List<Watcher> watchers = task.watchers();
-    for (int i = 0; i < watchers.size(); i++) {
+    int end = Math.min(watchers.size(), task.deliveredWatchers + count);
+    for (int i = task.deliveredWatchers; i < end; i++) {
       Watcher watcher = watchers.get(i);
-      if (watcher.catchUpTask != task) {
-        continue; // The watcher was canceled or moved to another task.
+      if (watcher.catchUpTask == task) { // Otherwise it was canceled or moved to another task.
+        watcher.recordScan(task.lastRevision());
+        complete(watcher, task, i);
+        long scanCost =
+            i == 0 ? Math.max(0, task.scannedBytes() - UnsyncedWatcherGroup.MIN_TASK_COST) : 0;
+        registry.unsynced().charge(watcher, WATCHER_COST + task.producedBytes(i) + scanCost);
       }
-      if (watcher.isStreaming()) {
-        completeFragment(watcher, task.events(i), task.nextSub());
-      } else if (task.exceedsMemoryLimit(i)) {
+    }
+    task.deliveredWatchers = end;
+  }
+
+  private void complete(Watcher watcher, CatchUpTask task, int index) {
+    long lastRevision = Math.max(watcher.minRev() - 1, task.lastRevision());
+    NewestEvents held = registry.coalescingBuffers().get(watcher);
+    if (watcher.isStreaming()) {
+      completeFragment(watcher, task.events(index), task.nextSub());
+    } else if (task.exceedsMemoryLimit(index)) {
+      if (held.events().isEmpty()) {
         startStreaming(watcher, task.oversizedRevision());
       } else {
-        complete(watcher, task.events(i), task.lastRevision());
+        send(watcher, held.events(), watcher.minRev() - 1);
       }
+    } else if (watcher.spec.options().coalesce()) {
+      coalesce(watcher, held, task.newestEvents(index, held), lastRevision);
+    } else {
+      send(watcher, task.events(index), lastRevision);
+    }
+  }
+
+  /**
+   * Holds back or sends the events of a watcher with the coalesce option.
+   *
+   * @param held the unsent events below the watcher's {@code minRev}
+   * @param merged the unsent events up to {@code lastRevision}
+   */
+  private void coalesce(
+      Watcher watcher, NewestEvents held, NewestEvents merged, long lastRevision) {
+    boolean fits = merged.bytes() <= dependencies.limits().maxDeduplicatedBytes();
+    if (!fits && !held.events().isEmpty()) {
+      send(watcher, held.events(), watcher.minRev() - 1); // The next task reads the rest again.
+    } else if (fits
+        && !merged.events().isEmpty()
+        && registry
+            .coalescingBuffers()
+            .tryHold(watcher, merged, lastRevision, registry.notifiedRevision())) {
+      registry.placeWatcher(watcher, lastRevision + 1);
+    } else {
+      send(watcher, merged.events(), lastRevision);
     }
   }
 
@@ -213,16 +301,18 @@ final class UnsyncedWatcherSyncer {
     registry.placeWatcher(watcher, more ? revision : revision + 1);
   }
 
-  private void complete(Watcher watcher, List<EncodedEvent> events, long lastRevision) {
-    long next = Math.max(watcher.minRev(), lastRevision + 1);
+  /** Queues all unsent events of a watcher up to {@code lastRevision}, or makes it a victim. */
+  private void send(Watcher watcher, List<EncodedEvent> events, long lastRevision) {
+    long next = lastRevision + 1;
     if (events.isEmpty()) {
       registry.placeWatcher(watcher, next);
       return;
     }
-    if (!sender.trySend(watcher, events, lastRevision)) {
+    if (!sender.trySend(watcher, events, lastRevision, WatchMessage.Events.FROM_HISTORY)) {
       registry.markVictim(watcher, watcher.minRev());
       return;
     }
+    registry.coalescingBuffers().release(watcher);
     watcher.raiseMinProgressRevision(lastRevision);
     watcher.stream.watchers.updateMinProgressRevision(watcher);
     registry.placeWatcher(watcher, next);

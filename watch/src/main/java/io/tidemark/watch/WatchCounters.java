@@ -1,5 +1,7 @@
 package io.tidemark.watch;
 
+import io.tidemark.api.flow.ClientAccount;
+import io.tidemark.api.flow.ClientAccount.Usage;
 import io.tidemark.watch.model.WatchStats;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
@@ -20,7 +22,7 @@ final class WatchCounters {
    * The heap bytes of the watchers of all streams. A watcher that the server canceled counts until
    * its client cancels it too or closes the stream.
    */
-  final AtomicLong watcherBytes = new AtomicLong();
+  private final AtomicLong watcherBytes = new AtomicLong();
 
   final LongAdder events = new LongAdder();
   final LongAdder compactCancels = new LongAdder();
@@ -29,16 +31,36 @@ final class WatchCounters {
   final LongAdder queueOverflows = new LongAdder();
   final LongAdder revisionsReadFromDisk = new LongAdder();
 
-  void onStateChange(WatcherState from, WatcherState to) {
-    add(from, -1);
-    add(to, 1);
+  long watcherBytes() {
+    return watcherBytes.get();
   }
 
-  private void add(WatcherState state, int delta) {
+  void addWatcherBytes(ClientAccount client, long delta) {
+    watcherBytes.addAndGet(delta);
+    client.add(Usage.WATCHER_BYTES, delta);
+  }
+
+  void onStateChange(ClientAccount client, WatcherState from, WatcherState to) {
+    if (from != to) {
+      add(client, from, -1);
+      add(client, to, 1);
+    }
+  }
+
+  private void add(ClientAccount client, WatcherState state, int delta) {
     switch (state) {
-      case SYNCED -> synced.addAndGet(delta);
-      case UNSYNCED -> unsynced.addAndGet(delta);
-      case VICTIM -> victims.addAndGet(delta);
+      case SYNCED -> {
+        synced.addAndGet(delta);
+        client.add(Usage.SYNCED_WATCHERS, delta);
+      }
+      case UNSYNCED -> {
+        unsynced.addAndGet(delta);
+        client.add(Usage.UNSYNCED_WATCHERS, delta);
+      }
+      case VICTIM -> {
+        victims.addAndGet(delta);
+        client.add(Usage.VICTIM_WATCHERS, delta);
+      }
       case ENDED -> {}
     }
   }

@@ -1,5 +1,6 @@
 package io.tidemark.watch;
 
+import io.tidemark.api.flow.FairQueue;
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.watch.history.RevisionRing;
 import io.tidemark.watch.history.WatchHistory;
@@ -24,6 +25,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class WatchDispatcher implements WorkerLoop.Worker {
   private static final int MAX_STREAMS_PER_ITERATION = 256;
+  private static final int MAX_REQUESTS_PER_ITERATION = 1_024;
   private static final int MAX_REQUESTS_PER_STREAM = 64;
   static final int MAX_SLOW_WATCHERS_REPORTED = 20;
 
@@ -37,8 +39,11 @@ final class WatchDispatcher implements WorkerLoop.Worker {
   private final ProgressNotifier progressNotifier;
   private final LongSupplier nanoClock;
 
-  /** Streams with pending work; each is queued at most once. */
-  private final Queue<WatchStream> readyStreams = new ConcurrentLinkedQueue<>();
+  /** Passes streams from other threads to {@link #readyStreams}. */
+  private final Queue<WatchStream> scheduledStreams = new ConcurrentLinkedQueue<>();
+
+  /** Streams with pending work, charged by requests. Each is in at most one of the two queues. */
+  private final FairQueue<WatchStream> readyStreams = new FairQueue<>();
 
   /** The pending request for the slowest watchers. Concurrent callers share its result. */
   private final AtomicReference<@Nullable CompletableFuture<List<SlowWatcherInfo>>>
@@ -56,8 +61,7 @@ final class WatchDispatcher implements WorkerLoop.Worker {
     this.ring = dependencies.ring();
     this.watchHistory = dependencies.watchHistory();
     this.nanoClock = nanoClock;
-    this.registry =
-        new WatcherRegistry(watchHistory, dependencies.counters(), ring.newestRevision());
+    this.registry = new WatcherRegistry(dependencies);
     EventSender sender = new EventSender(dependencies.limits(), dependencies.counters());
     this.permissionChecker = new WatchPermissionChecker(registry);
     this.notifier = new SyncedWatcherNotifier(registry, sender, permissionChecker, dependencies);
@@ -76,7 +80,7 @@ final class WatchDispatcher implements WorkerLoop.Worker {
    * was closed.
    */
   void schedule(WatchStream stream) {
-    readyStreams.add(stream);
+    scheduledStreams.add(stream);
   }
 
   /** Returns a future that the dispatcher thread completes in its next iteration. */
@@ -159,22 +163,36 @@ final class WatchDispatcher implements WorkerLoop.Worker {
 
   private int processStreams(long now) {
     int processed = 0;
-    while (processed < MAX_STREAMS_PER_ITERATION) {
+    int requests = 0;
+    while (processed < MAX_STREAMS_PER_ITERATION && requests < MAX_REQUESTS_PER_ITERATION) {
+      takeScheduledStreams();
       WatchStream stream = readyStreams.poll();
       if (stream == null) {
         break;
       }
       processed++;
       stream.clearScheduled();
-      processStream(stream, now);
+      int handled = processStream(stream, now);
+      requests += handled;
+      takeScheduledStreams(); // A flow is charged only while it is queued.
+      readyStreams.charge(stream.flow(), handled);
     }
     return processed;
   }
 
-  private void processStream(WatchStream stream, long now) {
+  private void takeScheduledStreams() {
+    for (WatchStream stream = scheduledStreams.poll();
+        stream != null;
+        stream = scheduledStreams.poll()) {
+      readyStreams.add(stream.flow(), stream, 1);
+    }
+  }
+
+  /** Returns the number of requests handled. */
+  private int processStream(WatchStream stream, long now) {
     if (stream.isClosed()) {
       requestHandler.closeStream(stream);
-      return;
+      return 0;
     }
     if (stream.getAndClearDrained()) {
       registry.moveVictims(stream.watchers);
@@ -182,10 +200,11 @@ final class WatchDispatcher implements WorkerLoop.Worker {
     for (int i = 0; i < MAX_REQUESTS_PER_STREAM; i++) {
       WatchStreamRequest request = stream.pollRequest();
       if (request == null) {
-        return;
+        return i;
       }
       requestHandler.handle(stream, request, now);
     }
     stream.rescheduleIfRequestsPending();
+    return MAX_REQUESTS_PER_STREAM;
   }
 }

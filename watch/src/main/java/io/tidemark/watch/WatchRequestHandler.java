@@ -1,5 +1,7 @@
 package io.tidemark.watch;
 
+import io.tidemark.api.flow.ClientAccount;
+import io.tidemark.api.flow.ClientAccount.Usage;
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.watch.history.WatchHistory;
 import io.tidemark.watch.model.WatchMessage;
@@ -49,7 +51,7 @@ final class WatchRequestHandler {
   /** Cancels the watchers of a closed stream and releases their resources. */
   void closeStream(WatchStream stream) {
     stream.watchers.forEach(registry::cancel);
-    counters.watcherBytes.addAndGet(-stream.watchers.releaseBytes());
+    counters.addWatcherBytes(stream.client(), -stream.watchers.releaseBytes());
     progressNotifier.remove(stream);
     permissionChecker.remove(stream);
   }
@@ -86,7 +88,7 @@ final class WatchRequestHandler {
       sendQueue.enqueueCreated(new WatchMessage.Created(id, revision));
       watchers.add(watcher, revision);
       permissionChecker.add(stream);
-      counters.watcherBytes.addAndGet(watcher.bytes());
+      counters.addWatcherBytes(stream.client(), watcher.bytes());
       registry.compact(watchHistory.compactRevision());
       if (start > 0 && start < registry.compactRevision()) {
         registry.cancelCompacted(watcher);
@@ -110,7 +112,9 @@ final class WatchRequestHandler {
         return DUPLICATE_ID;
       }
       // Concurrent requests may exceed the limit by one watcher for each other dispatcher.
-      if (counters.watcherBytes.get() + Watcher.bytes(range) > maxWatcherBytes) {
+      long freeBytes = maxWatcherBytes - counters.watcherBytes() - Watcher.bytes(range);
+      if (!ClientAccount.isWithinShare(stream.client().get(Usage.WATCHER_BYTES), freeBytes)) {
+        stream.client().add(Usage.REJECTIONS, 1);
         return TOO_MANY_REQUESTS;
       }
       // Permissions may have changed while the request was queued.
@@ -127,7 +131,7 @@ final class WatchRequestHandler {
     public void cancel(WatchStreamRequest.Cancel request) {
       Watcher watcher = watchers.remove(request.watchId());
       if (watcher != null) {
-        counters.watcherBytes.addAndGet(-watcher.bytes());
+        counters.addWatcherBytes(stream.client(), -watcher.bytes());
         registry.cancel(watcher);
         sendQueue.enqueueCanceled(
             new WatchMessage.Canceled(watcher.id, watchHistory.revision()),

@@ -1,6 +1,10 @@
 package io.tidemark.watch;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.tidemark.api.flow.ClientAccount;
+import io.tidemark.api.flow.ClientAccount.Usage;
+import io.tidemark.api.flow.Flow;
+import io.tidemark.api.flow.Priority;
 import io.tidemark.watch.model.WatchAuthorizer;
 import io.tidemark.watch.model.WatchMessage;
 import io.tidemark.watch.model.WatchSpec;
@@ -40,6 +44,9 @@ public final class WatchStream implements AutoCloseable {
 
   volatile boolean unrequestedFragmentsAllowed;
 
+  /** The client, and the highest priority of the stream and of the watchers it has requested. */
+  private volatile Flow flow;
+
   /** The next scheduled progress notification, or null. Confined to the dispatcher thread. */
   ProgressNotifier.@Nullable Tick progressTick;
 
@@ -68,9 +75,29 @@ public final class WatchStream implements AutoCloseable {
     this.authorizer = authorizer;
     this.watchers = new StreamWatchers(hashSeed);
     this.counters = counters;
+    this.flow = new Flow(limits.defaultClient(), Priority.NORMAL);
     this.dispatcher = dispatcher;
     this.sendQueue = new WatchSendQueue(limits, onOutbound, this::onDrained);
     counters.streams.incrementAndGet();
+    flow.client().add(Usage.WATCH_STREAMS, 1);
+  }
+
+  /**
+   * Sets the client that is charged for this stream, and the priority of its requests. Must be
+   * called before the first request. The streams without this call count as one client.
+   */
+  public synchronized void setFlow(Flow replacement) {
+    if (!closed) {
+      flow.client().add(Usage.WATCH_STREAMS, -1);
+      flow = replacement;
+      replacement.client().add(Usage.WATCH_STREAMS, 1);
+      sendQueue.setClient(replacement.client());
+    }
+  }
+
+  /** Returns the stream's client, with the highest priority of the stream and its watchers. */
+  public Flow flow() {
+    return flow;
   }
 
   /**
@@ -87,6 +114,11 @@ public final class WatchStream implements AutoCloseable {
    * WatchMessage.Rejected}; a rejection does not close the stream.
    */
   public void create(WatchSpec spec) {
+    Flow current = flow;
+    Priority priority = spec.options().priority();
+    if (priority.atMost(current.priority()) != priority) {
+      flow = new Flow(current.client(), priority);
+    }
     enqueueRequest(new WatchStreamRequest.Create(spec));
   }
 
@@ -160,7 +192,12 @@ public final class WatchStream implements AutoCloseable {
       requestQueue.clear();
     }
     counters.streams.decrementAndGet();
+    client().add(Usage.WATCH_STREAMS, -1);
     schedule();
+  }
+
+  ClientAccount client() {
+    return flow.client();
   }
 
   String owner() {

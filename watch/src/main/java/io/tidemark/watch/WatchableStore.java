@@ -2,6 +2,7 @@ package io.tidemark.watch;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.tidemark.api.concurrent.ThreadCounts;
+import io.tidemark.api.flow.ClientAccount;
 import io.tidemark.api.memory.MemoryBudget;
 import io.tidemark.mvcc.model.RevisionBatch;
 import io.tidemark.watch.history.HistorySource;
@@ -51,8 +52,10 @@ public final class WatchableStore implements AutoCloseable {
   private final RevisionRing ring;
   private final SendQueueBudget queueBudget;
   private final WatchCounters counters = new WatchCounters();
+  private final ClientAccount defaultClient = new ClientAccount("internal");
   private final IntFunction<WatchShard> shardFactory;
   private final int maxShards;
+  private final LongSupplier nanoClock;
 
   /**
    * The shards created so far. All but the first are created with their first stream, so that a
@@ -122,6 +125,7 @@ public final class WatchableStore implements AutoCloseable {
     this.watchHistory = watchHistory;
     this.limits = limits;
     this.maxShards = maxShards;
+    this.nanoClock = nanoClock;
     this.hashSeed = nanoClock.getAsLong();
     this.ring =
         new RevisionRing(limits.maxRingBytes(), limits.maxRingRevisions(), watchHistory.revision());
@@ -162,8 +166,9 @@ public final class WatchableStore implements AutoCloseable {
       return;
     }
     ring.markNotified(notifiedRevision());
+    long nowNanos = nanoClock.getAsLong();
     for (RevisionBatch batch : batches) {
-      ring.append(batch);
+      ring.append(batch, nowNanos);
     }
     for (WatchShard shard : shards) {
       shard.signal();
@@ -222,7 +227,8 @@ public final class WatchableStore implements AutoCloseable {
             limits.chanBufBytes(),
             limits.maxBatchBytes(),
             queueBudget,
-            watchHistory::compactRevision),
+            watchHistory::compactRevision,
+            defaultClient),
         counters,
         hashSeed,
         onOutbound,

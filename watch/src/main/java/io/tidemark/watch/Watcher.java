@@ -1,5 +1,7 @@
 package io.tidemark.watch;
 
+import io.tidemark.api.flow.Flow;
+import io.tidemark.api.flow.Priority;
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.watch.index.WatcherSet;
 import io.tidemark.watch.model.WatchSpec;
@@ -19,6 +21,8 @@ final class Watcher {
    * Estimated heap use excluding the keys: an idle watcher plus its entries in the unsynced group.
    */
   private static final int OVERHEAD_BYTES = 450;
+
+  private static final int MAX_MISSED_SCANS = 8;
 
   static final int NOT_STREAMING = -1;
 
@@ -74,6 +78,9 @@ final class Watcher {
    */
   boolean eventsSinceTick;
 
+  /** The consecutive catch-up tasks that ended before they reached {@link #minRev}. */
+  private byte missedScans;
+
   Watcher(WatchStream stream, long id, WatchSpec spec, long sequence, long minRev) {
     this.stream = stream;
     this.id = id;
@@ -89,6 +96,14 @@ final class Watcher {
 
   long bytes() {
     return bytes(spec.range());
+  }
+
+  Priority priority() {
+    return spec.options().priority();
+  }
+
+  Flow flow() {
+    return new Flow(stream.client(), priority());
   }
 
   WatcherQueue queue() {
@@ -129,6 +144,18 @@ final class Watcher {
         state != WatcherState.ENDED || !registered, "watcher %s changed state after it ended", id);
     registered = true;
     state = to;
+  }
+
+  void recordScan(long lastRevision) {
+    missedScans = (byte) (lastRevision >= minRev ? 0 : Math.min(MAX_MISSED_SCANS, missedScans + 1));
+  }
+
+  /**
+   * Returns whether the watcher has waited too long for those further behind to reach it. It then
+   * keeps its place in the queue, and gets a task that starts at its own {@code minRev}.
+   */
+  boolean isOverdue() {
+    return missedScans == MAX_MISSED_SCANS;
   }
 
   boolean isStreaming() {

@@ -14,6 +14,10 @@
  * <p>A revision that is too large for the heap is <em>streamed</em>: the watcher stays unsynced and
  * reads one fragment per catch-up task, and its stream sends nothing else until the last fragment.
  *
+ * <p>Stream requests and catch-up tasks are scheduled fairly among clients and priorities, and each
+ * client gets only its share of the memory limits. For a watcher with the coalesce option, {@code
+ * CoalescingBuffers} keeps only the newest event of each key while it catches up.
+ *
  * <h2>Threads</h2>
  *
  * <ul>
@@ -97,7 +101,8 @@
  *   <tr>
  *     <td>{@code syncWatchers}</td>
  *     <td>{@code UnsyncedWatcherSyncer.syncWatchers()}, {@code CatchUpTask}</td>
- *     <td>A task serves up to 8,192 watchers with similar {@code minRev} in one bounded scan, and
+ *     <td>A task serves up to 8,192 watchers of one priority with similar {@code minRev} in one
+ *         bounded scan, and
  *         holds no lock that a write needs. Watchers at most 256 revisions behind are served from
  *         the ring, if it has those revisions, on the dispatcher thread, so that they can become
  *         synced while writes continue.</td>

@@ -276,7 +276,7 @@ final class SlowWatcherTest {
 
   @Test
   void budgetIncludesPerEventHeapOverhead() {
-    WatchTestHarness harness = new WatchTestHarness(limits(1_024, 1 << 20, 20_000));
+    WatchTestHarness harness = new WatchTestHarness(limits(1_024, 1 << 20, 22_500));
     VerifyingWatchClient stream = harness.newClient();
     stream.create(WatchTestHarness.watch(A, 0));
     harness.runAndRead();
@@ -284,7 +284,8 @@ final class SlowWatcherTest {
     harness.runUntilIdle();
     WatchStats full = harness.store.stats();
     long heap = full.queuedBytes() + full.pendingEvents() * SendQueueBudget.EVENT_OVERHEAD_BYTES;
-    assertTrue(heap > 18_000 && heap <= 20_000, full::toString);
+    // One client gets 8/9 of the budget.
+    assertTrue(heap > 18_000 && heap <= 20_100, full::toString);
     harness.checkComplete();
   }
 

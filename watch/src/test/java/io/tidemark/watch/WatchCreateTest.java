@@ -149,7 +149,8 @@ final class WatchCreateTest {
   @Test
   void rejectsWatchersBeyondMemoryLimit() {
     String rejected = "rejected @2 etcdserver: too many requests";
-    WatchTestHarness full = new WatchTestHarness(WatchLimits.forHeapSize(24 * Watcher.bytes(A)));
+    // The limit is 3.5 watchers, because a client must leave some of it free.
+    WatchTestHarness full = new WatchTestHarness(WatchLimits.forHeapSize(28 * Watcher.bytes(A)));
     full.put("a", "1");
     VerifyingWatchClient first = full.newClient();
     first.create(WatchTestHarness.watch(A, 0));

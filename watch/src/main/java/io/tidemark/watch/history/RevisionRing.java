@@ -31,6 +31,9 @@ public final class RevisionRing {
   private final int maxRevisions;
   private final int mask;
 
+  /** When each slot's revision was published. The write of {@link #newestRevision} publishes it. */
+  private final long[] publishedNanos;
+
   private volatile AtomicReferenceArray<@Nullable RevisionBatch> slots;
   private volatile long newestRevision;
   private volatile long oldestRevision;
@@ -43,6 +46,7 @@ public final class RevisionRing {
     this.maxRevisions = maxRevisions;
     int size = Integer.highestOneBit(Math.max(2, maxRevisions) - 1) << 1;
     this.mask = size - 1;
+    this.publishedNanos = new long[size];
     this.slots = new AtomicReferenceArray<>(size);
     this.newestRevision = revision;
     this.oldestRevision = revision + 1;
@@ -51,7 +55,7 @@ public final class RevisionRing {
 
   /** Appends the next revision. A batch larger than the ring is stored without its changes. */
   @SuppressWarnings("NonAtomicVolatileUpdate") // Only the apply thread writes.
-  public void append(RevisionBatch appended) {
+  public void append(RevisionBatch appended, long nowNanos) {
     RevisionBatch batch = appended.bytes() > maxBytes ? appended.withoutChanges() : appended;
     long revision = batch.revision();
     WatchInvariants.check(
@@ -71,6 +75,7 @@ public final class RevisionRing {
     }
     oldestRevision = first;
     currentSlots.set((int) (revision & mask), batch);
+    publishedNanos[(int) (revision & mask)] = nowNanos;
     bytes = total;
     if (!batch.isLoaded()) {
       loadedFromRevision = revision + 1;
@@ -105,6 +110,14 @@ public final class RevisionRing {
   public @Nullable KeyRange keyRangeOf(long revision) {
     RevisionBatch batch = find(revision);
     return batch == null ? null : batch.withoutChanges().span();
+  }
+
+  /**
+   * Returns the time at which a revision was appended, for metrics only: if its slot has been
+   * reused, the time is that of a later revision.
+   */
+  public long publishedNanos(long revision) {
+    return publishedNanos[(int) (revision & mask)];
   }
 
   private @Nullable RevisionBatch find(long revision) {

@@ -5,6 +5,7 @@ import io.tidemark.watch.model.WatchLimits;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The encoded events of consecutive revisions for one {@link WatcherSet}, shared by all its
@@ -21,6 +22,11 @@ public final class EventBatch {
    * be added.
    */
   private long minRev = Long.MAX_VALUE;
+
+  /** The last call of {@link #newestFrom}, which the next watcher usually repeats. */
+  private @Nullable Merge lastMerge;
+
+  private record Merge(NewestEvents earlier, long minRev, NewestEvents result) {}
 
   public void registerWatcher(long watcherMinRev) {
     minRev = Math.min(minRev, watcherMinRev);
@@ -44,6 +50,23 @@ public final class EventBatch {
     events.addAll(revisionEvents);
     bytes += additionalBytes;
     revisions++;
+  }
+
+  public long bytes() {
+    return bytes;
+  }
+
+  /**
+   * Returns the newest event of each key among a watcher's earlier events and those at or above
+   * {@code watcherMinRev}. The batch must be complete.
+   */
+  public NewestEvents newestFrom(NewestEvents earlier, long watcherMinRev) {
+    Merge merge = lastMerge;
+    if (merge == null || merge.earlier != earlier || merge.minRev != watcherMinRev) {
+      merge = new Merge(earlier, watcherMinRev, earlier.plus(eventsFrom(watcherMinRev)));
+      lastMerge = merge;
+    }
+    return merge.result;
   }
 
   /**

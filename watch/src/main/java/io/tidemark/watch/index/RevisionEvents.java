@@ -1,6 +1,7 @@
 package io.tidemark.watch.index;
 
 import com.google.protobuf.ByteString;
+import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.mvcc.model.Change;
 import io.tidemark.mvcc.model.RevisionBatch;
 import io.tidemark.watch.model.EncodedEvent;
@@ -17,10 +18,15 @@ public final class RevisionEvents {
   private final List<Change> changes;
   private final @Nullable EncodedEvent[] withoutPrevKv;
   private final @Nullable EncodedEvent[] withPrevKv;
+  private volatile @Nullable RevisionEvents keysOnly;
 
   public RevisionEvents(RevisionBatch batch) {
-    this.revision = batch.revision();
-    this.changes = batch.changes();
+    this(batch.revision(), batch.changes());
+  }
+
+  private RevisionEvents(long revision, List<Change> changes) {
+    this.revision = revision;
+    this.changes = changes;
     this.withoutPrevKv = new @Nullable EncodedEvent[changes.size()];
     this.withPrevKv = new @Nullable EncodedEvent[changes.size()];
   }
@@ -53,6 +59,31 @@ public final class RevisionEvents {
     }
     EncodedEvent event = withPrevKv[index];
     return event != null ? event : encode(index, true);
+  }
+
+  /** Returns the same events without values, which all keys-only watchers share. */
+  RevisionEvents keysOnly() {
+    RevisionEvents existing = keysOnly;
+    return existing != null ? existing : createKeysOnly();
+  }
+
+  private synchronized RevisionEvents createKeysOnly() {
+    RevisionEvents events = keysOnly;
+    if (events == null) {
+      events =
+          new RevisionEvents(
+              revision, changes.stream().map(RevisionEvents::withoutValues).toList());
+      keysOnly = events;
+    }
+    return events;
+  }
+
+  private static Change withoutValues(Change change) {
+    KeyValue previous = change.previous();
+    return new Change(
+        change.deletion(),
+        change.current().toBuilder().clearValue().build(),
+        previous == null ? null : previous.toBuilder().clearValue().build());
   }
 
   private synchronized EncodedEvent encode(int index, boolean prevKv) {

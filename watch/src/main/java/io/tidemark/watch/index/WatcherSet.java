@@ -9,9 +9,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Watchers that receive exactly the same events, because they have the same range, filters and
- * {@code prev_kv} option. One match and one event list serve them all. Sets with the same range
- * form a linked chain.
+ * Watchers that receive exactly the same events, because they have the same range, filters, {@code
+ * prev_kv} option and keys-only option. One match and one event list serve them all. Sets with the
+ * same range form a linked chain.
  *
  * <p>There is a set for each watched key, and most have one watcher, so the watchers are kept in a
  * plain array, which takes half the memory of a list.
@@ -22,6 +22,7 @@ public final class WatcherSet<M> {
   private final boolean noPut;
   private final boolean noDelete;
   private final boolean prevKv;
+  private final boolean keysOnly;
   private @Nullable Object[] watchers = new @Nullable Object[1];
   private int size;
 
@@ -39,24 +40,30 @@ public final class WatcherSet<M> {
   public @Nullable EventBatch eventBatch;
 
   private List<EncodedEvent> pending = List.of();
-  private long pendingBytes;
+
+  /** Saturates, because it is only compared with much smaller limits. */
+  private int pendingBytes;
 
   WatcherSet(WatchSpec spec, @Nullable IntervalNode<M> node, @Nullable WatcherSet<M> next) {
     this.range = spec.range();
     this.noPut = spec.noPut();
     this.noDelete = spec.noDelete();
     this.prevKv = spec.prevKv();
+    this.keysOnly = spec.options().keysOnly();
     this.node = node;
     this.next = next;
   }
 
   boolean hasSameOptions(WatchSpec spec) {
-    return noPut == spec.noPut() && noDelete == spec.noDelete() && prevKv == spec.prevKv();
+    return noPut == spec.noPut()
+        && noDelete == spec.noDelete()
+        && prevKv == spec.prevKv()
+        && keysOnly == spec.options().keysOnly();
   }
 
   /**
-   * Returns the set with the spec's filters and {@code prev_kv} option in the linked list that
-   * starts at {@code chain}, or null if there is none.
+   * Returns the set with the spec's filters and options in the linked list that starts at {@code
+   * chain}, or null if there is none.
    */
   static <M> @Nullable WatcherSet<M> find(@Nullable WatcherSet<M> chain, WatchSpec spec) {
     for (WatcherSet<M> set = chain; set != null; set = set.next) {
@@ -131,8 +138,9 @@ public final class WatcherSet<M> {
     if (!passesFilters(batch.isDeletion(index))) {
       return false;
     }
-    EncodedEvent event = prevKv ? batch.withPrevKv(index) : batch.withoutPrevKv(index);
-    pendingBytes += event.size();
+    RevisionEvents source = keysOnly ? batch.keysOnly() : batch;
+    EncodedEvent event = prevKv ? source.withPrevKv(index) : source.withoutPrevKv(index);
+    pendingBytes = (int) Math.min(Integer.MAX_VALUE, pendingBytes + event.size());
     if (pending.isEmpty()) {
       pending = List.of(event);
       return true;

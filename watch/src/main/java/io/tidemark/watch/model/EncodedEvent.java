@@ -1,14 +1,17 @@
 package io.tidemark.watch.model;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.WireFormat;
 import io.tidemark.api.mvccpb.Event;
 import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.mvcc.model.Change;
+import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A serialized event, encoded once and shared by all watchers with the same {@code prev_kv} option.
- * Immutable.
+ * A serialized event, encoded once and shared by all watchers with the same {@code prev_kv} and
+ * keys-only options. Immutable.
  */
 public final class EncodedEvent {
   /** The maximum size of an event's field tag and length prefix in a response. */
@@ -25,6 +28,24 @@ public final class EncodedEvent {
   /** Returns the serialized {@code mvccpb.Event}. */
   public ByteString bytes() {
     return bytes;
+  }
+
+  /** Returns the event's key as a view of its bytes. Few watchers need it, so it is not stored. */
+  public ByteString key() {
+    try {
+      CodedInputStream in = bytes.newCodedInput();
+      for (int tag = in.readTag();
+          WireFormat.getTagFieldNumber(tag) != Event.KV_FIELD_NUMBER;
+          tag = in.readTag()) {
+        in.skipField(tag);
+      }
+      in.readRawVarint32(); // the length of the key-value
+      in.readTag(); // the key is its first field, and is never empty
+      int size = in.readRawVarint32();
+      return bytes.substring(in.getTotalBytesRead(), in.getTotalBytesRead() + size);
+    } catch (IOException e) {
+      throw new IllegalStateException("failed to parse an encoded event", e);
+    }
   }
 
   /** Returns the event's mod revision. */

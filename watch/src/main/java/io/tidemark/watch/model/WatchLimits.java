@@ -17,7 +17,8 @@ import java.time.Duration;
  * @param maxWatcherBytes heap bytes of all watchers in any state, above which create requests are
  *     rejected
  * @param maxBatchBytes bytes in one event batch; a single revision may exceed this
- * @param maxBatchRevisions distinct revisions in one event batch
+ * @param maxBatchRevisions distinct revisions in one event batch; also the number of queued events
+ *     at which a watcher with the coalesce option is behind
  * @param fragmentBytes size above which a batch is split for a watcher that requested fragments
  * @param progressInterval interval between progress notifications for an idle watcher
  */
@@ -80,6 +81,14 @@ public record WatchLimits(
    */
   public long maxMatches() {
     return maxBatchBytes;
+  }
+
+  /**
+   * Returns the limit on a batch that has only the newest event of each key; a single revision may
+   * exceed it. The default stays below the 4 MiB that gRPC clients accept by default.
+   */
+  public long maxDeduplicatedBytes() {
+    return 3 * maxBatchBytes;
   }
 
   /** Returns a copy with the given progress notification interval. */

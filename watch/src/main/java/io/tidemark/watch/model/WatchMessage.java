@@ -92,9 +92,20 @@ public sealed interface WatchMessage
   /**
    * The events of whole revisions, or a fragment of them. If {@code fragment} is true, the stream's
    * next message continues this batch.
+   *
+   * @param publishedNanos the {@link System#nanoTime} at which the apply thread published the first
+   *     event, or {@link #FROM_HISTORY} if the watcher was not synced
    */
-  record Events(long watchId, long revision, List<EncodedEvent> events, boolean fragment)
+  record Events(
+      long watchId, long revision, List<EncodedEvent> events, boolean fragment, long publishedNanos)
       implements WatchMessage {
+    public static final long FROM_HISTORY = Long.MIN_VALUE;
+
+    /** Creates a message for a watcher that is catching up. */
+    public Events(long watchId, long revision, List<EncodedEvent> events, boolean fragment) {
+      this(watchId, revision, events, fragment, FROM_HISTORY);
+    }
+
     /** Concatenates consecutive, unfragmented batches of one watcher. */
     public static Events coalesce(List<Events> batches) {
       int size = 0;
@@ -106,7 +117,12 @@ public sealed interface WatchMessage
         all.addAll(batch.events);
       }
       Events last = batches.get(batches.size() - 1);
-      return new Events(last.watchId, last.revision, Collections.unmodifiableList(all), false);
+      return new Events(
+          last.watchId,
+          last.revision,
+          Collections.unmodifiableList(all),
+          false,
+          batches.get(0).publishedNanos);
     }
 
     @Override

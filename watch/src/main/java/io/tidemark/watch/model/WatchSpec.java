@@ -14,6 +14,7 @@ import io.tidemark.mvcc.model.KeyRange;
  * @param noDelete whether to filter out DELETE events
  * @param prevKv whether to include the previous key-value in each event that has one
  * @param fragment whether a large batch may be split into several responses
+ * @param options the options that come from metadata or from a policy
  */
 public record WatchSpec(
     KeyRange range,
@@ -23,7 +24,44 @@ public record WatchSpec(
     boolean noPut,
     boolean noDelete,
     boolean prevKv,
-    boolean fragment) {
+    boolean fragment,
+    WatchOptions options) {
+
+  /** Creates a spec with the fields of etcd's request only. */
+  public WatchSpec(
+      KeyRange range,
+      long startRevision,
+      long watchId,
+      boolean progressNotify,
+      boolean noPut,
+      boolean noDelete,
+      boolean prevKv,
+      boolean fragment) {
+    this(
+        range,
+        startRevision,
+        watchId,
+        progressNotify,
+        noPut,
+        noDelete,
+        prevKv,
+        fragment,
+        WatchOptions.DEFAULT);
+  }
+
+  /** Returns a copy with the given options. */
+  public WatchSpec withOptions(WatchOptions replacement) {
+    return new WatchSpec(
+        range,
+        startRevision,
+        watchId,
+        progressNotify,
+        noPut,
+        noDelete,
+        prevKv,
+        fragment,
+        replacement);
+  }
 
   /** Returns a spec with the given range and start revision and default options. */
   public static WatchSpec of(KeyRange range, long startRevision) {

@@ -1,5 +1,6 @@
 package io.tidemark.watch.queue;
 
+import io.tidemark.api.flow.ClientAccount;
 import io.tidemark.watch.model.WatchLimits;
 import io.tidemark.watch.model.WatchMessage;
 import io.tidemark.watch.queue.WatcherQueue.Item;
@@ -27,6 +28,10 @@ final class EventLane {
   private final SendQueueBudget budget;
   private final Runnable onCapacity;
   private final ProgressBarriers progressBarriers = new ProgressBarriers();
+
+  /** The account that is charged for the queued bytes. Changes only while the lane is empty. */
+  ClientAccount client;
+
   private long bytes;
   private int events;
   private int items;
@@ -68,6 +73,7 @@ final class EventLane {
     this.maxBytes = limits.maxBytes();
     this.maxCoalescedBytes = Math.min(MAX_COALESCED_BYTES, limits.maxBatchBytes());
     this.budget = limits.budget();
+    this.client = limits.defaultClient();
   }
 
   long bytes() {
@@ -141,11 +147,12 @@ final class EventLane {
       // With nothing queued, even a batch above every limit must be accepted eventually, so it may
       // exceed the memory limit for all streams while the transport is waiting. A small batch is
       // sent at once; a larger one may stay queued, so it needs the budget's approval.
-      return budget.fits(batchBytes, additionalEvents)
+      return budget.fits(client, batchBytes, additionalEvents)
           || (consumerWaiting
-              && (batchBytes <= WatchLimits.SMALL_BATCH_BYTES || budget.tryOvercommit(onCapacity)));
+              && (batchBytes <= WatchLimits.SMALL_BATCH_BYTES
+                  || budget.tryOvercommit(client, onCapacity)));
     }
-    if (bytes + batchBytes > maxBytes || !budget.fits(batchBytes, additionalEvents)) {
+    if (bytes + batchBytes > maxBytes || !budget.fits(client, batchBytes, additionalEvents)) {
       return false;
     }
     // The last quarter of the byte limit is divided equally among the watchers with queued
@@ -179,7 +186,7 @@ final class EventLane {
     items++;
     bytes += size;
     events += count;
-    budget.add(size, count);
+    budget.add(client, size, count);
   }
 
   /**
@@ -313,11 +320,12 @@ final class EventLane {
     queue.head = null;
     queue.tail = null;
     queue.bytes = 0;
+    queue.events = 0;
   }
 
   /** Discards all queued messages and barriers. */
   void clear() {
-    budget.add(-bytes, -events);
+    budget.add(client, -bytes, -events);
     bytes = 0;
     events = 0;
     items = 0;
@@ -339,6 +347,6 @@ final class EventLane {
     items--;
     bytes -= item.bytes;
     events -= item.events;
-    budget.add(-item.bytes, -item.events);
+    budget.add(client, -item.bytes, -item.events);
   }
 }

@@ -1,5 +1,9 @@
 package io.tidemark.watch.queue;
 
+import io.tidemark.api.flow.ClientAccount;
+import io.tidemark.api.flow.ClientAccount.Usage;
+import java.util.LinkedHashSet;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
@@ -9,7 +13,8 @@ import java.util.concurrent.atomic.AtomicLong;
  *
  * <p>The limit is soft: a stream whose queue is empty may still queue one batch while usage is
  * within 150% of the limit. Blocked streams are notified when usage falls to the low watermark of
- * 125%. Thread-safe.
+ * 125%. A client gets only {@linkplain ClientAccount#isWithinShare its share} of the limit and of
+ * the low watermark. Thread-safe.
  */
 public final class SendQueueBudget {
   /** The heap overhead of an event beyond its encoded bytes: three objects and a list slot. */
@@ -19,15 +24,31 @@ public final class SendQueueBudget {
   private final AtomicLong bytes = new AtomicLong();
   private final AtomicLong events = new AtomicLong();
 
-  /** The callbacks of the blocked streams, at most one per stream. */
-  private final Set<Runnable> waiters = ConcurrentHashMap.newKeySet();
+  /** The heap bytes of events that are held back for coalescing. */
+  private final AtomicLong heldBytes = new AtomicLong();
+
+  /**
+   * The callbacks of each client's blocked streams, at most one per stream. A set is never empty,
+   * and changes only within a compute method of the map.
+   */
+  private final Map<ClientAccount, Set<Runnable>> waiters = new ConcurrentHashMap<>();
 
   public SendQueueBudget(long maxBytes) {
     this.maxBytes = maxBytes;
   }
 
-  boolean fits(long additionalBytes, long additionalEvents) {
-    return heapBytes() + additionalBytes + EVENT_OVERHEAD_BYTES * additionalEvents <= maxBytes;
+  boolean fits(ClientAccount client, long additionalBytes, long additionalEvents) {
+    return isWithinShare(
+        client, maxBytes - heapBytes() - additionalBytes - EVENT_OVERHEAD_BYTES * additionalEvents);
+  }
+
+  /**
+   * Returns whether a client may hold back more events. They get only the first half of the budget,
+   * so that they cannot block events that are ready to be sent.
+   */
+  boolean mayHold(ClientAccount client, long additionalHeapBytes) {
+    return additionalHeapBytes <= 0
+        || isWithinShare(client, maxBytes / 2 - heapBytes() - additionalHeapBytes);
   }
 
   /**
@@ -36,15 +57,23 @@ public final class SendQueueBudget {
    * @param onCapacity called when a rejected caller should retry, and possibly spuriously; must not
    *     block
    */
-  boolean tryOvercommit(Runnable onCapacity) {
+  boolean tryOvercommit(ClientAccount client, Runnable onCapacity) {
     // While streams are blocked, other streams must not keep usage above the low watermark and
     // starve them.
-    if (heapBytes() <= (hasWaiters() ? lowWatermark() : maxBytes + maxBytes / 2)) {
+    long used = heapBytes();
+    if (used <= (hasWaiters() ? lowWatermark() : maxBytes + maxBytes / 2)
+        && isWithinShare(client, Math.max(0, lowWatermark() - used))) {
       return true;
     }
-    waiters.add(onCapacity);
+    waiters.compute(
+        client,
+        (key, blocked) -> {
+          Set<Runnable> callbacks = blocked == null ? new LinkedHashSet<>() : blocked;
+          callbacks.add(onCapacity);
+          return callbacks;
+        });
     // Check again: a concurrent release may have run before this waiter was added.
-    return heapBytes() <= lowWatermark();
+    return mayResume(client);
   }
 
   /**
@@ -53,17 +82,23 @@ public final class SendQueueBudget {
    */
   void notifyWaiters() {
     if (hasWaiters() && heapBytes() <= lowWatermark()) {
-      for (Runnable onCapacity : waiters) {
-        if (waiters.remove(onCapacity)) {
-          onCapacity.run();
+      for (ClientAccount client : waiters.keySet()) {
+        Set<Runnable> callbacks = mayResume(client) ? waiters.remove(client) : null;
+        if (callbacks != null) {
+          callbacks.forEach(Runnable::run);
         }
       }
     }
   }
 
   /** Removes the callback of a closed stream. */
-  void removeWaiter(Runnable onCapacity) {
-    waiters.remove(onCapacity);
+  void removeWaiter(ClientAccount client, Runnable onCapacity) {
+    waiters.computeIfPresent(
+        client,
+        (key, callbacks) -> {
+          callbacks.remove(onCapacity);
+          return callbacks.isEmpty() ? null : callbacks;
+        });
   }
 
   /** Returns whether any stream is blocked on the budget. */
@@ -71,15 +106,29 @@ public final class SendQueueBudget {
     return !waiters.isEmpty();
   }
 
+  private boolean mayResume(ClientAccount client) {
+    return isWithinShare(client, lowWatermark() - heapBytes());
+  }
+
+  private static boolean isWithinShare(ClientAccount client, long freeBytes) {
+    return ClientAccount.isWithinShare(client.get(Usage.WATCH_QUEUE_BYTES), freeBytes);
+  }
+
   private long lowWatermark() {
     return maxBytes + maxBytes / 4;
   }
 
   private long heapBytes() {
-    return bytes.get() + EVENT_OVERHEAD_BYTES * events.get();
+    return bytes.get() + EVENT_OVERHEAD_BYTES * events.get() + heldBytes.get();
   }
 
-  void add(long additionalBytes, long additionalEvents) {
+  void addHeld(ClientAccount client, long additionalHeapBytes) {
+    client.add(Usage.WATCH_QUEUE_BYTES, additionalHeapBytes);
+    heldBytes.addAndGet(additionalHeapBytes);
+  }
+
+  void add(ClientAccount client, long additionalBytes, long additionalEvents) {
+    client.add(Usage.WATCH_QUEUE_BYTES, additionalBytes + EVENT_OVERHEAD_BYTES * additionalEvents);
     bytes.addAndGet(additionalBytes);
     events.addAndGet(additionalEvents);
   }

@@ -1,6 +1,7 @@
 package io.tidemark.watch.queue;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.tidemark.api.flow.ClientAccount;
 import io.tidemark.watch.model.EncodedEvent;
 import io.tidemark.watch.model.WatchMessage;
 import java.util.ArrayDeque;
@@ -35,9 +36,14 @@ public final class WatchSendQueue {
    * @param maxBatchBytes the limit on the size of a coalesced batch
    * @param budget the budget shared by all streams
    * @param compactRevision supplies the store's current compact revision
+   * @param defaultClient the account that is charged until {@link #setClient} is called
    */
   public record Limits(
-      long maxBytes, long maxBatchBytes, SendQueueBudget budget, LongSupplier compactRevision) {}
+      long maxBytes,
+      long maxBatchBytes,
+      SendQueueBudget budget,
+      LongSupplier compactRevision,
+      ClientAccount defaultClient) {}
 
   private final long maxBytes;
   private final SendQueueBudget budget;
@@ -74,6 +80,15 @@ public final class WatchSendQueue {
     this.compactRevision = limits.compactRevision();
     this.onOutbound = onOutbound;
     this.onDrained = onDrained;
+  }
+
+  /** Sets the client that is charged for this queue. Must be called before anything is queued. */
+  public synchronized void setClient(ClientAccount client) {
+    lane.client = client;
+  }
+
+  private synchronized ClientAccount client() {
+    return lane.client;
   }
 
   /** Queues a created response ahead of all queued events. */
@@ -249,7 +264,8 @@ public final class WatchSendQueue {
    */
   public synchronized boolean applyBackpressure(WatcherQueue queue) {
     boolean hasOwnBacklog = queue.head != null && lane.bytes() > maxBytes / 2;
-    boolean full = !closed && !lane.hasNoMessages() && (hasOwnBacklog || !budget.fits(0, 0));
+    boolean full =
+        !closed && !lane.hasNoMessages() && (hasOwnBacklog || !budget.fits(lane.client, 0, 0));
     victimWaiting |= full;
     return full;
   }
@@ -262,6 +278,35 @@ public final class WatchSendQueue {
     boolean held = lane.isHeldByOther(queue);
     victimWaiting |= held;
     return held;
+  }
+
+  /**
+   * Returns whether a watcher has at least {@code events} queued events; if so, {@code onDrained}
+   * is called later.
+   */
+  public synchronized boolean hasBacklog(WatcherQueue queue, int events) {
+    boolean backlog = !closed && queue.events >= events;
+    victimWaiting |= backlog;
+    return backlog;
+  }
+
+  /**
+   * Charges the budget for events that are held back outside this queue, or returns false if it has
+   * no capacity. The caller must {@linkplain #releaseHeld release} them, even after a close.
+   *
+   * @param heapBytes the growth of the held events; may be negative
+   */
+  public boolean tryHold(long heapBytes) {
+    if (!budget.mayHold(client(), heapBytes)) {
+      return false;
+    }
+    budget.addHeld(client(), heapBytes);
+    return true;
+  }
+
+  public void releaseHeld(long heapBytes) {
+    budget.addHeld(client(), -heapBytes);
+    budget.notifyWaiters();
   }
 
   public synchronized int controlMessageCount() {
@@ -283,7 +328,7 @@ public final class WatchSendQueue {
       control.clear();
       lane.clear();
     }
-    budget.removeWaiter(onDrained);
+    budget.removeWaiter(client(), onDrained);
     budget.notifyWaiters();
   }
 

@@ -29,6 +29,7 @@ public final class WatcherQueue {
   @Nullable Item head;
   @Nullable Item tail;
   long bytes;
+  int events;
 
   /** The bytes sent since this watcher's round-robin turn began. */
   long sentBytes;
@@ -45,6 +46,7 @@ public final class WatcherQueue {
     Item last = tail;
     tail = item;
     bytes += item.bytes;
+    events += item.events;
     if (last == null) {
       head = item;
       return true;
@@ -65,6 +67,7 @@ public final class WatcherQueue {
     }
     head = first.next;
     bytes -= first.bytes;
+    events -= first.events;
     if (head == null) {
       tail = null;
     }

@@ -1,0 +1,173 @@
+package io.tidemark.watch;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.tidemark.api.flow.ClientAccount;
+import io.tidemark.api.flow.ClientOptions;
+import io.tidemark.api.flow.Flow;
+import io.tidemark.api.flow.Priority;
+import io.tidemark.api.mvccpb.Event;
+import io.tidemark.watch.model.EncodedEvent;
+import io.tidemark.watch.model.WatchMessage;
+import io.tidemark.watch.model.WatchOptions;
+import io.tidemark.watch.model.WatchSpec;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * A client with one watcher that keeps a copy of its range, and compares it with the model at the
+ * header revision of every complete response. It resumes like etcd's Go client: after the last
+ * event that it has received.
+ */
+final class MirrorClient {
+  private final WatchTestHarness harness;
+  private final Flow flow;
+  private final WatchSpec spec;
+  private final List<Event> fragments = new ArrayList<>();
+
+  /** The last event of each key that passes the watcher's filters. */
+  private Map<ByteString, Event> mirror;
+
+  private long nextRevision;
+  WatchStream stream;
+
+  /** The revision and key of each event received. */
+  final List<String> received = new ArrayList<>();
+
+  int compactions;
+  long skippedEvents;
+
+  /** Lists the range as it was before the spec's start revision, and watches it. */
+  MirrorClient(WatchTestHarness harness, ClientAccount account, WatchSpec spec) {
+    this.harness = harness;
+    this.flow = new Flow(account, spec.options().priority());
+    this.spec = spec;
+    this.nextRevision = spec.startRevision();
+    this.mirror = stateAt(nextRevision - 1);
+    this.stream = connect();
+  }
+
+  static WatchOptions options(Priority priority, boolean coalesce, boolean keysOnly) {
+    return WatchOptions.of(new ClientOptions(priority, coalesce, keysOnly));
+  }
+
+  private WatchStream connect() {
+    WatchStream opened = harness.store.newWatchStream(() -> {});
+    opened.setFlow(flow);
+    opened.allowUnrequestedFragments();
+    opened.create(
+        new WatchSpec(
+            spec.range(),
+            nextRevision,
+            0,
+            spec.progressNotify(),
+            spec.noPut(),
+            spec.noDelete(),
+            spec.prevKv(),
+            spec.fragment(),
+            spec.options()));
+    return opened;
+  }
+
+  void reconnect() {
+    stream.close();
+    fragments.clear();
+    stream = connect();
+  }
+
+  /** Reads and checks one message. Returns false if there is none. */
+  boolean read() {
+    WatchMessage message = stream.poll();
+    if (message instanceof WatchMessage.Events batch) {
+      batch.events().forEach(event -> fragments.add(parse(event)));
+      if (!batch.fragment()) {
+        apply(batch.revision());
+      }
+    } else if (message instanceof WatchMessage.Progress) {
+      checkAt(message.revision());
+      nextRevision = message.revision() + 1;
+    } else if (message instanceof WatchMessage.Compacted compacted) {
+      assertTrue(nextRevision < compacted.compactRevision());
+      compactions++;
+      nextRevision = harness.model.revision() + 1;
+      mirror = stateAt(nextRevision - 1);
+      reconnect();
+    } else if (message != null) {
+      assertTrue(message instanceof WatchMessage.Created, message::toString);
+    }
+    return message != null;
+  }
+
+  /** Reads until the store is idle and nothing is queued. */
+  void catchUp() {
+    do {
+      harness.runUntilIdle();
+    } while (read());
+    checkAt(harness.model.revision());
+  }
+
+  private void apply(long headerRevision) {
+    List<Event> all = modelEvents(nextRevision, headerRevision);
+    int position = 0;
+    for (Event event : fragments) {
+      // The events must be a subsequence of the history, so they are in order and unique.
+      while (position < all.size() && !all.get(position).getKv().equals(event.getKv())) {
+        position++;
+      }
+      assertTrue(position < all.size(), () -> "unexpected event " + event);
+      Event expected = all.get(position++);
+      long revision = event.getKv().getModRevision();
+      boolean prevKvCompacted = !event.hasPrevKv() && revision <= harness.model.compactRevision();
+      assertEquals(prevKvCompacted ? expected.toBuilder().clearPrevKv().build() : expected, event);
+      mirror.put(event.getKv().getKey(), expected);
+      received.add(
+          revision
+              + (event.getType() == Event.EventType.DELETE ? " -" : " ")
+              + event.getKv().getKey().toStringUtf8());
+      nextRevision = revision + 1;
+    }
+    assertTrue(spec.options().coalesce() || all.size() == fragments.size(), "events were skipped");
+    skippedEvents += all.size() - fragments.size();
+    fragments.clear();
+    checkAt(headerRevision);
+  }
+
+  void checkAt(long revision) {
+    assertEquals(stateAt(revision), mirror, () -> "mirror at revision " + revision);
+  }
+
+  private Map<ByteString, Event> stateAt(long revision) {
+    Map<ByteString, Event> state = new HashMap<>();
+    modelEvents(1, revision).forEach(event -> state.put(event.getKv().getKey(), event));
+    return state;
+  }
+
+  private List<Event> modelEvents(long from, long to) {
+    List<Event> events = harness.model.events(spec, from, to);
+    return spec.options().keysOnly()
+        ? events.stream().map(MirrorClient::withoutValues).toList()
+        : events;
+  }
+
+  private static Event withoutValues(Event event) {
+    Event.Builder builder = event.toBuilder();
+    builder.getKvBuilder().clearValue();
+    if (event.hasPrevKv()) {
+      builder.getPrevKvBuilder().clearValue();
+    }
+    return builder.build();
+  }
+
+  private static Event parse(EncodedEvent event) {
+    try {
+      return Event.parseFrom(event.bytes());
+    } catch (InvalidProtocolBufferException failure) {
+      throw new AssertionError(failure);
+    }
+  }
+}

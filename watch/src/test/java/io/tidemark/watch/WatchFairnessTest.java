@@ -1,0 +1,119 @@
+package io.tidemark.watch;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.api.flow.ClientAccount;
+import io.tidemark.api.flow.ClientAccount.Usage;
+import io.tidemark.api.flow.Flow;
+import io.tidemark.api.flow.Priority;
+import io.tidemark.mvcc.model.KeyRange;
+import io.tidemark.watch.model.WatchLimits;
+import io.tidemark.watch.model.WatchSpec;
+import java.time.Duration;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Tests, in counted work, that clients and priorities share the dispatcher, catch-up and memory.
+ */
+final class WatchFairnessTest {
+  private static final KeyRange A = WatchTestHarness.key("a");
+  private static final WatchLimits LIMITS =
+      new WatchLimits(
+          1 << 20, 16, 1 << 24, 1 << 28, 1 << 24, 1 << 20, 10, 1 << 20, Duration.ofSeconds(1));
+
+  private final WatchTestHarness harness = new WatchTestHarness(LIMITS);
+
+  private static ClientAccount watch(
+      WatchTestHarness harness, Priority priority, int streams, int watchersPerStream, long start) {
+    ClientAccount account = new ClientAccount("client");
+    WatchSpec spec =
+        WatchSpec.of(A, start).withOptions(MirrorClient.options(priority, false, false));
+    for (int i = 0; i < streams; i++) {
+      WatchStream stream = harness.store.newWatchStream(() -> {});
+      stream.setFlow(new Flow(account, Priority.LOW)); // Its watchers raise the priority.
+      for (int j = 0; j < watchersPerStream; j++) {
+        stream.create(spec);
+      }
+    }
+    return account;
+  }
+
+  private static void stepUntilSynced(WatchTestHarness harness, ClientAccount account) {
+    while (account.get(Usage.SYNCED_WATCHERS) == 0) {
+      assertTrue(harness.stepCatchUpWorker() + harness.stepDispatcher() > 0);
+    }
+  }
+
+  /** Returns the events that a storm of 8,000 watchers gets while one watcher reads 200. */
+  private static long stormEventsDuringCatchUp(Priority storm, Priority single) {
+    WatchTestHarness harness = new WatchTestHarness(LIMITS);
+    harness.putRepeatedly("a", 200);
+    harness.runUntilIdle();
+    for (int client = 0; client < 20; client++) {
+      watch(harness, storm, 1, 400, 2);
+    }
+    stepUntilSynced(harness, watch(harness, single, 1, 1, 2));
+    return harness.store.stats().events() - 200;
+  }
+
+  @Test
+  void highWatcherOvertakesStormOfLowWatchers() {
+    long withoutPriorities = stormEventsDuringCatchUp(Priority.NORMAL, Priority.NORMAL);
+    long withPriorities = stormEventsDuringCatchUp(Priority.LOW, Priority.HIGH);
+    assertTrue(withPriorities > 0, "low starved");
+    assertTrue(
+        10 * withPriorities <= withoutPriorities,
+        () -> withPriorities + " of " + withoutPriorities);
+  }
+
+  @Test
+  void lowWatcherIsNotStarvedByContinuousHighWatchers() {
+    harness.putRepeatedly("a", 100);
+    harness.runUntilIdle();
+    ClientAccount low = watch(harness, Priority.LOW, 1, 1, 2);
+    int tasks = 0;
+    while (low.get(Usage.SYNCED_WATCHERS) == 0) {
+      watch(harness, Priority.HIGH, 1, 1, 2);
+      harness.stepDispatcher();
+      tasks += harness.stepCatchUpWorker();
+      assertTrue(tasks <= 10 * 17, "low got less than one task in 17");
+    }
+  }
+
+  @Test
+  void watcherIsNotStarvedByNewWatchersThatAreFurtherBehind() {
+    harness.putRepeatedly("a", 1_000);
+    harness.runUntilIdle();
+    ClientAccount ahead = watch(harness, Priority.NORMAL, 1, 1, 900);
+    for (int step = 0; ahead.get(Usage.SYNCED_WATCHERS) == 0; step++) {
+      watch(harness, Priority.NORMAL, 1, 1, 2);
+      harness.stepDispatcher();
+      harness.stepCatchUpWorker();
+      assertTrue(step < 500, "starved");
+    }
+  }
+
+  @Test
+  void createRequestOvertakesThoseOfAClientWithManyStreams() {
+    ClientAccount busy = watch(harness, Priority.NORMAL, 100, 64, 0);
+    ClientAccount quiet = watch(harness, Priority.NORMAL, 1, 1, 0);
+    harness.stepDispatcher();
+    assertEquals(1, quiet.get(Usage.SYNCED_WATCHERS));
+    assertEquals(1_024, busy.get(Usage.SYNCED_WATCHERS));
+  }
+
+  @Test
+  void clientOverItsShareOfWatcherMemoryIsRejectedAlone() {
+    WatchTestHarness small =
+        new WatchTestHarness(WatchLimits.forHeapSize(8 * 90 * Watcher.bytes(A)));
+    ClientAccount greedy = watch(small, Priority.NORMAL, 2, 50, 0);
+    small.runUntilIdle();
+    ClientAccount other = watch(small, Priority.NORMAL, 1, 5, 0);
+    small.runUntilIdle();
+    assertEquals(80, greedy.get(Usage.SYNCED_WATCHERS));
+    assertEquals(80 * Watcher.bytes(A), greedy.get(Usage.WATCHER_BYTES));
+    assertEquals(20, greedy.get(Usage.REJECTIONS));
+    assertEquals(5, other.get(Usage.SYNCED_WATCHERS));
+  }
+}

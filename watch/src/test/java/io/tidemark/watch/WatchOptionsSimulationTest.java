@@ -1,0 +1,162 @@
+package io.tidemark.watch;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.api.flow.ClientAccount;
+import io.tidemark.api.flow.ClientAccount.Usage;
+import io.tidemark.api.flow.Priority;
+import io.tidemark.watch.model.WatchOptions;
+import io.tidemark.watch.model.WatchSpec;
+import io.tidemark.watch.model.WatchStats;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Simulates watchers with random priorities, coalescing and keys-only events under slow reading,
+ * reconnects, snapshot installs and compactions. Each {@link MirrorClient} must equal the store at
+ * every header revision. {@code -Dwatch.seed=n} runs one seed.
+ */
+final class WatchOptionsSimulationTest {
+  private static final int STEPS = 600;
+
+  @Test
+  @Tag("simulation")
+  void mirrorEqualsStoreAtEveryHeaderRevision() {
+    simulate(Integer.getInteger("watch.seeds", 60));
+  }
+
+  @Test
+  @Tag("long")
+  void mirrorEqualsStoreForManySeeds() {
+    simulate(3_000);
+  }
+
+  private static void simulate(int seeds) {
+    Long fixedSeed = Long.getLong("watch.seed");
+    long skipped = 0;
+    long compactions = 0;
+    for (long seed = fixedSeed == null ? 1 : fixedSeed;
+        seed <= (fixedSeed == null ? seeds : fixedSeed);
+        seed++) {
+      Simulation simulation = new Simulation(seed);
+      try {
+        simulation.run();
+      } catch (AssertionError | RuntimeException failure) {
+        throw new AssertionError("-Dwatch.seed=" + seed, failure);
+      }
+      skipped += simulation.clients.stream().mapToLong(client -> client.skippedEvents).sum();
+      compactions += simulation.clients.stream().mapToLong(client -> client.compactions).sum();
+    }
+    assertTrue(fixedSeed != null || (skipped > 0 && compactions > 0), "no client was behind");
+  }
+
+  private static final class Simulation {
+    private final Random random;
+    private final RandomWatchWorkload workload;
+    private final WatchTestHarness harness;
+    private final List<ClientAccount> accounts =
+        List.of(new ClientAccount("a"), new ClientAccount("b"));
+    private final List<MirrorClient> clients = new ArrayList<>();
+    private final int readPercent;
+
+    Simulation(long seed) {
+      random = new Random(seed);
+      workload = new RandomWatchWorkload(random);
+      harness =
+          new WatchTestHarness(workload.limits(), new InMemoryWatchHistory(), workload.shards());
+      harness.model.maxValueBytes = seed % 4 == 0 ? 100 : Long.MAX_VALUE;
+      readPercent = 3 + random.nextInt(40);
+    }
+
+    void run() {
+      addClient();
+      for (int step = 0; step < STEPS; step++) {
+        step();
+        checkAccounts();
+      }
+      do {
+        harness.runUntilIdle();
+      } while (clients.stream().filter(MirrorClient::read).count() > 0);
+      clients.forEach(client -> client.checkAt(harness.model.revision()));
+      assertEquals(clients.size(), sum(Usage.SYNCED_WATCHERS));
+      assertEquals(0, sum(Usage.WATCH_QUEUE_BYTES));
+      clients.forEach(client -> client.stream.close());
+      harness.runUntilIdle();
+      for (ClientAccount account : accounts) {
+        for (Usage usage : Usage.values()) {
+          assertEquals(0, account.get(usage), usage::toString);
+        }
+      }
+    }
+
+    private void checkAccounts() {
+      WatchStats stats = harness.store.stats();
+      assertEquals(stats.streams(), sum(Usage.WATCH_STREAMS));
+      assertEquals(stats.victims(), sum(Usage.VICTIM_WATCHERS));
+      assertEquals(
+          stats.synced() + stats.unsynced(),
+          sum(Usage.SYNCED_WATCHERS) + sum(Usage.UNSYNCED_WATCHERS));
+      assertTrue(sum(Usage.WATCH_QUEUE_BYTES) >= stats.queuedBytes());
+    }
+
+    private long sum(Usage usage) {
+      return accounts.stream().mapToLong(account -> account.get(usage)).sum();
+    }
+
+    private void step() {
+      int roll = random.nextInt(100);
+      if (roll < 25) {
+        harness.write(workload.ops().toArray(InMemoryWatchHistory.Op[]::new));
+      } else if (roll < 55) {
+        workload.shardOf(harness.store).stepDispatcher();
+      } else if (roll < 75) {
+        workload.shardOf(harness.store).stepCatchUpWorker();
+      } else if (roll < 93) {
+        clients.stream()
+            .filter(client -> random.nextInt(100) < readPercent)
+            .forEach(MirrorClient::read);
+      } else {
+        rareStep(clients.get(random.nextInt(clients.size())));
+      }
+    }
+
+    private void rareStep(MirrorClient client) {
+      switch (random.nextInt(8)) {
+        case 0 ->
+            harness.compact(
+                Math.max(
+                    harness.model.compactRevision(),
+                    harness.model.revision() - random.nextInt(100)));
+        case 1 -> {
+          for (int i = random.nextInt(30); i > 0; i--) {
+            harness.model.write(workload.ops());
+          }
+          harness.store.restore();
+        }
+        case 2 -> harness.advanceClock(Duration.ofMillis(400));
+        case 3 -> client.stream.requestProgressAll();
+        case 4 -> client.reconnect();
+        case 5 -> addClient();
+        default -> harness.runUntilIdle();
+      }
+    }
+
+    private void addClient() {
+      long start = 1 + random.nextInt((int) harness.model.revision());
+      WatchSpec spec = workload.spec(start, 0, random.nextInt(3) == 0);
+      while (spec.range().isEmpty()) {
+        spec = workload.spec(start, 0, false);
+      }
+      WatchOptions options =
+          MirrorClient.options(
+              Priority.values()[random.nextInt(3)], random.nextInt(4) > 0, random.nextInt(3) == 0);
+      clients.add(
+          new MirrorClient(harness, accounts.get(random.nextInt(2)), spec.withOptions(options)));
+    }
+  }
+}
