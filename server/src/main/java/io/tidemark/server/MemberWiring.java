@@ -405,6 +405,7 @@ final class MemberWiring {
             RaftConfigMapper.memoryBudget(config.limits()).watchResponseBytes());
     closer.add("watch service", watch);
     watch.register();
+    metrics.register("tidemark_watch_send_delay_seconds", watch.sendDelaySeconds());
     LeaseGrantFactory grants = new LeaseGrantFactory(raftConfig.electionTimeout());
     LeaseService leases =
         new LeaseService(
