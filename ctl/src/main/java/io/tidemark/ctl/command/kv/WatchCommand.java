@@ -1,12 +1,15 @@
 package io.tidemark.ctl.command.kv;
 
+import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.StatusException;
 import io.grpc.stub.BlockingClientCall;
+import io.grpc.stub.MetadataUtils;
 import io.tidemark.api.etcdserverpb.WatchCreateRequest;
 import io.tidemark.api.etcdserverpb.WatchGrpc;
 import io.tidemark.api.etcdserverpb.WatchRequest;
 import io.tidemark.api.etcdserverpb.WatchResponse;
+import io.tidemark.api.flow.ClientOptions;
 import io.tidemark.ctl.cli.CommandException;
 import io.tidemark.ctl.cli.GoFormat;
 import io.tidemark.ctl.cli.KeyRangeArgument;
@@ -54,6 +57,17 @@ public final class WatchCommand implements Callable<Integer> {
       names = "--progress-notify",
       description = "Request periodic progress notifications while there are no events.")
   boolean progressNotify;
+
+  @Option(
+      names = "--coalesce",
+      description = "While the watch is behind, print only the newest event of each key.")
+  @Nullable Boolean coalesce;
+
+  @Option(names = "--keys-only", description = "Receive events without values.")
+  @Nullable Boolean keysOnly;
+
+  @Option(names = "--priority", description = "Priority of the watch: high, normal or low.")
+  @Nullable String priority;
 
   @Option(
       names = {"-i", "--interactive"},
@@ -110,7 +124,9 @@ public final class WatchCommand implements Callable<Integer> {
   private WatchResponse watchUntilCanceled(
       ClusterConnection clusterConnection, WatchCreateRequest create, Printer printer) {
     BlockingClientCall<WatchRequest, WatchResponse> call =
-        WatchGrpc.newBlockingV2Stub(clusterConnection.channel()).watch();
+        WatchGrpc.newBlockingV2Stub(clusterConnection.channel())
+            .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(optionHeaders()))
+            .watch();
     try {
       call.write(
           WatchRequest.newBuilder()
@@ -140,6 +156,21 @@ public final class WatchCommand implements Callable<Integer> {
       throw Status.CANCELLED.withDescription("interrupted").asRuntimeException();
     } finally {
       call.cancel("done", null);
+    }
+  }
+
+  /** Returns the options that were given. A policy may set the others. */
+  private Metadata optionHeaders() {
+    Metadata headers = new Metadata();
+    putIfSet(headers, ClientOptions.COALESCE_HEADER, coalesce);
+    putIfSet(headers, ClientOptions.KEYS_ONLY_HEADER, keysOnly);
+    putIfSet(headers, ClientOptions.PRIORITY_HEADER, priority);
+    return headers;
+  }
+
+  private static void putIfSet(Metadata headers, String name, @Nullable Object value) {
+    if (value != null) {
+      headers.put(Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER), value.toString());
     }
   }
 

@@ -1,11 +1,13 @@
 package io.tidemark.server.service.concurrency;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.tidemark.api.flow.ClientOptions;
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.watch.WatchStream;
 import io.tidemark.watch.model.EncodedEvent;
 import io.tidemark.watch.model.WatchAuthorizer;
 import io.tidemark.watch.model.WatchMessage;
+import io.tidemark.watch.model.WatchOptions;
 import io.tidemark.watch.model.WatchSpec;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -72,9 +74,12 @@ final class KeyWatcher implements AutoCloseable {
     if (closed) {
       return;
     }
-    WatchStream opened = client.watchableStore().newWatchStream("", authorizer, this::schedulePoll);
+    WatchStream opened = client.newWatchStream(authorizer, this::schedulePoll);
     stream = opened;
-    opened.create(new WatchSpec(range, fromRevision, 0, false, deletesOnly, false, false, false));
+    WatchOptions options =
+        WatchOptions.of(new ClientOptions(opened.flow().priority(), false, false));
+    opened.create(
+        new WatchSpec(range, fromRevision, 0, false, deletesOnly, false, false, false, options));
   }
 
   /** Cancels the active watch, if any. */

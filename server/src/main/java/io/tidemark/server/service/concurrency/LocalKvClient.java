@@ -24,7 +24,9 @@ import io.tidemark.statemachine.auth.AuthInfo;
 import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.command.CommandResult;
 import io.tidemark.statemachine.read.KvReader;
+import io.tidemark.watch.WatchStream;
 import io.tidemark.watch.WatchableStore;
+import io.tidemark.watch.model.WatchAuthorizer;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -197,8 +199,11 @@ final class LocalKvClient {
     return executor;
   }
 
-  WatchableStore watchableStore() {
-    return watchableStore;
+  /** Opens a watch stream that is charged to the call's client. */
+  WatchStream newWatchStream(WatchAuthorizer authorizer, Runnable onOutbound) {
+    WatchStream stream = watchableStore.newWatchStream("", authorizer, onOutbound);
+    stream.setFlow(requireCall().flow());
+    return stream;
   }
 
   /**

@@ -7,20 +7,26 @@ import io.grpc.Status;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.WatchCreateRequest;
 import io.tidemark.api.etcdserverpb.WatchRequest;
+import io.tidemark.api.flow.ClientAccount.Usage;
+import io.tidemark.api.flow.ClientOptions;
+import io.tidemark.api.flow.Flow;
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.server.request.LeaderLossMonitor;
 import io.tidemark.server.request.StreamAuthorizer;
+import io.tidemark.server.rpc.CallClassifier;
 import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.rpc.RawRequest;
 import io.tidemark.server.rpc.RpcStatus;
 import io.tidemark.watch.WatchStream;
 import io.tidemark.watch.model.WatchMessage;
+import io.tidemark.watch.model.WatchOptions;
 import io.tidemark.watch.model.WatchSpec;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -57,6 +63,10 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
   private final WatchStream stream;
   private final WatchSendBudget.Account budgetAccount;
   private final AtomicBoolean sendScheduled = new AtomicBoolean();
+
+  /** Returns the options for a watcher's range. Replaced when the call starts. */
+  private Function<KeyRange, ClientOptions> options = range -> ClientOptions.NONE;
+
   private boolean requestsPaused;
 
   /**
@@ -93,19 +103,29 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
             .newAccount(call.getAttributes(), this::scheduleSend, stream::hasQueuedEvents);
   }
 
-  void start() {
+  /** Starts reading requests. The member must be able to verify the call's credentials by now. */
+  void start(Metadata headers) {
+    try {
+      CallClassifier.Classification classification =
+          service.methodRegistry().classify(headers, call.getAttributes());
+      options = classification.options();
+      stream.setFlow(classification.flow(ByteString.EMPTY));
+    } catch (MethodRegistry.InvalidMessageException e) {
+      end(e.status());
+      return;
+    }
     call.setOnReadyThreshold(WatchSendBudget.READY_THRESHOLD_BYTES);
     call.sendHeaders(new Metadata());
     call.request(1);
   }
 
   /** Starts the call from any thread. */
-  void startOnEventLoop() {
+  void startOnEventLoop(Metadata headers) {
     try {
       eventLoop.execute(
           () -> {
             if (!closed) {
-              start();
+              start(headers);
             }
           });
     } catch (RejectedExecutionException stopped) {
@@ -118,6 +138,8 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
     if (closed) {
       return;
     }
+    flow().client().add(Usage.REQUESTS, 1);
+    flow().client().add(Usage.RECEIVED_BYTES, message.bytes().size());
     try {
       handle(service.methodRegistry().parse(message, WatchRequest.parser()));
     } catch (MethodRegistry.InvalidMessageException e) {
@@ -142,6 +164,10 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
   public void onComplete() {
     cleanUp();
     budgetAccount.onWritten();
+  }
+
+  Flow flow() {
+    return stream.flow();
   }
 
   /**
@@ -203,7 +229,9 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
       call.sendMessage(response);
       lastSize = response.size();
       sent += lastSize;
+      service.recordSent(message);
     }
+    flow().client().add(Usage.SENT_BYTES, sent);
     // Check readiness even if nothing was sent above: the JSON gateway converts messages
     // asynchronously, so an earlier message may have filled the transport since.
     boolean notReady = !closed && !call.isReady();
@@ -275,16 +303,18 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
     }
   }
 
-  private static WatchSpec toSpec(ByteString key, WatchCreateRequest request) {
+  private WatchSpec toSpec(ByteString key, WatchCreateRequest request) {
+    KeyRange range = new KeyRange(key, request.getRangeEnd());
     return new WatchSpec(
-        new KeyRange(key, request.getRangeEnd()),
+        range,
         request.getStartRevision(),
         request.getWatchId(),
         request.getProgressNotify(),
         request.getFiltersList().contains(WatchCreateRequest.FilterType.NOPUT),
         request.getFiltersList().contains(WatchCreateRequest.FilterType.NODELETE),
         request.getPrevKv(),
-        request.getFragment());
+        request.getFragment(),
+        WatchOptions.of(options.apply(range)));
   }
 
   private void end(Status status) {

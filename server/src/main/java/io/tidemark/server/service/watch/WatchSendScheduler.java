@@ -1,5 +1,7 @@
 package io.tidemark.server.service.watch;
 
+import io.tidemark.api.flow.FairQueue;
+import io.tidemark.watch.model.WatchLimits;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -7,11 +9,15 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Schedules the watch calls of one event loop that have responses to send. However many calls
  * become ready together, the loop is woken once and serves them in a single task, or in several if
  * there is a lot of data. Each call is queued at most once.
+ *
+ * <p>The order within one task does not matter, because Netty writes only afterwards. Calls that a
+ * task leaves over are served in the order of a {@link FairQueue}, charged by bytes.
  */
 final class WatchSendScheduler {
   /**
@@ -44,6 +50,9 @@ final class WatchSendScheduler {
   private final WatchResponseCache responseCache;
   private final ConcurrentLinkedQueue<WatchCall> readyCalls = new ConcurrentLinkedQueue<>();
   private final AtomicBoolean runScheduled = new AtomicBoolean();
+
+  /** Confined to the event loop. While it is not empty, all ready calls pass through it. */
+  private final FairQueue<WatchCall> backlog = new FairQueue<>();
 
   WatchSendScheduler(ScheduledExecutorService eventLoop, WatchResponseEncoder encoder) {
     this.eventLoop = eventLoop;
@@ -79,13 +88,17 @@ final class WatchSendScheduler {
     long startNanos = System.nanoTime();
     List<WatchCall> smallSends = new ArrayList<>();
     long sent = 0;
-    for (WatchCall call = readyCalls.poll(); call != null; call = readyCalls.poll()) {
+    for (WatchCall call = nextCall(); call != null; call = nextCall()) {
       long bytes = call.runSend();
       if (bytes > 0 && bytes < SMALL_SEND_BYTES) {
         smallSends.add(call);
       }
       sent += bytes;
+      if (backlog.size() > 0) {
+        backlog.charge(call.flow(), bytes);
+      }
       if (sent >= MAX_BYTES_PER_RUN) {
+        moveReadyCallsToBacklog();
         scheduleRun(); // continue after Netty has written to the sockets
         return;
       }
@@ -93,6 +106,20 @@ final class WatchSendScheduler {
     responseCache.clear();
     if (smallSends.size() >= FAN_OUT_THRESHOLD_CALLS) {
       delayForBatching(smallSends, startNanos);
+    }
+  }
+
+  private @Nullable WatchCall nextCall() {
+    if (backlog.size() == 0) {
+      return readyCalls.poll();
+    }
+    moveReadyCallsToBacklog();
+    return backlog.poll();
+  }
+
+  private void moveReadyCallsToBacklog() {
+    for (WatchCall call = readyCalls.poll(); call != null; call = readyCalls.poll()) {
+      backlog.add(call.flow(), call, WatchLimits.SMALL_BATCH_BYTES);
     }
   }
 

@@ -7,7 +7,9 @@ import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.WatchGrpc;
+import io.tidemark.api.flow.ClientAccount.Usage;
 import io.tidemark.raftcore.concurrent.Futures;
+import io.tidemark.raftcore.metrics.BucketHistogram;
 import io.tidemark.server.request.Authorizer;
 import io.tidemark.server.request.LeaderLossMonitor;
 import io.tidemark.server.request.ResponseHeaders;
@@ -20,6 +22,7 @@ import io.tidemark.server.rpc.RpcStatus;
 import io.tidemark.server.transport.limits.InboundBytesLimiter;
 import io.tidemark.watch.WatchStream;
 import io.tidemark.watch.WatchableStore;
+import io.tidemark.watch.model.WatchMessage;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.util.Set;
@@ -39,6 +42,7 @@ public final class WatchService implements AutoCloseable {
   private final WatchSendBudget budget;
   private final Set<WatchCall> openCalls = ConcurrentHashMap.newKeySet();
   private final LeaderLossMonitor leaderLossMonitor;
+  private final BucketHistogram sendDelaySeconds = BucketHistogram.exponential(0.0001, 2, 18);
   private final ConcurrentHashMap<ScheduledExecutorService, WatchSendScheduler> schedulers =
       new ConcurrentHashMap<>();
 
@@ -64,6 +68,14 @@ public final class WatchService implements AutoCloseable {
         new WatchSendBudget(maxUnwrittenBytes, () -> watchableStore.isQueueBudgetExhausted());
   }
 
+  /**
+   * Returns the time from applying a revision to handing its events to the transport, for each
+   * response to a synced watcher.
+   */
+  public BucketHistogram sendDelaySeconds() {
+    return sendDelaySeconds;
+  }
+
   public void register() {
     methodRegistry.addClientStreaming(WatchGrpc.getWatchMethod(), this::start);
   }
@@ -83,14 +95,18 @@ public final class WatchService implements AutoCloseable {
     WatchCall watch = new WatchCall(call, headers, this, eventLoop, schedulerFor(eventLoop));
     openCalls.add(watch);
     InboundBytesLimiter.onLimitExceeded(
-        () -> watch.terminate(RpcStatus.of(EtcdError.TOO_MANY_REQUESTS)));
+        () -> {
+          watch.flow().client().add(Usage.REJECTIONS, 1);
+          watch.terminate(RpcStatus.of(EtcdError.TOO_MANY_REQUESTS));
+        });
     leaderLossMonitor.register(watch, headers);
     if (authorizer.needsReadBarrier(headers) || authorizer.mayLagBehindAuthEnable(headers)) {
       // This member may not have applied the client's login or AuthEnable yet. Requests wait in the
       // transport until the read barrier completes.
-      Futures.whenComplete(authorizer.readBarrier(), (passed, failed) -> watch.startOnEventLoop());
+      Futures.whenComplete(
+          authorizer.readBarrier(), (passed, failed) -> watch.startOnEventLoop(headers));
     } else {
-      watch.start();
+      watch.start(headers);
     }
     return watch;
   }
@@ -109,6 +125,13 @@ public final class WatchService implements AutoCloseable {
 
   StreamAuthorizer newAuthorizer(Metadata headers, Attributes attributes) {
     return new StreamAuthorizer(authorizer, headers, attributes);
+  }
+
+  void recordSent(WatchMessage message) {
+    if (message instanceof WatchMessage.Events batch
+        && batch.publishedNanos() != WatchMessage.Events.FROM_HISTORY) {
+      sendDelaySeconds.observe((System.nanoTime() - batch.publishedNanos()) / 1e9);
+    }
   }
 
   MethodRegistry methodRegistry() {

@@ -15,6 +15,7 @@ import io.grpc.ServerCallHandler;
 import io.tidemark.api.etcdserverpb.WatchCreateRequest;
 import io.tidemark.api.etcdserverpb.WatchGrpc;
 import io.tidemark.api.etcdserverpb.WatchRequest;
+import io.tidemark.api.flow.ClientAccount;
 import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.model.Change;
@@ -26,6 +27,7 @@ import io.tidemark.server.request.LeaderLossMonitor;
 import io.tidemark.server.request.ResponseHeaders;
 import io.tidemark.server.rpc.CallAttributes;
 import io.tidemark.server.rpc.CompositeMessage;
+import io.tidemark.server.rpc.ConnectionAccounts;
 import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.rpc.RawRequest;
 import io.tidemark.statemachine.auth.AuthState;
@@ -148,6 +150,7 @@ final class WatchCallTest {
         Attributes.newBuilder()
             .set(CallAttributes.EVENT_LOOP, loop)
             .set(CallAttributes.CLOSE_CONNECTION, disconnect)
+            .set(CallAttributes.ACCOUNTS, new ConnectionAccounts(new ClientAccount("connection")))
             .build();
     self.set(attributes);
     return attributes;
