@@ -105,8 +105,8 @@ function lagTarget(member, highestCommit) {
 
 // Converts one member of the response. Counters become numbers; 64-bit IDs stay strings to keep
 // their precision.
-function parseMember({ member, status, round_trip_micros: roundTrip = "0" }) {
-  const view = { id: member.ID, name: member.name || "(not started)", urls: member.clientURLs ?? [], learner: Boolean(member.isLearner), reachable: Boolean(status) };
+function parseMember({ member, status, is_read_replica: readReplica = false, round_trip_micros: roundTrip = "0" }) {
+  const view = { id: member.ID, name: member.name || "(not started)", urls: member.clientURLs ?? [], learner: Boolean(member.isLearner), readReplica, reachable: Boolean(status) };
   if (!status) return view;
   const number = (name) => Number(status[name] ?? 0);
   const watchers = status.watchers ?? {};

@@ -7,6 +7,7 @@ function role(member) {
   if (!member.reachable) return ["Unreachable", "bad"];
   if (member.leader === member.id) return ["Leader", "leader"];
   if (member.leader === "0") return ["No leader", "bad"];
+  if (member.readReplica) return ["Read replica", ""];
   return [member.learner ? "Learner" : "Follower", ""];
 }
 

@@ -164,6 +164,10 @@ final class FlagRegistry {
         "Let a member with an empty data directory join the cluster by itself, replacing a member"
             + " that had its peer URL. Set it on every member. Not an etcd flag.");
     boolFlag(
+        "read-replica",
+        false,
+        "With --autopilot, join the cluster as a read replica, which never votes. Not an etcd flag.");
+    boolFlag(
         "force-new-cluster",
         false,
         "Force a new single-member cluster from this member's data, removing all other members.");

@@ -72,6 +72,7 @@ public record MemberConfig(
             bootstrap.strictReconfigCheck(),
             bootstrap.autoPromoteLearners(),
             bootstrap.autopilot(),
+            bootstrap.readReplica(),
             bootstrap.forceNewCluster(),
             bootstrap.srvDomain(),
             bootstrap.srvName());

@@ -192,6 +192,7 @@ final class MemberConfigFactory {
         flags.bool("strict-reconfig-check"),
         flags.bool("auto-promote-learners") || flags.bool("autopilot"),
         flags.bool("autopilot"),
+        flags.bool("read-replica"),
         flags.bool("force-new-cluster"),
         flags.string("discovery-srv"),
         flags.string("discovery-srv-name"));

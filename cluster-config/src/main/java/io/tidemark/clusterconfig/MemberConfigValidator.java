@@ -223,6 +223,11 @@ final class MemberConfigValidator {
   }
 
   private void checkAutopilot() {
+    if (config.bootstrap().readReplica() && !config.bootstrap().autopilot()) {
+      flags.addError(
+          "--read-replica needs --autopilot; otherwise omit it, and add the member with"
+              + " `tidemarkctl member add --read-replica`");
+    }
     if (config.bootstrap().autopilot()
         && (config.discovery() != null
             || config.urls().listenPeer().stream().anyMatch(Urls::isUnix))) {

@@ -46,6 +46,7 @@ class MemberConfigReaderTest {
             false,
             false,
             false,
+            false,
             "",
             ""),
         config.bootstrap());

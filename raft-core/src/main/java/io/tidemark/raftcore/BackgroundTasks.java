@@ -81,6 +81,7 @@ public final class BackgroundTasks {
             config.backgroundTasks().joinToken(),
             node.group(),
             membership::members,
+            membership::readReplicas,
             this::validateAndPropose);
     this.levelMonitor =
         new FeatureLevelMonitor(
@@ -106,7 +107,7 @@ public final class BackgroundTasks {
           new LearnerAutoPromoter(
               config.memberId(),
               node.group(),
-              membership::members,
+              membership::membersExceptReadReplicas,
               change -> propose(change).thenApply(Optional::isEmpty),
               executors.timer);
       executors.schedulePeriodic(PROMOTION_CHECK_MILLIS, promoter::tick);

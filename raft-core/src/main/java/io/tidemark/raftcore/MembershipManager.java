@@ -36,6 +36,7 @@ import java.net.URI;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
@@ -66,6 +67,7 @@ final class MembershipManager implements ClusterAdmin {
   private final FeatureLevelFile levelFile;
   private final MembershipLogger log;
   private volatile List<Member> members = List.of();
+  private volatile Set<Long> readReplicas = Set.of();
 
   /**
    * This member's learner flag from the table, or null until the table lists this member. Cached
@@ -138,6 +140,9 @@ final class MembershipManager implements ClusterAdmin {
 
   private void load() {
     try (ReadView view = replica.view()) {
+      // Set first, so that no thread takes a new read replica for an ordinary learner.
+      readReplicas = MemberTable.readReplicas(view);
+      node.setReadReplicas(readReplicas);
       members = MemberTable.members(view);
     }
     for (Member member : members) {
@@ -188,6 +193,14 @@ final class MembershipManager implements ClusterAdmin {
     return members;
   }
 
+  Set<Long> readReplicas() {
+    return readReplicas;
+  }
+
+  List<Member> membersExceptReadReplicas() {
+    return members.stream().filter(member -> !readReplicas.contains(member.getID())).toList();
+  }
+
   boolean isLoaded() {
     return !members.isEmpty();
   }
@@ -216,6 +229,10 @@ final class MembershipManager implements ClusterAdmin {
 
   @Override
   public CompletableFuture<Optional<EtcdError>> validateMemberChange(MemberChange change) {
+    // A leader of an earlier release could not even decode the change.
+    if (!replica.clusterVersion().level().allows(new Command.ChangeMembers(change).encode())) {
+      return CompletableFuture.completedFuture(Optional.of(EtcdError.READ_REPLICA_NOT_SUPPORTED));
+    }
     CompletableFuture<Optional<EtcdError>> result = new CompletableFuture<>();
     validateViaLeader(change, System.nanoTime() + config.requestTimeout().toNanos() / 2, result);
     return result;
@@ -278,6 +295,9 @@ final class MembershipManager implements ClusterAdmin {
   }
 
   private CompletableFuture<Optional<EtcdError>> validate(MemberChange change) {
+    if (change instanceof MemberChange.Promote promote && readReplicas.contains(promote.id())) {
+      return CompletableFuture.completedFuture(Optional.of(EtcdError.READ_REPLICA_NOT_PROMOTABLE));
+    }
     return group.isLeaderReady()
         ? CompletableFuture.completedFuture(
             change.accept(

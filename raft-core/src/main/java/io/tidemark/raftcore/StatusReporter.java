@@ -18,6 +18,7 @@ import io.tidemark.watch.WatchableStore;
 import io.tidemark.watch.model.WatchStats;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -105,6 +106,36 @@ public final class StatusReporter {
     return hasLeader()
         || (node.leaderCommitTracker().observedWithin(config.electionTimeout())
             && !node.leadershipTransfers().lostQuorumInCurrentTerm());
+  }
+
+  /** Returns whether this member is a read replica. */
+  public boolean isReadReplica() {
+    return node.isReadReplica();
+  }
+
+  /**
+   * Returns whether this member is a learner other than a read replica, and therefore serves only
+   * local requests. Cheap enough to be called for every RPC.
+   */
+  public boolean isOrdinaryLearner() {
+    return membership.isLearner() && !isReadReplica();
+  }
+
+  /**
+   * Returns the number of committed entries that each read replica has not acknowledged, by
+   * hexadecimal member ID, or an empty map if this member is not the leader.
+   */
+  public Map<String, Long> readReplicaLags() {
+    Map<String, Long> lags = new TreeMap<>();
+    if (node.isLeader()) {
+      long commitIndex = node.commitIndex();
+      Map<String, Long> matchIndexes = node.matchIndexes();
+      for (long id : membership.readReplicas()) {
+        String peerId = RatisNode.peerId(id);
+        lags.put(peerId, Math.max(0, commitIndex - matchIndexes.getOrDefault(peerId, -1L)));
+      }
+    }
+    return lags;
   }
 
   /** Returns whether this member is a candidate or pre-candidate. */
@@ -205,7 +236,10 @@ public final class StatusReporter {
   }
 
   private CompletableFuture<MemberView> memberView(Member member) {
-    MemberView.Builder view = MemberView.newBuilder().setMember(member);
+    MemberView.Builder view =
+        MemberView.newBuilder()
+            .setMember(member)
+            .setIsReadReplica(membership.readReplicas().contains(member.getID()));
     if (member.getID() == config.memberId()) {
       return localStats().thenApply(stats -> view.setStatus(stats).build());
     }

@@ -51,6 +51,11 @@ final class MemberGauges {
     scrape.add("tidemark_feature_level", raft.store().clusterVersion().level().number());
     scrape.add("tidemark_min_feature_level", SupportedLevels.OF_PROCESS.min().number());
     scrape.add("tidemark_max_feature_level", SupportedLevels.OF_PROCESS.max().number());
+    scrape.add("tidemark_is_read_replica", raft.statusReporter().isReadReplica() ? 1 : 0);
+    raft.statusReporter()
+        .readReplicaLags()
+        .forEach(
+            (id, lag) -> scrape.add("tidemark_read_replica_lag_entries", lag, "member_id", id));
     scrape.add("tidemark_leader_commit_index", status.leaderCommitIndex());
     scrape.add("tidemark_leader_commit_age_milliseconds", status.leaderCommitAge().toMillis());
     scrape.add("tidemark_watch_synced_watchers", watchStats.synced());

@@ -102,8 +102,8 @@ final class MemberWiring {
   private final ReadinessGate readiness = new ReadinessGate();
 
   /**
-   * Whether this member is a learner. A placeholder until the Raft member has started, which is
-   * before the first client connection is accepted.
+   * Whether this member is a learner other than a read replica. A placeholder until the Raft member
+   * has started, which is before the first client connection is accepted.
    */
   private volatile BooleanSupplier isLearner = () -> false;
 
@@ -176,6 +176,9 @@ final class MemberWiring {
     if (config.discovery() != null
         || (!config.bootstrap().srvDomain().isEmpty() && config.isInitialized())) {
       return ClusterBootstrap.Mode.DISCOVERY;
+    }
+    if (config.bootstrap().readReplica()) {
+      return ClusterBootstrap.Mode.JOIN_AS_READ_REPLICA;
     }
     return config.bootstrap().state() == BootstrapConfig.ClusterState.EXISTING
         ? ClusterBootstrap.Mode.JOIN
@@ -272,7 +275,7 @@ final class MemberWiring {
       runInitialCorruptCheck(raft);
     }
     LocalStore store = raft.store();
-    isLearner = raft.admin()::isLearner;
+    isLearner = raft.statusReporter()::isOrdinaryLearner;
     AuthenticationManager authManager =
         AuthenticationManager.open(
             config.name(),

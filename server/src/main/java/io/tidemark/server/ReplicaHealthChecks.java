@@ -41,8 +41,8 @@ record ReplicaHealthChecks(
   }
 
   @Override
-  public boolean isVoter() {
-    return !statusReporter.status().isLearner();
+  public boolean isOrdinaryLearner() {
+    return statusReporter.isOrdinaryLearner();
   }
 
   @Override

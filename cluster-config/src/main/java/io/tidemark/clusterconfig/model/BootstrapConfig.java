@@ -17,6 +17,7 @@ import java.util.stream.Collectors;
  * @param strictReconfigCheck whether to reject membership changes that would cause quorum loss
  * @param autoPromoteLearners whether to promote learners once they have caught up
  * @param autopilot whether members with an empty data directory join the cluster by themselves
+ * @param readReplica whether this member joins as a read replica; requires {@code autopilot}
  * @param forceNewCluster whether to restart as a single-member cluster, keeping the data
  * @param srvDomain the DNS domain whose SRV records list the initial cluster; empty for none
  * @param srvName the suffix of the service name in those records; empty for none
@@ -28,6 +29,7 @@ public record BootstrapConfig(
     boolean strictReconfigCheck,
     boolean autoPromoteLearners,
     boolean autopilot,
+    boolean readReplica,
     boolean forceNewCluster,
     String srvDomain,
     String srvName) {

@@ -49,6 +49,7 @@ final class AutopilotBootstrap {
   private final Set<PeerInfo> seenBootstrapping = new HashSet<>();
 
   private final boolean mustJoin;
+  private final boolean readReplica;
   private boolean mayBootstrap = true;
   private long newId = random.nextLong();
   private String loggedStatus = "";
@@ -56,12 +57,14 @@ final class AutopilotBootstrap {
   /**
    * Creates the procedure.
    *
-   * @param mustJoin whether the flags forbid bootstrapping a cluster
+   * @param mode whether the flags forbid bootstrapping a cluster, and ask for a read replica
    */
-  AutopilotBootstrap(RaftMemberConfig configured, InitialClusterClient client, boolean mustJoin) {
+  AutopilotBootstrap(
+      RaftMemberConfig configured, InitialClusterClient client, ClusterBootstrap.Mode mode) {
     this.configured = configured;
     this.client = client;
-    this.mustJoin = mustJoin;
+    this.mustJoin = mode.joins();
+    this.readReplica = mode == ClusterBootstrap.Mode.JOIN_AS_READ_REPLICA;
   }
 
   /**
@@ -193,6 +196,7 @@ final class AutopilotBootstrap {
   private JoinRequest joinRequest() {
     return JoinRequest.newBuilder()
         .setMemberId(newId)
+        .setReadReplica(readReplica)
         .setClusterToken(Objects.requireNonNull(configured.backgroundTasks().joinToken()))
         .addAllPeerUrls(
             configured.initialMembers().stream()

@@ -54,7 +54,13 @@ public final class ClusterBootstrap {
     /** A new cluster from a discovery service, which is not contacted at a restart. */
     DISCOVERY,
     /** An existing cluster, through the members in {@code --initial-cluster}. */
-    JOIN
+    JOIN,
+    /** Like {@link #JOIN}, as a read replica. Only with {@code --autopilot}. */
+    JOIN_AS_READ_REPLICA;
+
+    boolean joins() {
+      return this == JOIN || this == JOIN_AS_READ_REPLICA;
+    }
   }
 
   private final RaftMemberConfig configured;
@@ -82,12 +88,10 @@ public final class ClusterBootstrap {
     if (storedIds.isEmpty()) {
       try (InitialClusterClient client = new InitialClusterClient(configured, addressMapper)) {
         if (autopilot) {
-          return new AutopilotBootstrap(configured, client, mode == Mode.JOIN).run();
+          return new AutopilotBootstrap(configured, client, mode).run();
         }
         ClusterBootstrap bootstrap = new ClusterBootstrap(configured, client);
-        return mode == Mode.JOIN
-            ? bootstrap.joinExistingCluster()
-            : bootstrap.bootstrapNewCluster();
+        return mode.joins() ? bootstrap.joinExistingCluster() : bootstrap.bootstrapNewCluster();
       }
     }
     RaftMemberConfig stored =
@@ -124,8 +128,7 @@ public final class ClusterBootstrap {
     boolean matches =
         mode == Mode.DISCOVERY
             || configured.clusterId() == stored.clusterId()
-            || (mode == Mode.JOIN
-                && peerUrls(configured.initialMembers()).equals(peerUrls(members)));
+            || (mode.joins() && peerUrls(configured.initialMembers()).equals(peerUrls(members)));
     if (!matches) {
       LOG.atWarn()
           .addKeyValue("cluster-id", Long.toHexString(stored.clusterId()))

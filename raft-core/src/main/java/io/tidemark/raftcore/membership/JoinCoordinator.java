@@ -9,6 +9,7 @@ import io.tidemark.statemachine.member.MemberChange;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
@@ -19,7 +20,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The leader's side of {@code --autopilot}: adds a member without data as a learner, after removing
- * the member that had its peer URL. {@link LearnerAutoPromoter} promotes it.
+ * the member that had its peer URL. {@link LearnerAutoPromoter} promotes it, unless it joins as a
+ * read replica.
  *
  * <p>Each request causes at most one change, which is derived from the member table alone, so a new
  * leader continues where the last one stopped. Changes are ordinary proposals: they need a quorum
@@ -39,6 +41,7 @@ public final class JoinCoordinator {
   private final @Nullable String token;
   private final ReplicationGroup group;
   private final Supplier<List<Member>> memberTable;
+  private final Supplier<Set<Long>> readReplicas;
   private final Function<MemberChange, CompletableFuture<Optional<EtcdError>>> propose;
   private final AtomicBoolean changing = new AtomicBoolean();
 
@@ -47,6 +50,7 @@ public final class JoinCoordinator {
    *
    * @param token the cluster token that a joining member must present; null to add no members
    * @param memberTable supplies the last applied member table
+   * @param readReplicas supplies the IDs of the read replicas in that table
    * @param propose validates and proposes a change, and completes with the error, if any
    */
   public JoinCoordinator(
@@ -54,11 +58,13 @@ public final class JoinCoordinator {
       @Nullable String token,
       ReplicationGroup group,
       Supplier<List<Member>> memberTable,
+      Supplier<Set<Long>> readReplicas,
       Function<MemberChange, CompletableFuture<Optional<EtcdError>>> propose) {
     this.self = self;
     this.token = token;
     this.group = group;
     this.memberTable = memberTable;
+    this.readReplicas = readReplicas;
     this.propose = propose;
   }
 
@@ -80,6 +86,10 @@ public final class JoinCoordinator {
     List<Member> members = memberTable.get();
     for (Member member : members) {
       if (!Collections.disjoint(member.getPeerURLsList(), request.getPeerUrlsList())) {
+        if (readReplicas.get().contains(member.getID()) && !request.getReadReplica()) {
+          return status(
+              "a read replica has this peer URL; set --read-replica, or remove that member to join as a voter");
+        }
         return member.getID() == request.getMemberId()
             ? CompletableFuture.completedFuture(JoinResponse.newBuilder().setAdded(true).build())
             : remove(member.getID());
@@ -104,9 +114,10 @@ public final class JoinCoordinator {
             .addAllPeerURLs(request.getPeerUrlsList())
             .setIsLearner(true)
             .build();
-    return change(
-        new MemberChange.Add(learner, true, MAX_LEARNERS),
-        "add member " + Long.toHexString(learner.getID()) + " as a learner");
+    String description = "add member " + Long.toHexString(learner.getID());
+    return request.getReadReplica()
+        ? change(MemberChange.Add.ofReadReplica(learner), description + " as a read replica")
+        : change(new MemberChange.Add(learner, true, MAX_LEARNERS), description + " as a learner");
   }
 
   /** Returns whether every removed member has also left the Raft configuration. */

@@ -9,6 +9,7 @@ import io.tidemark.raftcore.ratis.election.PreVoteThrottle;
 import io.tidemark.raftcore.ratis.election.VoteFsyncInterceptor;
 import io.tidemark.raftcore.ratis.election.VoteLogInterceptor;
 import io.tidemark.raftcore.ratis.replication.DurableMatchIndexInterceptor;
+import io.tidemark.raftcore.ratis.replication.LeaderContactInterceptor;
 import io.tidemark.raftcore.ratis.rpc.PeerTrafficInterceptor;
 import io.tidemark.raftcore.ratis.rpc.RaftHeaderInterceptor;
 import io.tidemark.raftcore.ratis.rpc.TermFenceInterceptor;
@@ -16,6 +17,7 @@ import io.tidemark.raftcore.ratis.snapshot.SnapshotMetricsInterceptor;
 import io.tidemark.raftcore.ratis.snapshot.SnapshotReceiver;
 import io.tidemark.raftcore.ratis.transport.InlineCallExecutorSupplier;
 import io.tidemark.raftcore.ratis.transport.PeerAddressBook;
+import io.tidemark.raftcore.ratis.transport.PeerCompression;
 import io.tidemark.raftcore.ratis.transport.PeerConnectionLimiter;
 import io.tidemark.raftcore.ratis.transport.PeerTransport;
 import io.tidemark.raftcore.ratis.workaround.CommitNotificationInterceptor;
@@ -75,6 +77,8 @@ final class PeerServer implements GrpcServices.Customizer, AutoCloseable {
       new CommitNotificationInterceptor();
   private final DurableMatchIndexInterceptor durableMatchIndex = new DurableMatchIndexInterceptor();
   private final TermFenceInterceptor termFence = new TermFenceInterceptor();
+  private final LeaderContactInterceptor leaderContact = new LeaderContactInterceptor();
+  private final PeerCompression compression;
   private final EventLoopGroup eventLoop;
   private final ExecutorService blockingExecutor;
   private volatile List<ServerServiceDefinition> services = List.of();
@@ -94,6 +98,7 @@ final class PeerServer implements GrpcServices.Customizer, AutoCloseable {
     UUID group = RatisNode.group(config.clusterId());
     this.connectionLimiter =
         new PeerConnectionLimiter(negotiators(transport), peerMetrics.connectionQuota(), group);
+    this.compression = new PeerCompression(group);
     this.peerMetrics = peerMetrics;
     this.removedMembers = new RemovedMemberInterceptor(id, removedMembers);
     this.headerValidator = new RaftHeaderInterceptor(group, id, addressBook::contains);
@@ -107,6 +112,11 @@ final class PeerServer implements GrpcServices.Customizer, AutoCloseable {
   /** Sets Tidemark's peer services. Must be called before the server is built. */
   void setServices(ServerServiceDefinition... definitions) {
     this.services = List.of(definitions);
+  }
+
+  /** Returns the nanoseconds since this member last received a message from a leader. */
+  long leaderSilenceNanos() {
+    return leaderContact.silenceNanos();
   }
 
   /** Returns whether the server listens on Unix domain sockets. */
@@ -147,9 +157,8 @@ final class PeerServer implements GrpcServices.Customizer, AutoCloseable {
     for (URI url : urls.subList(1, urls.size())) { // the builder already has the first URL
       builder.addListenAddress(address(url));
     }
-    // Disable decompression, which would bypass the limits on wire bytes. Members never compress
-    // messages.
-    builder.decompressorRegistry(DecompressorRegistry.emptyInstance());
+    // Reject the standard encodings, with which any client could bypass the limits on wire bytes.
+    builder.decompressorRegistry(DecompressorRegistry.emptyInstance().with(compression, false));
     services.forEach(builder::addService);
     InlineCallExecutorSupplier inlineCalls =
         new InlineCallExecutorSupplier(term -> isFollowerInTerm.test(term), blockingExecutor);
@@ -168,6 +177,7 @@ final class PeerServer implements GrpcServices.Customizer, AutoCloseable {
             .intercept(new VoteLogInterceptor())
             .intercept(new SnapshotMetricsInterceptor(peerMetrics))
             .intercept(removedMembers)
+            .intercept(leaderContact)
             .intercept(new PeerTrafficInterceptor(peerMetrics))
             .intercept(headerValidator),
         unix);

@@ -43,9 +43,11 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
+import java.util.stream.Collectors;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.grpc.GrpcConfigKeys;
 import org.apache.ratis.grpc.GrpcTlsConfig;
@@ -98,6 +100,8 @@ public final class RatisNode implements LeaderLog {
   private final PeerReconnector reconnector;
   private final ExecutorService snapshotFsyncExecutor;
   private final boolean fsync;
+  private final long maxReplicaSilenceNanos;
+  private volatile boolean readReplica;
 
   /**
    * Builds the Ratis server without starting it or binding the peer port.
@@ -137,6 +141,7 @@ public final class RatisNode implements LeaderLog {
             config.limits().retainedLogBytesAtStart());
     this.transport = transport;
     this.fsync = config.wal().fsync();
+    this.maxReplicaSilenceNanos = 2 * config.electionTimeout().toNanos();
     this.appenders = new LogAppenderRegistry(peerMetrics);
     this.snapshotFsyncExecutor =
         InlineCallExecutorSupplier.newCachedPool("tidemark-" + id + "-snapshot-sync");
@@ -211,7 +216,8 @@ public final class RatisNode implements LeaderLog {
             appenders,
             config.heartbeatInterval(),
             config.electionTimeout());
-    this.leaderCommitTracker = new LeaderCommitTracker(division, leadership);
+    this.leaderCommitTracker =
+        new LeaderCommitTracker(division, leadership, this::replicaSilenceNanos);
     this.reconnector = new PeerReconnector(server, leadership);
     this.readIndexCoordinator = new ReadIndexCoordinator(leadership);
     this.ratisGroup = new RatisGroup(this, division, appenders, config.electionTimeout());
@@ -311,10 +317,29 @@ public final class RatisNode implements LeaderLog {
     return readIndexCoordinator;
   }
 
-  /** Returns the peer ID of the current leader, or null if there is none or Ratis has stopped. */
+  /** Sets the IDs of the members that are read replicas, which may include this member. */
+  public void setReadReplicas(Set<Long> memberIds) {
+    Set<String> peerIds = memberIds.stream().map(RatisNode::peerId).collect(Collectors.toSet());
+    appenders.setReadReplicas(peerIds);
+    readReplica = peerIds.contains(id);
+  }
+
+  /** Returns whether this member is a read replica. */
+  public boolean isReadReplica() {
+    return readReplica;
+  }
+
+  private long replicaSilenceNanos() {
+    return readReplica ? peerServer.leaderSilenceNanos() : 0;
+  }
+
+  /**
+   * Returns the peer ID of the current leader, or null if there is none or Ratis has stopped. A
+   * read replica has no leader after two election timeouts without contact, as a voter would.
+   */
   public @Nullable String leader() {
     DivisionInfo info = division.getInfo();
-    if (!info.isAlive()) {
+    if (!info.isAlive() || replicaSilenceNanos() > maxReplicaSilenceNanos) {
       return null;
     }
     RaftPeerId leader = info.getLeaderId();

@@ -40,6 +40,11 @@ public final class SnapshotPins {
 
     /** Returns the time of the follower's last response. */
     Timestamp lastResponseTime();
+
+    /** Returns false if only the snapshot is retained for this follower, as for a read replica. */
+    default boolean pinsLog() {
+      return true;
+    }
   }
 
   private record Pin(long index, long bytes, Timestamp startTime, FollowerProgress progress) {
@@ -93,7 +98,7 @@ public final class SnapshotPins {
                 pin.progress().matchIndex() >= latestSnapshotIndex
                     || logBytes > MAX_PINNED_LOG_BYTES + pin.bytes());
     return byFollower.values().stream()
-        .filter(Pin::isFollowerActive)
+        .filter(pin -> pin.progress().pinsLog() && pin.isFollowerActive())
         .mapToLong(Pin::purgeableIndex)
         .reduce(upTo, Math::min);
   }

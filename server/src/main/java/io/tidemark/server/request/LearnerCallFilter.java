@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * Status, Snapshot, health checks and the console's RPCs. Corresponds to etcd's {@code
  * isRPCSupportedForLearner}.
  *
- * @param isLearner whether this member is currently a learner
+ * @param isLearner whether this member is currently a learner other than a read replica
  */
 public record LearnerCallFilter(BooleanSupplier isLearner) implements CallFilter {
   private static final Set<String> LEARNER_METHODS =

@@ -105,7 +105,8 @@ public final class MemberClient implements AutoCloseable {
     return withHeader("hasleader", "true");
   }
 
-  private MemberClient withHeader(String name, String value) {
+  /** Returns a client that sends this gRPC metadata with every call. */
+  public MemberClient withHeader(String name, String value) {
     Metadata headers = new Metadata();
     headers.put(Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER), value);
     return new MemberClient(

@@ -1,5 +1,7 @@
 package io.tidemark.ctl.command.cluster;
 
+import io.grpc.Metadata;
+import io.grpc.stub.MetadataUtils;
 import io.tidemark.api.etcdserverpb.ClusterGrpc;
 import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.api.etcdserverpb.MemberAddRequest;
@@ -76,6 +78,11 @@ public final class MemberChangeCommands {
     @Option(names = "--learner", description = "Add the member as a non-voting learner.")
     boolean learner;
 
+    @Option(
+        names = "--read-replica",
+        description = "Add the member as a read replica, which serves clients but never votes.")
+    boolean readReplica;
+
     public AddCommand(CliContext context) {
       this.context = context;
     }
@@ -88,14 +95,26 @@ public final class MemberChangeCommands {
       if (args.size() > 1) {
         throw CommandException.badArguments("too many arguments");
       }
+      if (learner && readReplica) {
+        throw CommandException.badArguments("--learner and --read-replica exclude each other");
+      }
+      Metadata headers = new Metadata();
+      if (readReplica) {
+        headers.put(
+            Metadata.Key.of("tidemark-read-replica", Metadata.ASCII_STRING_MARSHALLER), "true");
+      }
+      // A server that ignores the metadata then adds a learner, not a voter.
       MemberAddRequest request =
           MemberAddRequest.newBuilder()
               .addAllPeerURLs(parsePeerUrls(peerUrls))
-              .setIsLearner(learner)
+              .setIsLearner(learner || readReplica)
               .build();
       Printer printer = context.printer();
       try (ClusterConnection clusterConnection = context.connect()) {
-        MemberAddResponse response = clusterStub(clusterConnection).memberAdd(request);
+        MemberAddResponse response =
+            clusterStub(clusterConnection)
+                .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers))
+                .memberAdd(request);
         long id = response.getMember().getID();
         String summary = formatResult(id, "added to", response.getHeader());
         printer.memberChange(response, summary + formatStartupEnv(response));

@@ -2,13 +2,14 @@ package io.tidemark.ctl.command.top;
 
 import io.tidemark.api.etcdserverpb.StatusResponse;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
  * One member's row in {@code top}: its state, and its rates since the previous sample. Unknown
  * values are null.
  *
- * @param role leader, follower, learner or down
+ * @param role leader, follower, learner, replica or down
  * @param lag the number of entries that the leader has committed and this member has not applied
  * @param lagMillis the time since this member last received the leader's commit index
  * @param writesPerSecond write commands proposed through this member per second
@@ -60,7 +61,7 @@ record TopRow(
     return new TopRow(
         current.endpoint(),
         status == null ? "" : Long.toHexString(status.getHeader().getMemberId()),
-        role(status),
+        role(current),
         status == null ? null : Long.valueOf(status.getRaftTerm()),
         status == null ? null : Long.valueOf(status.getHeader().getRevision()),
         lag(current),
@@ -79,12 +80,15 @@ record TopRow(
         status == null ? List.of(current.error()) : status.getErrorsList());
   }
 
-  private static String role(@Nullable StatusResponse status) {
+  private static String role(TopSample sample) {
+    StatusResponse status = sample.status();
     if (status == null) {
       return "down";
     }
     if (status.getIsLearner()) {
-      return "learner";
+      return Objects.equals(longValue(sample, "tidemark_is_read_replica"), 1L)
+          ? "replica"
+          : "learner";
     }
     return status.getLeader() == status.getHeader().getMemberId() ? "leader" : "follower";
   }

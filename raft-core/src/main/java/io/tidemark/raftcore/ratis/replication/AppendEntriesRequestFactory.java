@@ -58,10 +58,10 @@ final class AppendEntriesRequestFactory {
   }
 
   /**
-   * Builds a request with the entries from {@code firstIndex} on, or returns null if the log does
-   * not contain them. May block on disk I/O.
+   * Builds a request with the entries from {@code firstIndex} up to at most {@code lastIndex}, or
+   * returns null if the log does not contain them. May block on disk I/O.
    */
-  AppendEntriesRequestProto.@Nullable Builder newEntriesRequest(long firstIndex)
+  AppendEntriesRequestProto.@Nullable Builder newEntriesRequest(long firstIndex, long lastIndex)
       throws RaftLogIOException {
     TermIndex previous = appender.getPrevious(firstIndex);
     if (previous == null
@@ -71,7 +71,7 @@ final class AppendEntriesRequestFactory {
     }
     List<LogEntryProto> entries = new ArrayList<>();
     long bytes = 0;
-    for (long index = firstIndex, end = log.getNextIndex(); index < end; index++) {
+    for (long index = firstIndex; index <= lastIndex; index++) {
       LogEntryProto entry = log.get(index);
       if (entry == null || (bytes > 0 && bytes + entry.getSerializedSize() > MAX_REQUEST_BYTES)) {
         break;

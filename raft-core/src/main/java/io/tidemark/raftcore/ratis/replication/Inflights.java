@@ -26,6 +26,9 @@ final class Inflights {
 
   static final int MAX_REQUESTS = 8;
 
+  /** Allows 400 requests a second to a read replica with a round-trip time of 80 ms. */
+  static final int MAX_READ_REPLICA_REQUESTS = 32;
+
   /**
    * No further request is sent while this many bytes are in flight. The request that crosses the
    * limit is still sent.
@@ -38,6 +41,11 @@ final class Inflights {
   private final Deque<Request> requests = new ArrayDeque<>();
   private long bytes;
   private boolean pipelining;
+  private final int maxRequests;
+
+  Inflights(int maxRequests) {
+    this.maxRequests = maxRequests;
+  }
 
   boolean isEmpty() {
     return requests.isEmpty();
@@ -45,7 +53,7 @@ final class Inflights {
 
   /** Returns whether another request may be sent. */
   boolean hasCapacity() {
-    return requests.size() < (pipelining ? MAX_REQUESTS : 1) && bytes < MAX_BYTES;
+    return requests.size() < (pipelining ? maxRequests : 1) && bytes < MAX_BYTES;
   }
 
   void add(Request request) {

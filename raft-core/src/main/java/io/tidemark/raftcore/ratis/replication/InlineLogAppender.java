@@ -4,6 +4,7 @@ import io.tidemark.clusterconfig.types.GoDuration;
 import io.tidemark.raftcore.metrics.SnapshotTransferMetrics;
 import io.tidemark.raftcore.ratis.snapshot.SnapshotRetryPolicy;
 import io.tidemark.raftcore.ratis.snapshot.SnapshotSender;
+import io.tidemark.raftcore.ratis.transport.PeerCompression;
 import io.tidemark.raftcore.ratis.workaround.FollowerProgressFix;
 import io.tidemark.raftcore.ratis.workaround.InlineCommitAdvancer;
 import io.tidemark.raftcore.ratis.workaround.RatisGrpcInternals;
@@ -18,6 +19,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.apache.ratis.grpc.server.GrpcLogAppender;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
+import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc.RaftServerProtocolServiceStub;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.leader.FollowerInfo;
 import org.apache.ratis.server.leader.LeaderState;
@@ -34,7 +36,7 @@ import org.slf4j.LoggerFactory;
  * costs more than sending the request. While the follower keeps up, this class therefore sends
  * entries and commit notifications inline, on the thread that appended or committed them. The
  * appender thread handles only slow or periodic work: connecting, heartbeats, older entries and
- * snapshots.
+ * snapshots. It also does all sending to a read replica, which must not delay a commit.
  */
 public final class InlineLogAppender extends GrpcLogAppender {
   private static final Logger LOGGER = LoggerFactory.getLogger(InlineLogAppender.class);
@@ -98,6 +100,9 @@ public final class InlineLogAppender extends GrpcLogAppender {
         if (failure != null) {
           throw new IOException("failed to send AppendEntries", failure);
         }
+        if (current.isToReadReplica() != isReadReplica()) {
+          current.close(); // a new leader may not have applied the latest member table yet
+        }
         if (!current.isOpen() && replicationBackoff.remainingNanos() == 0) {
           current = new ReplicationStream(this, requests, metrics);
           connect(current);
@@ -115,6 +120,15 @@ public final class InlineLogAppender extends GrpcLogAppender {
 
   private ProtocolClient client() throws IOException {
     return RatisGrpcInternals.client(getServer().getRaftServer(), getFollowerId());
+  }
+
+  boolean isReadReplica() {
+    return appenders.isReadReplica(getFollowerId().toString());
+  }
+
+  RaftServerProtocolServiceStub compressingStub(ProtocolClient client) {
+    return new PeerCompression(getServer().getMemberId().getGroupId().getUuid())
+        .applyTo(client.asyncStub());
   }
 
   private void connect(ReplicationStream newStream) throws IOException {
@@ -194,7 +208,7 @@ public final class InlineLogAppender extends GrpcLogAppender {
     snapshotPins.pin(
         getFollowerId().toString(),
         snapshot,
-        new FollowerProgress(getFollower()),
+        new FollowerProgress(getFollower(), !isReadReplica()),
         Timestamp.currentTime());
     SnapshotTransferMetrics metrics =
         appenders.peerMetrics().peer(getFollowerId().toString()).snapshotsSent();
@@ -204,7 +218,7 @@ public final class InlineLogAppender extends GrpcLogAppender {
     try {
       SnapshotSender sender =
           new SnapshotSender(CHUNK_TIMEOUT, this::isRunning, this::onChunkReply);
-      var stub = client().asyncStub();
+      var stub = isReadReplica() ? compressingStub(client()) : client().asyncStub();
       sender.send(
           newInstallSnapshotRequests(UUID.randomUUID().toString(), snapshot),
           stub.installSnapshot(sender));
@@ -244,6 +258,9 @@ public final class InlineLogAppender extends GrpcLogAppender {
       case NOT_LEADER -> onFollowerTerm(reply.getTerm());
       default -> {}
     }
+    if (isReadReplica()) {
+      progressFix.endStaging(getLeaderState(), getFollower());
+    }
   }
 
   /**
@@ -255,6 +272,10 @@ public final class InlineLogAppender extends GrpcLogAppender {
   public void notifyLogAppender() {
     ReplicationStream openStream = stream;
     if (openStream == null || !isRunning()) {
+      return;
+    }
+    if (openStream.isToReadReplica()) {
+      signal.signal();
       return;
     }
     try {
@@ -285,7 +306,7 @@ public final class InlineLogAppender extends GrpcLogAppender {
   public void triggerHeartbeat() {
     ReplicationStream openStream = stream;
     try {
-      if (openStream != null) {
+      if (openStream != null && !openStream.isToReadReplica()) {
         openStream.sendReadIndexHeartbeat();
       }
     } catch (RuntimeException | Error e) {
@@ -314,7 +335,11 @@ public final class InlineLogAppender extends GrpcLogAppender {
       return;
     }
     appenders.onReply(this, reply);
-    progressFix.markCaughtUp(getLeaderState(), follower);
+    if (isReadReplica()) {
+      progressFix.endStaging(getLeaderState(), follower);
+    } else {
+      progressFix.markCaughtUp(getLeaderState(), follower);
+    }
     notifyLogAppender();
   }
 
@@ -359,7 +384,7 @@ public final class InlineLogAppender extends GrpcLogAppender {
    */
   long extraTimeoutMillis() {
     ReplicationStream openStream = stream;
-    return openStream == null ? 0 : openStream.extraTimeoutMillis();
+    return openStream == null || openStream.isToReadReplica() ? 0 : openStream.extraTimeoutMillis();
   }
 
   /** Allocates the call ID for a request that is about to be sent. */
@@ -372,7 +397,13 @@ public final class InlineLogAppender extends GrpcLogAppender {
     return callIds.get();
   }
 
-  private record FollowerProgress(FollowerInfo follower) implements SnapshotPins.FollowerProgress {
+  private record FollowerProgress(FollowerInfo follower, boolean pinsLog)
+      implements SnapshotPins.FollowerProgress {
+    @Override
+    public boolean pinsLog() {
+      return pinsLog;
+    }
+
     @Override
     public long matchIndex() {
       return follower.getMatchIndex();

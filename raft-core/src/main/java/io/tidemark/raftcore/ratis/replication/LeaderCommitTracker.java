@@ -1,6 +1,7 @@
 package io.tidemark.raftcore.ratis.replication;
 
 import java.time.Duration;
+import java.util.function.LongSupplier;
 import org.apache.ratis.proto.RaftProtos.CommitInfoProto;
 import org.apache.ratis.proto.RaftProtos.RoleInfoProto;
 import org.apache.ratis.protocol.RaftPeerId;
@@ -12,9 +13,18 @@ import org.jspecify.annotations.Nullable;
 public final class LeaderCommitTracker {
   private final RaftServer.Division division;
   private final DivisionLeadership leadership;
+  private final LongSupplier silenceNanos;
   private volatile Observation last = new Observation(-1, System.nanoTime());
 
-  public LeaderCommitTracker(RaftServer.Division division, DivisionLeadership leadership) {
+  /**
+   * Creates the tracker.
+   *
+   * @param silenceNanos supplies the time without leader contact where Ratis does not track it, and
+   *     otherwise 0
+   */
+  public LeaderCommitTracker(
+      RaftServer.Division division, DivisionLeadership leadership, LongSupplier silenceNanos) {
+    this.silenceNanos = silenceNanos;
     this.division = division;
     this.leadership = leadership;
   }
@@ -70,6 +80,7 @@ public final class LeaderCommitTracker {
             .orElse(leadership.commitIndex());
     long elapsed = role.getFollowerInfo().getLeaderInfo().getLastRpcElapsedTimeMs();
     return new Observation(
-        Math.max(commit, leadership.commitIndex()), now - Duration.ofMillis(elapsed).toNanos());
+        Math.max(commit, leadership.commitIndex()),
+        now - Math.max(Duration.ofMillis(elapsed).toNanos(), silenceNanos.getAsLong()));
   }
 }

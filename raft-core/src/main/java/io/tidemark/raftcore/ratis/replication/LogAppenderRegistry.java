@@ -6,6 +6,7 @@ import io.tidemark.raftcore.readindex.ReadIndexCoordinator;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
@@ -27,6 +28,7 @@ public final class LogAppenderRegistry {
   private final Map<String, TrackedAppender> byFollower = new ConcurrentHashMap<>();
   private final PeerMetrics peerMetrics;
   private volatile @Nullable ReadIndexCoordinator readIndexCoordinator;
+  private volatile Set<String> readReplicas = Set.of();
 
   public LogAppenderRegistry(PeerMetrics peerMetrics) {
     this.peerMetrics = peerMetrics;
@@ -48,6 +50,15 @@ public final class LogAppenderRegistry {
   /** Sets the coordinator that receives the responses. Must be called before Ratis starts. */
   public void attach(ReadIndexCoordinator readIndexCoordinator) {
     this.readIndexCoordinator = readIndexCoordinator;
+  }
+
+  /** Sets the peer IDs of the read replicas. */
+  public void setReadReplicas(Set<String> peerIds) {
+    readReplicas = Set.copyOf(peerIds);
+  }
+
+  boolean isReadReplica(String peerId) {
+    return readReplicas.contains(peerId);
   }
 
   public void add(InlineLogAppender appender) {

@@ -29,6 +29,10 @@ import org.jspecify.annotations.Nullable;
  * streams and the follower's next index. Ratis's log lock and server lock are never acquired while
  * it is held.
  *
+ * <p>A read replica gets only committed entries, so it applies each as soon as it has fsynced it,
+ * and needs no commit notification. Its entries are compressed under the lock, which no thread on
+ * the path of a commit may therefore acquire.
+ *
  * <p>Compare etcd-raft's {@code sendAppend}, {@code MsgApp} and {@code MsgAppResp}.
  */
 final class ReplicationStream implements StreamObserver<AppendEntriesReplyProto> {
@@ -45,9 +49,10 @@ final class ReplicationStream implements StreamObserver<AppendEntriesReplyProto>
   private final FollowerInfo follower;
   private final AppendEntriesRequestFactory requests;
   private final AppendEntriesMetrics metrics;
+  private final boolean toReadReplica;
 
   @GuardedBy("this")
-  private final Inflights inflights = new Inflights();
+  private final Inflights inflights;
 
   /** The latency timers of the heartbeats in flight. Bounded by the stream's flow control. */
   @GuardedBy("this")
@@ -86,11 +91,27 @@ final class ReplicationStream implements StreamObserver<AppendEntriesReplyProto>
     this.follower = appender.getFollower();
     this.requests = requests;
     this.metrics = metrics;
+    this.toReadReplica = appender.isReadReplica();
+    this.inflights =
+        new Inflights(toReadReplica ? Inflights.MAX_READ_REPLICA_REQUESTS : Inflights.MAX_REQUESTS);
+  }
+
+  boolean isToReadReplica() {
+    return toReadReplica;
   }
 
   /** Opens the streams on Ratis's client for the follower. Does not wait for a connection. */
   synchronized void open(ProtocolClient client) {
-    streams = new Streams(client.appendEntries(this, false), client.appendEntries(this, true));
+    if (!toReadReplica) {
+      streams = new Streams(client.appendEntries(this, false), client.appendEntries(this, true));
+      return;
+    }
+    var stub = appender.compressingStub(client);
+    streams =
+        new Streams(
+            (CallStreamObserver<AppendEntriesRequestProto>) stub.appendEntries(this),
+            (CallStreamObserver<AppendEntriesRequestProto>) stub.appendEntries(this));
+    streams.heartbeats().setMessageCompression(false);
   }
 
   synchronized boolean isOpen() {
@@ -119,7 +140,9 @@ final class ReplicationStream implements StreamObserver<AppendEntriesReplyProto>
    */
   boolean sendEntries() throws RaftLogIOException {
     long firstIndex = follower.getNextIndex();
-    AppendEntriesRequestProto.Builder request = requests.newEntriesRequest(firstIndex);
+    RaftLog log = appender.getRaftLog();
+    long lastIndex = toReadReplica ? log.getLastCommittedIndex() : log.getNextIndex() - 1;
+    AppendEntriesRequestProto.Builder request = requests.newEntriesRequest(firstIndex, lastIndex);
     if (request == null) {
       return false;
     }

@@ -40,8 +40,10 @@ final class InlineResponseInterceptor implements ClientInterceptor, Executor {
   @Override
   public <ReqT, RespT> ClientCall<ReqT, RespT> interceptCall(
       MethodDescriptor<ReqT, RespT> method, CallOptions options, Channel next) {
-    return next.newCall(
-        method, InlineCallExecutorSupplier.isInline(method) ? options.withExecutor(this) : options);
+    // The responses of a read replica wait for a lock that is held during compression. They must
+    // stay off the event loop, which also receives the acknowledgements of voters.
+    boolean inline = InlineCallExecutorSupplier.isInline(method) && options.getCompressor() == null;
+    return next.newCall(method, inline ? options.withExecutor(this) : options);
   }
 
   @Override

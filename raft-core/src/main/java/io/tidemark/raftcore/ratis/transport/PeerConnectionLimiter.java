@@ -63,6 +63,9 @@ public final class PeerConnectionLimiter implements ProtocolNegotiator {
   private static final int MAX_UNIDENTIFIED_STREAMS = 32;
   private static final int MAX_STREAMS = 4096;
 
+  /** Names the Raft group in a compressed call; see {@link PeerCompression}. */
+  private static final AsciiString ENCODING_HEADER = AsciiString.of("grpc-encoding");
+
   /**
    * A connection that has not named this Raft group within this time is evicted ahead of newer
    * ones. A member needs far less.
@@ -244,7 +247,9 @@ public final class PeerConnectionLimiter implements ProtocolNegotiator {
         int padding,
         boolean endOfStream)
         throws Http2Exception {
-      if (!connection.isIdentified && String.valueOf(headers.path()).contains(groupName)) {
+      if (!connection.isIdentified
+          && (String.valueOf(headers.path()).contains(groupName)
+              || String.valueOf(headers.get(ENCODING_HEADER)).contains(groupName))) {
         connection.identify();
       }
       connection.charge(FRAME_OVERHEAD_BYTES);

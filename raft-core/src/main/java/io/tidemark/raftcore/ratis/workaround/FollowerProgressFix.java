@@ -76,6 +76,21 @@ public final class FollowerProgressFix {
     CATCH_UP.invoke(follower);
   }
 
+  /**
+   * Lets Ratis add a read replica that has responded to the configuration at once. Ratis would wait
+   * until it has caught up, and allow no other configuration change meanwhile. Acquires the server
+   * lock.
+   */
+  public void endStaging(LeaderState leader, FollowerInfo replica) {
+    if (leader.isFollowerBootstrapping(replica) && replica.hasAttemptedToInstallSnapshot()) {
+      // The first call queues Ratis's check of the new members, which then waits for this lock.
+      synchronized (division) {
+        leader.onFollowerSuccessAppendEntries(replica);
+        CATCH_UP.invoke(replica);
+      }
+    }
+  }
+
   private boolean isMember(FollowerInfo follower) {
     return division
             .getRaftConf()

@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 class InflightsTest {
   private static final long ONE_SECOND_OF_BYTES = Inflights.MIN_FOLLOWER_BYTES_PER_SECOND;
 
-  private final Inflights inflights = new Inflights();
+  private final Inflights inflights = new Inflights(Inflights.MAX_REQUESTS);
 
   private void send(long callId, long bytes) {
     inflights.add(new Inflights.Request(callId, 100 + callId, bytes, () -> 0));

@@ -14,8 +14,8 @@ public interface HealthChecks {
   /** Returns the types of the active alarms, by their etcd names. */
   List<String> alarms();
 
-  /** Returns whether this member is a voting member rather than a learner. */
-  boolean isVoter();
+  /** Returns whether this member is a learner other than a read replica. */
+  boolean isOrdinaryLearner();
 
   /** Performs a serializable read of the local store. */
   CompletionStage<String> serializableRead();

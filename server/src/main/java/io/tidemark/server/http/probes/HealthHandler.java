@@ -117,7 +117,7 @@ public final class HealthHandler {
 
   private CompletionStage<String> checkNonLearner() {
     return CompletableFuture.completedFuture(
-        healthChecks.isVoter() ? OK : "local node is a learner");
+        healthChecks.isOrdinaryLearner() ? "local node is a learner" : OK);
   }
 
   private CompletionStage<ServerHttpResponse> runSingleCheck(

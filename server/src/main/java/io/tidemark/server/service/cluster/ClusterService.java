@@ -1,5 +1,7 @@
 package io.tidemark.server.service.cluster;
 
+import io.grpc.Metadata;
+import io.grpc.Status;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.ClusterGrpc;
 import io.tidemark.api.etcdserverpb.Member;
@@ -25,6 +27,7 @@ import io.tidemark.statemachine.member.MemberChange;
 import io.tidemark.statemachine.member.MemberTable;
 import java.net.URI;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
@@ -34,6 +37,9 @@ import java.util.concurrent.TimeUnit;
  * response headers carry no revision.
  */
 public final class ClusterService {
+  private static final Metadata.Key<String> READ_REPLICA =
+      Metadata.Key.of("tidemark-read-replica", Metadata.ASCII_STRING_MARSHALLER);
+
   private final Authorizer authorizer;
   private final ReadHandler readHandler;
   private final WriteHandler writeHandler;
@@ -114,6 +120,15 @@ public final class ClusterService {
       responder.fail(EtcdError.MEMBER_BAD_URLS);
       return;
     }
+    String readReplica = Objects.requireNonNullElse(responder.headers().get(READ_REPLICA), "false");
+    if (!readReplica.equals("true") && !readReplica.equals("false")) {
+      responder.fail(
+          Status.INVALID_ARGUMENT.withDescription(
+              String.format(
+                  "etcdserver: invalid value \"%.40s\" of %s: the valid values are true and false",
+                  readReplica, READ_REPLICA.name())));
+      return;
+    }
     long seconds = TimeUnit.MILLISECONDS.toSeconds(System.currentTimeMillis());
     long id = MemberIds.memberId(urls.get(), config.clusterToken(), OptionalLong.of(seconds));
     Member member =
@@ -123,7 +138,9 @@ public final class ClusterService {
             .setIsLearner(request.getIsLearner())
             .build();
     changeMembers(
-        new MemberChange.Add(member, config.strictReconfigCheck(), config.maxLearners()),
+        readReplica.equals("true")
+            ? MemberChange.Add.ofReadReplica(member)
+            : new MemberChange.Add(member, config.strictReconfigCheck(), config.maxLearners()),
         responder);
   }
 

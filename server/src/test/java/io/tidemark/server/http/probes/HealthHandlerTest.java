@@ -37,8 +37,8 @@ final class HealthHandlerTest {
               }
 
               @Override
-              public boolean isVoter() {
-                return voter;
+              public boolean isOrdinaryLearner() {
+                return !voter;
               }
 
               @Override

@@ -1,0 +1,58 @@
+package io.tidemark.raftcore.ratis.transport;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.util.UUID;
+import java.util.zip.Deflater;
+import java.util.zip.GZIPInputStream;
+import java.util.zip.GZIPOutputStream;
+import org.apache.ratis.thirdparty.io.grpc.Codec;
+import org.apache.ratis.thirdparty.io.grpc.CompressorRegistry;
+import org.apache.ratis.thirdparty.io.grpc.stub.AbstractStub;
+
+/**
+ * The gRPC message encoding of the log and the snapshots that are sent to a read replica: gzip at
+ * its fastest level.
+ *
+ * <p>The name of the encoding contains the ID of the Raft group. Decompression bypasses the byte
+ * limit of {@link PeerConnectionLimiter}, so only a sender that is exempt from that limit may use
+ * it. The name also identifies the connection, whose messages no longer show the ID. Thread-safe.
+ */
+public final class PeerCompression implements Codec {
+  private static final int BUFFER_BYTES = 4096;
+
+  private final String name;
+
+  public PeerCompression(UUID group) {
+    this.name = "gzip." + group;
+  }
+
+  /**
+   * Returns a stub that compresses its requests. Ratis's channels use gRPC's default registry,
+   * which therefore keeps one small entry for each cluster with a read replica in this JVM.
+   */
+  public <S extends AbstractStub<S>> S applyTo(S stub) {
+    CompressorRegistry.getDefaultInstance().register(this);
+    return stub.withCompression(name);
+  }
+
+  @Override
+  public String getMessageEncoding() {
+    return name;
+  }
+
+  @Override
+  public OutputStream compress(OutputStream out) throws IOException {
+    return new GZIPOutputStream(out, BUFFER_BYTES) {
+      {
+        def.setLevel(Deflater.BEST_SPEED);
+      }
+    };
+  }
+
+  @Override
+  public InputStream decompress(InputStream in) throws IOException {
+    return new GZIPInputStream(in, BUFFER_BYTES);
+  }
+}
