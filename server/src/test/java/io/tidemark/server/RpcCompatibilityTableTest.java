@@ -36,7 +36,7 @@ class RpcCompatibilityTableTest {
 
   private static void expect(ServiceDescriptor service, Map<String, String> expected) {
     String name = service.getName().substring(service.getName().lastIndexOf('.') + 1);
-    String support = name.equals("Console") ? "ours" : "same";
+    String support = service.getName().startsWith("tidemarkpb.") ? "ours" : "same";
     for (MethodDescriptor<?, ?> method : service.getMethods()) {
       expected.put(name + "/" + method.getBareMethodName(), support);
     }

@@ -88,6 +88,9 @@ final class UnimplementedRpcsTest {
           "tidemarkpb.Console/Members",
           "tidemarkpb.Console/Children",
           "tidemarkpb.Console/History",
+          "tidemarkpb.Policies/Set",
+          "tidemarkpb.Policies/Delete",
+          "tidemarkpb.Policies/List",
           "grpc.health.v1.Health/Check",
           "grpc.health.v1.Health/Watch");
 

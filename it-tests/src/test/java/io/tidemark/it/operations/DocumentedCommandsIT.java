@@ -69,6 +69,7 @@ class DocumentedCommandsIT {
           Map.entry("tour.md", "holding the lock\n"),
           Map.entry("operations.md", "Snapshot saved at backup.db\n"),
           Map.entry("upgrading.md", "Downgrade cancel success"),
+          Map.entry("policies.md", "Policy deleted\n"),
           Map.entry("membership.md", ", started, n4, "),
           Map.entry("disaster-recovery.md", "\ngreeting\nhello\n"),
           Map.entry(MIGRATION_PAGE, "\ngreeting\nhello\n"));

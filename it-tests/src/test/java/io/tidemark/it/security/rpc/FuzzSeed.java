@@ -107,6 +107,9 @@ record FuzzSeed(
       Console/Members /console/api/members
       Console/Children /console/api/children
       Console/History /console/api/history
+      Policies/Set /tidemark/policy/set
+      Policies/Delete /tidemark/policy/delete
+      Policies/List /tidemark/policy/list
       """;
 
   String name() {

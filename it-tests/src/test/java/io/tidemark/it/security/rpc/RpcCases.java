@@ -60,6 +60,7 @@ final class RpcCases {
     cases.addAll(KvRpcCases.all());
     cases.addAll(ClusterRpcCases.all(peerUrl));
     cases.addAll(ClusterRpcCases.console());
+    cases.addAll(ClusterRpcCases.policies());
     cases.addAll(AuthRpcCases.all());
     return cases;
   }

@@ -19,6 +19,7 @@ import io.tidemark.api.etcdserverpb.MaintenanceGrpc;
 import io.tidemark.api.etcdserverpb.WatchGrpc;
 import io.tidemark.api.healthpb.HealthGrpc;
 import io.tidemark.api.tidemarkpb.ConsoleGrpc;
+import io.tidemark.api.tidemarkpb.PoliciesGrpc;
 import io.tidemark.api.v3electionpb.ElectionGrpc;
 import io.tidemark.api.v3lockpb.LockGrpc;
 import io.tidemark.it.security.rpc.PermissionMatrix.Tokens;
@@ -82,7 +83,8 @@ final class RpcPermissionsIT {
                 LockGrpc.getServiceDescriptor(),
                 ElectionGrpc.getServiceDescriptor(),
                 HealthGrpc.getServiceDescriptor(),
-                ConsoleGrpc.getServiceDescriptor())
+                ConsoleGrpc.getServiceDescriptor(),
+                PoliciesGrpc.getServiceDescriptor())
             .map(ServiceDescriptor::getMethods)
             .flatMap(Collection::stream)
             .map(MethodDescriptor::getFullMethodName)
