@@ -1,0 +1,158 @@
+package io.tidemark.statemachine;
+
+import static io.tidemark.statemachine.testing.TestRequests.bytes;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assertions.fail;
+
+import com.google.protobuf.ByteString;
+import io.tidemark.api.errors.EtcdError;
+import io.tidemark.api.flow.ClientOptions;
+import io.tidemark.api.flow.Priority;
+import io.tidemark.api.tidemarkpb.Policy;
+import io.tidemark.mvcc.ReadView;
+import io.tidemark.mvcc.model.KeyRange;
+import io.tidemark.mvcc.model.SystemTable;
+import io.tidemark.statemachine.command.Command;
+import io.tidemark.statemachine.feature.FeatureLevel;
+import io.tidemark.statemachine.policy.PolicyTable;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** Tests the policy commands, and the lookups in the resulting table. */
+final class PolicyApplyTest {
+  private final StateMachineFixture fixture = new StateMachineFixture();
+
+  @AfterEach
+  void close() {
+    fixture.close();
+  }
+
+  private static Policy.Builder user(String name) {
+    return Policy.newBuilder().setUser(name);
+  }
+
+  private static Policy.Builder prefix(String prefix) {
+    return Policy.newBuilder().setPrefix(bytes(prefix));
+  }
+
+  private static Command change(Policy.Builder policy) {
+    return new Command.ChangePolicy(policy.build());
+  }
+
+  private PolicyTable table() {
+    return fixture.stateMachine().policies();
+  }
+
+  private ClientOptions options(String user, String certificate, KeyRange range) {
+    return table().options(user, () -> Optional.of(certificate), range);
+  }
+
+  @Test
+  void storesReplacesAndDeletesWithoutARevision() {
+    Policy.Builder certificate = Policy.newBuilder().setCertificate("a").setKeysOnly(false);
+    fixture.apply(
+        change(prefix("a").setCoalesce(true)),
+        change(certificate),
+        change(user("b").setPriority("low")),
+        change(user("a").setPriority("low").setCoalesce(true)));
+    PolicyTable before = table();
+    fixture.apply(change(user("a").setPriority("high")), change(user("b")));
+    assertEquals(EtcdError.POLICY_NOT_FOUND, fixture.applyExpectingError(change(user("b"))));
+
+    List<Policy> expected =
+        List.of(
+            user("a").setPriority("high").build(),
+            certificate.build(),
+            prefix("a").setCoalesce(true).build());
+    assertEquals(expected, table().all());
+    assertEquals(4, before.all().size());
+    assertEquals(1, fixture.store().revision());
+    fixture.reopen();
+    assertEquals(expected, table().all());
+  }
+
+  @Test
+  void hasTheDocumentedFormat() {
+    Command command = change(prefix("a").setPriority("low").setCoalesce(true).setKeysOnly(false));
+    String message = "1a0161" + "22036c6f77" + "2801" + "3000";
+    assertEquals("14" + "0000000c" + message, hex(command.encode()));
+    fixture.apply(command);
+    List<String> rows = new ArrayList<>();
+    try (ReadView view = fixture.store().view()) {
+      view.tableScan(SystemTable.POLICY, (key, row) -> rows.add(hex(key) + " " + hex(row)));
+    }
+    assertEquals(List.of("0361 " + message), rows);
+    assertEquals(9, SystemTable.POLICY.code());
+    assertFalse(FeatureLevel.LEVEL_1.allows(command.encode()));
+    assertTrue(FeatureLevel.LEVEL_2.allows(command.encode()));
+  }
+
+  private static String hex(ByteString bytes) {
+    return HexFormat.of().formatHex(bytes.toByteArray());
+  }
+
+  @Test
+  void subjectsHaveOneTo1024Bytes() {
+    fixture.apply(change(user("\u00e9".repeat(512)).setPriority("low")));
+    assertEquals(1, table().all().size());
+    for (Policy.Builder invalid :
+        List.of(Policy.newBuilder(), prefix(""), user("\u00e9".repeat(512) + "e"))) {
+      assertEquals(
+          "a policy needs a user, certificate or prefix of 1 to 1024 bytes",
+          assertThrows(IllegalArgumentException.class, () -> change(invalid)).getMessage());
+    }
+  }
+
+  @Test
+  void eachOptionComesFromTheFirstPolicyThatSetsIt() {
+    fixture.apply(
+        change(user("u").setPriority("high")),
+        change(Policy.newBuilder().setCertificate("c").setPriority("normal").setKeysOnly(false)),
+        change(prefix("/a/").setPriority("low").setCoalesce(true).setKeysOnly(true)),
+        change(prefix("/a/b/").setCoalesce(false)));
+    KeyRange key = KeyRange.single(bytes("/a/b/c"));
+    assertEquals(new ClientOptions(Priority.HIGH, false, false), options("u", "c", key));
+    assertEquals(new ClientOptions(Priority.NORMAL, false, false), options("c", "c", key));
+    assertEquals(new ClientOptions(Priority.LOW, false, true), options("", "u", key));
+    assertEquals(
+        new ClientOptions(Priority.LOW, true, true),
+        options("", "", KeyRange.single(bytes("/a/c"))));
+    assertEquals(ClientOptions.NONE, options("", "", KeyRange.single(bytes("/b"))));
+  }
+
+  @Test
+  void aPrefixAppliesOnlyToRangesThatItContains() {
+    ByteString last = ByteString.copyFrom(new byte[] {-1});
+    fixture.apply(
+        change(prefix("/a/").setCoalesce(true)),
+        change(prefix("/a/b/").setPriority("low")),
+        change(Policy.newBuilder().setPrefix(last).setCoalesce(true)));
+    ClientOptions coalesced = new ClientOptions(null, true, null);
+    assertEquals(coalesced, options("", "", KeyRange.prefix(bytes("/a/"))));
+    assertEquals(coalesced, options("", "", new KeyRange(bytes("/a/b/"), bytes("/a/c"))));
+    assertEquals(coalesced, options("", "", KeyRange.from(last)));
+    for (KeyRange wider :
+        List.of(
+            KeyRange.ALL,
+            KeyRange.prefix(bytes("/a")),
+            KeyRange.from(bytes("/a/")),
+            new KeyRange(bytes("/a/b/"), bytes("/a0\0")))) {
+      assertEquals(ClientOptions.NONE, options("", "", wider), wider::toString);
+    }
+  }
+
+  @Test
+  void readsTheCertificateOnlyIfACertificateHasAPolicy() {
+    fixture.apply(change(user("u").setPriority("high")));
+    assertEquals(
+        new ClientOptions(Priority.HIGH, null, null),
+        table().options("u", () -> fail("the certificate was read"), KeyRange.ALL));
+  }
+}
