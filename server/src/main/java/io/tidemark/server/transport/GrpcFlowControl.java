@@ -177,6 +177,9 @@ final class GrpcFlowControl extends Http2FrameListenerDecorator {
         // Simulate an RST_STREAM so that gRPC cancels the call.
         listener.onRstStreamRead(ctx, stream.id(), Http2Error.CANCEL.code());
         Http2StreamLimiter.rejectCall(ctx, http2, stream);
+        // gRPC may have queued a status of its own. It drops that for a closed stream, but on a
+        // half-closed one the write would fail the whole connection.
+        stream.close();
       } catch (Http2Exception e) {
         http2.onError(ctx, false, e);
       }

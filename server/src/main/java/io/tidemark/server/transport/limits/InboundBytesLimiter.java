@@ -35,6 +35,7 @@ public final class InboundBytesLimiter extends ServerStreamTracer {
 
   private long bytes;
   private boolean retained;
+  private boolean rejected;
   private @Nullable Runnable onOverflow;
 
   private InboundBytesLimiter(Budget budget, boolean webSocket) {
@@ -97,10 +98,13 @@ public final class InboundBytesLimiter extends ServerStreamTracer {
 
   @Override
   public void inboundWireSize(long addedBytes) {
-    boolean withinLimit = record(addedBytes);
+    boolean withinLimit = rejected || record(addedBytes);
     Runnable callback = onOverflow;
     if (!withinLimit && callback != null) {
-      onOverflow = null;
+      // The call ends in a later task. Until then its bytes must not get other clients' calls
+      // rejected.
+      rejected = true;
+      release();
       callback.run();
     }
   }

@@ -40,6 +40,7 @@ final class InboundBytesLimiterTest {
     assertEquals(1, rejections.get());
     second.inboundWireSize(50 * KIB);
     assertEquals(1, rejections.get());
+    assertEquals(150 * KIB + FRAME_OVERHEAD_BYTES, budget.usedBytes());
     second.streamClosed(Status.UNKNOWN);
     assertEquals(150 * KIB + FRAME_OVERHEAD_BYTES, budget.usedBytes());
   }
