@@ -73,4 +73,20 @@ class ChaosIT {
     ChaosTestRunner.run(
         ChaosTestRunner.newSeed(), 3, faults, ChaosConfig.FULL_LOAD_THINK_TIME, directory);
   }
+
+  @Test
+  @Tag("long")
+  @Timeout(value = 20, unit = TimeUnit.MINUTES)
+  void historyPassesCheckersWithADistantReadReplica() throws IOException {
+    ChaosTestRunner.runWithReadReplica(
+        ChaosTestRunner.newSeed(),
+        List.of(
+            FaultKind.KILL,
+            FaultKind.PAUSE,
+            FaultKind.ISOLATE,
+            FaultKind.ONE_WAY,
+            FaultKind.INSTALL,
+            FaultKind.BLACKOUT),
+        directory);
+  }
 }

@@ -61,32 +61,55 @@ final class ChaosTestRunner {
       throws IOException {
     assumeTrue(Product.underTest() == Product.TIDEMARK, "peer proxies are not supported with etcd");
     List<FaultKind> kinds = requestedKinds.stream().filter(FaultKind::isAvailable).toList();
-    String replayHint = "-Dit.seed=" + seed + " replays this run; its files are in " + directory;
     System.out.printf(
-        "%d members, faults %s, unavailable on this machine %s%n%s%n",
+        "%d members, faults %s, unavailable on this machine %s%n",
         members,
         kinds.stream().map(FaultKind::flagName).toList(),
         requestedKinds.stream()
             .filter(kind -> !kinds.contains(kind))
             .map(FaultKind::flagName)
-            .toList(),
-        replayHint);
-    ChaosConfig config =
+            .toList());
+    run(
         new ChaosConfig(
             NO_TIME_LIMIT,
             seed,
             members,
+            false,
             kinds,
             kinds.size(),
             WRITES_BETWEEN_FAULTS,
             thinkTime,
-            directory);
+            directory));
+  }
+
+  /** Injects each fault once into three voters and a distant read replica, under full load. */
+  static void runWithReadReplica(long seed, List<FaultKind> kinds, Path directory)
+      throws IOException {
+    assumeTrue(Product.underTest() == Product.TIDEMARK, "etcd has no read replicas");
+    run(
+        new ChaosConfig(
+            NO_TIME_LIMIT,
+            seed,
+            3,
+            true,
+            kinds,
+            kinds.size(),
+            WRITES_BETWEEN_FAULTS,
+            ChaosConfig.FULL_LOAD_THINK_TIME,
+            directory));
+  }
+
+  private static void run(ChaosConfig config) throws IOException {
+    Path directory = config.directory();
+    String replayHint =
+        "-Dit.seed=" + config.seed() + " replays this run; its files are in " + directory;
+    System.out.println(replayHint);
     try {
       RunRecording runRecording =
           new ChaosRunner(config, System.out::println).run(ChaosTestRunner::withManyProcessors);
       Path file = directory.resolve("history.jsonl.gz");
       RecordingFile.write(file, runRecording);
-      check(runRecording, kinds.size());
+      check(runRecording, config.kinds().size());
       assertEquals(runRecording, RecordingFile.read(file));
     } catch (AssertionError | RuntimeException failure) {
       throw new AssertionError(failure.getMessage() + "\n" + replayHint, failure);

@@ -76,7 +76,7 @@ final class RelayHandler extends SimpleChannelInboundHandler<ByteBuf> {
   }
 
   private void hold(ByteBuf bytes) {
-    long delayNanos = shaper.onChunk();
+    long delayNanos = shaper.onChunk(bytes.readableBytes());
     held.add(new Chunk(bytes, System.nanoTime() + delayNanos));
     unwrittenChunks++;
     if (delayNanos > 0) {

@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -213,6 +214,39 @@ public final class RelayNetwork implements AutoCloseable {
   public void delay(int from, int to, Supplier<Duration> delay) {
     links[from][to].forward.setDelay(delay);
     links[to][from].backward.setDelay(delay);
+  }
+
+  /**
+   * Places a member in a distant site. Its peer traffic takes half the round-trip time in each
+   * direction. A lost TCP segment, and all data behind it, is delayed by a retransmission timeout
+   * of the round-trip time plus 200 ms. The congestion window is not modeled. Other delays are
+   * added to this one, and {@link #heal} does not remove it.
+   *
+   * @param member the member's index
+   * @param roundTrip the round-trip time to every other member
+   * @param loss the probability that a segment is lost, from 0 to 1
+   * @param seed the random seed of the losses
+   */
+  public void setDistance(int member, Duration roundTrip, double loss, long seed) {
+    Random random = new Random(seed);
+    shapersOf(member).forEach(shaper -> shaper.setDistance(roundTrip, loss, random));
+  }
+
+  /**
+   * Returns the peer traffic of a member so far.
+   *
+   * @param member the member's index
+   * @return the bytes of TCP payload that it has sent and received
+   */
+  public long peerBytes(int member) {
+    return shapersOf(member).mapToLong(TrafficShaper::bytes).sum();
+  }
+
+  private Stream<TrafficShaper> shapersOf(int member) {
+    return others(member)
+        .boxed()
+        .flatMap(other -> Stream.of(links[member][other], links[other][member]))
+        .flatMap(link -> Stream.of(link.forward, link.backward));
   }
 
   /**

@@ -1,7 +1,9 @@
 package io.tidemark.testkit.network;
 
 import java.time.Duration;
+import java.util.Random;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.IntToLongFunction;
 import java.util.function.Supplier;
 
 /**
@@ -12,6 +14,11 @@ import java.util.function.Supplier;
 final class TrafficShaper {
   static final Supplier<Duration> NO_DELAY = () -> Duration.ZERO;
 
+  private static final int SEGMENT_BYTES = 1448;
+  private static final Duration MIN_RETRANSMISSION_TIMEOUT = Duration.ofMillis(200);
+
+  private final AtomicLong bytes = new AtomicLong();
+  private volatile IntToLongFunction distanceNanos = chunkBytes -> 0;
   private final AtomicLong affectedChunks = new AtomicLong();
   private volatile boolean open = true;
   private volatile Supplier<Duration> delay = NO_DELAY;
@@ -28,16 +35,32 @@ final class TrafficShaper {
     this.delay = delay;
   }
 
+  /** See {@link RelayNetwork#setDistance}. */
+  void setDistance(Duration roundTrip, double loss, Random random) {
+    distanceNanos =
+        chunkBytes -> {
+          double segments = Math.ceil((double) chunkBytes / SEGMENT_BYTES);
+          boolean lost = random.nextDouble() >= Math.pow(1 - loss, segments);
+          return roundTrip.toNanos() / 2
+              + (lost ? roundTrip.plus(MIN_RETRANSMISSION_TIMEOUT).toNanos() : 0);
+        };
+  }
+
   /**
    * Returns how many nanoseconds to delay the data of one socket read, and counts the read if it is
-   * delayed or held back.
+   * delayed or held back by a fault.
    */
-  long onChunk() {
+  long onChunk(int chunkBytes) {
+    bytes.addAndGet(chunkBytes);
     long delayNanos = delay.get().toNanos();
     if (delayNanos > 0 || !open) {
       affectedChunks.incrementAndGet();
     }
-    return delayNanos;
+    return delayNanos + distanceNanos.applyAsLong(chunkBytes);
+  }
+
+  long bytes() {
+    return bytes.get();
   }
 
   long affectedChunks() {

@@ -11,7 +11,8 @@ import java.util.List;
  *
  * @param duration how long faults are injected; the workload and the checkers run somewhat longer
  * @param seed the random seed of the fault schedule and of all clients
- * @param members the cluster size, 3 or 5
+ * @param members the number of voters, 3 or 5
+ * @param readReplica whether the cluster also has a read replica in a distant site
  * @param kinds the fault kinds to choose from
  * @param maxFaults the number of faults after which the run ends early
  * @param writesBetweenFaults the number of acknowledged writes to wait for before each fault
@@ -22,6 +23,7 @@ public record ChaosConfig(
     Duration duration,
     long seed,
     int members,
+    boolean readReplica,
     List<FaultKind> kinds,
     int maxFaults,
     int writesBetweenFaults,
@@ -38,15 +40,18 @@ public record ChaosConfig(
     if (members != 3 && members != 5) {
       throw new IllegalArgumentException("members must be 3 or 5, not " + members);
     }
+    if (readReplica && kinds.contains(FaultKind.REPLACE)) {
+      throw new IllegalArgumentException("the fault replace supports no read replica; use wipe");
+    }
   }
 
   /**
-   * Returns the flags for every member. Five members compete for CPU on a two-core machine, so they
-   * get a longer election timeout.
+   * Returns the flags for every member. More than three compete for CPU on a two-core machine, so
+   * they get a longer election timeout.
    */
   List<String> memberFlags() {
     List<String> flags = new ArrayList<>(List.of("--snapshot-count=300"));
-    if (members == 5) {
+    if (members == 5 || readReplica) {
       flags.add("--election-timeout=2000");
     }
     if (kinds.contains(FaultKind.WIPE)) {

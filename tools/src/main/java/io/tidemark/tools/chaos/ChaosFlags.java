@@ -36,6 +36,11 @@ final class ChaosFlags {
   private int members = 3;
 
   @Option(
+      names = "--read-replica",
+      description = "Add a read replica whose links have an 80 ms round trip and 1 %% packet loss.")
+  private boolean readReplica;
+
+  @Option(
       names = "--faults",
       split = ",",
       paramLabel = "<kind>",
@@ -77,11 +82,16 @@ final class ChaosFlags {
    */
   ChaosConfig config() {
     List<FaultKind> kinds =
-        faults.isEmpty() ? FaultKind.availableKinds() : faults.stream().map(FaultKind::of).toList();
+        faults.isEmpty()
+            ? FaultKind.availableKinds().stream()
+                .filter(kind -> !readReplica || kind != FaultKind.REPLACE)
+                .toList()
+            : faults.stream().map(FaultKind::of).toList();
     return new ChaosConfig(
         Duration.ofMillis((long) (minutes * 60_000)),
         seed,
         members,
+        readReplica,
         kinds.stream().filter(kind -> !soak || kind.keepsProcessesAlive()).toList(),
         Integer.MAX_VALUE,
         1_000,

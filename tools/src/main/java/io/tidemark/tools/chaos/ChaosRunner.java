@@ -9,6 +9,7 @@ import io.tidemark.tools.chaos.nemesis.FaultSchedule;
 import io.tidemark.tools.chaos.nemesis.Nemesis;
 import io.tidemark.tools.chaos.nemesis.ScheduledFault;
 import io.tidemark.tools.harness.ClusterSpec;
+import io.tidemark.tools.harness.DistantReadReplica;
 import io.tidemark.tools.harness.ProcessCluster;
 import io.tidemark.tools.process.MemberSpec;
 import java.time.Duration;
@@ -65,7 +66,7 @@ public final class ChaosRunner {
    */
   public RunRecording run(UnaryOperator<MemberSpec> adjust) {
     ClusterSpec clusterSpec =
-        ClusterSpec.of(config.members())
+        ClusterSpec.of(config.members() + (config.readReplica() ? 1 : 0))
             .withPeerProxies()
             .flags(config.memberFlags().toArray(new String[0]));
     if (config.kinds().contains(FaultKind.DISK_FULL)) {
@@ -78,7 +79,7 @@ public final class ChaosRunner {
         || config.kinds().contains(FaultKind.POWER_OUTAGE)) {
       clusterSpec = clusterSpec.withPowerLoss();
     }
-    try (ProcessCluster cluster = clusterSpec.start(adjust);
+    try (ProcessCluster cluster = start(clusterSpec, adjust);
         ChaosWorkload chaosWorkload =
             new ChaosWorkload(cluster, config.seed(), config.thinkTime())) {
       try {
@@ -87,6 +88,16 @@ public final class ChaosRunner {
         cluster.copyLogsTo(config.directory());
       }
     }
+  }
+
+  private ProcessCluster start(ClusterSpec clusterSpec, UnaryOperator<MemberSpec> adjust) {
+    if (!config.readReplica()) {
+      return clusterSpec.start(adjust);
+    }
+    ProcessCluster cluster =
+        clusterSpec.start(spec -> DistantReadReplica.adjust(adjust.apply(spec)));
+    DistantReadReplica.setDistance(cluster, config.seed());
+    return cluster;
   }
 
   private RunRecording record(ProcessCluster cluster, ChaosWorkload chaosWorkload) {
@@ -123,7 +134,7 @@ public final class ChaosRunner {
     }
     return new RunRecording(
         config.seed(),
-        config.members(),
+        cluster.size(),
         startNanos,
         System.nanoTime(),
         result.operations(),

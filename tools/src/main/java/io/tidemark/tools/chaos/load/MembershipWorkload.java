@@ -111,7 +111,7 @@ public final class MembershipWorkload implements AutoCloseable {
         !list.isSuccess()
             ? OptionalLong.empty()
             : list.orThrow().getMembersList().stream()
-                .filter(member -> member.getPeerURLsList().contains(learnerUrl.toString()))
+                .filter(this::isOwnLearner)
                 .mapToLong(Member::getID)
                 .findFirst();
     if (expected.isPresent()) {
@@ -131,7 +131,14 @@ public final class MembershipWorkload implements AutoCloseable {
     return found;
   }
 
-  /** Removes any learner, then runs {@code action} with membership changes suspended. Blocks. */
+  private boolean isOwnLearner(Member member) {
+    return member.getPeerURLsList().contains(learnerUrl.toString());
+  }
+
+  /**
+   * Removes the learner, if any, then runs {@code action} with membership changes suspended.
+   * Blocks.
+   */
   public <T> T runWithStableMembership(Supplier<T> action) {
     membershipLock.lock();
     try {
@@ -145,7 +152,7 @@ public final class MembershipWorkload implements AutoCloseable {
   private void removeLeftoverLearners() {
     Random random = new Random(0);
     Await.until(
-        "the removal of all learners",
+        "the removal of the learner",
         CLEANUP_TIMEOUT,
         () -> {
           var list = members.get(random.nextInt(members.size())).memberList();
@@ -153,7 +160,7 @@ public final class MembershipWorkload implements AutoCloseable {
             return false;
           }
           List<Member> learners =
-              list.orThrow().getMembersList().stream().filter(Member::getIsLearner).toList();
+              list.orThrow().getMembersList().stream().filter(this::isOwnLearner).toList();
           learners.forEach(learner -> remove(random, learner.getID()));
           return learners.isEmpty();
         });
