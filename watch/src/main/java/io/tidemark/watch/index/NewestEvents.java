@@ -1,6 +1,7 @@
 package io.tidemark.watch.index;
 
 import com.google.protobuf.ByteString;
+import io.tidemark.mvcc.model.KeyComparator;
 import io.tidemark.watch.model.EncodedEvent;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -16,13 +17,21 @@ public final class NewestEvents {
   public static final NewestEvents EMPTY = new NewestEvents(List.of(), List.of(), 0);
 
   /** The heap overhead of an event, and that of the view of its key. */
-  private static final int OVERHEAD_BYTES = 68 + 36;
+  private static final int OVERHEAD_BYTES = 120;
 
   private final List<EncodedEvent> events;
-  private final List<ByteString> keys;
+  private final List<Key> keys;
   private final long bytes;
 
-  private NewestEvents(List<EncodedEvent> events, List<ByteString> keys, long bytes) {
+  /** Comparable, so that a hash map stays fast if a client chooses keys with equal hash codes. */
+  private record Key(ByteString bytes) implements Comparable<Key> {
+    @Override
+    public int compareTo(Key other) {
+      return KeyComparator.compare(bytes, other.bytes);
+    }
+  }
+
+  private NewestEvents(List<EncodedEvent> events, List<Key> keys, long bytes) {
     this.events = events;
     this.keys = keys;
     this.bytes = bytes;
@@ -33,14 +42,14 @@ public final class NewestEvents {
     if (later.isEmpty()) {
       return this;
     }
-    Map<ByteString, EncodedEvent> newest = new LinkedHashMap<>();
+    Map<Key, EncodedEvent> newest = new LinkedHashMap<>();
     for (EncodedEvent event : later) {
-      ByteString key = event.key();
+      Key key = new Key(event.key());
       newest.remove(key); // moves the key to the end
       newest.put(key, event);
     }
     List<EncodedEvent> mergedEvents = new ArrayList<>();
-    List<ByteString> mergedKeys = new ArrayList<>();
+    List<Key> mergedKeys = new ArrayList<>();
     for (int i = 0; i < keys.size(); i++) {
       if (!newest.containsKey(keys.get(i))) {
         mergedEvents.add(events.get(i));

@@ -106,8 +106,12 @@ public final class SendQueueBudget {
     return !waiters.isEmpty();
   }
 
+  /**
+   * A blocked client resumes only well below its share. Otherwise each batch that it reads would
+   * wake all its streams.
+   */
   private boolean mayResume(ClientAccount client) {
-    return isWithinShare(client, lowWatermark() - heapBytes());
+    return isWithinShare(client, Math.floorDiv(lowWatermark() - heapBytes(), 2));
   }
 
   private static boolean isWithinShare(ClientAccount client, long freeBytes) {

@@ -44,7 +44,7 @@ class SendQueueBudgetTest {
     budget.add(holder, 30, 0);
     assertFalse(budget.tryOvercommit(holder, () -> notified.add("holder")));
     assertTrue(budget.tryOvercommit(client, () -> notified.add("client")));
-    free(8);
+    free(18);
     assertEquals(List.of(), notified);
     free(1);
     assertEquals(List.of("holder"), notified);
