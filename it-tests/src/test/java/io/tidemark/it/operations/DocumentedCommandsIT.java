@@ -68,6 +68,7 @@ class DocumentedCommandsIT {
       Map.ofEntries(
           Map.entry("tour.md", "holding the lock\n"),
           Map.entry("operations.md", "Snapshot saved at backup.db\n"),
+          Map.entry("watch-options.md", "\n/pods/a\nrunning\n"),
           Map.entry("upgrading.md", "Downgrade cancel success"),
           Map.entry("policies.md", "Policy deleted\n"),
           Map.entry("membership.md", ", started, n4, "),
