@@ -160,6 +160,7 @@ public final class CtlMain {
         .setAllowOptionsAsOptionParameters(true)
         .setAbbreviatedSubcommandsAllowed(true)
         .registerConverter(boolean.class, CtlMain::parseBoolean)
+        .registerConverter(Boolean.class, CtlMain::parseBoolean)
         .setDefaultValueProvider(
             argument -> {
               String value = etcdctlEnv.getOrDefault(variable("ETCDCTL_", argument), "");
