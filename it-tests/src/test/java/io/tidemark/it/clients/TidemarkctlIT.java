@@ -127,7 +127,9 @@ class TidemarkctlIT {
     }
     Result plain =
         ctl("--endpoints=" + cluster.endpoints(), "top", "--once", "--interval=1ms").run();
-    assertEquals(4, plain.out().lines().count(), plain::describe);
+    assertEquals(
+        4, plain.out().lines().takeWhile(line -> !line.isEmpty()).count(), plain::describe);
+    assertTrue(plain.out().contains("\n\nCLIENT "), plain::describe);
     assertTrue(plain.out().startsWith("ENDPOINT"), plain::describe);
     Result unreachable = ctl("--endpoints=127.0.0.1:1", "top", "--once", "--interval=1ms").run();
     assertEquals(1, unreachable.exitCode(), unreachable::describe);

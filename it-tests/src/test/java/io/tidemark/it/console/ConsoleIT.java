@@ -9,6 +9,9 @@ import com.google.protobuf.ByteString;
 import io.tidemark.api.etcdserverpb.AlarmRequest;
 import io.tidemark.api.etcdserverpb.AlarmType;
 import io.tidemark.api.etcdserverpb.MaintenanceGrpc;
+import io.tidemark.api.tidemarkpb.PoliciesGrpc;
+import io.tidemark.api.tidemarkpb.Policy;
+import io.tidemark.api.tidemarkpb.PolicyRequest;
 import io.tidemark.it.browser.Browser;
 import io.tidemark.it.browser.BrowserPage;
 import io.tidemark.it.support.ClustersExtension;
@@ -112,6 +115,7 @@ class ConsoleIT {
     checkLeasesView();
     checkAlarmsView();
     checkWatchersView();
+    checkClientsView();
     checkRatesView();
 
     browserPage.press("1");
@@ -221,6 +225,25 @@ class ConsoleIT {
     browserPage.await("the TTL gauges", "document.querySelectorAll('.leases .gauge').length === 9");
     browserPage.awaitText(".leases td", "/services/cart/nrt");
     screenshot("leases");
+  }
+
+  private void checkClientsView() {
+    browserPage.press("8");
+    browserPage.awaitText("main .empty", "No policies");
+    Policy.Builder policy =
+        Policy.newBuilder()
+            .setPrefix(ByteString.copyFromUtf8("<b>/"))
+            .setPriority("low")
+            .setCoalesce(false);
+    var unused =
+        PoliciesGrpc.newBlockingStub(cluster.client(0).channel())
+            .set(PolicyRequest.newBuilder().setPolicy(policy).build());
+    browserPage.awaitTexts(".policies td", "prefix", "<b>/", "low", "false", "\u2013");
+    browserPage.awaitText(".clients td.key", "127.0.0.1:");
+    for (int member = 0; member < 3; member++) {
+      browserPage.awaitText(".clients td:nth-child(2)", "m" + member);
+    }
+    screenshot("clients");
   }
 
   private void checkAlarmsView() {
@@ -333,7 +356,8 @@ class ConsoleIT {
     assertEquals(
         new JsonPrimitive("rgb(13, 20, 19)"),
         browserPage.evaluate("getComputedStyle(document.documentElement).backgroundColor"));
-    for (String view : List.of("members", "rates", "keys", "watchers", "leases", "alarms")) {
+    for (String view :
+        List.of("members", "rates", "keys", "watchers", "leases", "alarms", "clients")) {
       browserPage.resize(400, 800, 1);
       var unused = browserPage.evaluate("location.hash = '#/" + view + "'");
       browserPage.awaitText("main h1", view.substring(0, 1).toUpperCase(Locale.ROOT));

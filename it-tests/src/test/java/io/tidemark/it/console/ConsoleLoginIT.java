@@ -69,6 +69,9 @@ class ConsoleLoginIT {
     browserPage.press("Enter");
     browserPage.awaitTexts(".tree .bytes", "a");
     browserPage.press("Escape");
+    browserPage.press("8");
+    browserPage.awaitText("main .empty", "No clients to show");
+    browserPage.awaitText("main .empty", "etcdserver: permission denied");
     browserPage.press("7");
     browserPage.awaitText("main .empty", "No alarms");
 
@@ -78,6 +81,8 @@ class ConsoleLoginIT {
     browserPage.awaitText("main .empty", "No alarms"); // the view survives the logout
     browserPage.press("3");
     browserPage.awaitTexts(".tree .folder .bytes", "/");
+    browserPage.press("8");
+    browserPage.awaitText(".clients td.key", "user:reader");
     assertEquals(List.of(), browserPage.consoleErrors());
     browserPage.close();
   }
