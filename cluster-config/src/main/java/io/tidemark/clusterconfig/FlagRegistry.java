@@ -524,6 +524,20 @@ final class FlagRegistry {
         "Log rotation settings as JSON: maxsize (MiB per file), maxage (days to keep rotated"
             + " files), maxbackups (number of rotated files to keep), localtime (local time in"
             + " file names), compress. A maxage or maxbackups of 0 means no limit.");
+    stringFlag(
+        "audit-log-path",
+        "",
+        "Write an audit log to this file, or to 'stdout' or 'stderr'. Not an etcd flag.");
+    stringFlag(
+        "audit-log-level",
+        "writes",
+        "What the audit log records: 'writes' (changes, logins, snapshots and denied "
+            + "requests), or 'all' to add reads and watch creations. Not an etcd flag.");
+    stringFlag(
+        "audit-log-rotation-config-json",
+        "{\"maxsize\": 100, \"maxbackups\": 10}",
+        "Rotation settings of the audit log file, in the format of "
+            + "--log-rotation-config-json. Not an etcd flag.");
   }
 
   private void addMonitoringFlags() {

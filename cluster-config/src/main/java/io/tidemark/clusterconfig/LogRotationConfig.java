@@ -54,7 +54,7 @@ public record LogRotationConfig(
   /**
    * Parses the JSON with the YAML parser that this module already has; JSON is a subset of YAML.
    */
-  private static LogRotationConfig parse(String json) {
+  static LogRotationConfig parse(String json) {
     Object parsed;
     try {
       parsed = new Yaml(new SafeConstructor(new LoaderOptions())).load(json);

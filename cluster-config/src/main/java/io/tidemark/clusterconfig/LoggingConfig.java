@@ -10,9 +10,14 @@ import org.jspecify.annotations.Nullable;
  * @param format JSON or plain text, one line per record
  * @param outputs {@code default}, {@code stdout}, {@code stderr} or file paths
  * @param rotation rotation settings for the file in {@code outputs}; null if rotation is disabled
+ * @param audit audit log settings; null if the audit log is disabled
  */
 public record LoggingConfig(
-    Level level, Format format, List<String> outputs, @Nullable LogRotationConfig rotation) {
+    Level level,
+    Format format,
+    List<String> outputs,
+    @Nullable LogRotationConfig rotation,
+    @Nullable AuditLogConfig audit) {
   public LoggingConfig {
     outputs = List.copyOf(outputs);
   }

@@ -180,7 +180,8 @@ final class MemberConfigFactory {
             "log-level", LOG_LEVEL_ALIASES.getOrDefault(level, level), LoggingConfig.Level.class),
         flags.enumValue("log-format", LoggingConfig.Format.class),
         outputs,
-        LogRotationConfig.read(flags, outputs));
+        LogRotationConfig.read(flags, outputs),
+        AuditLogConfig.read(flags, outputs));
   }
 
   private BootstrapConfig bootstrap(

@@ -84,7 +84,7 @@ class MemberConfigReaderTest {
     assertEquals(new HttpConfig(List.of("*"), List.of("*"), true, false, false), config.http());
     assertEquals(
         new LoggingConfig(
-            LoggingConfig.Level.INFO, LoggingConfig.Format.JSON, List.of("default"), null),
+            LoggingConfig.Level.INFO, LoggingConfig.Format.JSON, List.of("default"), null, null),
         config.logging());
     assertEquals(List.of(), ConfigTestUtils.warnings(Map.of()));
   }

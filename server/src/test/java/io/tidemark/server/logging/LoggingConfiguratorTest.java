@@ -43,7 +43,7 @@ class LoggingConfiguratorTest {
       String output = path.toString();
       LoggingConfig loggingConfig =
           new LoggingConfig(
-              LoggingConfig.Level.INFO, LoggingConfig.Format.JSON, List.of(output), null);
+              LoggingConfig.Level.INFO, LoggingConfig.Format.JSON, List.of(output), null, null);
       IOException rejection =
           assertThrows(
               IOException.class,
