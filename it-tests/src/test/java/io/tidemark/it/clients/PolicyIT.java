@@ -174,6 +174,7 @@ final class PolicyIT {
   }
 
   @Test
+  @Tag("long")
   @RequiresEtcd37
   void etcdAcceptsABackupWithPoliciesAndPassesThemOn() {
     Path file = directory.resolve("tidemark.db");

@@ -54,6 +54,7 @@ import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.function.Executable;
@@ -205,6 +206,7 @@ final class PolicyServiceTest {
 
   /** The third member never starts, so the level cannot be raised. */
   @Test
+  @Tag("long")
   void namesTheRemedyAtLevel1(@TempDir Path data) throws Exception {
     String a = "http://127.0.0.1:" + TestPortAllocator.take();
     String b = "http://127.0.0.1:" + TestPortAllocator.take();
