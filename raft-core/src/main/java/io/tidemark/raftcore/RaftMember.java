@@ -245,7 +245,7 @@ public final class RaftMember implements AutoCloseable {
             incarnationId,
             config.limits(),
             RaftLimits.MAX_ENTRY_BYTES,
-            command -> replica.clusterVersion().level().allows(command),
+            () -> replica.clusterVersion().level(),
             config.requestTimeout(),
             leaderClient,
             executors.completion,

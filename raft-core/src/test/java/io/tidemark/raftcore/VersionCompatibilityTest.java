@@ -93,14 +93,14 @@ final class VersionCompatibilityTest {
     try (TestCluster cluster = new TestCluster(directory, 1).startAll()) {
       long revision = cluster.putSync(0, "k", "1");
       byte[] entry = EntryCodec.encode(new BatchId(77, 1, 1), List.<ByteString>of()).toByteArray();
-      entry[0] = 2;
+      entry[0] = 3;
       // Append directly, as a newer leader would: a forwarded entry in this format is rejected.
       var unused = cluster.member(0).node().submit(ByteString.copyFrom(entry));
       TestCluster.await("the fatal error", () -> !cluster.fatalErrors.isEmpty());
       String fatalError = cluster.fatalErrors.remove();
       assertTrue(
           fatalError.contains("applying entry ")
-              && fatalError.contains("entry format version 2, this build reads 1"),
+              && fatalError.contains("entry format version 3, this build reads 1 and 2"),
           fatalError);
       assertEquals(revision, cluster.member(0).store().revision());
       ProposalResult rejected = cluster.put(0, "k", ByteString.EMPTY).get(20, TimeUnit.SECONDS);

@@ -31,6 +31,7 @@ import io.tidemark.statemachine.lease.LeaseTxn;
 import io.tidemark.statemachine.member.InitialCluster;
 import io.tidemark.statemachine.member.MemberApplier;
 import io.tidemark.statemachine.member.MemberTable;
+import io.tidemark.statemachine.member.Timeline;
 import io.tidemark.statemachine.policy.PolicyTable;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -66,6 +67,7 @@ public final class KvStateMachine {
   private volatile PolicyTable policies;
   private final LeaseTable leases;
   private boolean needsBootstrap;
+  private boolean hasTimeline;
 
   /**
    * Creates a state machine. Blocks while loading users, roles, alarms and leases.
@@ -110,6 +112,7 @@ public final class KvStateMachine {
       this.activeAlarms = ActiveAlarms.load(view);
       this.policies = PolicyTable.load(view);
       this.deduplicator = ProposalDeduplicator.load(view);
+      this.hasTimeline = Timeline.startMillis(view) != 0;
     }
     this.leases = LeaseTable.load(store);
     this.needsBootstrap = store.applied().equals(AppliedPosition.INITIAL);
@@ -130,6 +133,15 @@ public final class KvStateMachine {
    * @throws IllegalStateException if the entry raises the feature level beyond the supported range
    */
   public AppliedEntry apply(long term, long index, ByteString entry) {
+    return applyUpTo(term, index, entry, Long.MAX_VALUE);
+  }
+
+  /**
+   * Applies an entry like {@link #apply}, but omits the commands that follow the one that creates
+   * {@code revision}. Only for offline restores: the store then differs from that of every member
+   * at this index.
+   */
+  public AppliedEntry applyUpTo(long term, long index, ByteString entry, long revision) {
     BatchId id = EntryCodec.peekId(entry);
     if (index <= store.applied().index()) {
       return AppliedEntry.skipped(id);
@@ -148,6 +160,11 @@ public final class KvStateMachine {
         txn.separateLargeValues();
       }
       bootstrapIfNeeded(txn);
+      long timeMillis = EntryCodec.peekTimeMillis(entry);
+      if (!hasTimeline && timeMillis != 0) {
+        txn.tablePut(SystemTable.META, Timeline.START_KEY, MemberTable.encodeId(timeMillis));
+        hasTimeline = true;
+      }
       txn.prefetch(PrefetchKeyCollector.collect(decoded.commands(), leases));
       AuthApplier auth = new AuthApplier(txn, index, authStore.state());
       AlarmApplier alarmApplier = new AlarmApplier(txn, activeAlarms);
@@ -159,6 +176,9 @@ public final class KvStateMachine {
       List<CommandResult> results = new ArrayList<>(decoded.commands().size());
       observer.entryStarted();
       for (Command command : decoded.commands()) {
+        if (txn.revision() >= revision) {
+          break;
+        }
         CommandResult result = applier.apply(command);
         results.add(result);
         observer.commandApplied(command, result);
@@ -228,7 +248,7 @@ public final class KvStateMachine {
   /**
    * Implements {@code --force-new-cluster}: makes {@code self} a voter and removes all other
    * members. Also deletes the list of initial members, because members that join later receive this
-   * store as a snapshot.
+   * store as a snapshot, and ends the {@link Timeline}.
    *
    * <p>This change bypasses the Raft log. It is for a member that has permanently lost quorum, and
    * must be called before the member replicates anything.
@@ -248,6 +268,8 @@ public final class KvStateMachine {
     try (WriteTxn txn = store.begin(term, index)) {
       bootstrapIfNeeded(txn);
       txn.tableDelete(SystemTable.META, MemberTable.INITIAL_MEMBERS_KEY);
+      txn.tableDelete(SystemTable.META, Timeline.START_KEY);
+      hasTimeline = false;
       MemberApplier members = new MemberApplier(txn);
       members.removeAllExcept(self);
       members.removedIds().forEach(member -> ProposalDeduplicator.deleteMemberRows(txn, member));

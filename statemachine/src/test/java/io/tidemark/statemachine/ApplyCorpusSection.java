@@ -84,7 +84,7 @@ final class ApplyCorpusSection {
   void entry(String comment, BatchId id, List<?> expected, Command... commands) {
     List<ByteString> encoded = Arrays.stream(commands).map(Command::encode).toList();
     ByteString entry = EntryCodec.encode(id, encoded);
-    List<String> hex = ApplyCorpus.toHex(entry.substring(0, EntryCodec.overheadBytes()));
+    List<String> hex = ApplyCorpus.toHex(entry.substring(0, EntryCodec.headerBytes(entry)));
     encoded.forEach(command -> hex.addAll(ApplyCorpus.toHex(command)));
     List<String> outcome = ApplyCorpus.apply(fixture, blocks.size(), entry);
     assertEquals(

@@ -1,5 +1,6 @@
 package io.tidemark.raftcore.lease;
 
+import io.tidemark.statemachine.feature.ClusterVersion;
 import io.tidemark.statemachine.lease.LeaseTable;
 
 /** Read access to the applied lease state. Thread-safe. */
@@ -12,4 +13,7 @@ public interface LeaseState {
    * alarm. The lessor then proposes no expiries, since they would fail repeatedly.
    */
   boolean isExpiryBlocked();
+
+  /** Returns the applied feature level, which determines the format of new entries. */
+  ClusterVersion clusterVersion();
 }

@@ -345,6 +345,7 @@ public final class Lessor {
     ByteString entry =
         EntryCodec.encode(
             new BatchId(incarnationId.memberId(), incarnationId.incarnation(), sent.sequence),
+            state.clusterVersion().level().stampsEntries() ? System.currentTimeMillis() : 0,
             commands);
     Futures.logFailure(
         log.submit(entry)

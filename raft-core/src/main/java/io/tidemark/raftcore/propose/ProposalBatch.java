@@ -98,7 +98,7 @@ final class ProposalBatch {
       return List.of();
     }
     List<PendingProposal> overBudget = new ArrayList<>();
-    int offset = EntryCodec.overheadBytes();
+    int offset = EntryCodec.headerBytes(encodedEntry);
     for (int i = 0; i < proposals.size(); i++) {
       PendingProposal proposal = proposals.get(i);
       if (!proposal.done && results.get(i).equals(OVER_BUDGET)) {

@@ -14,6 +14,7 @@ import io.tidemark.statemachine.ProposalDeduplicator;
 import io.tidemark.statemachine.command.BatchId;
 import io.tidemark.statemachine.command.CommandResult;
 import io.tidemark.statemachine.command.EntryCodec;
+import io.tidemark.statemachine.feature.FeatureLevel;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -25,7 +26,7 @@ import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -55,7 +56,7 @@ public final class Proposer implements Proposals {
   private final long incarnation;
   private final RaftLimits limits;
   private final long maxEntryBytes;
-  private final Predicate<ByteString> isAllowed;
+  private final Supplier<FeatureLevel> featureLevel;
   private final ProposalTransport transport;
   private final Executor completionExecutor;
   private final WriteMetrics metrics;
@@ -103,8 +104,8 @@ public final class Proposer implements Proposals {
    * @param incarnationId identifies this member and this run of its process; the sequence number is
    *     ignored
    * @param maxEntryBytes the size of the largest entry that a leader accepts
-   * @param isAllowed tests whether the applied feature level has the kind of an encoded command.
-   *     The level is never lowered, so such a command follows the raise in the log.
+   * @param featureLevel supplies the applied feature level. The level is never lowered, so an entry
+   *     that uses its features follows the raise in the log.
    * @param errorHandler notified if the proposer thread dies; later commands are accepted but never
    *     sent
    */
@@ -113,7 +114,7 @@ public final class Proposer implements Proposals {
       BatchId incarnationId,
       RaftLimits limits,
       long maxEntryBytes,
-      Predicate<ByteString> isAllowed,
+      Supplier<FeatureLevel> featureLevel,
       Duration timeout,
       ProposalTransport transport,
       Executor completionExecutor,
@@ -123,7 +124,7 @@ public final class Proposer implements Proposals {
     this.incarnation = incarnationId.incarnation();
     this.limits = limits;
     this.maxEntryBytes = maxEntryBytes;
-    this.isAllowed = isAllowed;
+    this.featureLevel = featureLevel;
     this.deadlines = new ProposalDeadlines(timeout);
     this.throttle = new WriteThrottle(timeout);
     this.batchingPolicy = new BatchingPolicy(limits, queue, inFlight, throttle);
@@ -159,7 +160,7 @@ public final class Proposer implements Proposals {
       if (!queue.admits(flow, encoded.size(), limits.queueBytes())) {
         return reject(EtcdError.TOO_MANY_REQUESTS);
       }
-      if (!isAllowed.test(encoded)) {
+      if (!featureLevel.get().allows(encoded)) {
         return reject(EtcdError.NOT_CAPABLE);
       }
       boolean throttled = throttle.isActive() && EntryCodec.isKvWrite(encoded);
@@ -479,7 +480,9 @@ public final class Proposer implements Proposals {
     } finally {
       lock.unlock();
     }
-    return EntryCodec.encode(new BatchId(memberId, incarnation, batch.sequence), encoded);
+    long timeMillis = featureLevel.get().stampsEntries() ? System.currentTimeMillis() : 0;
+    return EntryCodec.encode(
+        new BatchId(memberId, incarnation, batch.sequence), timeMillis, encoded);
   }
 
   private void onSubmitResult(ProposalBatch batch, int attempt, SubmitResult result) {

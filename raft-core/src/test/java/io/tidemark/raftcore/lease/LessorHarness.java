@@ -17,6 +17,7 @@ import io.tidemark.statemachine.command.BatchId;
 import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.command.CommandResult;
 import io.tidemark.statemachine.command.EntryCodec;
+import io.tidemark.statemachine.feature.ClusterVersion;
 import io.tidemark.statemachine.lease.LeaseExpiry;
 import io.tidemark.statemachine.lease.LeaseTable;
 import io.tidemark.statemachine.member.InitialCluster;
@@ -189,6 +190,11 @@ final class LessorHarness implements LeaderLog, LeaseExecutor, LeaseState, AutoC
   @Override
   public LeaseTable leases() {
     return stateMachine.leases();
+  }
+
+  @Override
+  public ClusterVersion clusterVersion() {
+    return stateMachine.clusterVersion();
   }
 
   @Override

@@ -395,7 +395,7 @@ class ProposerTest {
             new BatchId(1, 2, 0),
             limits,
             entryBytes,
-            command -> level.allows(command),
+            () -> level,
             timeout,
             fakeLeader,
             Runnable::run,

@@ -9,39 +9,58 @@ import java.util.List;
 /**
  * Encodes and decodes Raft log entries, as specified in {@code docs/format.md}.
  *
- * <p>An entry is version (1 byte), member ID (8), incarnation (8), sequence (8) and command count
- * (4), followed by the kind (1), length (4) and message of each command. Integers are big-endian.
+ * <p>An entry is version (1 byte), member ID (8), incarnation (8), sequence (8), in version 2 a
+ * time (8), and command count (4), followed by the kind (1), length (4) and message of each
+ * command. Integers are big-endian.
  *
  * <p>Decoding is strict: an unknown version or kind, an invalid length or a trailing byte throws
  * {@link EntryFormatException}, because lenient decoding could make members diverge.
  */
 public final class EntryCodec {
-  /** The version that this class writes, and the only one it reads. */
-  static final byte VERSION = 1;
+  private static final byte VERSION_WITHOUT_TIME = 1;
+  private static final byte VERSION_WITH_TIME = 2;
 
-  private static final int HEADER_BYTES = 1 + 3 * Long.BYTES + Integer.BYTES;
+  private static final int TIME_OFFSET = 1 + 3 * Long.BYTES;
+  private static final int MIN_HEADER_BYTES = TIME_OFFSET + Integer.BYTES;
+  private static final int MAX_HEADER_BYTES = MIN_HEADER_BYTES + Long.BYTES;
 
   private EntryCodec() {}
 
-  /** Returns the size of an entry's header, which precedes the encoded commands. */
+  /** Returns the size of the largest header that precedes the encoded commands of an entry. */
   public static int overheadBytes() {
-    return HEADER_BYTES;
+    return MAX_HEADER_BYTES;
+  }
+
+  /** Returns the offset of the first command in a non-empty entry. */
+  public static int headerBytes(ByteString entry) {
+    return entry.byteAt(0) == VERSION_WITH_TIME ? MAX_HEADER_BYTES : MIN_HEADER_BYTES;
+  }
+
+  /** Encodes a batch of commands as one entry without a time. */
+  public static ByteString encode(BatchId id, List<ByteString> encodedCommands) {
+    return encode(id, 0, encodedCommands);
   }
 
   /**
    * Encodes a batch of commands as one entry.
    *
+   * @param timeMillis the proposing member's clock in milliseconds since the epoch, or 0 for none,
+   *     which feature level 1 requires
    * @param encodedCommands results of {@link Command#encode()}, in apply order
    */
-  public static ByteString encode(BatchId id, List<ByteString> encodedCommands) {
-    int size = HEADER_BYTES;
+  public static ByteString encode(BatchId id, long timeMillis, List<ByteString> encodedCommands) {
+    boolean hasTime = timeMillis > 0;
+    int size = hasTime ? MAX_HEADER_BYTES : MIN_HEADER_BYTES;
     for (ByteString command : encodedCommands) {
       size = Math.addExact(size, command.size());
     }
     byte[] bytes = new byte[size];
     ByteBuffer out = ByteBuffer.wrap(bytes);
-    out.put(VERSION);
+    out.put(hasTime ? VERSION_WITH_TIME : VERSION_WITHOUT_TIME);
     out.putLong(id.memberId()).putLong(id.incarnation()).putLong(id.sequence());
+    if (hasTime) {
+      out.putLong(timeMillis);
+    }
     out.putInt(encodedCommands.size());
     for (ByteString command : encodedCommands) {
       command.copyTo(out);
@@ -57,7 +76,7 @@ public final class EntryCodec {
   public static CommandBatch decode(ByteString entry) {
     ByteBuffer in = header(entry);
     BatchId id = readId(in);
-    int count = in.getInt();
+    int count = in.position(headerBytes(entry) - Integer.BYTES).getInt();
     // Validate the count before using it to size an allocation.
     if (count < 0 || count > in.remaining() / CommandCodec.HEADER_BYTES) {
       throw new EntryFormatException("invalid command count in entry: " + count + " commands");
@@ -93,6 +112,17 @@ public final class EntryCodec {
   }
 
   /**
+   * Returns the time at which the entry was proposed, in milliseconds since the epoch on the
+   * proposing member's clock, or 0 if the entry has none.
+   *
+   * @throws EntryFormatException if the header is malformed or has an unsupported version
+   */
+  public static long peekTimeMillis(ByteString entry) {
+    ByteBuffer in = header(entry);
+    return in.get(0) == VERSION_WITH_TIME ? in.getLong(TIME_OFFSET) : 0;
+  }
+
+  /**
    * Returns the kind of a command or, for a {@link Command.Authenticated}, of the command in it.
    *
    * @param command the result of {@link Command#encode()}
@@ -114,14 +144,17 @@ public final class EntryCodec {
   private static ByteBuffer header(ByteString entry) {
     // The buffer of a substring starts at its offset in the array; positions must start at 0.
     ByteBuffer in = entry.asReadOnlyByteBuffer().slice();
-    if (in.remaining() < HEADER_BYTES) {
+    if (entry.isEmpty() || in.remaining() < headerBytes(entry)) {
       throw new EntryFormatException(
           "entry header is truncated: only " + in.remaining() + " bytes");
     }
     byte version = in.get();
-    if (version != VERSION) {
+    if (version != VERSION_WITHOUT_TIME && version != VERSION_WITH_TIME) {
       throw new EntryFormatException(
-          "entry format version " + Byte.toUnsignedInt(version) + ", this build reads " + VERSION);
+          "entry format version " + Byte.toUnsignedInt(version) + ", this build reads 1 and 2");
+    }
+    if (version == VERSION_WITH_TIME && in.getLong(TIME_OFFSET) <= 0) {
+      throw new EntryFormatException("invalid time in entry: " + in.getLong(TIME_OFFSET));
     }
     return in;
   }

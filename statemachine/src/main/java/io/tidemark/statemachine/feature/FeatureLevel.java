@@ -42,7 +42,9 @@ public record FeatureLevel(
               /* maxLeaseTtlSeconds= */ 9_000_000_000L),
           /* separatesLargeValues= */ false);
 
-  /** Adds read replicas and policies, and changes how large values are stored. */
+  /**
+   * Adds read replicas, policies and the time of entries, and changes how large values are stored.
+   */
   public static final FeatureLevel LEVEL_2 =
       new FeatureLevel(
           2,
@@ -59,6 +61,11 @@ public record FeatureLevel(
     Set<Integer> kinds = new HashSet<>(commandKinds);
     Collections.addAll(kinds, added);
     return kinds;
+  }
+
+  /** Returns whether a new entry carries the time at which it is proposed. */
+  public boolean stampsEntries() {
+    return number >= LEVEL_2.number;
   }
 
   /**

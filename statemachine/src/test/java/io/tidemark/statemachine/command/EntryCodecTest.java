@@ -127,9 +127,32 @@ final class EntryCodecTest {
   }
 
   @Test
+  void version2HasATimeBeforeTheCount() {
+    ByteString stamped = stamped("0000019b76daa800");
+    assertEquals(
+        stamped,
+        EntryCodec.encode(ID, 0x19b76daa800L, COMMANDS.stream().map(Command::encode).toList()));
+    assertEquals(new CommandBatch(ID, COMMANDS), EntryCodec.decode(stamped));
+    assertEquals(0x19b76daa800L, EntryCodec.peekTimeMillis(stamped));
+    assertEquals(0, EntryCodec.peekTimeMillis(golden()));
+    assertEquals(EntryCodec.overheadBytes(), EntryCodec.encode(ID, 1, List.of()).size());
+    for (int size = 0; size < stamped.size(); size++) {
+      ByteString truncated = stamped.substring(0, size);
+      assertThrows(EntryFormatException.class, () -> EntryCodec.decode(truncated));
+    }
+    for (String invalid : List.of("0000000000000000", "ffffffffffffffff")) {
+      assertThrows(EntryFormatException.class, () -> EntryCodec.decode(stamped(invalid)));
+    }
+  }
+
+  private static ByteString stamped(String time) {
+    return hex("02" + GOLDEN.substring(2, 50) + time + GOLDEN.substring(50));
+  }
+
+  @Test
   void anEntryMayBeEmpty() {
     ByteString empty = EntryCodec.encode(ID, List.of());
-    assertEquals(EntryCodec.overheadBytes(), empty.size());
+    assertEquals(EntryCodec.headerBytes(empty), empty.size());
     assertEquals(new CommandBatch(ID, List.of()), EntryCodec.decode(empty));
   }
 
@@ -152,8 +175,8 @@ final class EntryCodecTest {
 
   @Test
   void versionMismatchErrorNamesBothVersions() {
-    ByteString newer = hex("02").concat(golden().substring(1));
-    String expected = "entry format version 2, this build reads 1";
+    ByteString newer = hex("03").concat(golden().substring(1));
+    String expected = "entry format version 3, this build reads 1 and 2";
     assertEquals(
         expected,
         assertThrows(EntryFormatException.class, () -> EntryCodec.decode(newer)).getMessage());
