@@ -14,6 +14,15 @@ import org.junit.jupiter.api.io.TempDir;
 
 class ConfigValidationTest {
   @Test
+  void readReplicaNeedsAutopilot() {
+    assertEquals(
+        List.of(
+            "--read-replica needs --autopilot; otherwise omit it, and add the member with"
+                + " `tidemarkctl member add --read-replica`"),
+        ConfigTestUtils.errors(Map.of(), "--read-replica"));
+  }
+
+  @Test
   void reportsAllErrorsTogether() {
     assertEquals(
         List.of(

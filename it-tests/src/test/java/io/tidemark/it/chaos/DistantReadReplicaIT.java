@@ -27,7 +27,10 @@ import io.tidemark.tools.process.Await;
 import io.tidemark.tools.process.MemberProcess;
 import io.tidemark.tools.process.MemberSpec;
 import io.tidemark.tools.process.Product;
+import java.io.IOException;
 import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -40,6 +43,8 @@ import java.util.UUID;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -239,14 +244,8 @@ final class DistantReadReplicaIT {
           TIMEOUT,
           () -> cluster.metrics(REPLICA).get("tidemark_watch_synced_watchers") == 1);
       cluster.links().isolate(REPLICA);
-      List<Long> revisions = new ArrayList<>();
-      String value = "v".repeat(8 << 10);
       // The margin covers the entries in flight, which the replica receives after the partition.
-      while (DataDirInspector.of(cluster, leader).firstLogIndex() < status.getRaftIndex() + 500) {
-        assertTrue(revisions.size() < 5000, "the leader does not purge its log");
-        revisions.add(
-            cluster.client(leader).put("bulk", value).orThrow().getHeader().getRevision());
-      }
+      List<Long> revisions = writeUntilPurged(leader, status.getRaftIndex() + 500);
       String lag =
           "tidemark_read_replica_lag_entries{member_id=\"%x\"}"
               .formatted(status.getHeader().getMemberId());
@@ -258,7 +257,7 @@ final class DistantReadReplicaIT {
 
       long linkBytes = cluster.links().peerBytes(REPLICA);
       cluster.links().heal();
-      revisions.add(cluster.client(leader).put("bulk", value).orThrow().getHeader().getRevision());
+      revisions.add(cluster.client(leader).put("bulk", "last").orThrow().getHeader().getRevision());
       assertEquals(
           revisions,
           watch.awaitEvents(watchId, revisions.size()).stream()
@@ -277,11 +276,25 @@ final class DistantReadReplicaIT {
     }
   }
 
+  /** Writes values of 8 KiB until the leader has purged an index, and returns their revisions. */
+  @CanIgnoreReturnValue
+  private static List<Long> writeUntilPurged(int leader, long index) {
+    List<Long> revisions = new ArrayList<>();
+    String value = "v".repeat(8 << 10);
+    while (DataDirInspector.of(cluster, leader).firstLogIndex() <= index) {
+      assertTrue(revisions.size() < 5000, "the leader does not purge its log");
+      revisions.add(cluster.client(leader).put("bulk", value).orThrow().getHeader().getRevision());
+    }
+    return revisions;
+  }
+
   @Test
-  void aDeadReplicaBlocksNoMembershipChangeAndAWipedOneReturnsAsAReplica() {
-    MemberClient leader = cluster.client(leader());
+  void aDeadReplicaBlocksNothingAndAWipedOneReturnsAsAReplica() throws IOException {
+    int leaderIndex = leader();
+    MemberClient leader = cluster.client(leaderIndex);
     long oldId = cluster.client(REPLICA).status().orThrow().getHeader().getMemberId();
     cluster.kill(REPLICA);
+    writeUntilPurged(leaderIndex, leader.status().orThrow().getRaftIndex());
     URI url = URI.create("http://127.0.0.1:1");
     // The voters count as healthy only some seconds after a partition.
     long voter =
@@ -306,7 +319,9 @@ final class DistantReadReplicaIT {
     process.kill();
     process.setSpec(spec);
     cluster.restart(REPLICA);
-    assertNotEquals(oldId, cluster.client(REPLICA).status().orThrow().getHeader().getMemberId());
+    long newId = cluster.client(REPLICA).status().orThrow().getHeader().getMemberId();
+    assertNotEquals(oldId, newId);
+    assertJoinedDuringSnapshot(leaderIndex, Long.toHexString(newId));
 
     // Ratis gives a non-voter another role after a restart.
     cluster.kill(REPLICA);
@@ -314,5 +329,20 @@ final class DistantReadReplicaIT {
     cluster.client(REPLICA).put("restarted", "").orThrow();
     assertEquals(1, cluster.metrics(REPLICA).get("tidemark_is_read_replica"));
     assertEquals(4, leader.memberList().orThrow().getMembersCount());
+  }
+
+  /**
+   * Until a new member is in the Raft configuration, no other membership change can take effect.
+   */
+  private static void assertJoinedDuringSnapshot(int leader, String id) throws IOException {
+    Path log = cluster.directory().resolve(cluster.member(leader).spec().name() + ".log");
+    Pattern step = Pattern.compile("switched to configuration|sent database snapshot");
+    assertEquals(
+        List.of("switched to configuration", "sent database snapshot"),
+        Files.readAllLines(log).stream()
+            .filter(line -> line.contains(id))
+            .flatMap(line -> step.matcher(line).results().map(MatchResult::group))
+            .limit(2)
+            .toList());
   }
 }

@@ -60,6 +60,13 @@ class SnapshotPinsTest {
   }
 
   @Test
+  void readReplicaPinsItsSnapshotButNoLog() {
+    follower.pinsLog = false;
+    assertEquals(30, pins.purgeableIndex(30, 40, 0));
+    assertTrue(pins.isPinned(10));
+  }
+
+  @Test
   void timedOutFollowerPinsNothing() {
     follower.lastResponseTime = ago(25);
     assertTrue(pins.isPinned(10));
@@ -90,6 +97,12 @@ class SnapshotPinsTest {
   private static final class FakeFollower implements SnapshotPins.FollowerProgress {
     private long matchIndex = -1;
     private Timestamp lastResponseTime = Timestamp.currentTime();
+    private boolean pinsLog = true;
+
+    @Override
+    public boolean pinsLog() {
+      return pinsLog;
+    }
 
     @Override
     public long matchIndex() {

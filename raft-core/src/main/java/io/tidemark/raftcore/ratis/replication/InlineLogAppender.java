@@ -208,7 +208,7 @@ public final class InlineLogAppender extends GrpcLogAppender {
     snapshotPins.pin(
         getFollowerId().toString(),
         snapshot,
-        new FollowerProgress(getFollower(), !isReadReplica()),
+        new SnapshotRecipient(getFollower(), !isReadReplica()),
         Timestamp.currentTime());
     SnapshotTransferMetrics metrics =
         appenders.peerMetrics().peer(getFollowerId().toString()).snapshotsSent();
@@ -395,23 +395,5 @@ public final class InlineLogAppender extends GrpcLogAppender {
   @Override
   public long getCallId() {
     return callIds.get();
-  }
-
-  private record FollowerProgress(FollowerInfo follower, boolean pinsLog)
-      implements SnapshotPins.FollowerProgress {
-    @Override
-    public boolean pinsLog() {
-      return pinsLog;
-    }
-
-    @Override
-    public long matchIndex() {
-      return follower.getMatchIndex();
-    }
-
-    @Override
-    public Timestamp lastResponseTime() {
-      return follower.getLastRpcResponseTime();
-    }
   }
 }
