@@ -44,8 +44,11 @@ public final class WatchStream implements AutoCloseable {
 
   volatile boolean unrequestedFragmentsAllowed;
 
-  /** The client, and the highest priority of the stream and of the watchers it has requested. */
+  /** The client, and the highest priority of the watchers that the stream has requested. */
   private volatile Flow flow;
+
+  /** Whether a watcher has been requested. Accessed by the transport's request calls. */
+  private boolean hasWatchers;
 
   /** The next scheduled progress notification, or null. Confined to the dispatcher thread. */
   ProgressNotifier.@Nullable Tick progressTick;
@@ -95,7 +98,7 @@ public final class WatchStream implements AutoCloseable {
     }
   }
 
-  /** Returns the stream's client, with the highest priority of the stream and its watchers. */
+  /** Returns the stream's client, with the highest priority of its watchers. */
   public Flow flow() {
     return flow;
   }
@@ -116,9 +119,10 @@ public final class WatchStream implements AutoCloseable {
   public void create(WatchSpec spec) {
     Flow current = flow;
     Priority priority = spec.options().priority();
-    if (priority.atMost(current.priority()) != priority) {
+    if (!hasWatchers || priority.atMost(current.priority()) != priority) {
       flow = new Flow(current.client(), priority);
     }
+    hasWatchers = true;
     enqueueRequest(new WatchStreamRequest.Create(spec));
   }
 

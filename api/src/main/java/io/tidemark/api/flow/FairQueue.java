@@ -198,6 +198,10 @@ public final class FairQueue<T> {
       FlowQueue<T> queue = level.flows.get(flow.client());
       if (queue != null) {
         postpone(queue, cost);
+      } else {
+        // The flow has no tag to postpone. The virtual time must still reflect the work, or the
+        // flows that do have one would wait for it in vain.
+        level.lastFinishTag += cost / Math.max(1, level.flows.size());
       }
     }
   }

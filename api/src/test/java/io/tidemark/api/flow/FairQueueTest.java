@@ -89,6 +89,21 @@ final class FairQueueTest {
   }
 
   @Test
+  void backloggedFlowIsNotStarvedByFlowsWithOneItemAtATime() {
+    Map<String, Flow> flows = new TreeMap<>();
+    List.of("a", "b", "c", "backlog").forEach(name -> flows.put(name, flow(name, Priority.NORMAL)));
+    flows.values().forEach(flow -> add(flow, flow.client().name().equals("backlog") ? 3 : 1, 10));
+    int backlogServed = 0;
+    for (int i = 0; i < 4000; i++) {
+      Flow served = Objects.requireNonNull(flows.get(queue.poll()));
+      queue.charge(served, 50_000_000);
+      add(served, 1, 10);
+      backlogServed += served.client().name().equals("backlog") ? 1 : 0;
+    }
+    assertEquals(1000, backlogServed, 300.0);
+  }
+
+  @Test
   void eachClientLeavesMemoryForTheNext() {
     List<Long> held = new ArrayList<>();
     for (int i = 0; i < 3; i++) {

@@ -11,7 +11,7 @@ import io.tidemark.statemachine.ProposalDeduplicator;
  * collect new commands from the clients that just received responses.
  *
  * <p>Entries in flight are applied in FIFO order, so a backlog must wait in the fair queue instead.
- * Their total size is therefore limited to a window: what the cluster applies within its minimum
+ * Their total size is therefore limited to a window: what the cluster applies within its base
  * latency plus a short queueing delay, like the bandwidth-delay product in TCP BBR.
  *
  * <p>Guarded by the proposer's lock.
@@ -31,10 +31,10 @@ final class BatchingPolicy {
 
   private static final int DEEP_QUEUE_COMMANDS = 64;
 
-  /**
-   * The time by which a backlog may delay the command of another client, beyond twice the minimum
-   * latency.
-   */
+  /** Lets the window grow while the latency stays at its base. */
+  private static final double WINDOW_GAIN = 1.25;
+
+  /** The time by which a backlog may delay the command of another client. */
   private static final double TARGET_QUEUEING_NANOS = 10e6;
 
   /**
@@ -52,6 +52,10 @@ final class BatchingPolicy {
   private final WriteThrottle throttle;
   private final CongestionDetector congestion = new CongestionDetector();
   private double windowBytes;
+
+  /** The latency of an entry that waits behind no others. */
+  private long baseLatencyNanos = Long.MAX_VALUE;
+
   private long lingerUntilNanos = System.nanoTime();
 
   BatchingPolicy(
@@ -68,7 +72,11 @@ final class BatchingPolicy {
     long latencyNanos = Math.max(1, endNanos - batch.sentNanos);
     congestion.recordLatency(latencyNanos);
     double bytesPerNano = (double) batch.bytesInFlight / latencyNanos; // Little's law
-    double target = bytesPerNano * (2 * congestion.minLatencyNanos() + TARGET_QUEUEING_NANOS);
+    // With little in flight, a higher latency is not caused by a backlog but, for example, by a
+    // slower disk.
+    boolean unloaded = Math.min(windowBytes, (double) batch.bytesInFlight) <= 2 * DEEP_QUEUE_BYTES;
+    baseLatencyNanos = unloaded ? latencyNanos : Math.min(baseLatencyNanos, latencyNanos);
+    double target = bytesPerNano * (WINDOW_GAIN * baseLatencyNanos + TARGET_QUEUEING_NANOS);
     windowBytes +=
         (Math.min(target, (double) limits.inFlightBytes()) - windowBytes) / WINDOW_SMOOTHING;
     // After a batch of one command, do not wait for more: there is probably only one client, which

@@ -61,10 +61,6 @@ final class CongestionDetector {
     return isCongested() ? (long) Math.min(smoothedLatency / LINGER_DIVISOR, MAX_LINGER_NANOS) : 0;
   }
 
-  double minLatencyNanos() {
-    return minLatency;
-  }
-
   private boolean isCongested() {
     return smoothedLatency > CONGESTION_FACTOR * minLatency;
   }

@@ -75,21 +75,38 @@ class BatchingPolicyTest {
    * minimum latency and throughput.
    */
   private long settledBatchBytes(long minLatencyNanos, double bytesPerNano) {
-    for (int n = 0; n < 100; n++) {
-      ProposalBatch batch = entry(1);
-      batch.bytesInFlight = n == 0 ? 0 : 4 * policy.maxBatchBytes();
+    for (int n = 0; n < 64; n++) {
+      queue.add(Flow.INTERNAL, deadlines.register(ByteString.EMPTY, Runnable::run));
+    }
+    for (int round = 0; round < 100; round++) {
+      ProposalBatch last;
+      do {
+        last = new ProposalBatch(sequence++, List.of(), policy.maxBatchBytes());
+        inFlight.add(last);
+        last.bytesInFlight = inFlight.bytes();
+      } while (untilNext() == 0);
+      inFlight.all().forEach(inFlight::remove);
+      last.sentNanos = System.nanoTime() - MINUTE;
       policy.onApplied(
-          batch,
-          batch.sentNanos + Math.max(minLatencyNanos, (long) (batch.bytesInFlight / bytesPerNano)));
+          last,
+          last.sentNanos + Math.max(minLatencyNanos, (long) (last.bytesInFlight / bytesPerNano)));
     }
     return policy.maxBatchBytes();
   }
 
   @ParameterizedTest(name = "{0} ms, {1} MB/s")
-  @CsvSource({"1, 20, 131072", "1, 200, 600000", "40, 20, 450000", "1, 2000, 1048576"})
+  @CsvSource({"1, 10, 131072", "1, 200, 562500", "40, 40, 600000", "1, 2000, 1048576"})
   void bytesInFlightFollowTheBandwidthDelayProduct(long millis, double megabytes, double expected) {
+    policy.onApplied(new ProposalBatch(0, List.of(), 0), millis * 1_000_000);
     assertEquals(
         expected, (double) settledBatchBytes(millis * 1_000_000, megabytes / 1000), expected / 100);
+  }
+
+  @Test
+  void windowRecoversWhenTheBaseLatencyRises() {
+    policy.onApplied(new ProposalBatch(0, List.of(), 0), 1_000_000);
+    settledBatchBytes(1_000_000, 0.2);
+    assertEquals(1 << 20, settledBatchBytes(100_000_000, 0.2));
   }
 
   @Test

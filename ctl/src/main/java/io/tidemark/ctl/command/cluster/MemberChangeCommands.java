@@ -170,7 +170,7 @@ public final class MemberChangeCommands {
    */
   @Command(
       name = "retain",
-      description = "Remove all members except those with the given peer URLs.")
+      description = "Remove all members except read replicas and those with the given peer URLs.")
   public static final class RetainCommand implements Callable<Integer> {
     private final CliContext context;
 
@@ -189,8 +189,15 @@ public final class MemberChangeCommands {
             clusterStub(connection)
                 .memberList(MemberListRequest.newBuilder().setLinearizable(true).build())
                 .getMembersList();
+        List<Long> replicas =
+            members.stream().anyMatch(Member::getIsLearner)
+                ? MemberCommand.ListCommand.fetchReadReplicas(connection).stream()
+                    .map(Member::getID)
+                    .toList()
+                : List.of();
         List<Member> surplus =
             members.stream()
+                .filter(member -> !replicas.contains(member.getID()))
                 .filter(member -> Collections.disjoint(member.getPeerURLsList(), urls))
                 .toList();
         List<String> unknown = new ArrayList<>(urls);

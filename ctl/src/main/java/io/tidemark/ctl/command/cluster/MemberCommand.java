@@ -61,7 +61,7 @@ public final class MemberCommand {
     }
 
     /** etcd's member list cannot tell a read replica from a learner, but the console's can. */
-    private static List<Member> fetchReadReplicas(ClusterConnection connection) {
+    static List<Member> fetchReadReplicas(ClusterConnection connection) {
       return connection
           .withCommandTimeout(ConsoleGrpc.newBlockingStub(connection.channel()))
           .members(MembersRequest.getDefaultInstance())
