@@ -41,13 +41,13 @@ public final class HtmlReport {
       List.of(BLUE, GREEN, ORANGE, "#6b46c1", "#b7791f");
 
   private final RunRecording run;
-  private final Timeline timeline;
+  private final RunTimeline timeline;
   private final TimeChart chart;
   private final HtmlPage page;
 
   private HtmlReport(RunRecording run) {
     this.run = run;
-    this.timeline = new Timeline(run);
+    this.timeline = new RunTimeline(run);
     this.chart = new TimeChart(timeline.lengthSeconds());
     this.page = new HtmlPage("Chaos, seed " + run.seed() + ", " + run.members() + " members");
   }
@@ -98,10 +98,10 @@ public final class HtmlReport {
         "operations per second: writes (green), reads (blue), indeterminate (orange), rejected (pink)",
         times,
         List.of(
-            new Series(GREEN, timeline.rate(Timeline.Kind.CHANGED)),
-            new Series(BLUE, timeline.rate(Timeline.Kind.READ)),
-            new Series(ORANGE, timeline.rate(Timeline.Kind.UNKNOWN)),
-            new Series(PINK, timeline.rate(Timeline.Kind.REJECTED))));
+            new Series(GREEN, timeline.rate(RunTimeline.Kind.CHANGED)),
+            new Series(BLUE, timeline.rate(RunTimeline.Kind.READ)),
+            new Series(ORANGE, timeline.rate(RunTimeline.Kind.UNKNOWN)),
+            new Series(PINK, timeline.rate(RunTimeline.Kind.REJECTED))));
     chart.plot(
         "latency, ms: p50 (green), p99 (red)",
         times,

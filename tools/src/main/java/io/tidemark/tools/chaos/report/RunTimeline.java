@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.stream.IntStream;
 
 /** Aggregates a recording into time buckets, indexed from 0. Empty buckets have the value 0. */
-final class Timeline {
+final class RunTimeline {
   /** The approximate maximum number of buckets. Each is at least half a second wide. */
   private static final int MAX_BUCKETS = 600;
 
@@ -21,7 +21,7 @@ final class Timeline {
   private final long bucketNanos;
   private final int bucketCount;
 
-  Timeline(RunRecording runRecording) {
+  RunTimeline(RunRecording runRecording) {
     this.runRecording = runRecording;
     long length = Math.max(1, runRecording.endNanos() - runRecording.startNanos());
     this.bucketNanos = Math.max(MIN_BUCKET_NANOS, length / MAX_BUCKETS);
