@@ -19,6 +19,7 @@ final class BucketCodecs {
         new MembersBucket(),
         new EmptyBucket("members_removed"),
         new MetaBucket(),
-        new PolicyBucket());
+        new PolicyBucket(),
+        new RevisionBucket());
   }
 }

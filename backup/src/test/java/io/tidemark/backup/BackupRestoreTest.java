@@ -30,6 +30,7 @@ import io.tidemark.statemachine.lease.Lease;
 import io.tidemark.statemachine.lease.LeaseReader;
 import io.tidemark.statemachine.lease.LeaseSchema;
 import io.tidemark.statemachine.member.MemberTable;
+import io.tidemark.statemachine.stamp.RevisionStamp;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -91,6 +92,37 @@ class BackupRestoreTest {
           restore(directory.resolve("f"), directory.resolve("b"), SnapshotRestorer.Options.NONE));
       assertSameContents(store, directory.resolve("b"));
     }
+  }
+
+  @Test
+  void keepsTheTimesOfReadableRevisions() throws IOException {
+    List<RevisionStamp> stamps =
+        List.of(new RevisionStamp(2, 2, 10, "ann", false), new RevisionStamp(3, 3, 20, "", true));
+    try (MvccStore store = open(directory.resolve("a"))) {
+      for (RevisionStamp stamp : stamps) {
+        applyCommand(
+            store,
+            batch -> {
+              batch.put(utf8("k"), utf8("v"), 0);
+              batch.tablePut(SystemTable.REVISION, stamp.key(), stamp.value());
+            });
+      }
+      backup(store, directory.resolve("f"));
+    }
+    assertEquals(stamps, restoredStamps("b", SnapshotRestorer.Options.NONE));
+    assertEquals(List.of(), restoredStamps("c", new SnapshotRestorer.Options(100, true)));
+  }
+
+  private List<RevisionStamp> restoredStamps(String name, SnapshotRestorer.Options options)
+      throws IOException {
+    restore(directory.resolve("f"), directory.resolve(name), options);
+    List<RevisionStamp> stamps = new ArrayList<>();
+    try (MvccStore store = open(directory.resolve(name));
+        ReadView view = store.view()) {
+      view.tableScan(
+          SystemTable.REVISION, (key, value) -> stamps.add(RevisionStamp.decode(key, value)));
+    }
+    return stamps;
   }
 
   @Test

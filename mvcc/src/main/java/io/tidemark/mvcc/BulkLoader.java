@@ -121,6 +121,11 @@ public final class BulkLoader implements AutoCloseable {
     lastSub = record.sub();
   }
 
+  /** Returns the oldest readable revision of the new store, or -1 if it is not compacted. */
+  public long compactRevision() {
+    return state.compactRevision();
+  }
+
   public void tablePut(SystemTable table, ByteString key, ByteString value) {
     addTableRow(new SystemTableRow(KeyCodec.tableKey(table, key), value));
   }

@@ -213,6 +213,14 @@ public final class ReadView implements AutoCloseable {
   }
 
   /**
+   * Visits the rows at and after {@code first} in ascending order, until the visitor returns false.
+   */
+  public void tableScanFrom(
+      SystemTable table, ByteString first, BiPredicate<ByteString, ByteString> visitor) {
+    checkedReader().tableScanFrom(table, first, visitor);
+  }
+
+  /**
    * Computes the KV hash at {@code revision}. Reads the whole store in one call, so it is meant for
    * tests.
    */

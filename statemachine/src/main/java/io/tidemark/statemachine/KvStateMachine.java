@@ -33,6 +33,7 @@ import io.tidemark.statemachine.member.MemberApplier;
 import io.tidemark.statemachine.member.MemberTable;
 import io.tidemark.statemachine.member.Timeline;
 import io.tidemark.statemachine.policy.PolicyTable;
+import io.tidemark.statemachine.stamp.StampRecorder;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -161,10 +162,7 @@ public final class KvStateMachine {
       }
       bootstrapIfNeeded(txn);
       long timeMillis = EntryCodec.peekTimeMillis(entry);
-      if (!hasTimeline && timeMillis != 0) {
-        txn.tablePut(SystemTable.META, Timeline.START_KEY, MemberTable.encodeId(timeMillis));
-        hasTimeline = true;
-      }
+      startTimelineIfNeeded(txn, timeMillis);
       txn.prefetch(PrefetchKeyCollector.collect(decoded.commands(), leases));
       AuthApplier auth = new AuthApplier(txn, index, authStore.state());
       AlarmApplier alarmApplier = new AlarmApplier(txn, activeAlarms);
@@ -173,16 +171,8 @@ public final class KvStateMachine {
           new ClusterVersionApplier(txn, supportedLevels, clusterVersion);
       CommandApplier applier =
           new CommandApplier(term, txn, leaseTxn, auth, alarmApplier, versionApplier, counters);
-      List<CommandResult> results = new ArrayList<>(decoded.commands().size());
-      observer.entryStarted();
-      for (Command command : decoded.commands()) {
-        if (txn.revision() >= revision) {
-          break;
-        }
-        CommandResult result = applier.apply(command);
-        results.add(result);
-        observer.commandApplied(command, result);
-      }
+      List<CommandResult> results =
+          applyCommands(txn, applier, decoded.commands(), timeMillis, revision);
       Set<Long> removed = applier.members().removedIds();
       ProposalDeduplicator.persist(txn, id, results, limits);
       removed.forEach(member -> ProposalDeduplicator.deleteMemberRows(txn, member));
@@ -202,6 +192,35 @@ public final class KvStateMachine {
       needsBootstrap = false;
       return new AppliedEntry(
           id, results, batches, applier.compactRevision(), leaseTxn.publish(), membersChanged);
+    }
+  }
+
+  private List<CommandResult> applyCommands(
+      WriteTxn txn,
+      CommandApplier applier,
+      List<Command> commands,
+      long timeMillis,
+      long lastRevision) {
+    List<CommandResult> results = new ArrayList<>(commands.size());
+    StampRecorder stamps = new StampRecorder(txn, timeMillis);
+    observer.entryStarted();
+    for (Command command : commands) {
+      if (txn.revision() >= lastRevision) {
+        break;
+      }
+      CommandResult result = applier.apply(command);
+      results.add(result);
+      stamps.commandApplied(command);
+      observer.commandApplied(command, result);
+    }
+    stamps.flush();
+    return results;
+  }
+
+  private void startTimelineIfNeeded(WriteTxn txn, long timeMillis) {
+    if (!hasTimeline && timeMillis != 0) {
+      txn.tablePut(SystemTable.META, Timeline.START_KEY, MemberTable.encodeId(timeMillis));
+      hasTimeline = true;
     }
   }
 

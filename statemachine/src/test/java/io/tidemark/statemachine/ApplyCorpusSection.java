@@ -27,6 +27,8 @@ final class ApplyCorpusSection {
   static final String NO_RESULTS = "no results";
   static final String MALFORMED = "malformed";
 
+  private static final long START_MILLIS = 1_767_225_600_000L;
+
   private final StateMachineFixture fixture;
   private final List<Block> blocks = new ArrayList<>();
 
@@ -83,7 +85,8 @@ final class ApplyCorpusSection {
 
   void entry(String comment, BatchId id, List<?> expected, Command... commands) {
     List<ByteString> encoded = Arrays.stream(commands).map(Command::encode).toList();
-    ByteString entry = EntryCodec.encode(id, encoded);
+    ByteString entry =
+        EntryCodec.encode(id, level().stampsEntries() ? START_MILLIS + blocks.size() : 0, encoded);
     List<String> hex = ApplyCorpus.toHex(entry.substring(0, EntryCodec.headerBytes(entry)));
     encoded.forEach(command -> hex.addAll(ApplyCorpus.toHex(command)));
     List<String> outcome = ApplyCorpus.apply(fixture, blocks.size(), entry);

@@ -125,6 +125,14 @@ final class StateMachineFixture implements AutoCloseable {
     return applied;
   }
 
+  /** Applies an entry with a time, or without one if it is 0. */
+  AppliedEntry applyAt(long timeMillis, Command... commands) {
+    index++;
+    List<ByteString> encoded = Stream.of(commands).map(Command::encode).toList();
+    return stateMachine.apply(
+        1, index, EntryCodec.encode(new BatchId(1, 2, index), timeMillis, encoded));
+  }
+
   void advance() {
     index++;
     stateMachine.advance(1, index);

@@ -3,6 +3,7 @@ package io.tidemark.mvcc.compaction;
 import com.google.protobuf.ByteString;
 import io.tidemark.mvcc.count.CountKeyCodec;
 import io.tidemark.mvcc.model.KeyComparator;
+import io.tidemark.mvcc.model.SystemTable;
 import io.tidemark.mvcc.rocksdb.RocksDbBackend;
 import io.tidemark.mvcc.rocksdb.RowIterator;
 import io.tidemark.mvcc.rocksdb.SerializedWriteBatch;
@@ -11,6 +12,7 @@ import io.tidemark.mvcc.schema.CompactionState;
 import io.tidemark.mvcc.schema.KeyCodec;
 import io.tidemark.mvcc.schema.RevisionRow;
 import io.tidemark.mvcc.schema.VersionedValue;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -107,6 +109,7 @@ public final class CompactionBatchRunner {
           oldest,
           KeyCodec.eventKey(state.targetRevision(), 0));
       deleteRollups(batch, state.targetRevision());
+      deleteRevisionRows(batch, state);
     }
     batch.put(backend.columnFamilyId(ColumnFamily.META), CompactionState.key(), next.encode());
     listener.beforeBatch(!next.isInProgress());
@@ -156,6 +159,25 @@ public final class CompactionBatchRunner {
       batch.deleteRange(
           backend.columnFamilyId(ColumnFamily.COUNT), CountKeyCodec.rollupKey(level, 0), end);
     }
+  }
+
+  /**
+   * Deletes the rows of the REVISION table that end below the target. The range starts where the
+   * previous one ended, because overlapping range tombstones would slow down the reads of all
+   * system tables.
+   */
+  private void deleteRevisionRows(SerializedWriteBatch batch, CompactionState state) {
+    batch.deleteRange(
+        backend.columnFamilyId(ColumnFamily.SYSTEM),
+        revisionRowKey(Math.max(0, state.finishedRevision())),
+        revisionRowKey(state.targetRevision()));
+  }
+
+  private static byte[] revisionRowKey(long revision) {
+    return ByteBuffer.allocate(1 + Long.BYTES)
+        .put(SystemTable.REVISION.code())
+        .putLong(revision)
+        .array();
   }
 
   private void deleteVersions(SerializedWriteBatch batch, ByteString key, List<Long> revisions) {

@@ -14,7 +14,12 @@ public enum SystemTable {
   /** The IDs of removed members, kept permanently. */
   REMOVED_MEMBER(8),
   /** The options of users, certificates and key prefixes. */
-  POLICY(9);
+  POLICY(9),
+  /**
+   * The time and user of revisions. A row's key is the last revision that it describes (8 bytes,
+   * big-endian), and physical compaction deletes the rows below the compact revision.
+   */
+  REVISION(10);
 
   private final byte code;
 

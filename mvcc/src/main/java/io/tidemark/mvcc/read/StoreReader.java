@@ -135,7 +135,19 @@ public record StoreReader(
   public boolean tableScan(
       SystemTable table, ByteString prefix, BiPredicate<ByteString, ByteString> visitor) {
     byte[] from = KeyCodec.tableKey(table, prefix);
-    byte[] end = KeyCodec.prefixEnd(from);
+    return tableScan(from, KeyCodec.prefixEnd(from), visitor);
+  }
+
+  /**
+   * Visits the rows at and after {@code first} in ascending order, until the visitor returns false.
+   */
+  public void tableScanFrom(
+      SystemTable table, ByteString first, BiPredicate<ByteString, ByteString> visitor) {
+    byte[] end = KeyCodec.prefixEnd(KeyCodec.tableKey(table, ByteString.EMPTY));
+    tableScan(KeyCodec.tableKey(table, first), end, visitor);
+  }
+
+  private boolean tableScan(byte[] from, byte[] end, BiPredicate<ByteString, ByteString> visitor) {
     try (RowIterator iterator =
         backend.newIterator(ColumnFamily.SYSTEM, snapshot, from, end, true)) {
       for (; iterator.isValid(); iterator.next()) {

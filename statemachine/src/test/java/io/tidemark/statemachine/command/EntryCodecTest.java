@@ -187,7 +187,7 @@ final class EntryCodecTest {
 
   @Test
   void rejectsUnknownKinds() {
-    for (String kind : List.of("00", "0f", "ff")) {
+    for (String kind : List.of("00", "1f", "ff")) {
       ByteString entry = EntryCodec.encode(ID, List.of(hex(kind + "00000000")));
       EntryFormatException exception =
           assertThrows(EntryFormatException.class, () -> EntryCodec.decode(entry));

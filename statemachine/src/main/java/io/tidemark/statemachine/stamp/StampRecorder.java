@@ -1,0 +1,55 @@
+package io.tidemark.statemachine.stamp;
+
+import io.tidemark.mvcc.WriteTxn;
+import io.tidemark.mvcc.model.SystemTable;
+import io.tidemark.statemachine.command.Command;
+
+/**
+ * Writes the {@link RevisionStamp}s of one entry: one for each run of revisions with the same
+ * origin, and none if the entry has no time. Confined to the apply thread.
+ */
+public final class StampRecorder {
+  private final WriteTxn txn;
+  private final long timeMillis;
+  private long first;
+  private long last;
+  private String user = "";
+  private boolean leaseExpiry;
+
+  /**
+   * Creates a recorder, before the entry's first command is applied.
+   *
+   * @param timeMillis the time of the entry, or 0 if it has none
+   */
+  public StampRecorder(WriteTxn txn, long timeMillis) {
+    this.txn = txn;
+    this.timeMillis = timeMillis;
+    this.last = txn.revision();
+    this.first = last + 1;
+  }
+
+  /** Records the revision that the command has just created, if any. */
+  public void commandApplied(Command command) {
+    if (txn.revision() == last) {
+      return;
+    }
+    String commandUser =
+        command instanceof Command.Authenticated wrapper ? wrapper.authInfo().user() : "";
+    boolean isExpiry = command instanceof Command.ExpireLease;
+    if (!commandUser.equals(user) || isExpiry != leaseExpiry) {
+      flush();
+      user = commandUser;
+      leaseExpiry = isExpiry;
+    }
+    last = txn.revision();
+  }
+
+  /** Writes the current run. Must be called after the last command. */
+  public void flush() {
+    if (timeMillis != 0 && first <= last) {
+      RevisionStamp stamp = new RevisionStamp(first, last, timeMillis, user, leaseExpiry);
+      txn.tablePut(SystemTable.REVISION, stamp.key(), stamp.value());
+    }
+    first = last + 1;
+  }
+}
