@@ -79,6 +79,13 @@ export function hex(id) {
   return BigInt(id).toString(16);
 }
 
+/** Formats milliseconds since the epoch as a local date and time: 2026-03-01 09:30:00. */
+export function formatDateTime(millis) {
+  const date = new Date(millis);
+  const day = [date.getFullYear(), date.getMonth() + 1, date.getDate()].map((part) => String(part).padStart(2, "0"));
+  return `${day.join("-")} ${formatTime(date)}`;
+}
+
 export function formatTime(date = new Date()) {
   return date.toTimeString().slice(0, 8);
 }

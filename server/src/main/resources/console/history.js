@@ -1,8 +1,8 @@
 // The retained versions of one key, newest first, with a diff for each.
 
 import { call, isAbort } from "./api.js";
-import { fromBase64, EMPTY, toBase64 } from "./bytes.js";
-import { button, count, h, show, size } from "./dom.js";
+import { fromBase64, EMPTY, renderBytes, toBase64, utf8 } from "./bytes.js";
+import { button, count, formatDateTime, h, show, size } from "./dom.js";
 import { renderDiff } from "./diff.js";
 
 const PAGE_SIZE = 50;
@@ -57,9 +57,12 @@ export class HistoryView {
     if (older && last) request.before = String(last.revision);
     try {
       const response = await call("/console/api/history", request, this.aborter.signal);
-      const page = (response.versions ?? []).map(({ revision, deleted = false, kv = null }) => ({
+      const page = (response.versions ?? []).map(({ revision, deleted = false, kv = null, time_millis = 0, user = "", lease_expired = false }) => ({
         revision: Number(revision),
         deleted,
+        time: Number(time_millis),
+        user,
+        leaseExpired: lease_expired,
         version: kv ? Number(kv.version) : 0,
         value: kv ? fromBase64(kv.value) : EMPTY,
       }));
@@ -96,7 +99,7 @@ export class HistoryView {
     show(this.change, current < 0 ? h("p", { class: "muted" }, "The key did not exist at this revision.") : this.changes(current));
   }
 
-  row({ revision, deleted, version, value }, i, current) {
+  row({ revision, deleted, version, value, time, user, leaseExpired }, i, current) {
     const before = this.versions[i + 1];
     const isCreate = !deleted && version === 1;
     const kind = deleted ? "deleted" : isCreate ? "created" : "updated";
@@ -111,6 +114,7 @@ export class HistoryView {
         h("span", {}, kind),
         h("span", { class: "size" }, deleted ? "" : size(value.length)),
         h("span", { class: "size" }, sizeDelta ? `${sizeDelta > 0 ? "+" : "−"}${count(Math.abs(sizeDelta))} B` : ""),
+        h("small", { class: "origin" }, time ? [formatDateTime(time), leaseExpired && ", lease expired", user !== "" && [" by ", renderBytes(utf8(user), { maxBytes: 100 })]] : "time unknown"),
       ),
     );
   }

@@ -45,7 +45,7 @@ export function create({ cluster, showError }) {
   }
 
   async function reloadAtRevision() {
-    await Promise.all([tree.setRevision(timeline.revision), open()]);
+    await Promise.all([tree.setRevision(timeline.revision), open(), timeline.loadTime()]);
   }
 
   async function submit(event) {

@@ -1,7 +1,8 @@
 // The revision slider. It runs from the compact revision to the current revision, and marks the
 // revisions at which the selected key changed.
 
-import { button, count, h, show } from "./dom.js";
+import { call, isAbort } from "./api.js";
+import { button, count, formatDateTime, h, show } from "./dom.js";
 
 export class Timeline {
   /**
@@ -18,13 +19,14 @@ export class Timeline {
     this.slider = h("input", { type: "range", min: "1", max: "1", value: "1", "aria-label": "Revision", oninput: () => this.go(Number(this.slider.value)) });
     this.revisionInput = h("input", { type: "text", inputmode: "numeric", class: "revision-input", "aria-label": "Revision number", onchange: () => this.go(Number(this.revisionInput.value.replaceAll(/\D/g, ""))) });
     this.statusLine = h("p", { class: "status", role: "status" });
+    this.time = h("span", { class: "time" });
     this.currentButton = button("Current", "Follow the current revision (n)", () => this.go(this.newest));
     this.low = h("span", { class: "end" });
     this.high = h("span", { class: "end" });
     this.element = h(
       "section",
       { class: "timeline", "aria-label": "Revisions" },
-      h("div", { class: "line" }, button("‹", "Previous revision ([)", () => this.step(-1)), this.revisionInput, button("›", "Next revision (])", () => this.step(1)), this.currentButton, this.statusLine),
+      h("div", { class: "line" }, button("‹", "Previous revision ([)", () => this.step(-1)), this.revisionInput, button("›", "Next revision (])", () => this.step(1)), this.currentButton, this.statusLine, this.time),
       h("div", { class: "slider-row" }, this.low, h("div", { class: "slider" }, this.track, this.slider), this.high),
     );
   }
@@ -47,6 +49,20 @@ export class Timeline {
     this.draw();
   }
 
+  /** Shows when the selected revision was created. */
+  async loadTime() {
+    this.aborter?.abort();
+    if (this.follows) return;
+    this.aborter = new AbortController();
+    const revision = this.revision;
+    try {
+      const response = await call("/console/api/revision-time", { revision: String(revision) }, this.aborter.signal);
+      if (revision === this.revision) this.time.textContent = response.time_millis ? formatDateTime(Number(response.time_millis)) : "time unknown";
+    } catch (failure) {
+      if (!isAbort(failure)) this.time.textContent = "time unknown";
+    }
+  }
+
   step(by) {
     this.go((this.follows ? this.newest : this.revision) + by);
   }
@@ -59,6 +75,7 @@ export class Timeline {
       return;
     }
     this.revision = next;
+    this.time.textContent = "";
     this.draw();
     this.onMove(next);
   }

@@ -14,6 +14,8 @@ import io.tidemark.ctl.command.auth.UserCommand;
 import io.tidemark.ctl.command.cluster.MemberChangeCommands;
 import io.tidemark.ctl.command.cluster.MemberCommand;
 import io.tidemark.ctl.command.cluster.MoveLeaderCommand;
+import io.tidemark.ctl.command.history.HistoryCommand;
+import io.tidemark.ctl.command.history.RevertCommand;
 import io.tidemark.ctl.command.kv.CompactionCommand;
 import io.tidemark.ctl.command.kv.DeleteCommand;
 import io.tidemark.ctl.command.kv.GetCommand;
@@ -211,6 +213,8 @@ public final class CtlMain {
     commands.put("txn", () -> new TxnCommand(context));
     commands.put("compaction", () -> new CompactionCommand(context));
     commands.put("watch", () -> new WatchCommand(context));
+    commands.put("history", () -> new HistoryCommand(context));
+    commands.put("revert", () -> new RevertCommand(context));
     commands.put("lease", () -> leaseCommand(context));
     // The arguments after the lock name belong to the child program. etcdctl needs "--" for that.
     commands.put(

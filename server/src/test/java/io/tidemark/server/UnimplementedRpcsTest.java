@@ -88,6 +88,7 @@ final class UnimplementedRpcsTest {
           "tidemarkpb.Console/Members",
           "tidemarkpb.Console/Children",
           "tidemarkpb.Console/History",
+          "tidemarkpb.Console/RevisionTime",
           "tidemarkpb.Policies/Set",
           "tidemarkpb.Policies/Delete",
           "tidemarkpb.Policies/List",

@@ -15,6 +15,7 @@ import java.util.Locale;
  */
 public final class GoFormat {
   private static final long NANOS_PER_SECOND = 1_000_000_000L;
+  private static final int ABBREVIATED_BYTES = 40;
 
   private GoFormat() {}
 
@@ -39,6 +40,13 @@ public final class GoFormat {
 
   public static String quote(String text) {
     return quote(ByteString.copyFromUtf8(text));
+  }
+
+  /** Quotes the first 40 bytes of a value, and gives the size of a longer one. */
+  public static String quoteAbbreviated(ByteString value) {
+    return value.size() <= ABBREVIATED_BYTES
+        ? quote(value)
+        : quote(value.substring(0, ABBREVIATED_BYTES)) + "... (" + formatSize(value.size()) + ")";
   }
 
   private static void appendQuoted(StringBuilder text, int codePoint) {

@@ -4,12 +4,23 @@ import io.tidemark.clusterconfig.types.GoDuration;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.OffsetDateTime;
+import java.time.format.DateTimeFormatter;
+import java.time.format.DateTimeFormatterBuilder;
 import java.time.format.DateTimeParseException;
+import java.util.Locale;
 import java.util.Optional;
 
-/** Parses a point in time on the command line. Stateless. */
+/** Parses and formats points in time on the command line. Stateless. */
 public final class TimeArgument {
+  private static final DateTimeFormatter FORMAT =
+      new DateTimeFormatterBuilder().appendInstant(3).toFormatter(Locale.ROOT);
+
   private TimeArgument() {}
+
+  /** Formats milliseconds since the epoch in UTC, such that {@link #parse} accepts the result. */
+  public static String format(long timeMillis) {
+    return FORMAT.format(Instant.ofEpochMilli(timeMillis));
+  }
 
   /**
    * Parses an RFC 3339 time such as {@code 2026-03-01T09:30:00Z}, or a Go duration such as {@code

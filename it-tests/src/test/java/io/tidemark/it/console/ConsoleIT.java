@@ -20,6 +20,8 @@ import io.tidemark.tools.harness.ProcessCluster;
 import io.tidemark.tools.process.Product;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Year;
+import java.time.ZoneId;
 import java.util.Base64;
 import java.util.List;
 import java.util.Locale;
@@ -180,6 +182,9 @@ class ConsoleIT {
     browserPage.awaitTexts(".diff .removed", "-\n\"retries\": 3,");
     browserPage.awaitTexts(".diff .added", "+\n\"retries\": 5,");
     browserPage.awaitTexts(TREE_ROW + "[aria-level='2']", "▾\nconfig/\n9", "▸\nregistry/\n900");
+    String year = Year.now(ZoneId.systemDefault()) + "-";
+    browserPage.awaitText(".timeline .time", year);
+    browserPage.awaitText(".versions .origin", year);
     screenshot("history");
     browserPage.press("n");
     browserPage.awaitTexts(".timeline .status", "Showing the current revision");

@@ -28,7 +28,8 @@ public record LearnerCallFilter(BooleanSupplier isLearner) implements CallFilter
           HealthGrpc.getWatchMethod().getFullMethodName(),
           ConsoleGrpc.getMembersMethod().getFullMethodName(),
           ConsoleGrpc.getChildrenMethod().getFullMethodName(),
-          ConsoleGrpc.getHistoryMethod().getFullMethodName());
+          ConsoleGrpc.getHistoryMethod().getFullMethodName(),
+          ConsoleGrpc.getRevisionTimeMethod().getFullMethodName());
 
   @Override
   public @Nullable EtcdError check(String method, Metadata headers, @Nullable MessageLite request) {

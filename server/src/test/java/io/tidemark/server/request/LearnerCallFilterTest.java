@@ -51,7 +51,8 @@ final class LearnerCallFilterTest {
           "grpc.health.v1.Health/Watch",
           "tidemarkpb.Console/Members",
           "tidemarkpb.Console/Children",
-          "tidemarkpb.Console/History");
+          "tidemarkpb.Console/History",
+          "tidemarkpb.Console/RevisionTime");
 
   private static final PutRequest PUT =
       PutRequest.newBuilder()

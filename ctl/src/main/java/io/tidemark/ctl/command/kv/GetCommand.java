@@ -8,14 +8,18 @@ import io.tidemark.api.etcdserverpb.RangeResponse;
 import io.tidemark.ctl.cli.CommandException;
 import io.tidemark.ctl.cli.ConsistencyOption;
 import io.tidemark.ctl.cli.KeyRangeArgument;
+import io.tidemark.ctl.cli.TimeArgument;
 import io.tidemark.ctl.client.ClusterConnection;
 import io.tidemark.ctl.command.CliContext;
+import io.tidemark.ctl.command.history.HistoryClient;
 import io.tidemark.ctl.output.Printer;
 import io.tidemark.ctl.output.SimplePrinter;
 import io.tidemark.mvcc.model.KeyRange;
+import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -40,6 +44,12 @@ public final class GetCommand implements Callable<Integer> {
 
   @Option(names = "--rev", defaultValue = "0", description = "Revision to read at.")
   long revision;
+
+  @Option(
+      names = "--at",
+      paramLabel = "TIME",
+      description = "Time to read at: RFC 3339, or a duration ago such as 10m.")
+  @Nullable String at;
 
   @Option(names = "--order", defaultValue = "", description = "Sort order: ASCEND or DESCEND.")
   String order = "";
@@ -90,7 +100,17 @@ public final class GetCommand implements Callable<Integer> {
               + "`");
     }
     Printer printer = context.printer(content());
+    if (at != null && revision != 0) {
+      throw CommandException.badArguments(
+          "`--at` and `--rev` cannot be set at the same time, choose one");
+    }
+    Instant time = at == null ? null : TimeArgument.parse(at);
     try (ClusterConnection clusterConnection = context.connect()) {
+      if (time != null) {
+        long resolved =
+            HistoryClient.revisionAt(clusterConnection, time, !request.getSerializable());
+        request = request.toBuilder().setRevision(resolved).build();
+      }
       var kv =
           clusterConnection.withCommandTimeout(KVGrpc.newBlockingStub(clusterConnection.channel()));
       if (stream) {

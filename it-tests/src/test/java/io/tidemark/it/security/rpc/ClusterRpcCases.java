@@ -31,6 +31,7 @@ import io.tidemark.api.tidemarkpb.PoliciesGrpc;
 import io.tidemark.api.tidemarkpb.Policy;
 import io.tidemark.api.tidemarkpb.PolicyListRequest;
 import io.tidemark.api.tidemarkpb.PolicyRequest;
+import io.tidemark.api.tidemarkpb.RevisionTimeRequest;
 import io.tidemark.it.security.rpc.RpcCases.RequiredAccess;
 import io.tidemark.it.security.rpc.RpcCases.RpcCase;
 import java.util.List;
@@ -188,6 +189,12 @@ final class ClusterRpcCases {
             ConsoleGrpc.getHistoryMethod(),
             HistoryRequest.newBuilder().setKey(bytes("k")).build(),
             RequiredAccess.KEYS,
+            OK),
+        new RpcCase(
+            "RevisionTime",
+            ConsoleGrpc.getRevisionTimeMethod(),
+            RevisionTimeRequest.newBuilder().setTimeMillis(1).build(),
+            RequiredAccess.ANY_USER,
             OK),
         new RpcCase(
             "Children of the whole keyspace",

@@ -107,6 +107,7 @@ record FuzzSeed(
       Console/Members /console/api/members
       Console/Children /console/api/children
       Console/History /console/api/history
+      Console/RevisionTime /console/api/revision-time
       Policies/Set /tidemark/policy/set
       Policies/Delete /tidemark/policy/delete
       Policies/List /tidemark/policy/list

@@ -37,7 +37,8 @@ final class GatewayRoutes {
     return new GatewayRoutes()
         .add("members", ConsoleGrpc.getMembersMethod())
         .add("children", ConsoleGrpc.getChildrenMethod())
-        .add("history", ConsoleGrpc.getHistoryMethod());
+        .add("history", ConsoleGrpc.getHistoryMethod())
+        .add("revision-time", ConsoleGrpc.getRevisionTimeMethod());
   }
 
   /** Returns the routes of the policy service, relative to {@code /tidemark/policy/}. */

@@ -12,6 +12,8 @@ import io.tidemark.api.tidemarkpb.KeyVersion;
 import io.tidemark.api.tidemarkpb.MemberView;
 import io.tidemark.api.tidemarkpb.MembersRequest;
 import io.tidemark.api.tidemarkpb.MembersResponse;
+import io.tidemark.api.tidemarkpb.RevisionTimeRequest;
+import io.tidemark.api.tidemarkpb.RevisionTimeResponse;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.raftcore.StatusReporter;
@@ -23,11 +25,13 @@ import io.tidemark.server.request.ResponseHeaders;
 import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.rpc.Responder;
+import io.tidemark.statemachine.stamp.RevisionStamp;
+import io.tidemark.statemachine.stamp.StampTable;
 import java.util.List;
 
 /**
- * Implements {@code tidemarkpb.Console}. Reads are serializable rather than linearizable, because
- * the console shows the state of the member that it is connected to.
+ * Implements {@code tidemarkpb.Console}. By default, reads are serializable rather than
+ * linearizable, because the console shows the state of the member that it is connected to.
  */
 public final class ConsoleService {
   private static final int MAX_VERSIONS = 100;
@@ -61,7 +65,8 @@ public final class ConsoleService {
     methodRegistry
         .add(ConsoleGrpc.getMembersMethod(), MembersRequest.parser(), this::members)
         .add(ConsoleGrpc.getChildrenMethod(), ChildrenRequest.parser(), this::children)
-        .add(ConsoleGrpc.getHistoryMethod(), HistoryRequest.parser(), this::history);
+        .add(ConsoleGrpc.getHistoryMethod(), HistoryRequest.parser(), this::history)
+        .add(ConsoleGrpc.getRevisionTimeMethod(), RevisionTimeRequest.parser(), this::revisionTime);
   }
 
   /**
@@ -128,7 +133,7 @@ public final class ConsoleService {
       return;
     }
     readHandler.read(
-        false,
+        request.getLinearizable(),
         readExecutors.scans(),
         permissionChecker -> permissionChecker.checkRead(request.getKey(), ByteString.EMPTY),
         responder,
@@ -151,6 +156,13 @@ public final class ConsoleService {
             return false;
           }
           KeyVersion.Builder keyVersion = KeyVersion.newBuilder().setRevision(version.revision());
+          RevisionStamp stamp = StampTable.find(view, version.revision());
+          if (stamp != null) {
+            keyVersion
+                .setTimeMillis(stamp.timeMillis())
+                .setUser(stamp.user())
+                .setLeaseExpired(stamp.leaseExpiry());
+          }
           if (version.kv() == null) {
             response.addVersions(keyVersion.setDeleted(true));
           } else {
@@ -160,6 +172,33 @@ public final class ConsoleService {
           return true;
         });
     return response.build();
+  }
+
+  /** Any authenticated user may call this, so the response names no user and no key. */
+  private void revisionTime(RevisionTimeRequest request, Responder responder) {
+    readHandler.read(
+        request.getLinearizable(),
+        readExecutors.scans(),
+        RequiredPermission.AUTHENTICATED,
+        responder,
+        view -> CompositeMessage.of(revisionTime(view, request)));
+  }
+
+  private RevisionTimeResponse revisionTime(ReadView view, RevisionTimeRequest request) {
+    long now = System.currentTimeMillis();
+    long revision = request.getRevision();
+    if (revision == 0 && request.getTimeMillis() >= 0 && request.getTimeMillis() <= now) {
+      revision = StampTable.revisionAt(view, request.getTimeMillis(), now).orElse(0);
+    }
+    RevisionStamp stamp = StampTable.find(view, revision);
+    RevisionStamp oldest = StampTable.ceiling(view, 0);
+    return RevisionTimeResponse.newBuilder()
+        .setHeader(responseHeaders.build(view.revision()))
+        .setRevision(revision)
+        .setTimeMillis(stamp == null ? 0 : stamp.timeMillis())
+        .setNowMillis(now)
+        .setOldestTimeMillis(oldest == null ? 0 : oldest.timeMillis())
+        .build();
   }
 
   /**

@@ -1,0 +1,70 @@
+package io.tidemark.ctl.command.history;
+
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.tidemark.api.tidemarkpb.ConsoleGrpc;
+import io.tidemark.api.tidemarkpb.ConsoleGrpc.ConsoleBlockingStub;
+import io.tidemark.api.tidemarkpb.RevisionTimeRequest;
+import io.tidemark.api.tidemarkpb.RevisionTimeResponse;
+import io.tidemark.ctl.cli.CommandException;
+import io.tidemark.ctl.cli.TimeArgument;
+import io.tidemark.ctl.client.ClusterConnection;
+import java.time.Instant;
+import java.util.function.Function;
+
+/** Calls the RPCs that know the time of revisions, which only Tidemark has. Blocks. */
+public final class HistoryClient {
+  private HistoryClient() {}
+
+  /**
+   * Returns the revision that was current at a time.
+   *
+   * @throws CommandException if the time is in the future, or the server cannot tell the revision
+   */
+  public static long revisionAt(ClusterConnection connection, Instant time, boolean linearizable) {
+    long millis = time.toEpochMilli();
+    RevisionTimeRequest request =
+        RevisionTimeRequest.newBuilder()
+            .setTimeMillis(millis)
+            .setLinearizable(linearizable)
+            .build();
+    RevisionTimeResponse response = call(connection, stub -> stub.revisionTime(request));
+    if (response.getRevision() != 0) {
+      return response.getRevision();
+    }
+    String cause;
+    if (millis > response.getNowMillis()) {
+      cause =
+          "it is in the future; the member's clock shows "
+              + TimeArgument.format(response.getNowMillis());
+    } else if (millis < response.getOldestTimeMillis()) {
+      cause =
+          "it has been compacted, or is from before feature level 2; the oldest available time is "
+              + TimeArgument.format(response.getOldestTimeMillis());
+    } else {
+      cause =
+          "revisions from before feature level 2, or from etcd, have no time; give a revision instead";
+    }
+    throw new CommandException(
+        CommandException.ERROR,
+        "no revision is known for " + TimeArgument.format(millis) + ": " + cause);
+  }
+
+  static <T> T call(ClusterConnection connection, Function<ConsoleBlockingStub, T> rpc) {
+    try {
+      return connection.callWithTokenRefresh(
+          () ->
+              rpc.apply(
+                  connection.withCommandTimeout(
+                      ConsoleGrpc.newBlockingStub(connection.channel()))));
+    } catch (StatusRuntimeException e) {
+      if (e.getStatus().getCode() != Status.Code.UNIMPLEMENTED) {
+        throw e;
+      }
+      throw new CommandException(
+          CommandException.BAD_FEATURE,
+          "the server does not record the time of revisions, which needs Tidemark 0.2 or later;"
+              + " with etcd, use get --rev, watch --rev or revert --to-revision");
+    }
+  }
+}

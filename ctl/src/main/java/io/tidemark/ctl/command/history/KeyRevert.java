@@ -1,0 +1,97 @@
+package io.tidemark.ctl.command.history;
+
+import com.google.protobuf.ByteString;
+import io.tidemark.api.etcdserverpb.Compare;
+import io.tidemark.api.etcdserverpb.RequestOp;
+import io.tidemark.api.etcdserverpb.TxnRequest;
+import io.tidemark.api.mvccpb.KeyValue;
+import io.tidemark.ctl.cli.GoFormat;
+import io.tidemark.mvcc.model.KeyComparator;
+import java.util.Objects;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The change that returns one key to an earlier state.
+ *
+ * @param current the key-value to replace, or null if the key does not exist
+ * @param target the key-value to restore, or null to delete the key
+ */
+record KeyRevert(ByteString key, @Nullable KeyValue current, @Nullable KeyValue target) {
+  /** Visits the keys whose value or lease differs between two revisions, in ascending order. */
+  static void forEach(RangePager currentKeys, RangePager targetKeys, Consumer<KeyRevert> visitor) {
+    KeyValue current = currentKeys.next();
+    KeyValue target = targetKeys.next();
+    while (current != null || target != null) {
+      if (current != null
+          && (target == null || KeyComparator.compare(current.getKey(), target.getKey()) < 0)) {
+        visitor.accept(new KeyRevert(current.getKey(), current, null));
+        current = currentKeys.next();
+      } else if (target != null && (current == null || !current.getKey().equals(target.getKey()))) {
+        visitor.accept(new KeyRevert(target.getKey(), null, target));
+        target = targetKeys.next();
+      } else if (current != null && target != null) {
+        if (!current.getValue().equals(target.getValue())
+            || current.getLease() != target.getLease()) {
+          visitor.accept(new KeyRevert(current.getKey(), current, target));
+        }
+        current = currentKeys.next();
+        target = targetKeys.next();
+      }
+    }
+  }
+
+  /** Returns the lease to attach the key to, or 0 for none. */
+  long lease() {
+    return target == null ? 0 : target.getLease();
+  }
+
+  /** Returns an upper bound of the bytes that the change sends or replaces. */
+  long sizeBytes() {
+    return toGuardedOp().getSerializedSize() + (current == null ? 0L : current.getSerializedSize());
+  }
+
+  /**
+   * Returns a nested transaction that makes the change unless the key has changed since {@link
+   * #current}.
+   */
+  RequestOp toGuardedOp() {
+    TxnRequest.Builder txn = TxnRequest.newBuilder();
+    txn.addCompareBuilder()
+        .setKey(key)
+        .setTarget(Compare.CompareTarget.MOD)
+        .setResult(Compare.CompareResult.EQUAL)
+        .setModRevision(current == null ? 0 : current.getModRevision());
+    if (target == null) {
+      txn.addSuccessBuilder().getRequestDeleteRangeBuilder().setKey(key);
+    } else {
+      txn.addSuccessBuilder()
+          .getRequestPutBuilder()
+          .setKey(key)
+          .setValue(target.getValue())
+          .setLease(target.getLease());
+    }
+    return RequestOp.newBuilder().setRequestTxn(txn).build();
+  }
+
+  /** Returns the key's line in the difference. */
+  String describe() {
+    String action = target == null ? "delete" : current == null ? "create" : "update";
+    return Stream.of(current, target)
+        .filter(Objects::nonNull)
+        .map(KeyRevert::describe)
+        .collect(Collectors.joining(" -> ", action + " " + GoFormat.quote(key) + ": ", ""));
+  }
+
+  private static String describe(KeyValue kv) {
+    return GoFormat.quoteAbbreviated(kv.getValue())
+        + (kv.getLease() == 0 ? "" : " with lease %016x".formatted(kv.getLease()));
+  }
+
+  /** Returns the line that replaces {@link #describe()} if the lease has expired or was revoked. */
+  String describeSkipped() {
+    return "skip %s: lease %016x no longer exists".formatted(GoFormat.quote(key), lease());
+  }
+}

@@ -1,0 +1,123 @@
+package io.tidemark.ctl.command.history;
+
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.tidemark.api.errors.EtcdError;
+import io.tidemark.api.etcdserverpb.KVGrpc;
+import io.tidemark.api.etcdserverpb.TxnRequest;
+import io.tidemark.api.etcdserverpb.TxnResponse;
+import io.tidemark.ctl.cli.GoFormat;
+import io.tidemark.ctl.cli.RpcErrorFormatter;
+import io.tidemark.ctl.client.ClusterConnection;
+import java.io.PrintStream;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Writes {@link KeyRevert}s in transactions of bounded size, and prints the keys that it cannot
+ * revert. Each key has its own guard, so a concurrent change of one key does not hold up the
+ * others. Blocks.
+ */
+final class RevertWriter {
+  /** The default of {@code --max-txn-ops} is 128, and a nested transaction counts once more. */
+  private static final int MAX_KEYS = 127;
+
+  /** Below the default of {@code --max-request-bytes}. */
+  private static final long MAX_BYTES = 1 << 20;
+
+  private final ClusterConnection connection;
+  private final PrintStream out;
+  private final List<KeyRevert> batch = new ArrayList<>();
+  private long batchBytes;
+  private long reverted;
+  private long failed;
+
+  RevertWriter(ClusterConnection connection, PrintStream out) {
+    this.connection = connection;
+    this.out = out;
+  }
+
+  /** Returns the number of keys that are known to be written. */
+  long reverted() {
+    return reverted;
+  }
+
+  /** Returns the number of keys that were changed concurrently or are too large. */
+  long failed() {
+    return failed;
+  }
+
+  void add(KeyRevert change) {
+    long bytes = change.sizeBytes();
+    if (batch.size() == MAX_KEYS || batchBytes + bytes > MAX_BYTES) {
+      flush();
+    }
+    batch.add(change);
+    batchBytes += bytes;
+  }
+
+  void flush() {
+    if (!batch.isEmpty()) {
+      write(batch);
+    }
+    batch.clear();
+    batchBytes = 0;
+  }
+
+  private void write(List<KeyRevert> changes) {
+    TxnRequest request =
+        TxnRequest.newBuilder()
+            .addAllSuccess(changes.stream().map(KeyRevert::toGuardedOp).toList())
+            .build();
+    TxnResponse response;
+    try {
+      response =
+          connection.callWithTokenRefresh(
+              () ->
+                  connection
+                      .withCommandTimeout(KVGrpc.newBlockingStub(connection.channel()))
+                      .txn(request));
+    } catch (StatusRuntimeException e) {
+      handleFailure(changes, e);
+      return;
+    }
+    for (int i = 0; i < changes.size(); i++) {
+      if (response.getResponses(i).getResponseTxn().getSucceeded()) {
+        reverted++;
+      } else {
+        fail(changes.get(i), "changed by another client");
+      }
+    }
+  }
+
+  /**
+   * Splits a transaction that exceeds a limit of the server, or refers to a lease that has just
+   * ended.
+   */
+  private void handleFailure(List<KeyRevert> changes, StatusRuntimeException failure) {
+    String message = failure.getStatus().getDescription();
+    boolean leaseEnded = EtcdError.LEASE_NOT_FOUND.message().equals(message);
+    // gRPC rejects a request that is far too large. etcd's own errors with this code are not about
+    // size.
+    boolean tooLarge =
+        EtcdError.REQUEST_TOO_LARGE.message().equals(message)
+            || (failure.getStatus().getCode() == Status.Code.RESOURCE_EXHAUSTED
+                && !String.valueOf(message).startsWith("etcdserver: "));
+    boolean tooManyOps = EtcdError.TOO_MANY_OPS.message().equals(message);
+    if (changes.size() > 1 && (leaseEnded || tooLarge || tooManyOps)) {
+      write(changes.subList(0, changes.size() / 2));
+      write(changes.subList(changes.size() / 2, changes.size()));
+    } else if (leaseEnded) {
+      out.print(changes.get(0).describeSkipped() + "\n");
+    } else if (tooLarge) {
+      fail(changes.get(0), RpcErrorFormatter.message(failure));
+    } else {
+      throw failure;
+    }
+  }
+
+  private void fail(KeyRevert change, String cause) {
+    failed++;
+    out.print("not reverted " + GoFormat.quote(change.key()) + ": " + cause + "\n");
+  }
+}

@@ -1,0 +1,345 @@
+package io.tidemark.it.clients;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.tidemark.api.etcdserverpb.LeaseGrantRequest;
+import io.tidemark.api.mvccpb.Event;
+import io.tidemark.api.mvccpb.KeyValue;
+import io.tidemark.ctl.CtlMain;
+import io.tidemark.ctl.cli.TimeArgument;
+import io.tidemark.it.support.ClustersExtension;
+import io.tidemark.it.support.RequiresEtcd37;
+import io.tidemark.it.support.TidemarkctlRunner;
+import io.tidemark.testkit.TidemarkCluster;
+import io.tidemark.testkit.TidemarkMember;
+import io.tidemark.tools.client.MemberClient;
+import io.tidemark.tools.client.WatchProbe;
+import io.tidemark.tools.harness.ClusterSpec;
+import io.tidemark.tools.harness.ProcessCluster;
+import io.tidemark.tools.process.Await;
+import io.tidemark.tools.process.ExternalCommand;
+import io.tidemark.tools.process.ExternalCommand.Result;
+import io.tidemark.tools.process.Product;
+import java.io.ByteArrayOutputStream;
+import java.io.InputStream;
+import java.io.PrintStream;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.Supplier;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests {@code tidemarkctl history}, {@code get --at} and {@code revert}. */
+@Tag("clients")
+final class HistoryIT {
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
+  private static final Pattern TIME = Pattern.compile("\\d{4}-\\d\\d-\\d\\dT[\\d:]{8}\\.\\d{3}Z");
+
+  @RegisterExtension final ClustersExtension clustersExtension = ClustersExtension.perTest();
+  @TempDir Path directory;
+  private String endpoint = "";
+
+  @BeforeEach
+  void assumeTidemark() {
+    assumeTrue(Product.underTest() == Product.TIDEMARK, "Tidemark only");
+  }
+
+  private MemberClient use(TidemarkMember member) {
+    endpoint = member.clientEndpoint().toString();
+    return clustersExtension.register(MemberClient.connect(member.clientEndpoint().getPort()));
+  }
+
+  private Result run(String arguments) {
+    return TidemarkctlRunner.of("--endpoints=" + endpoint).with(arguments.split(" ", -1)).run();
+  }
+
+  private String ctl(String arguments) {
+    Result result = run(arguments);
+    assertEquals(0, result.exitCode(), result::describe);
+    return result.out();
+  }
+
+  private String error(String arguments) {
+    Result result = run(arguments);
+    return result.exitCode() + " " + result.err().strip();
+  }
+
+  private static String maskTimes(String text) {
+    return TIME.matcher(text).replaceAll("TIME").replaceAll(" +", " ");
+  }
+
+  /** Returns a time after all earlier writes and before all later ones. */
+  private static String mark() {
+    long now = System.currentTimeMillis();
+    Await.until("the next millisecond", TIMEOUT, () -> System.currentTimeMillis() > now);
+    return TimeArgument.format(now);
+  }
+
+  @Test
+  @Tag("long")
+  void everyMemberKnowsWhoChangedAKeyAndWhen() {
+    try (TidemarkCluster cluster =
+        TidemarkCluster.builder().withNodes(3).withAdditionalArgs("--bcrypt-cost=4").start()) {
+      use(cluster.member(0));
+      Await.until(
+          "feature level 2",
+          TIMEOUT,
+          () -> run("policy set --prefix x --coalesce").exitCode() == 0);
+      String empty = mark();
+      ctl("put k 1");
+      String first = mark();
+      ctl("put k 2 --lease=" + ctl("lease grant 100").split(" ", -1)[1]);
+      Await.until(
+          "the expiry",
+          TIMEOUT,
+          () -> {
+            cluster.leaseClock().advance(Duration.ofSeconds(50));
+            return ctl("get k").isEmpty();
+          });
+      for (String command :
+          List.of(
+              "user add root:p", "user grant-role root root", "user add ann:p", "auth enable")) {
+        ctl(command);
+      }
+      ctl("--user=root:p put k " + "3".repeat(41));
+      ctl("--user=root:p del k");
+
+      String history = ctl("--user=root:p history k");
+      assertEquals(
+          """
+          REVISION TIME USER CHANGE VALUE
+          6 TIME "root" deleted
+          5 TIME "root" created "3333333333333333333333333333333333333333"... (41 B)
+          4 TIME - expired
+          3 TIME - updated "2"
+          2 TIME - created "1"
+          """,
+          maskTimes(history));
+      List<String> times = TIME.matcher(history).results().map(MatchResult::group).toList();
+      assertTrue(empty.compareTo(times.get(4)) < 0 && times.get(4).compareTo(first) <= 0, history);
+      for (TidemarkMember member : cluster.members()) {
+        use(member);
+        assertEquals(history, ctl("--user=root:p history k"));
+        assertEquals("k\n1\n", ctl("--user=root:p get k --at " + first));
+      }
+      assertEquals("", ctl("--user=root:p get k --at " + empty));
+      assertEquals("1 Error: etcdserver: permission denied", error("--user=ann:p history k"));
+      assertEquals(
+          "1 Error: etcdserver: permission denied", error("--user=ann:p get k --at " + first));
+      assertEquals("1 Error: etcdserver: user name is empty", error("get k --at " + first));
+
+      ctl("--user=root:p compaction 4");
+      assertEquals(
+          "1 Error: no revision is known for "
+              + first
+              + ": it has been compacted, or is from before feature level 2; the oldest available time is "
+              + times.get(2),
+          error("--user=root:p get k --at " + first));
+      assertEquals(
+          "1 Error: no revision is known for TIME: it is in the future; the member's clock shows TIME",
+          maskTimes(error("--user=root:p get k --at 2999-01-01T00:00:00+01:00")));
+    }
+  }
+
+  @Test
+  void rejectsInvalidArguments() {
+    endpoint = "127.0.0.1:1";
+    assertEquals(
+        "128 Error: invalid time \"2026-03-01\": use RFC 3339 with a time zone, such as 2026-03-01T09:30:00Z, or a duration ago, such as 10m",
+        error("get k --at 2026-03-01"));
+    assertEquals(
+        "128 Error: `--at` and `--rev` cannot be set at the same time, choose one",
+        error("get k --at 1m --rev 2"));
+    for (String options : List.of("", " --to-revision -1", " --to-revision 2 --to-time 1m")) {
+      assertEquals(
+          "128 Error: give either --to-time or a positive --to-revision",
+          error("revert /" + options));
+    }
+  }
+
+  @Test
+  void revertWritesGuardedRevisionsThatWatchersSee() {
+    try (TidemarkCluster cluster =
+        TidemarkCluster.builder().withAdditionalArgs("--max-txn-ops=8").start()) {
+      MemberClient client = use(cluster.member(0));
+      assertGuardedRevert(client, () -> "--to-time=" + mark());
+      assertRevertsADeletion(client, 200, 10);
+      for (int i = 0; i < 120; i++) {
+        client.put("k", "v" + i).orThrow();
+      }
+      assertEquals(1 + 120, ctl("history k --limit 0").lines().count());
+      assertEquals("0 There are older versions; raise --limit to see them.", error("history k"));
+    }
+  }
+
+  @Test
+  @Tag("long")
+  void revertsMoreThanAPageOrATransactionHolds() {
+    try (TidemarkCluster cluster = TidemarkCluster.builder().start()) {
+      MemberClient client = use(cluster.member(0));
+      assertRevertsADeletion(client, 70, 400_000);
+      assertRevertsADeletion(client, 3_000, 10);
+    }
+  }
+
+  @Test
+  @Tag("long")
+  @RequiresEtcd37
+  void etcdSupportsOnlyRevertingToARevision() {
+    ProcessCluster etcd = clustersExtension.start(ClusterSpec.of(1, Product.ETCD));
+    endpoint = etcd.endpoint(0);
+    assertGuardedRevert(etcd.client(0), () -> "--to-revision=7");
+    assertRevertsADeletion(etcd.client(0), 300, 10);
+    for (String command : List.of("history k", "get k --at 1s", "revert / --to-time 1s")) {
+      assertEquals(
+          "4 Error: the server does not record the time of revisions, which needs Tidemark 0.2 or later; with etcd, use get --rev, watch --rev or revert --to-revision",
+          error(command));
+    }
+
+    Path file = directory.resolve("etcd.db");
+    ctl("snapshot save " + file);
+    endpoint = clustersExtension.start(ClusterSpec.of(1).restoredFrom(file)).endpoint(0);
+    assertEquals(
+        "0 Revisions before the compact revision or before feature level 2 have no time and no user.",
+        error("history /a/same"));
+    assertEquals(
+        "1 Error: no revision is known for TIME: revisions from before feature level 2, or from etcd, have no time; give a revision instead",
+        maskTimes(error("get k --at 1s")));
+
+    ctl("put /a/same 2");
+    String history = ctl("history /a/same --limit 1");
+    assertEquals(
+        "REVISION TIME USER CHANGE VALUE\n# TIME - updated \"2\"\n",
+        maskTimes(history).replaceAll("\n\\d+", "\n#"));
+    Path second = directory.resolve("tidemark.db");
+    ctl("snapshot save " + second);
+    endpoint = clustersExtension.start(ClusterSpec.of(1).restoredFrom(second)).endpoint(0);
+    assertEquals(history, ctl("history /a/same --limit 1"));
+    endpoint =
+        clustersExtension.start(ClusterSpec.of(1, Product.ETCD).restoredFrom(second)).endpoint(0);
+    assertEquals("/a/same\n2\n", ctl("get /a/same"));
+  }
+
+  private void assertRevertsADeletion(MemberClient client, int keys, int valueBytes) {
+    long revision = 0;
+    for (int i = 0; i < keys; i++) {
+      revision =
+          client.put("/many/" + i, i + "v".repeat(valueBytes)).orThrow().getHeader().getRevision();
+    }
+    String before = ctl("get --prefix /many/");
+    ctl("del --prefix /many/");
+    assertTrue(
+        ctl("revert /many/ --to-revision " + revision).endsWith("\nReverted " + keys + " keys\n"));
+    assertTrue(before.equals(ctl("get --prefix /many/")), "the keys differ");
+    assertTrue(
+        ctl("revert /many/ --to-revision " + revision).endsWith(": 0 keys to change, 0 skipped\n"));
+    ctl("del --prefix /many/");
+  }
+
+  /** Expects an empty store. {@code target} is called at revision 7. */
+  private void assertGuardedRevert(MemberClient client, Supplier<String> target) {
+    for (long lease = 1; lease <= 3; lease++) {
+      var unused =
+          client
+              .lease()
+              .leaseGrant(LeaseGrantRequest.newBuilder().setID(lease).setTTL(600).build());
+      ctl("put /a/lease" + lease + " 1 --lease=" + lease);
+    }
+    List.of("raced", "same", "updated").forEach(key -> ctl("put /a/" + key + " 1"));
+    String revert = "revert /a/ " + target.get();
+    ctl("del --prefix /a/");
+    List.of("/a/new 2", "/a/same 1", "/a/updated 2", "/b 2").forEach(put -> ctl("put " + put));
+    ctl("lease revoke 2");
+    String difference =
+        """
+        create "/a/lease1": "1" with lease 0000000000000001
+        skip "/a/lease2": lease 0000000000000002 no longer exists
+        create "/a/lease3": "1" with lease 0000000000000003
+        delete "/a/new": "2"
+        create "/a/raced": "1"
+        update "/a/updated": "2" -> "1"
+        From revision 12 to 7: 5 keys to change, 1 skipped
+        """;
+    assertEquals(difference, ctl(revert + " --dry-run"));
+
+    try (WatchProbe watch = client.watch().create("/", "0", 13)) {
+      Result result =
+          runWithConcurrentWrites(
+              revert,
+              () -> {
+                ctl("put /a/raced other");
+                ctl("lease revoke 3");
+              });
+      assertEquals(
+          new Result(
+              1,
+              difference
+                  + """
+              skip "/a/lease3": lease 0000000000000003 no longer exists
+              not reverted "/a/raced": changed by another client
+              Reverted 3 keys
+              """,
+              "Error: 1 key could not be reverted; see the lines that start with \"not reverted\"\n"),
+          result);
+      ctl("put /end 1");
+      assertEquals(
+          List.of(
+              "PUT /a/raced other 0",
+              "PUT /a/lease1 1 1",
+              "DELETE /a/new  0",
+              "PUT /a/updated 1 0",
+              "PUT /end 1 0"),
+          watch.awaitEvents(watch.awaitCreated(0).getWatchId(), 5).stream()
+              .map(HistoryIT::describe)
+              .toList());
+    }
+    assertEquals(
+        "1 Error: etcdserver: mvcc: required revision is a future revision",
+        error("revert /a/ --to-revision 1000"));
+  }
+
+  private static String describe(Event event) {
+    KeyValue kv = event.getKv();
+    return event.getType()
+        + " "
+        + kv.getKey().toStringUtf8()
+        + " "
+        + kv.getValue().toStringUtf8()
+        + " "
+        + kv.getLease();
+  }
+
+  /** Runs {@code writes} when the command has printed the difference, and before it writes. */
+  private Result runWithConcurrentWrites(String arguments, Runnable writes) {
+    ByteArrayOutputStream err = new ByteArrayOutputStream();
+    ByteArrayOutputStream out =
+        new ByteArrayOutputStream() {
+          private boolean written;
+
+          @Override
+          public void flush() {
+            if (!written && toString(UTF_8).contains("From revision")) {
+              written = true;
+              writes.run();
+            }
+          }
+        };
+    int exitCode =
+        CtlMain.run(
+            ("--endpoints=" + endpoint + " " + arguments).split(" ", -1),
+            ExternalCommand.TIDEMARKCTL_TIMEOUTS,
+            InputStream.nullInputStream(),
+            new PrintStream(out, true, UTF_8),
+            new PrintStream(err, true, UTF_8));
+    return new Result(exitCode, out.toString(UTF_8), err.toString(UTF_8));
+  }
+}
