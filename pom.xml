@@ -26,6 +26,7 @@
     <module>statemachine</module>
     <module>raft-core</module>
     <module>backup</module>
+    <module>backup-s3</module>
     <module>server</module>
     <module>ctl</module>
     <module>testkit</module>
@@ -64,6 +65,7 @@
     <coverage.agent />
 
     <archunit.version>1.4.1</archunit.version>
+    <aws-sdk.version>2.59.7</aws-sdk.version>
     <bcrypt.version>0.10.2</bcrypt.version>
     <error-prone.version>2.42.0</error-prone.version>
     <google-java-format.version>1.28.0</google-java-format.version>
@@ -181,6 +183,33 @@
         <groupId>org.rocksdb</groupId>
         <artifactId>rocksdbjni</artifactId>
         <version>${rocksdb.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>software.amazon.awssdk</groupId>
+        <artifactId>s3</artifactId>
+        <version>${aws-sdk.version}</version>
+        <exclusions>
+          <exclusion>
+            <groupId>software.amazon.awssdk</groupId>
+            <artifactId>netty-nio-client</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>software.amazon.awssdk</groupId>
+        <artifactId>sts</artifactId>
+        <version>${aws-sdk.version}</version>
+        <exclusions>
+          <exclusion>
+            <groupId>software.amazon.awssdk</groupId>
+            <artifactId>netty-nio-client</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>software.amazon.awssdk</groupId>
+        <artifactId>apache5-client</artifactId>
+        <version>${aws-sdk.version}</version>
       </dependency>
       <dependency>
         <groupId>io.dropwizard.metrics</groupId>
@@ -336,6 +365,11 @@
       <dependency>
         <groupId>io.tidemark</groupId>
         <artifactId>tidemark-backup</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.tidemark</groupId>
+        <artifactId>tidemark-backup-s3</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -34,6 +34,11 @@
       <groupId>io.tidemark</groupId>
       <artifactId>tidemark-tools</artifactId>
     </dependency>
+    <dependency>
+      <groupId>io.tidemark</groupId>
+      <artifactId>tidemark-backup-s3</artifactId>
+      <scope>runtime</scope>
+    </dependency>
   </dependencies>
 
   <build>

@@ -37,6 +37,10 @@
       <artifactId>tidemark-tools</artifactId>
     </dependency>
     <dependency>
+      <groupId>io.tidemark</groupId>
+      <artifactId>tidemark-backup-s3</artifactId>
+    </dependency>
+    <dependency>
       <!-- Makes Maven assemble the installation before the tests that run it. -->
       <groupId>io.tidemark</groupId>
       <artifactId>tidemark-dist</artifactId>

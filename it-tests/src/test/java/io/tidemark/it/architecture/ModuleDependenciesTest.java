@@ -41,6 +41,9 @@ final class ModuleDependenciesTest {
       dependsOnlyOn("backup", "raftcore", "statemachine", "clusterconfig", "mvcc", "api");
 
   @ArchTest
+  static final ArchRule BACKUP_S3_DEPENDENCIES = dependsOnlyOn("backups3", "backup.storage");
+
+  @ArchTest
   static final ArchRule SERVER_DEPENDENCIES =
       dependsOnlyOn(
           "server", "backup", "raftcore", "statemachine", "watch", "clusterconfig", "mvcc", "api");
@@ -68,6 +71,10 @@ final class ModuleDependenciesTest {
   @ArchTest
   static final ArchRule ONLY_RAFT_CORE_USES_RATIS =
       libraryUsedOnlyBy("raftcore", "org.apache.ratis..");
+
+  @ArchTest
+  static final ArchRule ONLY_BACKUP_S3_USES_THE_AWS_SDK =
+      libraryUsedOnlyBy("backups3", "software.amazon..");
 
   @ArchTest
   static final ArchRule CORE_DOES_NOT_USE_GRPC_OR_NETTY =

@@ -36,10 +36,18 @@ public final class LoggingConfigurator {
    */
   private static final Map<String, Level> LIBRARY_LEVELS =
       Map.of(
-          "org.apache.ratis", Level.WARN,
-          "org.apache.ratis.thirdparty.io.grpc", Level.ERROR,
-          "io.grpc", Level.ERROR,
-          "io.netty", Level.WARN);
+          "org.apache.ratis",
+          Level.WARN,
+          "org.apache.ratis.thirdparty.io.grpc",
+          Level.ERROR,
+          "io.grpc",
+          Level.ERROR,
+          "io.netty",
+          Level.WARN,
+          "org.apache.hc",
+          Level.WARN,
+          "software.amazon.awssdk",
+          Level.WARN);
 
   private LoggingConfigurator() {}
 
