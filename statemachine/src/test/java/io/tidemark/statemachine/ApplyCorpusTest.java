@@ -139,7 +139,7 @@ final class ApplyCorpusTest {
         }
         for (ApplyCorpus.Block block : ApplyCorpus.read(level, section)) {
           ByteString entry = block.bytes();
-          int at = EntryCodec.headerBytes(entry);
+          int at = entry.isEmpty() ? 0 : EntryCodec.headerBytes(entry);
           for (String outcome : block.outcome()) {
             if (outcome.startsWith("ok ") || outcome.startsWith("rejected ")) {
               ByteString command = entry.substring(at);
