@@ -1,7 +1,9 @@
 package io.tidemark.server;
 
+import com.codahale.metrics.Counter;
 import com.codahale.metrics.MetricRegistry;
 import io.tidemark.api.flow.ClientRegistry;
+import io.tidemark.clusterconfig.AuditLogConfig;
 import io.tidemark.clusterconfig.DiscoveryConfig;
 import io.tidemark.clusterconfig.LoggingConfig;
 import io.tidemark.clusterconfig.MemberConfig;
@@ -18,6 +20,8 @@ import io.tidemark.raftcore.config.MemberEnvironment;
 import io.tidemark.raftcore.config.RaftConfigMapper;
 import io.tidemark.raftcore.config.RaftMemberConfig;
 import io.tidemark.raftcore.datadir.StorageOpener;
+import io.tidemark.server.audit.AuditLog;
+import io.tidemark.server.audit.AuditLogWriter;
 import io.tidemark.server.discovery.Discovery;
 import io.tidemark.server.discovery.SrvDiscovery;
 import io.tidemark.server.http.HttpRouter;
@@ -233,6 +237,13 @@ final class MemberWiring {
 
   private Member build(TerminationListener termination) throws IOException {
     MetricRegistry metrics = new MetricRegistry();
+    AuditLogConfig audit = config.logging().audit();
+    Counter auditDropped = metrics.counter("tidemark_audit_dropped_total");
+    // Added first and so closed last, after the calls that the shutdown cancels.
+    AuditLogWriter auditWriter =
+        audit == null
+            ? null
+            : closer.add("audit log", AuditLogWriter.open(audit, auditDropped, config.name()));
     ServingState servingState = new ServingState();
     ReadExecutors readExecutors = new ReadExecutors(config.name());
     closer.add("read executors", readExecutors);
@@ -286,6 +297,9 @@ final class MemberWiring {
     hasLeader = raft.statusReporter()::hasLeaderOrTransferInProgress;
     Authorizer authorizer =
         new Authorizer(authManager.authenticator(), store.authStore(), raft.reads());
+    if (audit != null && auditWriter != null) {
+      methodRegistry.setAuditor(new AuditLog(auditWriter, audit.level(), authorizer));
+    }
     methodRegistry.setClassifier(
         new PolicyClassifier(authorizer, store::policies, methodRegistry.clients()));
     raft.statusReporter()

@@ -70,6 +70,7 @@ class DocumentedCommandsIT {
           Map.entry("operations.md", "Snapshot saved at backup.db\n"),
           Map.entry("watch-options.md", "\n/pods/a\nrunning\n"),
           Map.entry("upgrading.md", "Downgrade cancel success"),
+          Map.entry("audit-log.md", "\"result\":\"denied\""),
           Map.entry("policies.md", "Policy deleted\n"),
           Map.entry("membership.md", ", started, n4, "),
           Map.entry("disaster-recovery.md", "\ngreeting\nhello\n"),

@@ -91,7 +91,9 @@ public final class Authorizer {
 
   /** Authorizes a unary call against the current auth state. */
   public AuthorizationResult authorize(Responder responder, RequiredPermission required) {
-    return authorize(responder.headers(), responder.attributes(), required);
+    AuthorizationResult result = authorize(responder.headers(), responder.attributes(), required);
+    responder.recordUser(result.authInfo().user());
+    return result;
   }
 
   /**

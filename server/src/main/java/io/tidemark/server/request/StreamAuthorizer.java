@@ -42,6 +42,10 @@ public final class StreamAuthorizer implements WatchAuthorizer {
     this.attributes = attributes;
   }
 
+  public Metadata credentials() {
+    return credentials;
+  }
+
   /**
    * Checks the credentials and the permission for a new watcher.
    *

@@ -43,6 +43,7 @@ public final class MethodRegistry extends HandlerRegistry {
   private final ReadinessGate readiness;
   private final ClientRegistry clients = new ClientRegistry();
   private CallClassifier classifier = CallClassifier.BY_CONNECTION;
+  private @Nullable CallAuditor auditor;
 
   /** Creates a registry that accepts all calls, exports no metrics and logs no slow requests. */
   public MethodRegistry(int maxMessageBytes) {
@@ -104,7 +105,7 @@ public final class MethodRegistry extends HandlerRegistry {
         (call, headers) -> new SingleRequestListener<>(discarding, filtered, call, headers));
   }
 
-  /** Registers a client-streaming or bidirectional method. */
+  /** Registers a client-streaming or bidirectional method. Its handler must call {@link #audit}. */
   public MethodRegistry addClientStreaming(
       MethodDescriptor<?, ?> method, ServerCallHandler<RawRequest, CompositeMessage> handler) {
     String name = method.getFullMethodName();
@@ -154,6 +155,27 @@ public final class MethodRegistry extends HandlerRegistry {
    */
   public void setClassifier(CallClassifier classifier) {
     this.classifier = classifier;
+  }
+
+  /** Sets the auditor of all requests. Must be called before the port opens. */
+  public void setAuditor(CallAuditor auditor) {
+    this.auditor = auditor;
+  }
+
+  /**
+   * Reports the outcome of one request of a client-streaming call to the auditor, if there is one.
+   *
+   * @param error null if the request was accepted
+   */
+  public void audit(
+      ServerCall<?, ?> call, Metadata credentials, Message request, @Nullable EtcdError error) {
+    if (auditor != null) {
+      String method = call.getMethodDescriptor().getFullMethodName();
+      auditor.onOutcome(
+          new CallAuditor.Call(method, request, credentials, call.getAttributes(), null),
+          error == null ? Status.OK : RpcStatus.of(error),
+          null);
+    }
   }
 
   /**
@@ -227,7 +249,7 @@ public final class MethodRegistry extends HandlerRegistry {
     }
   }
 
-  private final class SingleRequestListener<ReqT extends MessageLite>
+  private final class SingleRequestListener<ReqT extends Message>
       extends ServerCall.Listener<RawRequest> {
     private final Parser<ReqT> parser;
     private final RequestHandler<ReqT> handler;
@@ -241,7 +263,7 @@ public final class MethodRegistry extends HandlerRegistry {
         Metadata headers) {
       this.parser = parser;
       this.handler = handler;
-      this.responder = new Responder(call, headers, slowCallLogger);
+      this.responder = new Responder(call, headers, slowCallLogger, auditor);
       // The request is retained until the client half-closes, so keep counting it against the limit
       // on buffered request bytes. The callback runs in the middle of a transport read, so it
       // defers the rejection to a later event loop task.
@@ -272,6 +294,7 @@ public final class MethodRegistry extends HandlerRegistry {
       rawRequest = new RawRequest(ByteString.EMPTY, 0);
       try {
         ReqT message = parse(received, parser);
+        responder.startAudit(message);
         responder.setFlow(
             classify(responder.headers(), responder.attributes())
                 .flow(RequestKeys.firstKey(message)),

@@ -1,6 +1,7 @@
 package io.tidemark.server.rpc;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import com.google.protobuf.Message;
 import com.google.protobuf.MessageLite;
 import io.grpc.Attributes;
 import io.grpc.Metadata;
@@ -41,6 +42,7 @@ public final class Responder extends CallStageTimer {
   private final ServerCall<RawRequest, CompositeMessage> call;
   private final Metadata headers;
   private final SlowCallLogger slowCallLogger;
+  private final @Nullable CallAuditor auditor;
   private final Object lock = new Object();
 
   @GuardedBy("lock")
@@ -55,6 +57,13 @@ public final class Responder extends CallStageTimer {
    */
   @GuardedBy("lock")
   private @Nullable MessageLite request;
+
+  /** The request, until its outcome has been reported to the auditor; null without an auditor. */
+  @GuardedBy("lock")
+  private @Nullable Message auditedRequest;
+
+  @GuardedBy("lock")
+  private @Nullable String auditedUser;
 
   @GuardedBy("lock")
   private long sentBytes;
@@ -82,7 +91,9 @@ public final class Responder extends CallStageTimer {
   Responder(
       ServerCall<RawRequest, CompositeMessage> call,
       Metadata headers,
-      SlowCallLogger slowCallLogger) {
+      SlowCallLogger slowCallLogger,
+      @Nullable CallAuditor auditor) {
+    this.auditor = auditor;
     this.call = call;
     this.headers = headers;
     this.slowCallLogger = slowCallLogger;
@@ -95,6 +106,29 @@ public final class Responder extends CallStageTimer {
     this.requestBytes = requestBytes;
     flow.client().add(Usage.REQUESTS, 1);
     flow.client().add(Usage.RECEIVED_BYTES, requestBytes);
+  }
+
+  /** Keeps the request for the auditor, if there is one. */
+  void startAudit(Message message) {
+    if (auditor != null) {
+      synchronized (lock) {
+        auditedRequest = message;
+      }
+    }
+  }
+
+  /**
+   * Tells the auditor as whom the call was authorized. Its credentials may no longer tell when it
+   * ends, for example after a password change.
+   */
+  public void recordUser(String user) {
+    if (auditor != null) {
+      synchronized (lock) {
+        if (auditedUser == null || !user.isEmpty()) {
+          auditedUser = user;
+        }
+      }
+    }
   }
 
   /** Returns the client and the priority of the call. */
@@ -285,6 +319,7 @@ public final class Responder extends CallStageTimer {
     synchronized (lock) {
       unwritten = false;
       releaseIfWritten();
+      audit(Status.CANCELLED, null);
       recordCompletion(Status.CANCELLED);
     }
     runDoneCallback();
@@ -344,6 +379,7 @@ public final class Responder extends CallStageTimer {
   @GuardedBy("lock")
   private void writeMessage(CompositeMessage message) {
     if (!headersSent) {
+      audit(Status.OK, message);
       headersSent = true;
       call.sendHeaders(new Metadata());
     }
@@ -355,9 +391,23 @@ public final class Responder extends CallStageTimer {
   @GuardedBy("lock")
   private void close(Status status) {
     closed = true;
+    audit(status, null);
     releaseIfWritten();
     call.close(status, new Metadata());
     recordCompletion(status);
+  }
+
+  @GuardedBy("lock")
+  private void audit(Status status, @Nullable CompositeMessage response) {
+    Message message = auditedRequest;
+    if (auditor != null && message != null) {
+      auditedRequest = null;
+      String method = call.getMethodDescriptor().getFullMethodName();
+      auditor.onOutcome(
+          new CallAuditor.Call(method, message, headers, attributes(), auditedUser),
+          status,
+          response);
+    }
   }
 
   @GuardedBy("lock")

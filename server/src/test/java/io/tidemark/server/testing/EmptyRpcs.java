@@ -58,6 +58,12 @@ public final class EmptyRpcs {
    */
   public static CompletableFuture<Status> callWithEmptyRequest(
       Channel channel, MethodDescriptor<?, ?> method, long seconds) {
+    return call(channel, method, new byte[0], seconds);
+  }
+
+  /** Like {@link #callWithEmptyRequest}, with a serialized request. */
+  public static CompletableFuture<Status> call(
+      Channel channel, MethodDescriptor<?, ?> method, byte[] request, long seconds) {
     CompletableFuture<Status> result = new CompletableFuture<>();
     ClientCall<byte[], byte[]> call =
         channel.newCall(
@@ -78,7 +84,7 @@ public final class EmptyRpcs {
         },
         new Metadata());
     call.request(1);
-    call.sendMessage(new byte[0]);
+    call.sendMessage(request);
     call.halfClose();
     return result;
   }

@@ -47,6 +47,10 @@ final class AuthorizingLeaseRenewer {
     this.attributes = attributes;
   }
 
+  Metadata credentials() {
+    return credentials;
+  }
+
   /** Returns this member's latest applied revision. */
   long revision() {
     return store.revision();

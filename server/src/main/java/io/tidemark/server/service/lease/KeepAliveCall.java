@@ -196,6 +196,11 @@ final class KeepAliveCall extends ServerCall.Listener<RawRequest>
     @Override
     public Boolean failed(KeepAliveResult.Failed failed) {
       EtcdError error = failed.error();
+      methodRegistry.audit(
+          call,
+          renewer.credentials(),
+          LeaseKeepAliveRequest.newBuilder().setID(renewal.id).build(),
+          error);
       end(RpcStatus.of(error));
       return false;
     }

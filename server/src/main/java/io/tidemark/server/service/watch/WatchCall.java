@@ -296,6 +296,7 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
     ByteString key = request.getKey().isEmpty() ? FIRST_KEY : request.getKey();
     WatchSpec spec = toSpec(key, request);
     EtcdError rejection = authorizer.authorizeCreate(spec.range());
+    service.methodRegistry().audit(call, authorizer.credentials(), request, rejection);
     if (rejection == null) {
       stream.create(spec);
     } else {

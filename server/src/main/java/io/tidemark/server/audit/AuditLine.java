@@ -1,0 +1,284 @@
+package io.tidemark.server.audit;
+
+import com.google.gson.stream.JsonWriter;
+import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.Descriptors.EnumValueDescriptor;
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.Message;
+import com.google.protobuf.WireFormat;
+import io.tidemark.api.etcdserverpb.Compare;
+import io.tidemark.api.etcdserverpb.DeleteRangeRequest;
+import io.tidemark.api.etcdserverpb.LeaseGrantRequest;
+import io.tidemark.api.etcdserverpb.MemberAddRequest;
+import io.tidemark.api.etcdserverpb.MemberAddResponse;
+import io.tidemark.api.etcdserverpb.RequestOp;
+import io.tidemark.api.etcdserverpb.ResponseHeader;
+import io.tidemark.api.etcdserverpb.TxnRequest;
+import io.tidemark.api.json.JsonText;
+import io.tidemark.server.rpc.CompositeMessage;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.util.HashMap;
+import java.util.HexFormat;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * Formats the parts of an audit line. Of a request, only the fields that are listed here are
+ * written, so a new field or RPC cannot expose a secret. A line is printable ASCII, and shorter
+ * than 64 KiB.
+ */
+final class AuditLine {
+  private static final DateTimeFormatter TIME_FORMAT =
+      DateTimeFormatter.ofPattern("yyyy-MM-dd'T'HH:mm:ss.SSSSSS'Z'", Locale.ROOT)
+          .withZone(ZoneOffset.UTC);
+  private static final HexFormat HEX = HexFormat.of().withUpperCase();
+  private static final int MAX_TEXT_BYTES = 512;
+  private static final int MAX_KEYS_CHARS = 32 << 10;
+  private static final int MAX_URLS = 8;
+
+  /** Exceeds the field names and the punctuation of one element of {@code keys}. */
+  private static final int KEY_OVERHEAD_CHARS = 64;
+
+  /**
+   * The fields that hold a key, if their type is bytes. A lock's or election's name is a prefix.
+   */
+  private static final List<String> KEY_FIELDS = List.of("key", "prefix", "name");
+
+  /** The nested messages whose fields count as those of the request. */
+  private static final Set<String> NESTED_FIELDS = Set.of("perm", "policy", "leader", "options");
+
+  /** Written in hexadecimal, as etcdctl prints them. */
+  private static final Set<String> ID_FIELDS = Set.of("ID", "lease", "memberID", "targetID");
+
+  private static final Set<String> PLAIN_FIELDS =
+      Set.of(
+          "name",
+          "user",
+          "role",
+          "permType",
+          "no_password",
+          "certificate",
+          "priority",
+          "coalesce",
+          "keys_only",
+          "TTL",
+          "revision",
+          "start_revision",
+          "isLearner",
+          "action",
+          "alarm",
+          "version");
+
+  private AuditLine() {}
+
+  /** Returns a line that has the current time and the given fields. */
+  static byte[] of(JsonText.Content fields) {
+    String text =
+        JsonText.object(
+            json -> {
+              json.name("time").value(TIME_FORMAT.format(Instant.now()));
+              fields.writeTo(json);
+            });
+    return (text + "\n").getBytes(StandardCharsets.US_ASCII);
+  }
+
+  /** Writes a field, unless the text is empty. */
+  static void writeText(JsonWriter json, String name, String text) throws IOException {
+    if (!text.isEmpty()) {
+      json.name(name).value(escape(ByteString.copyFromUtf8(text)));
+    }
+  }
+
+  /**
+   * Percent-encodes the bytes that are not plain in JSON. A truncated text ends in {@code %...}.
+   */
+  private static String escape(ByteString bytes) {
+    StringBuilder text = new StringBuilder();
+    for (int i = 0; i < Math.min(bytes.size(), MAX_TEXT_BYTES); i++) {
+      byte b = bytes.byteAt(i);
+      if (b < ' ' || b > '~' || b == '%' || b == '"' || b == '\\') {
+        text.append('%').append(HEX.toHexDigits(b));
+      } else {
+        text.append((char) b);
+      }
+    }
+    return bytes.size() > MAX_TEXT_BYTES ? text + "%..." : text.toString();
+  }
+
+  /** Writes the fields {@code keys}, {@code omitted_keys} and {@code request}, unless empty. */
+  static void writeRequest(JsonWriter json, Message request) throws IOException {
+    Keys keys = new Keys(json);
+    Map<String, Object> fields = new LinkedHashMap<>();
+    if (request instanceof TxnRequest txn) {
+      // Writes come first, so that a client cannot hide them behind many reads.
+      keys.addTxn(txn, "", true);
+      keys.addTxn(txn, "", false);
+    } else {
+      collect(request, keys, fields);
+    }
+    keys.end();
+    if (fields.isEmpty()) {
+      return;
+    }
+    json.name("request").beginObject();
+    for (Map.Entry<String, Object> field : fields.entrySet()) {
+      json.name(field.getKey());
+      if (field.getValue() instanceof String text) {
+        json.value(escape(ByteString.copyFromUtf8(text)));
+      } else {
+        json.jsonValue(field.getValue().toString());
+      }
+    }
+    json.endObject();
+  }
+
+  /** Adds the key of a message, and its listed fields as strings or as the text of JSON values. */
+  private static void collect(Message message, Keys keys, Map<String, Object> fields)
+      throws IOException {
+    Map<String, ByteString> bytes = new HashMap<>();
+    for (FieldDescriptor field : message.getDescriptorForType().getFields()) {
+      String name = field.getName();
+      Object value = message.getField(field);
+      if (name.equals("peerURLs") && value instanceof List<?> urls) {
+        // The part before an @ may be a password.
+        List<String> hosts =
+            urls.stream()
+                .limit(MAX_URLS)
+                .map(String::valueOf)
+                .map(url -> url.substring(url.lastIndexOf('@') + 1))
+                .toList();
+        fields.put(name, String.join(",", hosts));
+      } else if (value instanceof EnumValueDescriptor constant) {
+        if (PLAIN_FIELDS.contains(name)) {
+          fields.put(name, constant.getName());
+        }
+      } else if (!field.isRepeated() && message.hasField(field)) {
+        if (value instanceof ByteString key) {
+          bytes.put(name, key);
+        } else if (value instanceof Message nested) {
+          if (NESTED_FIELDS.contains(name)) {
+            collect(nested, keys, fields);
+          }
+        } else if (ID_FIELDS.contains(name) && value instanceof Long id) {
+          fields.put(name, Long.toHexString(id));
+        } else if (PLAIN_FIELDS.contains(name)) {
+          fields.put(name, value);
+        }
+      }
+    }
+    ByteString rangeEnd = bytes.getOrDefault("range_end", ByteString.EMPTY);
+    ByteString key =
+        KEY_FIELDS.stream()
+            .filter(bytes::containsKey)
+            .findFirst()
+            .map(name -> bytes.getOrDefault(name, ByteString.EMPTY))
+            .orElse(ByteString.EMPTY);
+    if (!key.isEmpty() || !rangeEnd.isEmpty()) {
+      keys.add("", "", key, rangeEnd);
+    }
+  }
+
+  /**
+   * Writes what a change did, from the first two fields of its response. The remainder may be
+   * large, and is not parsed.
+   */
+  static void writeResponse(JsonWriter json, Message request, CompositeMessage response)
+      throws IOException {
+    CodedInputStream in = response.toByteString().newCodedInput();
+    if (in.readTag() != ((1 << 3) | WireFormat.WIRETYPE_LENGTH_DELIMITED)) {
+      return;
+    }
+    long revision = ResponseHeader.parseFrom(in.readBytes()).getRevision();
+    if (revision != 0) {
+      json.name("revision").value(revision);
+    }
+    long second = in.readTag() == ((2 << 3) | WireFormat.WIRETYPE_VARINT) ? in.readInt64() : 0;
+    if (request instanceof TxnRequest) {
+      json.name("succeeded").value(second != 0);
+    } else if (request instanceof DeleteRangeRequest) {
+      json.name("deleted").value(second);
+    } else if (request instanceof LeaseGrantRequest) {
+      json.name("lease").value(Long.toHexString(second));
+    } else if (request instanceof MemberAddRequest) {
+      long id = MemberAddResponse.parseFrom(response.toByteString()).getMember().getID();
+      json.name("member").value(Long.toHexString(id));
+    }
+  }
+
+  /** Writes the array {@code keys} up to its size limit, and counts the keys beyond it. */
+  private static final class Keys {
+    private final JsonWriter json;
+    private int chars;
+    private int omitted;
+
+    Keys(JsonWriter json) {
+      this.json = json;
+    }
+
+    /** Adds either the writes of a transaction, or its compares and reads. */
+    void addTxn(TxnRequest txn, String branch, boolean writes) throws IOException {
+      if (!writes) {
+        for (Compare compare : txn.getCompareList()) {
+          add("compare", branch, compare.getKey(), compare.getRangeEnd());
+        }
+      }
+      String parent = branch.isEmpty() ? "" : branch + ".";
+      addBranch(txn.getSuccessList(), parent + "success", writes);
+      addBranch(txn.getFailureList(), parent + "failure", writes);
+    }
+
+    private void addBranch(List<RequestOp> operations, String branch, boolean writes)
+        throws IOException {
+      for (RequestOp op : operations) {
+        if (op.hasRequestTxn()) {
+          addTxn(op.getRequestTxn(), branch, writes);
+        } else if (writes && op.hasRequestPut()) {
+          add("put", branch, op.getRequestPut().getKey(), ByteString.EMPTY);
+        } else if (writes && op.hasRequestDeleteRange()) {
+          DeleteRangeRequest delete = op.getRequestDeleteRange();
+          add("delete", branch, delete.getKey(), delete.getRangeEnd());
+        } else if (!writes && op.hasRequestRange()) {
+          add("range", branch, op.getRequestRange().getKey(), op.getRequestRange().getRangeEnd());
+        }
+      }
+    }
+
+    void add(String op, String branch, ByteString key, ByteString rangeEnd) throws IOException {
+      if (chars >= MAX_KEYS_CHARS) {
+        omitted++;
+        return;
+      }
+      if (chars == 0) {
+        json.name("keys").beginArray();
+      }
+      String start = escape(key);
+      String end = escape(rangeEnd);
+      chars += KEY_OVERHEAD_CHARS + branch.length() + start.length() + end.length();
+      json.beginObject();
+      writeText(json, "op", op);
+      writeText(json, "branch", branch);
+      json.name("key").value(start);
+      if (!end.isEmpty()) {
+        json.name("range_end").value(end);
+      }
+      json.endObject();
+    }
+
+    void end() throws IOException {
+      if (chars > 0) {
+        json.endArray();
+      }
+      if (omitted > 0) {
+        json.name("omitted_keys").value(omitted);
+      }
+    }
+  }
+}
