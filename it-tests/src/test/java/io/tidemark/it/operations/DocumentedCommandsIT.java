@@ -67,6 +67,7 @@ class DocumentedCommandsIT {
   private static final Map<String, String> EXPECTED_OUTPUT =
       Map.ofEntries(
           Map.entry("tour.md", "holding the lock\n"),
+          Map.entry("history.md", "Reverted 2 keys\n"),
           Map.entry("operations.md", "Snapshot saved at backup.db\n"),
           Map.entry("watch-options.md", "\n/pods/a\nrunning\n"),
           Map.entry("upgrading.md", "Downgrade cancel success"),
