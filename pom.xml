@@ -99,6 +99,7 @@
     <rocksdb.version>11.8.1</rocksdb.version>
     <slf4j.version>2.0.18</slf4j.version>
     <snakeyaml.version>2.5</snakeyaml.version>
+    <tink.version>1.24.0</tink.version>
   </properties>
 
   <dependencyManagement>
@@ -252,6 +253,18 @@
         <groupId>info.picocli</groupId>
         <artifactId>picocli</artifactId>
         <version>${picocli.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.google.crypto.tink</groupId>
+        <artifactId>tink</artifactId>
+        <version>${tink.version}</version>
+        <!-- Only the streaming AEAD is used, which needs none of them. Tink's keysets need a later protobuf. -->
+        <exclusions>
+          <exclusion>
+            <groupId>*</groupId>
+            <artifactId>*</artifactId>
+          </exclusion>
+        </exclusions>
       </dependency>
       <dependency>
         <groupId>at.favre.lib</groupId>

@@ -33,5 +33,9 @@
       <groupId>io.tidemark</groupId>
       <artifactId>tidemark-raft-core</artifactId>
     </dependency>
+    <dependency>
+      <groupId>com.google.crypto.tink</groupId>
+      <artifactId>tink</artifactId>
+    </dependency>
   </dependencies>
 </project>

@@ -126,6 +126,7 @@ function parseMember({ member, status, is_read_replica: readReplica = false, rou
     bytes: number("db_size"),
     bytesInUse: number("db_size_in_use"),
     clients: status.clients ?? [],
+    backup: status.backup ? { revision: Number(status.backup.restorable_revision ?? 0), age: Number(status.backup.age_millis ?? 0) } : null,
     watchers: {
       streams: watchers.streams ?? 0,
       synced: watchers.synced ?? 0,

@@ -20,6 +20,12 @@ function link(url) {
   return safe ? h("a", { href: `${url.replace(/\/$/, "")}/console/`, rel: "noreferrer", title: "Open this member's console" }, url) : url;
 }
 
+// The leader reports how far the continuous backup has got.
+function backup({ revision, age }) {
+  const text = revision > 0 ? ["revision ", h("b", {}, count(revision)), `, ${count(Math.round(age / 1000))} s old`] : [`none from this leader after ${count(Math.round(age / 1000))} s`];
+  return h("div", { class: `lag ${age > 60_000 ? "bad" : ""}`, "data-backup": "" }, h("span", {}, "Newest restorable point: ", text));
+}
+
 function card(member, cluster) {
   const [text, kind] = role(member);
   const lags = cluster.lags.get(member.id) ?? [];
@@ -42,6 +48,7 @@ function card(member, cluster) {
       stat("Feature level", count(member.featureLevel), `This member supports levels up to ${member.maxFeatureLevel}`),
       stat("Round-trip time", member.id === cluster.self ? "–" : `${member.roundTrip.toFixed(1)} ms`, "Measured over the peer port from the member that serves this console"),
     ),
+    member.backup ? backup(member.backup) : null,
     h(
       "div",
       { class: `lag ${member.lag > 1000 ? "bad" : ""}` },

@@ -4,8 +4,11 @@ import io.tidemark.backup.bbolt.BboltWriter;
 import io.tidemark.backup.bbolt.PageSink;
 import io.tidemark.mvcc.ReadView;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.security.MessageDigest;
+import java.util.Comparator;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * Writes a view of the store as an etcd snapshot file: a bbolt database with etcd's buckets,
@@ -33,8 +36,27 @@ public final class SnapshotFileWriter {
    *     abort
    */
   public static SnapshotFileWriter measure(ReadView view, Runnable throttle) throws IOException {
+    return measure(view, throttle, List.of());
+  }
+
+  /**
+   * Like {@link #measure(ReadView, Runnable)}, for a file from which the Raft log can be replayed;
+   * see {@link SnapshotRestore#loadForReplay}.
+   *
+   * @param label identifies the file
+   */
+  public static SnapshotFileWriter measureForReplay(ReadView view, Runnable throttle, String label)
+      throws IOException {
+    return measure(view, throttle, List.of(new StateBucket(label)));
+  }
+
+  private static SnapshotFileWriter measure(
+      ReadView view, Runnable throttle, List<BucketCodec> extra) throws IOException {
     List<BucketCodec> buckets =
-        BucketCodecs.all(throttle).stream().filter(bucket -> bucket.isWritten(view)).toList();
+        Stream.concat(BucketCodecs.all(throttle).stream(), extra.stream())
+            .filter(bucket -> bucket.isWritten(view))
+            .sorted(Comparator.comparing(BucketCodec::name))
+            .toList();
     BboltWriter.Source source =
         out -> {
           for (BucketCodec bucket : buckets) {
@@ -68,5 +90,10 @@ public final class SnapshotFileWriter {
           sink.accept(bytes, length);
         });
     return digest.digest();
+  }
+
+  /** Runs the second pass, and writes the file with its checksum. */
+  public void writeWithChecksum(OutputStream out) throws IOException {
+    out.write(writeTo((bytes, length) -> out.write(bytes, 0, length)));
   }
 }

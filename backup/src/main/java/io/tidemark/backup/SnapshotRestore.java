@@ -4,6 +4,7 @@ import io.tidemark.backup.SnapshotFileReader.FileStatus;
 import io.tidemark.clusterconfig.ConfigResult;
 import io.tidemark.clusterconfig.MemberConfig;
 import io.tidemark.clusterconfig.MemberConfigReader;
+import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.mvcc.model.StorageException;
 import io.tidemark.mvcc.rocksdb.RocksDbLibrary;
 import io.tidemark.raftcore.bootstrap.OfflineBackup;
@@ -25,6 +26,12 @@ import java.util.stream.Stream;
  * restore into the data directory of an initial member. All methods block on disk I/O.
  */
 public final class SnapshotRestore {
+  /**
+   * The directory within a new data directory that holds the temporary files of a restore from an
+   * archive.
+   */
+  public static final String SCRATCH_DIRECTORY = "archive.restoring";
+
   private SnapshotRestore() {}
 
   /**
@@ -89,10 +96,7 @@ public final class SnapshotRestore {
           OfflineBackup.write(
               dataDirectory,
               scratchParent,
-              view -> {
-                SnapshotFileWriter file = SnapshotFileWriter.measure(view, () -> {});
-                out.write(file.writeTo((bytes, length) -> out.write(bytes, 0, length)));
-              });
+              view -> SnapshotFileWriter.measure(view, () -> {}).writeWithChecksum(out));
       return "revision %d, last log entry: term %d, index %d"
           .formatted(saved.revision(), saved.term(), saved.index());
     } catch (UncheckedIOException | StorageException e) {
@@ -110,13 +114,17 @@ public final class SnapshotRestore {
    * @throws IllegalArgumentException if the flags are invalid; the message lists one error per line
    */
   public static RestoreResult restore(RestoreOptions options) throws IOException {
-    RaftMemberConfig raftConfig = RaftConfigMapper.map(parseConfig(options.flags()), null);
+    return restore(options, newMemberConfig(options.flags()));
+  }
+
+  /** Restores a snapshot file for a starting member whose data directory has no member yet. */
+  public static RestoreResult restore(Path file, RaftMemberConfig member) throws IOException {
+    return restore(new RestoreOptions(file, List.of(), true, 0, false), member);
+  }
+
+  private static RestoreResult restore(RestoreOptions options, RaftMemberConfig raftConfig)
+      throws IOException {
     Path dataDir = raftConfig.dataDirectory();
-    requireEmpty("data-dir", dataDir);
-    Path walDir = raftConfig.wal().directory();
-    if (walDir != null) {
-      requireEmpty("wal-dir", walDir);
-    }
     SnapshotFileReader.HashCheck hashMode =
         options.verifyHash()
             ? SnapshotFileReader.HashCheck.REQUIRED
@@ -140,6 +148,48 @@ public final class SnapshotRestore {
     }
   }
 
+  /**
+   * Checks the flags and the directories of a restore, and returns the data directory. Throws as
+   * {@link #restore(RestoreOptions)} does.
+   */
+  public static Path checkDataDirectory(List<String> flags) throws IOException {
+    return newMemberConfig(flags).dataDirectory();
+  }
+
+  /**
+   * Verifies a file from {@link SnapshotFileWriter#measureForReplay}.
+   *
+   * @throws IOException if the file is corrupt or has another label
+   */
+  public static void verifyForReplay(Path file, String label) throws IOException {
+    try (SnapshotFileReader snapshot =
+        SnapshotFileReader.open(file, SnapshotFileReader.HashCheck.REQUIRED)) {
+      new StateBucket(label).position(snapshot.bbolt());
+    }
+  }
+
+  /**
+   * Recreates the store from which a file that passed {@link #verifyForReplay} was written, so that
+   * the following log entries apply as they did in its cluster.
+   */
+  public static void loadForReplay(Path file, String label, Path store, MvccLimits limits)
+      throws IOException {
+    try (SnapshotFileReader snapshot =
+        SnapshotFileReader.open(file, SnapshotFileReader.HashCheck.IGNORED)) {
+      SnapshotRestorer.restoreForReplay(snapshot, store, limits, new StateBucket(label));
+    }
+  }
+
+  private static RaftMemberConfig newMemberConfig(List<String> flags) throws IOException {
+    RaftMemberConfig raftConfig = RaftConfigMapper.map(parseConfig(flags), null);
+    requireEmpty("data-dir", raftConfig.dataDirectory());
+    Path walDir = raftConfig.wal().directory();
+    if (walDir != null) {
+      requireEmpty("wal-dir", walDir);
+    }
+    return raftConfig;
+  }
+
   private static MemberConfig parseConfig(List<String> flags) {
     return MemberConfigReader.read(flags.toArray(String[]::new), Map.of())
         .accept(new ConfigExtractor());
@@ -154,6 +204,7 @@ public final class SnapshotRestore {
       if (children.anyMatch(
           child ->
               !child.endsWith(RestoredDataDir.STAGING_DIRECTORY)
+                  && !child.endsWith(SCRATCH_DIRECTORY)
                   && !child.endsWith("lost+found"))) {
         throw new IOException(flag + " \"" + directory + "\" not empty or could not be read");
       }

@@ -4,14 +4,17 @@ import com.google.protobuf.ByteString;
 import io.tidemark.backup.bbolt.BboltReader;
 import io.tidemark.backup.bbolt.CorruptFileException;
 import io.tidemark.mvcc.BulkLoader;
+import io.tidemark.mvcc.model.AppliedPosition;
 import io.tidemark.mvcc.model.KeyComparator;
 import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.raftcore.bootstrap.RestoredDataDir;
 import io.tidemark.statemachine.member.InitialCluster;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * Creates the initial store of a new cluster from a snapshot file, like {@code etcdutl snapshot
@@ -60,22 +63,41 @@ final class SnapshotRestorer {
     long compacted = MetaBucket.compactRevision(bbolt);
     long revision = Math.addExact(lastRevision(bbolt, compacted), options.bumpRevision());
     long compactRevision = options.markCompacted() ? revision : compacted;
-    Map<ByteString, BucketCodec> codecs = new TreeMap<>(KeyComparator::compare);
-    for (BucketCodec bucket : BucketCodecs.all(() -> {})) {
-      codecs.put(ByteString.copyFromUtf8(bucket.name()), bucket);
-    }
     try (BulkLoader loader =
         BulkLoader.create(store, limits, compactRevision, LeaseBucket::reattachKey)) {
-      bbolt.forEachBucket(
-          (name, bucket) -> {
-            BucketCodec codec = codecs.get(name);
-            if (codec != null) {
-              bbolt.forEachEntryOf(bucket, (key, value) -> codec.restore(key, value, loader));
-            }
-          });
+      load(bbolt, loader, List.of());
       RestoredDataDir.finishStore(loader, initialCluster, revision);
     }
     return new Result(revision, compactRevision);
+  }
+
+  /** Recreates the store from which a file with a {@link StateBucket} was written. */
+  static void restoreForReplay(
+      SnapshotFileReader file, Path store, MvccLimits limits, StateBucket state)
+      throws IOException {
+    BboltReader bbolt = file.bbolt();
+    AppliedPosition position = state.position(bbolt);
+    long compacted = MetaBucket.compactRevision(bbolt);
+    try (BulkLoader loader =
+        BulkLoader.create(store, limits, compacted, LeaseBucket::reattachKey)) {
+      // The state follows the lease bucket in the file, so its rows replace those of that bucket.
+      load(bbolt, loader, List.of(state));
+      loader.finish(lastRevision(bbolt, compacted), position);
+    }
+  }
+
+  private static void load(BboltReader bbolt, BulkLoader loader, List<BucketCodec> extra)
+      throws IOException {
+    Map<ByteString, BucketCodec> codecs = new TreeMap<>(KeyComparator::compare);
+    Stream.concat(BucketCodecs.all(() -> {}).stream(), extra.stream())
+        .forEach(codec -> codecs.put(ByteString.copyFromUtf8(codec.name()), codec));
+    bbolt.forEachBucket(
+        (name, bucket) -> {
+          BucketCodec codec = codecs.get(name);
+          if (codec != null) {
+            bbolt.forEachEntryOf(bucket, (key, value) -> codec.restore(key, value, loader));
+          }
+        });
   }
 
   private static long lastRevision(BboltReader bbolt, long compacted) throws IOException {

@@ -62,6 +62,7 @@ final class FlagRegistry {
     addHttpAndLoggingFlags();
     addMonitoringFlags();
     addTracingFlags();
+    addBackupFlags();
   }
 
   List<Flag> all() {
@@ -587,6 +588,54 @@ final class FlagRegistry {
         "",
         "Comma-separated NAME=BOOL feature gates. InitialCorruptCheck and"
             + " CompactHashCheck are supported; etcd's other gates only cause a warning.");
+  }
+
+  private void addBackupFlags() {
+    supported(
+        "backup-url",
+        Kind.STRING,
+        "",
+        "Back up continuously to this directory or s3://BUCKET/PREFIX. Set it on all members. Not an etcd flag.");
+    supported(
+        "backup-key-file",
+        Kind.STRING,
+        "",
+        "Path to a file with the key that encrypts the backup. Not an etcd flag.");
+    supported(
+        "backup-interval",
+        Kind.DURATION,
+        "2s",
+        "Interval (duration) at which the leader uploads the log to --backup-url. Not an etcd flag.");
+    supported(
+        "backup-snapshot-interval",
+        Kind.DURATION,
+        "1h",
+        "Interval (duration) at which the leader uploads a snapshot to --backup-url. Not an etcd flag.");
+    supported(
+        "backup-retention",
+        Kind.DURATION,
+        "24h",
+        "How far back (duration) the backup stays restorable. Not an etcd flag.");
+    supported(
+        "restore-url",
+        Kind.STRING,
+        "",
+        "Start a new cluster from the backup in this directory or s3://BUCKET/PREFIX. Ignored if the member has data or joins a cluster. Not an etcd flag.");
+    supported(
+        "restore-timeline",
+        Kind.STRING,
+        "",
+        "Timeline in --restore-url to restore. Not an etcd flag.");
+    supported(
+        "restore-to-revision",
+        Kind.INT,
+        "0",
+        "Last revision to restore from --restore-url; 0 for the latest. Not an etcd flag.");
+    supported(
+        "restore-key-file",
+        Kind.STRING,
+        "",
+        "Path to a file with the keys that decrypt --restore-url. Not an etcd flag.");
   }
 
   private void addTracingFlags() {

@@ -1,6 +1,7 @@
 package io.tidemark.clusterconfig;
 
 import io.tidemark.clusterconfig.model.AutoCompactionConfig;
+import io.tidemark.clusterconfig.model.BackupConfig;
 import io.tidemark.clusterconfig.model.BootstrapConfig;
 import io.tidemark.clusterconfig.model.CorruptionCheckConfig;
 import io.tidemark.clusterconfig.model.GrpcKeepaliveConfig;
@@ -8,6 +9,7 @@ import io.tidemark.clusterconfig.model.HttpConfig;
 import io.tidemark.clusterconfig.model.MemberLimits;
 import io.tidemark.clusterconfig.model.MemberUrls;
 import io.tidemark.clusterconfig.model.RaftConfig;
+import io.tidemark.clusterconfig.model.RestoreConfig;
 import io.tidemark.clusterconfig.model.SecurityConfig;
 import io.tidemark.clusterconfig.model.TracingConfig;
 import java.net.URI;
@@ -37,6 +39,8 @@ import org.jspecify.annotations.Nullable;
  * @param http settings of the HTTP endpoints
  * @param logging log level, format and outputs
  * @param tracing distributed tracing settings; null if tracing is disabled
+ * @param backup continuous backup settings; null if it is disabled
+ * @param restore the archive from which a new cluster starts; null if it starts empty
  */
 public record MemberConfig(
     String name,
@@ -53,7 +57,9 @@ public record MemberConfig(
     SecurityConfig security,
     HttpConfig http,
     LoggingConfig logging,
-    @Nullable TracingConfig tracing) {
+    @Nullable TracingConfig tracing,
+    @Nullable BackupConfig backup,
+    @Nullable RestoreConfig restore) {
   /**
    * Returns whether an earlier start or a restore has initialized the data directory. As in etcd,
    * the {@code --initial-*} flags are then ignored. Blocks on disk I/O.
@@ -91,6 +97,8 @@ public record MemberConfig(
         security,
         http,
         logging,
-        tracing);
+        tracing,
+        backup,
+        restore);
   }
 }

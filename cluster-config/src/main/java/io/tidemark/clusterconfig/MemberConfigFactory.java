@@ -107,7 +107,9 @@ final class MemberConfigFactory {
         security(),
         http(),
         logging(),
-        tracing());
+        tracing(),
+        ArchiveConfigReader.backup(flags),
+        ArchiveConfigReader.restore(flags));
   }
 
   private @Nullable TracingConfig tracing() {

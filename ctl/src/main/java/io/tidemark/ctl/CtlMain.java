@@ -32,6 +32,7 @@ import io.tidemark.ctl.command.maintenance.EndpointCommand;
 import io.tidemark.ctl.command.maintenance.HashKvCommand;
 import io.tidemark.ctl.command.maintenance.OfflineDefragCommand;
 import io.tidemark.ctl.command.policy.PolicyCommand;
+import io.tidemark.ctl.command.snapshot.BackupCommand;
 import io.tidemark.ctl.command.snapshot.ImportCommand;
 import io.tidemark.ctl.command.snapshot.SnapshotCommand;
 import io.tidemark.ctl.command.snapshot.SnapshotRestoreCommand;
@@ -229,6 +230,7 @@ public final class CtlMain {
     commands.put("user", () -> UserCommand.group(context));
     commands.put("role", () -> RoleCommand.group(context));
     commands.put("policy", () -> PolicyCommand.group(context));
+    commands.put("backup", () -> BackupCommand.group(context));
     commands.put("snapshot", () -> snapshotCommand(context));
     commands.put("import", () -> new ImportCommand(context));
     commands.put("alarm", () -> alarmCommand(context));

@@ -36,6 +36,7 @@ import io.tidemark.raftcore.propose.ProposalResult;
 import io.tidemark.raftcore.propose.Proposals;
 import io.tidemark.raftcore.propose.Proposer;
 import io.tidemark.raftcore.propose.ProposerStats;
+import io.tidemark.raftcore.ratis.LogReader;
 import io.tidemark.raftcore.ratis.RatisNode;
 import io.tidemark.raftcore.ratis.log.RaftEventListener;
 import io.tidemark.raftcore.ratis.transport.PeerTransport;
@@ -375,6 +376,15 @@ public final class RaftMember implements AutoCloseable {
 
   public StatusReporter statusReporter() {
     return statusReporter;
+  }
+
+  public LogReader logReader() {
+    return node.logReader();
+  }
+
+  /** Returns the term in which this member is a leader that has committed an entry, or -1. */
+  public long readyLeaderTerm() {
+    return node.readyLeaderTerm();
   }
 
   public BackgroundTasks backgroundTasks() {

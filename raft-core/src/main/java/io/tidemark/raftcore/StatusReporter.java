@@ -1,6 +1,7 @@
 package io.tidemark.raftcore;
 
 import io.tidemark.api.etcdserverpb.Member;
+import io.tidemark.api.tidemarkpb.BackupStatus;
 import io.tidemark.api.tidemarkpb.ClientUsage;
 import io.tidemark.api.tidemarkpb.MemberStatus;
 import io.tidemark.api.tidemarkpb.MemberView;
@@ -18,6 +19,7 @@ import io.tidemark.watch.WatchableStore;
 import io.tidemark.watch.model.WatchStats;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -42,6 +44,7 @@ public final class StatusReporter {
   private final PeerClient peerClient;
   private final Executor completionExecutor;
   private volatile Supplier<List<ClientUsage>> clientUsage = List::of;
+  private volatile Supplier<Optional<BackupStatus>> backupStatus = Optional::empty;
 
   StatusReporter(
       RaftMemberConfig config,
@@ -65,6 +68,11 @@ public final class StatusReporter {
   /** Sets the source of the clients in this member's status. It must not block. */
   public void setClientUsage(Supplier<List<ClientUsage>> source) {
     clientUsage = source;
+  }
+
+  /** Sets the source of the continuous backup's status. It must not block. */
+  public void setBackupStatus(Supplier<Optional<BackupStatus>> source) {
+    backupStatus = source;
   }
 
   /** Returns this member's local Raft and store status. */
@@ -176,7 +184,9 @@ public final class StatusReporter {
 
   private MemberStatus localStats(List<SlowWatcherInfo> slowest) {
     RaftStatus status = status();
-    return MemberStatus.newBuilder()
+    MemberStatus.Builder builder = MemberStatus.newBuilder();
+    backupStatus.get().ifPresent(builder::setBackup);
+    return builder
         .setMemberId(status.memberId())
         .setLeaderId(status.leaderId())
         .setTerm(status.term())

@@ -256,6 +256,7 @@ final class MemberWiring {
     // corrected flags.
     RaftMemberConfig configured = MemberConfigMapper.raftConfig(config);
     StorageOpener.probePeerPort(configured);
+    ArchiveWiring.validate(config.backup());
     AuthenticationManager.validate(MemberConfigMapper.authConfig(config));
     SlowCallLogger slowCallLogger =
         new SlowCallLogger(
@@ -280,11 +281,20 @@ final class MemberWiring {
 
     RaftMemberConfig raftConfig = resolveRaftConfig(configured);
     StartupLog.logIdentity(raftConfig);
+    // A member that joins a cluster has another ID than the flags give it, and gets its data from
+    // the leader.
+    if (config.restore() != null
+        && !config.isInitialized()
+        && raftConfig.memberId() == configured.memberId()
+        && config.bootstrap().state() != BootstrapConfig.ClusterState.EXISTING) {
+      ArchiveWiring.restore(config.restore(), raftConfig);
+    }
     RaftMember raft = RaftMember.start(raftConfig, environment, termination, metrics);
     closer.add("replica", () -> raft.stop(SHUTDOWN_TIMEOUT));
     if (config.corruption().initialCheck()) {
       runInitialCorruptCheck(raft);
     }
+    ArchiveWiring.startBackup(config, raft, raftConfig.clusterId(), metrics, closer);
     LocalStore store = raft.store();
     isLearner = raft.statusReporter()::isOrdinaryLearner;
     AuthenticationManager authManager =

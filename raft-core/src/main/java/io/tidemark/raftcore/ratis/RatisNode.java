@@ -293,6 +293,10 @@ public final class RatisNode implements LeaderLog {
   }
 
   /** Returns the view of the Raft configuration and of follower progress. */
+  public LogReader logReader() {
+    return new LogReader(division);
+  }
+
   public ReplicationGroup group() {
     return ratisGroup;
   }

@@ -1,5 +1,6 @@
 package io.tidemark.server.preflight;
 
+import io.tidemark.backup.SnapshotRestore;
 import io.tidemark.clusterconfig.MemberConfig;
 import io.tidemark.raftcore.bootstrap.RestoredDataDir;
 import java.io.IOException;
@@ -84,7 +85,10 @@ public final class DataDirValidator {
       throw invalidDataDir(
           dataDir, "is the member directory of a Tidemark member", "Set --data-dir to its parent.");
     }
-    if (Files.exists(dataDir.resolve(RestoredDataDir.STAGING_DIRECTORY))) {
+    // With --restore-url, this start repeats the restore.
+    if (config.restore() == null
+        && Stream.of(RestoredDataDir.STAGING_DIRECTORY, SnapshotRestore.SCRATCH_DIRECTORY)
+            .anyMatch(name -> Files.exists(dataDir.resolve(name)))) {
       throw invalidDataDir(
           dataDir,
           "holds an unfinished restore (" + RestoredDataDir.STAGING_DIRECTORY + ")",

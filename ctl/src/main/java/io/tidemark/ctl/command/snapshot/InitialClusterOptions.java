@@ -69,6 +69,11 @@ final class InitialClusterOptions {
 
   /** Restores {@code file} into the data directory and prints a summary. */
   void restore(CliContext context, Path file, boolean verifyHash) {
+    restore(context, file, verifyHash, file.toString());
+  }
+
+  /** Checks these options, and returns the data directory, which is absent or empty. */
+  Path checkDataDirectory() throws IOException {
     if (markCompacted != (bumpRevision != 0)) {
       throw CommandException.badArguments(
           "if any flags in the group [bump-revision mark-compacted] are set they must all be set;"
@@ -79,8 +84,21 @@ final class InitialClusterOptions {
     if (bumpRevision < 0) {
       throw CommandException.badArguments("--bump-revision must not be negative");
     }
+    try {
+      return SnapshotRestore.checkDataDirectory(memberFlags());
+    } catch (IllegalArgumentException e) {
+      throw CommandException.badArguments(String.valueOf(e.getMessage()));
+    }
+  }
+
+  /**
+   * Like {@link #restore(CliContext, Path, boolean)}, but the summary calls the file {@code
+   * source}.
+   */
+  void restore(CliContext context, Path file, boolean verifyHash, String source) {
     SnapshotRestore.RestoreResult result;
     try {
+      checkDataDirectory();
       result =
           SnapshotRestore.restore(
               new SnapshotRestore.RestoreOptions(
@@ -94,7 +112,7 @@ final class InitialClusterOptions {
         .out()
         .printf(
             "Restored %s into %s: revision %d%s, member %x of cluster %x%n",
-            file,
+            source,
             result.dataDirectory(),
             result.revision(),
             result.compactRevision() < 0

@@ -6,6 +6,7 @@ import com.google.protobuf.UnsafeByteOperations;
 import io.grpc.Status;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.SnapshotResponse;
+import io.tidemark.backup.BackupThrottle;
 import io.tidemark.backup.SnapshotFileWriter;
 import io.tidemark.clusterconfig.types.GoDuration;
 import io.tidemark.mvcc.ReadView;

@@ -1,4 +1,4 @@
-package io.tidemark.server.service.maintenance;
+package io.tidemark.backup;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 

@@ -1,4 +1,4 @@
-package io.tidemark.server.service.maintenance;
+package io.tidemark.backup;
 
 import java.util.concurrent.TimeUnit;
 
@@ -11,7 +11,7 @@ import java.util.concurrent.TimeUnit;
  * minutes. A small store is backed up with little impact, and a large one takes about three times
  * its working time. There are no pauses while the store is idle. Not thread-safe.
  */
-final class BackupThrottle {
+public final class BackupThrottle {
   private static final long WORK_SLICE_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
   private static final long MAX_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
@@ -40,7 +40,7 @@ final class BackupThrottle {
    *
    * @param revision the store's current revision
    */
-  BackupThrottle(long nowNanos, long revision) {
+  public BackupThrottle(long nowNanos, long revision) {
     this.startNanos = nowNanos;
     this.sliceStartNanos = nowNanos;
     this.revision = revision;
@@ -48,7 +48,7 @@ final class BackupThrottle {
   }
 
   /** Returns how long to pause before continuing, in nanoseconds; usually 0. */
-  long pauseNanos(long nowNanos, long newestRevision) {
+  public long pauseNanos(long nowNanos, long newestRevision) {
     if (newestRevision != revision) {
       revision = newestRevision;
       lastWriteNanos = nowNanos;

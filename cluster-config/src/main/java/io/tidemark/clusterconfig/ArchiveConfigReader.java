@@ -1,0 +1,63 @@
+package io.tidemark.clusterconfig;
+
+import io.tidemark.clusterconfig.model.BackupConfig;
+import io.tidemark.clusterconfig.model.RestoreConfig;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads the {@code --backup-*} and {@code --restore-*} flags. Records errors in the flag values.
+ */
+final class ArchiveConfigReader {
+  private ArchiveConfigReader() {}
+
+  /** Returns null if the continuous backup is disabled. */
+  static @Nullable BackupConfig backup(FlagValues flags) {
+    BackupConfig config =
+        new BackupConfig(
+            flags.string("backup-url"),
+            flags.path("backup-key-file"),
+            flags.durationOrDefault("backup-interval"),
+            flags.durationOrDefault("backup-snapshot-interval"),
+            flags.durationOrDefault("backup-retention"));
+    return isEnabled(
+            flags,
+            "backup-url",
+            "backup-key-file",
+            "backup-interval",
+            "backup-snapshot-interval",
+            "backup-retention")
+        ? config
+        : null;
+  }
+
+  /** Returns null if a new cluster starts empty. */
+  static @Nullable RestoreConfig restore(FlagValues flags) {
+    RestoreConfig config =
+        new RestoreConfig(
+            flags.string("restore-url"),
+            flags.path("restore-key-file"),
+            flags.string("restore-timeline"),
+            flags.longInRange("restore-to-revision", 0, Long.MAX_VALUE));
+    if (!isEnabled(
+        flags, "restore-url", "restore-key-file", "restore-timeline", "restore-to-revision")) {
+      return null;
+    }
+    if (config.timeline().isEmpty()) {
+      // The newest timeline will not do: a member that starts late could find the one that the
+      // others have begun.
+      flags.addError(
+          "--restore-url requires --restore-timeline; `tidemarkctl backup list` prints the timelines");
+    }
+    return config;
+  }
+
+  private static boolean isEnabled(FlagValues flags, String urlFlag, String... dependentFlags) {
+    boolean enabled = !flags.string(urlFlag).isEmpty();
+    for (String flag : dependentFlags) {
+      if (!enabled && flags.differsFromDefault(flag)) {
+        flags.addError("--" + flag + " requires --" + urlFlag);
+      }
+    }
+    return enabled;
+  }
+}

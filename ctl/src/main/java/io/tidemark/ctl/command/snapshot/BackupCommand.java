@@ -1,0 +1,282 @@
+package io.tidemark.ctl.command.snapshot;
+
+import io.tidemark.api.json.JsonText;
+import io.tidemark.backup.SnapshotRestore;
+import io.tidemark.backup.archive.Archive;
+import io.tidemark.backup.archive.ArchiveRestorer;
+import io.tidemark.backup.archive.Catalog;
+import io.tidemark.backup.archive.RestorePoint;
+import io.tidemark.ctl.cli.CommandException;
+import io.tidemark.ctl.cli.GoFormat;
+import io.tidemark.ctl.cli.TimeArgument;
+import io.tidemark.ctl.command.CliContext;
+import io.tidemark.ctl.output.TextTable;
+import io.tidemark.mvcc.model.MvccLimits;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/**
+ * The {@code backup list|verify|restore} commands. They read the archive of a continuous backup,
+ * and need no running cluster.
+ */
+@Command(
+    name = "backup",
+    description = "List, verify and restore the archive of a continuous backup.")
+public final class BackupCommand {
+  private static final List<String> HEADINGS =
+      List.of("timeline", "from revision", "from time", "to revision", "to time");
+
+  private BackupCommand() {}
+
+  public static CommandLine group(CliContext context) {
+    return new CommandLine(new BackupCommand())
+        .addSubcommand(new ListCommand(context))
+        .addSubcommand(new VerifyCommand(context))
+        .addSubcommand(new RestoreCommand(context));
+  }
+
+  /** Opens the archive for a subcommand, and shows progress and problems on standard error. */
+  abstract static class ArchiveCommand implements Callable<Integer>, ArchiveRestorer.Listener {
+    final CliContext context;
+    final ProgressBar bar;
+    int problems;
+
+    @Parameters(
+        paramLabel = "ARCHIVE",
+        description = "The cluster's --backup-url: a directory or s3://BUCKET/PREFIX.")
+    String url = "";
+
+    @Option(
+        names = "--timeline",
+        paramLabel = "ID",
+        description = "The timeline to use, as `backup list` prints it.")
+    @Nullable String timeline;
+
+    @Option(
+        names = "--key-file",
+        paramLabel = "FILE",
+        description = "The cluster's --backup-key-file.")
+    @Nullable Path keyFile;
+
+    ArchiveCommand(CliContext context) {
+      this.context = context;
+      this.bar = ProgressBar.create(context.err());
+    }
+
+    abstract void run(Archive archive) throws IOException;
+
+    @Override
+    public Integer call() {
+      try (Archive archive = Archive.open(url, keyFile)) {
+        run(archive);
+        return 0;
+      } catch (IOException e) {
+        throw SnapshotCommand.toCommandException(e);
+      }
+    }
+
+    @Override
+    public void onProgress(long bytes, long remainingBytes) {
+      bar.advance(bytes, remainingBytes);
+    }
+
+    @Override
+    public void onProblem(String description) {
+      problems++;
+      bar.finish();
+      context.err().println(description);
+    }
+
+    /** Prints the restorable ranges. */
+    void print(List<Catalog> catalogs) {
+      List<List<String>> rows = new ArrayList<>();
+      for (Catalog catalog : catalogs) {
+        for (Catalog.Chain chain : catalog.chains()) {
+          rows.add(
+              List.of(
+                  catalog.timeline(),
+                  Long.toString(chain.snapshot().revision()),
+                  TimeArgument.format(chain.snapshot().time().toEpochMilli()),
+                  Long.toString(chain.end().revision()),
+                  TimeArgument.format(chain.end().time().toEpochMilli())));
+        }
+      }
+      context
+          .out()
+          .print(
+              context.options().writeOut.equalsIgnoreCase("json")
+                  ? toJson(rows) + "\n"
+                  : TextTable.render(HEADINGS, rows));
+    }
+
+    private static String toJson(List<List<String>> rows) {
+      return JsonText.of(
+          json -> {
+            json.beginArray();
+            for (List<String> row : rows) {
+              json.beginObject().name("timeline").value(row.get(0));
+              json.name("from_revision").jsonValue(row.get(1)).name("from_time").value(row.get(2));
+              json.name("to_revision")
+                  .jsonValue(row.get(3))
+                  .name("to_time")
+                  .value(row.get(4))
+                  .endObject();
+            }
+            json.endArray();
+          });
+    }
+  }
+
+  @Command(
+      name = "list",
+      description =
+          "List the ranges of revisions that can be restored, judging by the names of the objects.")
+  static final class ListCommand extends ArchiveCommand {
+    ListCommand(CliContext context) {
+      super(context);
+    }
+
+    @Override
+    void run(Archive archive) throws IOException {
+      List<Catalog> catalogs = new ArrayList<>();
+      for (String id : timeline == null ? archive.timelines() : List.of(timeline)) {
+        catalogs.add(archive.catalog(id));
+      }
+      print(
+          catalogs.isEmpty()
+              ? List.of(archive.catalog(null))
+              : catalogs); // an empty archive is an error
+    }
+  }
+
+  @Command(
+      name = "verify",
+      description =
+          "Read every object of a timeline (default: the newest), and report the missing and damaged ones.")
+  static final class VerifyCommand extends ArchiveCommand {
+    VerifyCommand(CliContext context) {
+      super(context);
+    }
+
+    @Override
+    void run(Archive archive) throws IOException {
+      Catalog catalog = archive.catalog(timeline);
+      Catalog intact;
+      try (ArchiveRestorer restorer =
+          new ArchiveRestorer(
+              archive, catalog, Files.createTempDirectory("tidemark-verify"), this)) {
+        intact = restorer.verify();
+      } finally {
+        bar.finish();
+      }
+      print(List.of(intact));
+      if (problems > 0) {
+        throw new IOException(
+            "found "
+                + problems
+                + (problems == 1 ? " problem" : " problems")
+                + "; only the listed ranges can be restored");
+      }
+      context
+          .err()
+          .println(
+              "Verified "
+                  + (catalog.snapshots().size() + catalog.segments().size())
+                  + " objects, "
+                  + GoFormat.formatSize(catalog.bytes()));
+    }
+  }
+
+  @Command(
+      name = "restore",
+      description =
+          "Create a data directory for a new cluster, or a snapshot file, from a point in a timeline (default: the newest).")
+  static final class RestoreCommand extends ArchiveCommand {
+    @Option(
+        names = "--to-revision",
+        paramLabel = "REVISION",
+        description = "Restore up to and including this revision.")
+    @Nullable Long revision;
+
+    @Option(
+        names = "--to-time",
+        paramLabel = "TIME",
+        description = "Restore up to this time: RFC 3339, or a duration ago such as 10m.")
+    @Nullable String time;
+
+    @Option(names = "--latest", description = "Restore everything in the timeline.")
+    boolean latest;
+
+    @Option(
+        names = "--output",
+        paramLabel = "FILE",
+        description = "Write a snapshot file, for `snapshot restore`, instead of a data directory.")
+    @Nullable Path output;
+
+    @Mixin InitialClusterOptions initialCluster = new InitialClusterOptions();
+
+    RestoreCommand(CliContext context) {
+      super(context);
+    }
+
+    @Override
+    void run(Archive archive) throws IOException {
+      RestorePoint point = point();
+      Path file = output;
+      Path scratch =
+          file == null
+              ? initialCluster.checkDataDirectory().resolve(SnapshotRestore.SCRATCH_DIRECTORY)
+              : file.resolveSibling(file.getFileName() + ".restoring");
+      Catalog catalog = archive.catalog(timeline);
+      try (ArchiveRestorer restorer = new ArchiveRestorer(archive, catalog, scratch, this)) {
+        ArchiveRestorer.Result result;
+        try {
+          result = restorer.restore(point, MvccLimits.defaults());
+        } finally {
+          bar.finish();
+        }
+        if (file == null) {
+          initialCluster.restore(context, result.file(), true, "timeline " + catalog.timeline());
+        } else {
+          Files.setPosixFilePermissions(
+              result.file(), PosixFilePermissions.fromString("rw-------"));
+          try (FileChannel written = FileChannel.open(result.file(), StandardOpenOption.WRITE)) {
+            written.force(true);
+          }
+          Files.move(result.file(), file, StandardCopyOption.ATOMIC_MOVE);
+          context
+              .out()
+              .printf(
+                  "Restored timeline %s into %s: revision %d%n",
+                  catalog.timeline(), file, result.revision());
+        }
+      }
+    }
+
+    private RestorePoint point() {
+      if (Stream.of(revision != null, time != null, latest).filter(given -> given).count() != 1) {
+        throw CommandException.badArguments(
+            "give exactly one of --to-revision, --to-time and --latest");
+      }
+      if (revision != null) {
+        return RestorePoint.ofRevision(revision);
+      }
+      return time != null ? RestorePoint.ofTime(TimeArgument.parse(time)) : RestorePoint.LATEST;
+    }
+  }
+}
