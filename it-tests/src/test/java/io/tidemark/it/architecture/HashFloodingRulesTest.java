@@ -55,7 +55,8 @@ final class HashFloodingRulesTest {
           .because("colliding keys make each lookup linear; use a TreeMap with KeyComparator");
 
   /**
-   * Bytecode does not record a local variable's key type. The two exempt classes hash by identity.
+   * Bytecode does not record a local variable's key type. The exempt classes hash by identity,
+   * except for {@code NewestEvents}, whose keys are comparable.
    */
   @ArchTest
   static final ArchRule HASH_TABLES_ARE_FIELDS =
@@ -66,6 +67,10 @@ final class HashFloodingRulesTest {
           .doNotHaveSimpleName("CatchUpTask")
           .and()
           .doNotHaveSimpleName("UnsyncedWatcherGroup")
+          .and()
+          .doNotHaveSimpleName("SendQueueBudget")
+          .and()
+          .doNotHaveSimpleName("NewestEvents")
           .should()
           .callCodeUnitWhere(
               describe(

@@ -7,7 +7,6 @@ import io.tidemark.api.flow.ClientOptions;
 import io.tidemark.api.flow.ClientRegistry;
 import io.tidemark.server.rpc.CallAttributes;
 import io.tidemark.server.rpc.CallClassifier;
-import io.tidemark.server.rpc.ConnectionAccounts;
 import io.tidemark.statemachine.auth.AuthState;
 import io.tidemark.statemachine.policy.PolicyTable;
 import java.util.Optional;
@@ -37,7 +36,7 @@ public final class PolicyClassifier implements CallClassifier {
     String user = caller.authInfo().user();
     ClientAccount client =
         state.user(user) == null
-            ? ConnectionAccounts.of(attributes).own()
+            ? CallAttributes.connectionAccount(attributes)
             : clients.user(user, name -> state.user(name) != null);
     boolean authEnabled = state.isEnabled();
     Supplier<Optional<String>> certificate = () -> CallAttributes.commonName(attributes);

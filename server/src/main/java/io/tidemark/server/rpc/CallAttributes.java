@@ -3,6 +3,9 @@ package io.tidemark.server.rpc;
 import io.grpc.Attributes;
 import io.grpc.Grpc;
 import io.grpc.Metadata;
+import io.tidemark.api.flow.ClientAccount;
+import io.tidemark.api.flow.Flow;
+import io.tidemark.api.flow.Priority;
 import io.tidemark.clusterconfig.tls.SubjectNames;
 import io.tidemark.server.transport.limits.ByteSemaphore;
 import java.security.cert.Certificate;
@@ -46,14 +49,17 @@ public final class CallAttributes {
   public static final Attributes.Key<Function<Metadata, LongSupplier>> SEND_PROGRESS =
       Attributes.Key.create("tidemark-send-progress");
 
-  /**
-   * The accounts to which the connection's calls are charged. Absent if the call has no network
-   * connection.
-   */
-  public static final Attributes.Key<ConnectionAccounts> ACCOUNTS =
-      Attributes.Key.create("tidemark-accounts");
+  /** The account of the call's connection. Absent if the call has no network connection. */
+  public static final Attributes.Key<ClientAccount> ACCOUNT =
+      Attributes.Key.create("tidemark-account");
 
   private CallAttributes() {}
+
+  /** Returns the account of a call's connection. Calls without a connection share one account. */
+  public static ClientAccount connectionAccount(Attributes attributes) {
+    ClientAccount account = attributes.get(ACCOUNT);
+    return account != null ? account : Flow.shared(Priority.NORMAL).client();
+  }
 
   /**
    * Returns the call's event loop.

@@ -15,7 +15,7 @@ public interface CallClassifier {
   /** Treats each connection as a client, and grants the options that it requests. */
   CallClassifier BY_CONNECTION =
       (headers, attributes, requested) ->
-          new Classification(ConnectionAccounts.of(attributes).own(), range -> requested);
+          new Classification(CallAttributes.connectionAccount(attributes), range -> requested);
 
   /**
    * Classifies a call. It does not reject invalid credentials, which the call's handler does.

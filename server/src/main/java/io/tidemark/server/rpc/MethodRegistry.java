@@ -16,6 +16,7 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.Status;
 import io.tidemark.api.errors.EtcdError;
+import io.tidemark.api.flow.ClientAccount;
 import io.tidemark.api.flow.ClientAccount.Usage;
 import io.tidemark.api.flow.ClientOptions;
 import io.tidemark.api.flow.ClientRegistry;
@@ -115,8 +116,13 @@ public final class MethodRegistry extends HandlerRegistry {
           EtcdError rejection = callFilter.check(name, headers, null);
           try {
             if (rejection == null) {
-              classify(headers, call.getAttributes()).client().add(Usage.REQUESTS, 1);
-              return handler.startCall(call, headers);
+              ClientAccount client = classify(headers, call.getAttributes()).client();
+              client.add(Usage.REQUESTS, 1);
+              if (InboundBytesLimiter.tryChargeTo(client)) {
+                return handler.startCall(call, headers);
+              }
+              client.add(Usage.REJECTIONS, 1);
+              rejection = EtcdError.TOO_MANY_REQUESTS;
             }
             call.close(RpcStatus.of(rejection), new Metadata());
           } catch (InvalidMessageException e) {
@@ -191,10 +197,7 @@ public final class MethodRegistry extends HandlerRegistry {
     } catch (IllegalArgumentException e) {
       throw new InvalidMessageException(Status.INVALID_ARGUMENT.withDescription(e.getMessage()));
     }
-    CallClassifier.Classification classification =
-        classifier.classify(headers, attributes, requested);
-    ConnectionAccounts.of(attributes).setLastCaller(classification.client());
-    return classification;
+    return classifier.classify(headers, attributes, requested);
   }
 
   /** Returns the accounts of the clients that call these methods. */
@@ -300,7 +303,11 @@ public final class MethodRegistry extends HandlerRegistry {
                 .flow(RequestKeys.firstKey(message)),
             received.bytes().size());
         responder.onRequest(message, tracer);
-        handler.handle(message, responder);
+        if (InboundBytesLimiter.tryChargeTo(responder.flow().client())) {
+          handler.handle(message, responder);
+        } else {
+          responder.fail(EtcdError.TOO_MANY_REQUESTS);
+        }
       } catch (InvalidMessageException e) {
         responder.fail(e.status());
       }

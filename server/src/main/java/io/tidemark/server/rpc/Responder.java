@@ -80,7 +80,7 @@ public final class Responder extends CallStageTimer {
   private boolean unwritten;
 
   // Set on the event loop before the request is handled. Until then, the flow is that of the
-  // connection's previous call.
+  // connection.
   private Flow flow;
   private int requestBytes;
 
@@ -97,7 +97,7 @@ public final class Responder extends CallStageTimer {
     this.call = call;
     this.headers = headers;
     this.slowCallLogger = slowCallLogger;
-    this.flow = new Flow(ConnectionAccounts.of(call.getAttributes()).lastCaller(), Priority.NORMAL);
+    this.flow = new Flow(CallAttributes.connectionAccount(call.getAttributes()), Priority.NORMAL);
   }
 
   /** Assigns the call to its flow, and counts its request. */
@@ -238,10 +238,12 @@ public final class Responder extends CallStageTimer {
   }
 
   public void fail(EtcdError error) {
-    if (error == EtcdError.TOO_MANY_REQUESTS) {
-      flow.client().add(Usage.REJECTIONS, 1);
+    synchronized (lock) {
+      if (error == EtcdError.TOO_MANY_REQUESTS && isOpen()) {
+        flow.client().add(Usage.REJECTIONS, 1);
+      }
+      fail(RpcStatus.of(error));
     }
-    fail(RpcStatus.of(error));
   }
 
   public void fail(Status status) {

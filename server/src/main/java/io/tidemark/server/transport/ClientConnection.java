@@ -8,7 +8,7 @@ import io.netty.channel.ChannelOutboundBuffer;
 import io.netty.channel.ChannelPromise;
 import io.netty.handler.codec.http2.Http2ConnectionHandler;
 import io.netty.util.AttributeKey;
-import io.tidemark.server.rpc.ConnectionAccounts;
+import io.tidemark.api.flow.ClientAccount;
 import io.tidemark.server.transport.limits.ByteSemaphore;
 import io.tidemark.server.transport.limits.SendProgressTracker;
 import java.util.concurrent.ScheduledExecutorService;
@@ -31,7 +31,7 @@ final class ClientConnection extends ChannelDuplexHandler {
 
   private final Channel channel;
   private final TransportLimiters limiters;
-  private final ConnectionAccounts accounts;
+  private final ClientAccount client;
   private final ByteSemaphore.Account requestAccount;
   private final ByteSemaphore.Account responseAccount;
   private @Nullable SendProgressTracker progressTracker;
@@ -41,8 +41,7 @@ final class ClientConnection extends ChannelDuplexHandler {
   private ClientConnection(Channel channel, TransportLimiters limiters) {
     this.channel = channel;
     this.limiters = limiters;
-    this.accounts =
-        new ConnectionAccounts(limiters.clients().openConnection(channel.remoteAddress()));
+    this.client = limiters.clients().openConnection(channel.remoteAddress());
     this.requestAccount =
         limiters.requestBytes().newAccount(new Direction("request", () -> readBytes));
     this.responseAccount =
@@ -55,9 +54,7 @@ final class ClientConnection extends ChannelDuplexHandler {
     channel.attr(KEY).set(connection);
     channel.pipeline().addFirst(connection);
     var unused =
-        channel
-            .closeFuture()
-            .addListener(closed -> limiters.clients().close(connection.accounts.own()));
+        channel.closeFuture().addListener(closed -> limiters.clients().close(connection.client));
   }
 
   /** Returns the handler of a connection, or of the parent connection of an HTTP/2 stream. */
@@ -71,7 +68,7 @@ final class ClientConnection extends ChannelDuplexHandler {
    */
   RequestAdmission newAdmission(RequestAdmission.Reader reader) {
     return new RequestAdmission(
-        limiters, requestAccount, accounts, channel.eventLoop(), () -> readBytes, reader);
+        limiters, requestAccount, client, channel.eventLoop(), () -> readBytes, reader);
   }
 
   /**
@@ -99,8 +96,8 @@ final class ClientConnection extends ChannelDuplexHandler {
     return channel;
   }
 
-  ConnectionAccounts accounts() {
-    return accounts;
+  ClientAccount client() {
+    return client;
   }
 
   ByteSemaphore.Account responseAccount() {

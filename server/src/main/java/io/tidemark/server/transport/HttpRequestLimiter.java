@@ -95,7 +95,7 @@ final class HttpRequestLimiter extends ChannelDuplexHandler implements RequestAd
       TransportConfig.Timeouts timeouts) {
     this.maxBodyBytes = maxBodyBytes;
     this.budget = budget;
-    this.client = connection.accounts().lastCaller();
+    this.client = connection.client();
     this.inboundBytes = budget.newLimiter(client);
     this.admission = connection.newAdmission(this);
     this.timeouts = timeouts;

@@ -140,10 +140,7 @@ final class MultiProtocolNegotiator implements InternalProtocolNegotiator.Protoc
     GrpcFlowControl.install(grpc, TransportServer.maxInboundMessageSize(config.maxMessageBytes()));
     Http2StreamRouter router = Http2StreamRouter.install(grpc, mode, this::configureHttpStream);
     Http2StreamLimiter.install(
-        grpc,
-        limiters.callMemory(),
-        ClientConnection.of(ctx.channel()).accounts()::lastCaller,
-        router::isGrpc);
+        grpc, limiters.callMemory(), ClientConnection.of(ctx.channel()).client(), router::isGrpc);
     // The handler must be in the pipeline before handleProtocolNegotiationCompleted is called.
     pipeline.addAfter(ctx.name(), null, grpc);
     pipeline.addAfter(ctx.name(), null, new OutOfMemoryHandler());
@@ -176,7 +173,7 @@ final class MultiProtocolNegotiator implements InternalProtocolNegotiator.Protoc
         .set(Grpc.TRANSPORT_ATTR_LOCAL_ADDR, channel.localAddress())
         .set(Grpc.TRANSPORT_ATTR_REMOTE_ADDR, channel.remoteAddress())
         .set(CallAttributes.EVENT_LOOP, channel.eventLoop())
-        .set(CallAttributes.ACCOUNTS, connection.accounts())
+        .set(CallAttributes.ACCOUNT, connection.client())
         .set(CallAttributes.RESPONSE_ACCOUNT, connection.responseAccount())
         .set(CallAttributes.SEND_PROGRESS, headers -> connection.sendProgress(channel))
         // Bypass the pipeline, because the HTTP/2 handler would wait for open streams to finish.

@@ -1,7 +1,7 @@
 package io.tidemark.server.transport;
 
+import io.tidemark.api.flow.ClientAccount;
 import io.tidemark.api.flow.ClientAccount.Usage;
-import io.tidemark.server.rpc.ConnectionAccounts;
 import io.tidemark.server.transport.limits.ByteSemaphore;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
@@ -60,7 +60,7 @@ final class RequestAdmission {
 
   private final TransportLimiters limiters;
   private final ByteSemaphore.Account account;
-  private final ConnectionAccounts clients;
+  private final ClientAccount client;
   private final ScheduledExecutorService eventLoop;
   private final Reader reader;
   private final ByteSemaphore.Permit permit;
@@ -80,13 +80,13 @@ final class RequestAdmission {
   RequestAdmission(
       TransportLimiters limiters,
       ByteSemaphore.Account account,
-      ConnectionAccounts clients,
+      ClientAccount client,
       ScheduledExecutorService eventLoop,
       LongSupplier readBytes,
       Reader reader) {
     this.limiters = limiters;
     this.account = account;
-    this.clients = clients;
+    this.client = client;
     this.eventLoop = eventLoop;
     this.reader = reader;
     this.permit = account.newPermit(readBytes, this::reject);
@@ -144,7 +144,7 @@ final class RequestAdmission {
   private void reject() {
     if (waiting) {
       release();
-      clients.lastCaller().add(Usage.REJECTIONS, 1);
+      client.add(Usage.REJECTIONS, 1);
       reader.reject();
     }
   }

@@ -1,7 +1,7 @@
 package io.tidemark.server.transport;
 
 import io.tidemark.api.flow.ClientRegistry;
-import io.tidemark.server.rpc.ConnectionAccounts;
+import io.tidemark.server.rpc.CallAttributes;
 import io.tidemark.server.rpc.ReadinessGate;
 import io.tidemark.server.transport.limits.ByteSemaphore;
 import io.tidemark.server.transport.limits.CallMemoryLimiter;
@@ -20,10 +20,11 @@ record TransportLimiters(
       TransportLimits limits, ReadinessGate readiness, ClientRegistry clients) {
     long admitted = limits.maxAdmittedBytes();
     long responseBytes = limits.maxResponseBytes();
+    CallMemoryLimiter callMemory = new CallMemoryLimiter(limits.maxCallMemoryBytes());
     return new TransportLimiters(
-        new CallMemoryLimiter(limits.maxCallMemoryBytes()),
+        callMemory,
         new InboundBytesLimiter.Budget(
-            limits.maxInboundBytes(), attributes -> ConnectionAccounts.of(attributes).lastCaller()),
+            limits.maxInboundBytes(), callMemory, CallAttributes::connectionAccount),
         new ByteSemaphore(admitted, TransportLimits.spareRequestBytes(admitted), admitted / 4),
         limits.maxWaitingRequests(),
         new ByteSemaphore(responseBytes, responseBytes / 4, responseBytes / 32),

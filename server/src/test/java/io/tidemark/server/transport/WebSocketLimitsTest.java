@@ -22,6 +22,7 @@ import io.netty.handler.codec.http.HttpServerCodec;
 import io.netty.handler.codec.http.websocketx.CloseWebSocketFrame;
 import io.netty.util.ReferenceCountUtil;
 import io.tidemark.api.flow.ClientAccount;
+import io.tidemark.server.transport.limits.CallMemoryLimiter;
 import io.tidemark.server.transport.limits.InboundBytesLimiter;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -39,7 +40,8 @@ final class WebSocketLimitsTest {
   private static final int MAX_MESSAGE_BYTES = 1000;
 
   private final InboundBytesLimiter.Budget budget =
-      new InboundBytesLimiter.Budget(10_000, attributes -> new ClientAccount("unused"));
+      new InboundBytesLimiter.Budget(
+          10_000, new CallMemoryLimiter(1 << 20), attributes -> new ClientAccount("unused"));
   private final EmbeddedChannel channel = new EmbeddedChannel(new HttpServerCodec());
   private final WebSocketConnection socket =
       new WebSocketConnection(

@@ -5,6 +5,7 @@ import io.tidemark.statemachine.command.EntryCodec;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.Set;
+import java.util.TreeSet;
 
 /**
  * The rules by which entries are applied while the cluster is at one level. Immutable. Once a level
@@ -58,7 +59,7 @@ public record FeatureLevel(
   }
 
   private Set<Integer> commandKindsWith(Integer... added) {
-    Set<Integer> kinds = new HashSet<>(commandKinds);
+    Set<Integer> kinds = new TreeSet<>(commandKinds);
     Collections.addAll(kinds, added);
     return kinds;
   }

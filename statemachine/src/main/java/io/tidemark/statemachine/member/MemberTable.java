@@ -9,9 +9,11 @@ import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.model.SystemTable;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,7 +36,8 @@ public final class MemberTable {
 
   /** Returns the IDs of the learners that are read replicas. */
   public static Set<Long> readReplicas(ReadView view) {
-    return Set.copyOf(decodeIds(view.tableGet(SystemTable.META, READ_REPLICAS_KEY)));
+    return Collections.unmodifiableSet(
+        new TreeSet<>(decodeIds(view.tableGet(SystemTable.META, READ_REPLICAS_KEY))));
   }
 
   static List<Long> decodeIds(@Nullable ByteString row) {

@@ -2,9 +2,9 @@ package io.tidemark.raftcore.ratis.replication;
 
 import io.tidemark.clusterconfig.types.GoDuration;
 import io.tidemark.raftcore.metrics.SnapshotTransferMetrics;
+import io.tidemark.raftcore.ratis.rpc.PeerCompression;
 import io.tidemark.raftcore.ratis.snapshot.SnapshotRetryPolicy;
 import io.tidemark.raftcore.ratis.snapshot.SnapshotSender;
-import io.tidemark.raftcore.ratis.transport.PeerCompression;
 import io.tidemark.raftcore.ratis.workaround.FollowerProgressFix;
 import io.tidemark.raftcore.ratis.workaround.InlineCommitAdvancer;
 import io.tidemark.raftcore.ratis.workaround.RatisGrpcInternals;

@@ -1,6 +1,7 @@
 package io.tidemark.raftcore.ratis.transport;
 
 import io.tidemark.raftcore.metrics.ConnectionQuota;
+import io.tidemark.raftcore.ratis.rpc.PeerCompression;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.util.Collections;

@@ -58,6 +58,19 @@ public final class CallMemoryLimiter {
     usedBytes.addAndGet(-bytes);
   }
 
+  /**
+   * Moves the fixed overhead of an open call to another account, and returns whether that is within
+   * its share.
+   */
+  boolean transfer(ClientAccount from, ClientAccount to) {
+    boolean withinShare =
+        ClientAccount.isWithinShare(
+            to.get(Usage.CALL_BYTES), Math.max(0, maxBytes - usedBytes.get()));
+    from.add(Usage.CALL_BYTES, -CALL_OVERHEAD_BYTES);
+    to.add(Usage.CALL_BYTES, CALL_OVERHEAD_BYTES);
+    return withinShare;
+  }
+
   public long usedBytes() {
     return usedBytes.get();
   }

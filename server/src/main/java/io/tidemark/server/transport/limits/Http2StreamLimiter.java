@@ -17,7 +17,6 @@ import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
 
 /**
  * Charges each stream of one HTTP/2 connection to the {@link CallMemoryLimiter}, from its HEADERS
@@ -39,22 +38,20 @@ public final class Http2StreamLimiter extends Http2FrameListenerDecorator {
 
   private final Http2ConnectionHandler http2;
   private final CallMemoryLimiter callMemory;
-  private final Supplier<ClientAccount> nextClient;
+  private final ClientAccount client;
   private final Predicate<Http2Headers> isGrpc;
   private final Http2Connection.PropertyKey acquiredBytesKey;
   private final Set<Integer> probeStreamIds = new HashSet<>();
 
-  private record Charge(ClientAccount client, long bytes) {}
-
   private Http2StreamLimiter(
       Http2ConnectionHandler http2,
       CallMemoryLimiter callMemory,
-      Supplier<ClientAccount> nextClient,
+      ClientAccount client,
       Predicate<Http2Headers> isGrpc) {
     super(http2.decoder().frameListener());
     this.http2 = http2;
     this.callMemory = callMemory;
-    this.nextClient = nextClient;
+    this.client = client;
     this.isGrpc = isGrpc;
     this.acquiredBytesKey = http2.connection().newKey();
   }
@@ -62,15 +59,15 @@ public final class Http2StreamLimiter extends Http2FrameListenerDecorator {
   /**
    * Installs the limiter. Must be called before the connection has any streams.
    *
-   * @param nextClient returns the account to which a new stream is charged
+   * @param client the account of the connection
    * @param isGrpc decides whether a request is rejected with a gRPC status or with an HTTP status
    */
   public static void install(
       Http2ConnectionHandler http2,
       CallMemoryLimiter callMemory,
-      Supplier<ClientAccount> nextClient,
+      ClientAccount client,
       Predicate<Http2Headers> isGrpc) {
-    Http2StreamLimiter limiter = new Http2StreamLimiter(http2, callMemory, nextClient, isGrpc);
+    Http2StreamLimiter limiter = new Http2StreamLimiter(http2, callMemory, client, isGrpc);
     http2.decoder().frameListener(limiter);
     http2
         .connection()
@@ -120,13 +117,11 @@ public final class Http2StreamLimiter extends Http2FrameListenerDecorator {
     if (stream == null) {
       return true;
     }
-    Charge before = stream.getProperty(acquiredBytesKey);
-    ClientAccount client = before == null ? nextClient.get() : before.client;
+    Long before = stream.getProperty(acquiredBytesKey);
     long bytes =
         headerBytes(headers) + (before == null ? CallMemoryLimiter.CALL_OVERHEAD_BYTES : 0);
     if (callMemory.tryAcquire(client, bytes)) {
-      stream.setProperty(
-          acquiredBytesKey, new Charge(client, before == null ? bytes : before.bytes + bytes));
+      stream.setProperty(acquiredBytesKey, before == null ? bytes : before + bytes);
       return true;
     }
     boolean grpc = isGrpc.test(headers);
@@ -135,7 +130,7 @@ public final class Http2StreamLimiter extends Http2FrameListenerDecorator {
         !grpc && before == null && path != null && CallMemoryLimiter.isProbe(path, bytes);
     if (probe && probeStreamIds.size() < MAX_PROBE_STREAMS) {
       probeStreamIds.add(streamId);
-      stream.setProperty(acquiredBytesKey, new Charge(client, 0));
+      stream.setProperty(acquiredBytesKey, 0L);
       return true;
     }
     if (before == null) {
@@ -150,9 +145,9 @@ public final class Http2StreamLimiter extends Http2FrameListenerDecorator {
     if (!probeStreamIds.isEmpty()) {
       probeStreamIds.remove(stream.id());
     }
-    Charge charge = stream.removeProperty(acquiredBytesKey);
-    if (charge != null) {
-      callMemory.release(charge.client, charge.bytes);
+    Long bytes = stream.removeProperty(acquiredBytesKey);
+    if (bytes != null) {
+      callMemory.release(client, bytes);
     }
   }
 

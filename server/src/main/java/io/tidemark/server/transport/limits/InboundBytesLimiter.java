@@ -27,11 +27,20 @@ public final class InboundBytesLimiter extends ServerStreamTracer {
    */
   private static final int FRAME_OVERHEAD_BYTES = 512;
 
+  /**
+   * Messages up to this size are exempt from their client's share, so that its flood of requests
+   * does not end its keep-alive and watch streams.
+   */
+  private static final int EXEMPT_MESSAGE_BYTES = 2048;
+
   private final Budget budget;
   private final boolean webSocket;
 
   /** Null for a WebSocket, and for a gRPC call that has not started. */
   private @Nullable ClientAccount client;
+
+  /** The account of the connection while the call is charged to its user; otherwise null. */
+  private @Nullable ClientAccount connection;
 
   private long bytes;
   private boolean retained;
@@ -63,6 +72,42 @@ public final class InboundBytesLimiter extends ServerStreamTracer {
     }
   }
 
+  /**
+   * Charges the memory of the current gRPC call to its client. The transport has charged it to the
+   * connection, because it does not know the user.
+   *
+   * @return false if the call must be rejected, because it has exceeded a limit or exceeds the
+   *     client's share of one
+   */
+  public static boolean tryChargeTo(ClientAccount caller) {
+    InboundBytesLimiter limiter = KEY.get();
+    return limiter == null || (!limiter.rejected && limiter.moveTo(caller));
+  }
+
+  private boolean moveTo(ClientAccount caller) {
+    ClientAccount previous = client;
+    if (previous == null || previous == caller) {
+      return true;
+    }
+    connection = previous;
+    client = caller;
+    previous.add(Usage.INBOUND_BYTES, -bytes);
+    caller.add(Usage.INBOUND_BYTES, bytes);
+    boolean admitted =
+        budget.callMemory.transfer(previous, caller) && isWithinShare(caller, budget.bytes.get());
+    if (!admitted) {
+      release();
+    }
+    return admitted;
+  }
+
+  private boolean isWithinShare(ClientAccount account, long totalBytes) {
+    long otherMessages = account.get(Usage.INBOUND_BYTES) - bytes;
+    return bytes <= EXEMPT_MESSAGE_BYTES
+        || otherMessages <= Budget.SMALL_MESSAGE_BYTES
+        || ClientAccount.isWithinShare(otherMessages, budget.maxBytes - totalBytes);
+  }
+
   @Override
   public void serverCallStarted(ServerCallInfo<?, ?> call) {
     ClientAccount caller = budget.clientOf.apply(call.getAttributes());
@@ -88,10 +133,7 @@ public final class InboundBytesLimiter extends ServerStreamTracer {
     boolean withinShare = !webSocket || budget.webSocketBytes.addAndGet(cost) <= limit / 4;
     if (client != null) {
       client.add(Usage.INBOUND_BYTES, cost);
-      long otherMessages = client.get(Usage.INBOUND_BYTES) - bytes;
-      withinShare =
-          otherMessages <= Budget.SMALL_MESSAGE_BYTES
-              || ClientAccount.isWithinShare(otherMessages, budget.maxBytes - total);
+      withinShare = isWithinShare(client, total);
     }
     return total <= limit && withinShare;
   }
@@ -119,6 +161,11 @@ public final class InboundBytesLimiter extends ServerStreamTracer {
   @Override
   public void streamClosed(io.grpc.Status status) {
     release();
+    if (connection != null && client != null) {
+      budget.callMemory.transfer(client, connection); // the transport releases it from there
+    }
+    connection = null;
+    client = null;
   }
 
   /** Releases all charged bytes, after the message has been delivered or discarded. */
@@ -144,6 +191,7 @@ public final class InboundBytesLimiter extends ServerStreamTracer {
     private static final int SMALL_MESSAGE_BYTES = 64 * 1024;
 
     private final Function<Attributes, ClientAccount> clientOf;
+    private final CallMemoryLimiter callMemory;
     private final long maxBytes;
     private final long maxBytesForSmallMessages;
     private final AtomicLong bytes = new AtomicLong();
@@ -152,9 +200,12 @@ public final class InboundBytesLimiter extends ServerStreamTracer {
     /**
      * Creates the budget.
      *
-     * @param clientOf returns the account to which a gRPC call with the given attributes is charged
+     * @param clientOf returns the account of the connection of a gRPC call with the given
+     *     attributes
      */
-    public Budget(long maxBytes, Function<Attributes, ClientAccount> clientOf) {
+    public Budget(
+        long maxBytes, CallMemoryLimiter callMemory, Function<Attributes, ClientAccount> clientOf) {
+      this.callMemory = callMemory;
       this.clientOf = clientOf;
       this.maxBytes = maxBytes;
       this.maxBytesForSmallMessages = maxBytes + maxBytes / 2;

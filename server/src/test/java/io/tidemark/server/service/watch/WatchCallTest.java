@@ -27,7 +27,6 @@ import io.tidemark.server.request.LeaderLossMonitor;
 import io.tidemark.server.request.ResponseHeaders;
 import io.tidemark.server.rpc.CallAttributes;
 import io.tidemark.server.rpc.CompositeMessage;
-import io.tidemark.server.rpc.ConnectionAccounts;
 import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.rpc.RawRequest;
 import io.tidemark.statemachine.auth.AuthState;
@@ -150,7 +149,7 @@ final class WatchCallTest {
         Attributes.newBuilder()
             .set(CallAttributes.EVENT_LOOP, loop)
             .set(CallAttributes.CLOSE_CONNECTION, disconnect)
-            .set(CallAttributes.ACCOUNTS, new ConnectionAccounts(new ClientAccount("connection")))
+            .set(CallAttributes.ACCOUNT, new ClientAccount("connection"))
             .build();
     self.set(attributes);
     return attributes;

@@ -19,7 +19,8 @@ final class InboundBytesLimiterTest {
   private static final int FRAME_OVERHEAD_BYTES = 512;
 
   private final InboundBytesLimiter.Budget budget =
-      new InboundBytesLimiter.Budget(200 * KIB, attributes -> new ClientAccount("client"));
+      new InboundBytesLimiter.Budget(
+          200 * KIB, new CallMemoryLimiter(1 << 20), attributes -> new ClientAccount("client"));
   private final AtomicInteger rejections = new AtomicInteger();
 
   private ServerStreamTracer call() {
@@ -43,6 +44,14 @@ final class InboundBytesLimiterTest {
     assertEquals(150 * KIB + FRAME_OVERHEAD_BYTES, budget.usedBytes());
     second.streamClosed(Status.UNKNOWN);
     assertEquals(150 * KIB + FRAME_OVERHEAD_BYTES, budget.usedBytes());
+  }
+
+  @Test
+  void requestThatExceededTheBudgetIsNotHandledBeforeItsCallEnds() {
+    ServerStreamTracer call = call();
+    call.inboundWireSize(201 * KIB);
+    call.filterContext(Context.ROOT)
+        .run(() -> assertFalse(InboundBytesLimiter.tryChargeTo(new ClientAccount("user"))));
   }
 
   @Test
@@ -106,7 +115,8 @@ final class InboundBytesLimiterTest {
   void clientLeavesANinthOfTheBudgetToOthers() {
     int chunk = 10_000 - 512;
     InboundBytesLimiter.Budget shared =
-        new InboundBytesLimiter.Budget(900_000, attributes -> new ClientAccount("unused"));
+        new InboundBytesLimiter.Budget(
+            900_000, new CallMemoryLimiter(1 << 20), attributes -> new ClientAccount("unused"));
     ClientAccount busy = new ClientAccount("busy");
     for (int i = 0; i < 80; i++) {
       assertTrue(shared.newLimiter(busy).record(chunk));

@@ -1,4 +1,4 @@
-package io.tidemark.raftcore.ratis.transport;
+package io.tidemark.raftcore.ratis.rpc;
 
 import java.io.IOException;
 import java.io.InputStream;
@@ -16,7 +16,7 @@ import org.apache.ratis.thirdparty.io.grpc.stub.AbstractStub;
  * its fastest level.
  *
  * <p>The name of the encoding contains the ID of the Raft group. Decompression bypasses the byte
- * limit of {@link PeerConnectionLimiter}, so only a sender that is exempt from that limit may use
+ * limit of {@code PeerConnectionLimiter}, so only a sender that is exempt from that limit may use
  * it. The name also identifies the connection, whose messages no longer show the ID. Thread-safe.
  */
 public final class PeerCompression implements Codec {
