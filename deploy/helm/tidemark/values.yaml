@@ -45,6 +45,31 @@ tls:
   # Whether clients must present a certificate from the CA in the server's secret.
   clientCertAuth: false
 
+backup:
+  # Continuous backup to s3://BUCKET/PREFIX[?endpoint=URL&region=REGION]. Empty disables it.
+  url: ""
+  interval: 2s
+  snapshotInterval: 1h
+  retention: 24h
+  # A secret whose entry "key" encrypts the archive.
+  keySecret: ""
+
+# Starts a new cluster from an archive. It has no effect on a member that has data or joins a running cluster.
+restore:
+  url: ""
+  # The ID that `tidemarkctl backup list` prints. Quote it, or use --set-string.
+  timeline: ""
+  # 0 restores the latest revision.
+  toRevision: 0
+  keySecret: ""
+
+# The credentials for backup.url and restore.url.
+s3:
+  # Either a secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY ...
+  credentialsSecret: ""
+  # ... or a role for the members' service account, such as {eks.amazonaws.com/role-arn: ARN}.
+  serviceAccountAnnotations: {}
+
 metrics:
   # Both need the Prometheus Operator.
   serviceMonitor: false

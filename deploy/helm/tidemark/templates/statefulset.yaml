@@ -4,6 +4,18 @@
 {{- if and (not $tls.enabled) (or $tls.issuerRef $tls.serverSecret $tls.peerSecret $tls.clientCertAuth) }}
 {{- fail "the tls settings have no effect without tls.enabled=true" }}
 {{- end }}
+{{- $backup := .Values.backup }}
+{{- $restore := .Values.restore }}
+{{- if and $restore.url (not $restore.timeline) }}
+{{- fail "restore.url needs restore.timeline, an ID that `tidemarkctl backup list` prints" }}
+{{- end }}
+{{- if and (not $restore.url) (or $restore.timeline $restore.toRevision $restore.keySecret) }}
+{{- fail "the restore settings have no effect without restore.url" }}
+{{- end }}
+{{- if and (not $backup.url) $backup.keySecret }}
+{{- fail "backup.keySecret has no effect without backup.url" }}
+{{- end }}
+{{- $archives := dict "backup" $backup "restore" $restore }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -29,6 +41,9 @@ spec:
       annotations: {{ toJson .Values.podAnnotations }}
     spec:
       {{- include "tidemark.pod" . | nindent 6 }}
+      {{- if or $backup.url $restore.url }}
+      serviceAccountName: {{ $name }}
+      {{- end }}
       priorityClassName: {{ quote .Values.priorityClassName }}
       topologySpreadConstraints: {{ toJson .Values.topologySpreadConstraints }}
       {{- $term := dict "topologyKey" "kubernetes.io/hostname" "labelSelector" (dict "matchLabels" (include "tidemark.selector" . | fromYaml)) }}
@@ -75,6 +90,24 @@ spec:
             {{- if .Values.auth.rootPasswordSecret }}
             - --root-password-file=/etc/tidemark/auth/password
             {{- end }}
+            {{- if $backup.url }}
+            - {{ print "--backup-url=" $backup.url | quote }}
+            - --backup-interval={{ $backup.interval }}
+            - --backup-snapshot-interval={{ $backup.snapshotInterval }}
+            - --backup-retention={{ $backup.retention }}
+            {{- end }}
+            {{- if $restore.url }}
+            - {{ print "--restore-url=" $restore.url | quote }}
+            - --restore-timeline={{ $restore.timeline }}
+            {{- end }}
+            {{- if $restore.toRevision }}
+            - --restore-to-revision={{ int64 $restore.toRevision }}
+            {{- end }}
+            {{- range $kind, $archive := $archives }}
+            {{- if $archive.keySecret }}
+            - --{{ $kind }}-key-file=/etc/tidemark/{{ $kind }}/key
+            {{- end }}
+            {{- end }}
           args: {{ toJson .Values.extraArgs }}
           env:
             - name: POD_NAME
@@ -87,15 +120,19 @@ spec:
                   name: {{ $name }}
                   key: initial-cluster
             {{- with .Values.extraEnv }}{{ toYaml . | nindent 12 }}{{ end }}
+          {{- with .Values.s3.credentialsSecret }}
+          envFrom:
+            - secretRef: {name: {{ quote . }}}
+          {{- end }}
           ports:
             - {name: client, containerPort: 2379}
             - {name: peer, containerPort: 2380}
             - {name: metrics, containerPort: 2381}
-          # A member without data does not respond while it waits for the others.
+          # A member without data does not respond while it waits for the others (up to an hour) or restores (up to a day).
           startupProbe:
             httpGet: {path: /livez, port: metrics}
             periodSeconds: 2
-            failureThreshold: 1800
+            failureThreshold: {{ empty $restore.url | ternary 1800 43200 }}
           livenessProbe:
             httpGet: {path: /livez, port: metrics}
             timeoutSeconds: 10
@@ -108,7 +145,21 @@ spec:
           volumeMounts:
             - {name: data, mountPath: /var/lib/etcd}
             {{- include "tidemark.mounts" (list . "server" "peer") | nindent 12 }}
+            {{- range $kind, $archive := $archives }}
+            {{- if $archive.keySecret }}
+            - {name: {{ $kind }}-key, mountPath: /etc/tidemark/{{ $kind }}, readOnly: true}
+            {{- end }}
+            {{- end }}
       volumes: {{- include "tidemark.volumes" (list . "server" "peer") | nindent 8 }}
+        {{- range $kind, $archive := $archives }}
+        {{- with $archive.keySecret }}
+        - name: {{ $kind }}-key
+          secret:
+            secretName: {{ quote . }}
+            items:
+              - {key: key, path: key}
+        {{- end }}
+        {{- end }}
   volumeClaimTemplates:
     - metadata:
         name: data

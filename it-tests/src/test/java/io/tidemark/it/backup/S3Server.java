@@ -41,10 +41,12 @@ public final class S3Server implements AutoCloseable {
   private final int port = PortAllocator.allocate();
   private final RelayNetwork relay = new RelayNetwork("s3", 1, List.of());
   private final List<File> sockets = new ArrayList<>();
+  private final Path unixSocket;
   private final Running weed;
   private final S3Client admin;
 
   private S3Server(Path program, Path dir) throws IOException {
+    unixSocket = dir.resolve("s3.sock");
     Path config =
         Files.writeString(
             dir.resolve("s3.json"),
@@ -68,7 +70,7 @@ public final class S3Server implements AutoCloseable {
             "-volume.max=100",
             "-volume.minFreeSpace=0",
             "-filer.localSocket=" + dir.resolve("filer.sock"),
-            "-s3.localSocket=" + dir.resolve("s3.sock"),
+            "-s3.localSocket=" + unixSocket,
             "-s3",
             "-s3.config=" + config,
             "-s3.port=" + port,
@@ -151,6 +153,14 @@ public final class S3Server implements AutoCloseable {
   /** Returns the HTTP URL of the relay. */
   public String endpoint() {
     return "http://127.0.0.1:" + relay.clientAddress(0).port();
+  }
+
+  /**
+   * Returns the server's Unix socket, which other network namespaces can reach. Outages do not
+   * affect it.
+   */
+  public Path unixSocket() {
+    return unixSocket;
   }
 
   /** Returns the credentials for a child process. */

@@ -9,8 +9,12 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
+import io.tidemark.backup.archive.Archive;
+import io.tidemark.backup.archive.Catalog;
 import io.tidemark.clusterconfig.TidemarkVersion;
+import io.tidemark.it.backup.S3Server;
 import io.tidemark.it.support.ClustersExtension;
 import io.tidemark.testkit.pki.TestCertificateAuthority;
 import io.tidemark.tools.harness.ClusterSpec;
@@ -22,10 +26,13 @@ import io.tidemark.tools.process.ExternalCommand.Result;
 import io.tidemark.tools.process.PortAllocator;
 import io.tidemark.tools.process.Product;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
@@ -34,6 +41,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -49,13 +57,26 @@ final class HelmChartIT {
   private static final String SECURE =
       "tls.enabled=true,tls.issuerRef.name=ca,tls.clientCertAuth=true,auth.rootPasswordSecret=root,extraArgs={--bcrypt-cost=4}";
 
+  private static final String ARCHIVE =
+      "s3://backups/db?endpoint=http://s3.test:9000&region=eu-west-1";
+  private static final String BACKUP =
+      "backup.url=" + ARCHIVE + ",backup.keySecret=key,s3.credentialsSecret=s3";
+  private static final String RESTORE =
+      "restore.url=" + ARCHIVE + ",restore.keySecret=key,restore.timeline=";
   private static final String FIRST_POD = "--endpoints=" + HelmRelease.url(0, 2379);
+
+  /** Forwards port 9000 of a host in the virtual network to a Unix socket. */
+  private static final String FORWARDER =
+      "net.createServer(c => stream.pipeline(c, net.connect(process.argv[1]), c, () => {})).listen(9000)";
 
   @RegisterExtension final ClustersExtension clustersExtension = ClustersExtension.perTest();
   @TempDir Path directory;
 
-  @SuppressWarnings("NullAway.Init") // set by install()
+  @SuppressWarnings("NullAway.Init") // set by prepare()
   private HelmRelease release;
+
+  @SuppressWarnings("NullAway.Init")
+  private VirtualNetwork network;
 
   @SuppressWarnings("NullAway.Init")
   private ExternalCommand etcdctl;
@@ -64,7 +85,13 @@ final class HelmChartIT {
   void lintsAndRejectsInvalidValues() throws IOException {
     ExternalCommand helm = ExternalCommand.of(kubernetes("helm"));
     String chart = HelmRelease.CHART.toString();
-    String all = SECURE + ",metrics.serviceMonitor=true,metrics.prometheusRule=true";
+    String all =
+        String.join(
+            ",",
+            SECURE,
+            BACKUP,
+            RESTORE + "a1",
+            "metrics.serviceMonitor=true,metrics.prometheusRule=true");
     run(helm.withArgs("lint", "--strict", chart));
     run(helm.withArgs("lint", "--strict", chart, "--set=" + all));
     List<JsonObject> objects = parseYaml(run(helm.withArgs("template", chart, "--set=" + all)));
@@ -81,6 +108,10 @@ final class HelmChartIT {
     Map.of(
             "replicas=2", "replicas",
             "replica=3", "replica",
+            "backup.url=/directory", "url",
+            "backup.keySecret=a", "no effect without backup.url",
+            "restore.url=s3://b", "needs restore.timeline",
+            "restore.toRevision=5", "no effect without restore.url",
             "tls.enabled=true", "needs either tls.issuerRef",
             "tls.serverSecret=a", "no effect without tls.enabled=true")
         .forEach(
@@ -89,6 +120,41 @@ final class HelmChartIT {
                   helm.withArgs("template", chart, "--set=" + values).run(Commands.TIMEOUT);
               assertTrue(result.exitCode() == 1 && result.err().contains(error), result::describe);
             });
+  }
+
+  @Test
+  void rendersTheRestoreSettingsOfAValuesFile() throws IOException {
+    Path values =
+        Files.writeString(
+            directory.resolve("values.yaml"),
+            """
+        restore: {url: "s3://b/p", timeline: "0012e3", toRevision: 12345678901}
+        s3: {serviceAccountAnnotations: {role: reader}}
+        """);
+    Map<String, JsonObject> objects = new HashMap<>();
+    parseYaml(
+            run(
+                ExternalCommand.of(
+                    kubernetes("helm"),
+                    "template",
+                    "db",
+                    HelmRelease.CHART.toString(),
+                    "--values=" + values)))
+        .forEach(object -> objects.put(string(object, "kind"), object));
+    JsonElement pod =
+        Commands.at(Objects.requireNonNull(objects.get("StatefulSet")), "spec.template.spec");
+    assertEquals(
+        List.of(
+            "--restore-url=s3://b/p",
+            "--restore-timeline=0012e3",
+            "--restore-to-revision=12345678901"),
+        Commands.strings(pod, "containers.0.command").stream()
+            .filter(flag -> flag.matches("--(backup|restore).*"))
+            .toList());
+    assertEquals("43200", string(pod, "containers.0.startupProbe.failureThreshold"));
+    JsonObject account = Objects.requireNonNull(objects.get("ServiceAccount"));
+    assertEquals(string(account, "metadata.name"), string(pod, "serviceAccountName"));
+    assertEquals("reader", string(account, "metadata.annotations.role"));
   }
 
   @Test
@@ -159,6 +225,60 @@ final class HelmChartIT {
     }
   }
 
+  @Test
+  @Tag("long")
+  void backsUpToS3AndStartsFromTheArchive() throws IOException {
+    prepare();
+    S3Server s3 = clustersExtension.register(S3Server.start(directory.resolve("s3")));
+    network.start(
+        "s3",
+        network.addHost("s3.test").command("node", "-e", FORWARDER, s3.unixSocket().toString()));
+    for (Map.Entry<String, String> variable : s3.environment().entrySet()) {
+      Files.writeString(release.secret("s3").resolve(variable.getKey()), variable.getValue());
+    }
+    Files.writeString(release.secret("key").resolve("key"), "k".repeat(32));
+    String values = SECURE + "," + BACKUP;
+    release.apply(values);
+    run(asRoot("put", "key", "kept", FIRST_POD)); // revision 2
+    Archive archive = clustersExtension.register(Archive.open(s3.url("db"), null));
+    awaitArchived(archive, 0, 2);
+    run(asRoot("put", "key", "mistake", FIRST_POD));
+    String timeline = awaitArchived(archive, 0, 3);
+
+    release.uninstall();
+    release.apply(values + "," + RESTORE + timeline + ",restore.toRevision=2");
+    assertEquals("key\nkept\n", run(asRoot("get", "key", FIRST_POD)));
+    run(asRoot("put", "key", "new", FIRST_POD));
+    awaitArchived(archive, 1, 3);
+
+    // The restore flags are still set, but a member that joins ignores them.
+    loseVolume(0);
+    memberIds(3);
+    assertEquals("key\nnew\n", run(asRoot("get", "key", FIRST_POD)));
+  }
+
+  /** Waits until the timeline at {@code position} reaches a revision, and returns its ID. */
+  private static String awaitArchived(Archive archive, int position, long revision) {
+    return Await.value(
+        "revision " + revision + " in the archive",
+        Commands.TIMEOUT,
+        () -> {
+          try {
+            List<String> timelines = archive.timelines();
+            if (timelines.size() <= position) {
+              return null;
+            }
+            Catalog catalog = archive.catalog(timelines.get(position));
+            return Stream.concat(catalog.snapshots().stream(), catalog.segments().stream())
+                    .anyMatch(object -> object.revision() >= revision)
+                ? timelines.get(position)
+                : null;
+          } catch (IOException e) {
+            throw new UncheckedIOException(e);
+          }
+        });
+  }
+
   /**
    * The kinds of cert-manager and the Prometheus Operator are left out: their CRDs are not
    * installed.
@@ -186,7 +306,8 @@ final class HelmChartIT {
     for (String values :
         List.of(
             "replicas=3",
-            "replicas=5,antiAffinity=preferred,tls.enabled=true,tls.serverSecret=a,tls.peerSecret=b,auth.rootPasswordSecret=c")) {
+            "replicas=5,antiAffinity=preferred,tls.enabled=true,tls.serverSecret=a,tls.peerSecret=b,auth.rootPasswordSecret=c",
+            BACKUP + "," + RESTORE + "a1")) {
       run(
           kubectl
               .withArgs(
@@ -245,11 +366,15 @@ final class HelmChartIT {
   }
 
   private void install() throws IOException {
+    prepare();
+    release.apply(SECURE);
+  }
+
+  private void prepare() throws IOException {
     kubernetes("helm");
-    VirtualNetwork network = clustersExtension.register(new VirtualNetwork(directory));
+    network = clustersExtension.register(new VirtualNetwork(directory));
     release = new HelmRelease(ContainerImage.get(), network, directory);
     Files.writeString(release.secret("root").resolve("password"), "secret\n");
-    release.apply(SECURE);
     Path tls = release.secret("db-tidemark-server-tls");
     etcdctl =
         network

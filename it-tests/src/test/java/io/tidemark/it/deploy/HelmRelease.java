@@ -27,6 +27,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * Runs a release of the Helm chart without Kubernetes. This class does the work of the StatefulSet
@@ -115,6 +116,15 @@ final class HelmRelease {
     }
   }
 
+  /** Deletes the pods and their volumes. The secrets remain. */
+  void uninstall() throws IOException {
+    for (int ordinal : List.copyOf(pods.keySet())) {
+      deletePod(ordinal);
+      deleteVolume(ordinal);
+    }
+    objects = List.of();
+  }
+
   void createPod(int ordinal) throws IOException {
     VirtualNetwork.Host host = network.addHost(podName(ordinal) + DOMAIN);
     pods.put(
@@ -173,7 +183,8 @@ final class HelmRelease {
 
   private void issueCertificates() throws IOException {
     for (JsonObject object : objects) {
-      if (string(object, "kind").equals("Certificate")) {
+      if (string(object, "kind").equals("Certificate")
+          && !Files.exists(secret(string(object, "spec.secretName")).resolve("tls.key"))) {
         TestCertificateAuthority.Identity identity =
             ca.issue(
                 string(object, "spec.commonName"),
@@ -192,6 +203,13 @@ final class HelmRelease {
     JsonElement spec = at(pod, "containers.0");
     Container container =
         new Container(image, host, at(pod, "securityContext.runAsUser").getAsInt());
+    for (JsonElement source : items(spec, "envFrom")) {
+      try (Stream<Path> entries = Files.list(secret(string(source, "secretRef.name")))) {
+        for (Path entry : entries.toList()) {
+          container.env(entry.getFileName().toString(), Files.readString(entry));
+        }
+      }
+    }
     for (JsonElement variable : items(spec, "env")) {
       container.env(string(variable, "name"), value(variable, podName));
     }
