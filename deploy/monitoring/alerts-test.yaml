@@ -309,3 +309,47 @@ tests:
             exp_annotations:
               summary: Member 1 spends more than 20% of its time in GC pauses.
               runbook: docs/monitoring.md#tidemarkhighgctime
+
+  - interval: 1m
+    input_series:
+      - {series: 'tidemark_backup_lag_seconds{job="a", instance="1"}', values: '2 90 150 210 0x30'}
+      - {series: 'tidemark_backup_lag_seconds{job="a", instance="2"}', values: '0x3 270+60x30'}
+      - {series: 'tidemark_backup_lag_seconds{job="a", namespace="b", instance="1"}', values: '2 90 2x30'}
+    alert_rule_test:
+      - {alertname: TidemarkBackupStale, eval_time: 5m, exp_alerts: []}
+      - alertname: TidemarkBackupStale
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: a}
+            exp_annotations:
+              summary: The newest restorable point of a is more than a minute old.
+              runbook: docs/monitoring.md#tidemarkbackupstale
+
+  - interval: 1m
+    input_series:
+      - {series: 'tidemark_backup_failures_total{job="a", instance="1"}', values: '0+6x30'}
+      - {series: 'tidemark_backup_failures_total{job="a", instance="2"}', values: '0x30'}
+      - {series: 'tidemark_backup_failures_total{job="a", namespace="b", instance="1"}', values: '0 3x30'}
+    alert_rule_test:
+      - {alertname: TidemarkBackupFailing, eval_time: 15m, exp_alerts: []}
+      - alertname: TidemarkBackupFailing
+        eval_time: 16m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: a}
+            exp_annotations:
+              summary: Backup operations of a have been failing for 15 minutes.
+              runbook: docs/monitoring.md#tidemarkbackupfailing
+
+  - interval: 1m
+    input_series:
+      - {series: 'tidemark_backup_gaps_total{job="a", instance="1"}', values: '0x4 1x30'}
+      - {series: 'tidemark_backup_gaps_total{job="a", namespace="b", instance="1"}', values: '3x30'}
+    alert_rule_test:
+      - {alertname: TidemarkBackupGap, eval_time: 4m, exp_alerts: []}
+      - alertname: TidemarkBackupGap
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: a}
+            exp_annotations:
+              summary: The archive of a has a gap; some revisions cannot be restored.
+              runbook: docs/monitoring.md#tidemarkbackupgap

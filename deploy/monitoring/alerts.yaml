@@ -183,3 +183,28 @@ groups:
         annotations:
           summary: Member {{ $labels.instance }} spends more than 20% of its time in GC pauses.
           runbook: docs/monitoring.md#tidemarkhighgctime
+
+  - name: tidemark-backup
+    rules:
+      - alert: TidemarkBackupStale
+        expr: max by (cluster, namespace, job) (tidemark_backup_lag_seconds) > 60
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: The newest restorable point of {{ $labels.job }} is more than a minute old.
+          runbook: docs/monitoring.md#tidemarkbackupstale
+
+      - alert: TidemarkBackupFailing
+        expr: sum by (cluster, namespace, job) (rate(tidemark_backup_failures_total[5m])) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: Backup operations of {{ $labels.job }} have been failing for 15 minutes.
+          runbook: docs/monitoring.md#tidemarkbackupfailing
+
+      - alert: TidemarkBackupGap
+        expr: sum by (cluster, namespace, job) (increase(tidemark_backup_gaps_total[1h])) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: The archive of {{ $labels.job }} has a gap; some revisions cannot be restored.
+          runbook: docs/monitoring.md#tidemarkbackupgap
