@@ -59,7 +59,7 @@ restore:
   url: ""
   # The ID that `tidemarkctl backup list` prints. Quote it, or use --set-string.
   timeline: ""
-  # 0 restores the latest revision.
+  # The last revision to restore, which that command prints too.
   toRevision: 0
   keySecret: ""
 

@@ -6,8 +6,8 @@
 {{- end }}
 {{- $backup := .Values.backup }}
 {{- $restore := .Values.restore }}
-{{- if and $restore.url (not $restore.timeline) }}
-{{- fail "restore.url needs restore.timeline, an ID that `tidemarkctl backup list` prints" }}
+{{- if and $restore.url (not (and $restore.timeline $restore.toRevision)) }}
+{{- fail "restore.url needs restore.timeline and restore.toRevision, which `tidemarkctl backup list` prints" }}
 {{- end }}
 {{- if and (not $restore.url) (or $restore.timeline $restore.toRevision $restore.keySecret) }}
 {{- fail "the restore settings have no effect without restore.url" }}
@@ -99,8 +99,6 @@ spec:
             {{- if $restore.url }}
             - {{ print "--restore-url=" $restore.url | quote }}
             - --restore-timeline={{ $restore.timeline }}
-            {{- end }}
-            {{- if $restore.toRevision }}
             - --restore-to-revision={{ int64 $restore.toRevision }}
             {{- end }}
             {{- range $kind, $archive := $archives }}

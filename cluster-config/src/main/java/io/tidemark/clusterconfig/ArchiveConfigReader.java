@@ -42,11 +42,11 @@ final class ArchiveConfigReader {
         flags, "restore-url", "restore-key-file", "restore-timeline", "restore-to-revision")) {
       return null;
     }
-    if (config.timeline().isEmpty()) {
-      // The newest timeline will not do: a member that starts late could find the one that the
-      // others have begun.
+    if (config.timeline().isEmpty() || config.revision() == 0) {
+      // Each member restores by itself, and Raft would not notice if "the latest" meant different
+      // data to them.
       flags.addError(
-          "--restore-url requires --restore-timeline; `tidemarkctl backup list` prints the timelines");
+          "--restore-url requires --restore-timeline and --restore-to-revision; `tidemarkctl backup list` prints both");
     }
     return config;
   }

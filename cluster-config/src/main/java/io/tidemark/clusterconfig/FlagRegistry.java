@@ -630,7 +630,7 @@ final class FlagRegistry {
         "restore-to-revision",
         Kind.INT,
         "0",
-        "Last revision to restore from --restore-url; 0 for the latest. Not an etcd flag.");
+        "Last revision to restore from --restore-url. Not an etcd flag.");
     supported(
         "restore-key-file",
         Kind.STRING,

@@ -39,8 +39,7 @@ final class ArchiveWiring {
    * takes.
    */
   static void restore(RestoreConfig config, RaftMemberConfig member) throws IOException {
-    RestorePoint point =
-        config.revision() == 0 ? RestorePoint.LATEST : RestorePoint.ofRevision(config.revision());
+    RestorePoint point = RestorePoint.ofRevision(config.revision());
     LOG.atInfo()
         .addKeyValue("timeline", config.timeline())
         .addKeyValue("point", point)

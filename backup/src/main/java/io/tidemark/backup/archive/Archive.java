@@ -68,7 +68,7 @@ public final class Archive implements Closeable {
   /**
    * Lists the objects of a timeline.
    *
-   * @param timeline null for the newest, provided that all timelines are of one cluster
+   * @param timeline may be null if the archive has only one
    * @throws IOException with a user-facing message, if there is no such timeline
    */
   public Catalog catalog(@Nullable String timeline) throws IOException {
@@ -76,12 +76,14 @@ public final class Archive implements Closeable {
     if (all.isEmpty()) {
       throw new IOException("the archive has no snapshot; check its URL");
     }
-    if (timeline == null
-        && all.stream().map(id -> id.substring(id.indexOf('-'))).distinct().count() > 1) {
+    // The newest is no safe default: it may be that of a cluster that lost its data and started
+    // empty.
+    if (timeline == null && all.size() > 1) {
       throw new IOException(
-          "the archive has timelines of several clusters; choose one of " + String.join(", ", all));
+          "the archive has several timelines; give --timeline with one of "
+              + String.join(", ", all));
     }
-    String id = timeline == null ? all.get(all.size() - 1) : timeline;
+    String id = timeline == null ? all.get(0) : timeline;
     if (!all.contains(id)) {
       throw new IOException(
           "the archive has no timeline "
@@ -118,6 +120,10 @@ public final class Archive implements Closeable {
         Instant.now().truncatedTo(ChronoUnit.MILLIS),
         keys.currentId(),
         0);
+  }
+
+  boolean hasCurrentKey(ArchiveObject object) {
+    return object.keyId().equals(keys.currentId());
   }
 
   void upload(ArchiveObject object, ObjectStore.Content content) throws IOException {

@@ -110,8 +110,15 @@ public final class ArchiveKeys {
     }
   }
 
-  /** Fails if an object needs a key that is not among these. */
+  /**
+   * Fails if an object needs a key that is not among these, or has none although there are keys.
+   */
   void requireKey(ArchiveObject object) throws DamagedArchiveException {
+    if (object.keyId().isEmpty() && !keys.isEmpty()) {
+      // Otherwise, write access to the store would be enough to forge a backup.
+      throw new DamagedArchiveException(
+          object.name() + " is not encrypted, and is therefore read only without a key file");
+    }
     if (!object.keyId().isEmpty() && !keys.containsKey(object.keyId())) {
       throw new DamagedArchiveException(
           object.name()

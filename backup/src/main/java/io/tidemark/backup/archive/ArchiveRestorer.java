@@ -152,7 +152,7 @@ public final class ArchiveRestorer implements Closeable {
     }
     String cause =
         isLast
-            ? "the archive ends earlier"
+            ? "the archive ends earlier (it also does if the cluster has been idle since)"
             : Objects.requireNonNullElse(
                 chain.gap(), "log entries are missing after " + chain.end().name());
     return cause + "; the last restorable point is " + describe(chain.end());
@@ -188,11 +188,14 @@ public final class ArchiveRestorer implements Closeable {
           new KvStateMachine(store, new InitialCluster(0, List.of()), new AuthStore());
       ArchiveObject reached = snapshot;
       for (ArchiveObject segment : segments) {
+        // An entry that was uploaded before the time precedes it, even if its member's clock is
+        // ahead.
+        RestorePoint bound = point.isAfter(segment) ? RestorePoint.LATEST : point;
         try {
           if (!SegmentCodec.read(
               segment,
               download(segment),
-              (index, entry) -> apply(machine, store, index, entry, point))) {
+              (index, entry) -> apply(machine, store, index, entry, bound))) {
             break;
           }
           if (store.revision() != segment.revision()) {

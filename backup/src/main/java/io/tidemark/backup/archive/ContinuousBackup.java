@@ -34,8 +34,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The archive is the only record of progress: a new leader lists it and continues after the last
  * segment. Entries are read from the Raft log, which is not held back for them, so a slow store
- * delays no write and uses no memory or disk. If entries are purged before they are uploaded, the
- * timeline has a gap and resumes with a snapshot.
+ * delays no write. A snapshot pins its view of the store while it is uploaded. If entries are
+ * purged before they are uploaded, the timeline has a gap and resumes with a snapshot.
  *
  * <p>One thread uploads segments. Another uploads snapshots, which may take minutes, and deletes
  * expired objects. The public methods are thread-safe.
@@ -79,6 +79,8 @@ public final class ContinuousBackup implements AutoCloseable {
     /** Whether the last upload failed, so that the archive may or may not have that segment. */
     boolean failed;
 
+    boolean archiveIsAhead;
+
     volatile @Nullable Run run;
 
     /** The newest restorable point. Until this leader has one, its age counts from the election. */
@@ -104,6 +106,7 @@ public final class ContinuousBackup implements AutoCloseable {
     // Written by the snapshot thread.
     volatile boolean hasSnapshot;
     long nextCheckNanos = System.nanoTime();
+    long backoffNanos;
 
     Run(String timeline, long nextIndex) {
       this.timeline = timeline;
@@ -190,7 +193,16 @@ public final class ContinuousBackup implements AutoCloseable {
       return;
     }
     if (run == null || current.failed || !canContinueAt(run.nextIndex)) {
-      run = resume(timeline, run);
+      long next = lastSegmentIndex(timeline) + 1;
+      // The cluster will reach that index again, but with other entries.
+      current.archiveIsAhead |= next > appliedIndex() + 1;
+      if (current.archiveIsAhead) {
+        throw new IOException(
+            "timeline "
+                + timeline
+                + " has entries that this cluster lacks; if its data directories were rolled back or copied, give it another --backup-url");
+      }
+      run = resume(timeline, next, run);
       current.run = run;
     }
     ArchiveObject segment;
@@ -230,12 +242,17 @@ public final class ContinuousBackup implements AutoCloseable {
   }
 
   private long appliedIndex() {
-    return member.statusReporter().status().appliedIndex();
+    try (ReadView view = member.store().view()) {
+      return view.applied().index();
+    }
   }
 
-  /** Finds where the archive ends. Returns the previous run if that can go on. */
-  private Run resume(String timeline, @Nullable Run previous) throws IOException {
-    long next = lastSegmentIndex(timeline) + 1;
+  /**
+   * Returns the run with which the archive continues, which is the previous one if that can go on.
+   *
+   * @param next the index after the last archived segment; 0 if there is none
+   */
+  private Run resume(String timeline, long next, @Nullable Run previous) throws IOException {
     if (previous != null && canContinueAt(Math.max(next, previous.nextIndex))) {
       previous.nextIndex = Math.max(next, previous.nextIndex);
       return previous;
@@ -244,17 +261,15 @@ public final class ContinuousBackup implements AutoCloseable {
       return new Run(timeline, next);
     }
     ArchiveObject snapshot = last(archive.list(Kind.SNAPSHOT, timeline, 0, Integer.MAX_VALUE));
-    if (snapshot != null && canContinueAt(snapshot.lastIndex() + 1)) {
-      return new Run(timeline, snapshot.lastIndex() + 1);
-    }
-    if (snapshot != null) {
+    boolean fromSnapshot = snapshot != null && canContinueAt(snapshot.lastIndex() + 1);
+    if (next > 0 || (snapshot != null && !fromSnapshot)) {
       gaps.incrementAndGet();
       LOG.atWarn()
           .addKeyValue("timeline", timeline)
-          .addKeyValue("last-archived-index", Math.max(next - 1, snapshot.lastIndex()))
           .log("log entries were purged before they were archived; starting again from a snapshot");
     }
-    return new Run(timeline, appliedIndex() + 1);
+    return new Run(
+        timeline, (snapshot != null && fromSnapshot ? snapshot.lastIndex() : appliedIndex()) + 1);
   }
 
   /**
@@ -283,10 +298,16 @@ public final class ContinuousBackup implements AutoCloseable {
     try {
       Duration untilNext = uploadSnapshotIfDue(run);
       deleteExpired(run.timeline);
+      run.backoffNanos = 0;
       run.nextCheckNanos =
           System.nanoTime() + Collections.min(List.of(untilNext, CATALOG_CHECK_INTERVAL)).toNanos();
     } catch (IOException | RuntimeException e) {
-      run.nextCheckNanos = System.nanoTime() + config.interval().toNanos();
+      // Each attempt may scan the whole store.
+      run.backoffNanos =
+          Math.min(
+              Math.max(2 * run.backoffNanos, config.interval().toNanos()),
+              CATALOG_CHECK_INTERVAL.toNanos());
+      run.nextCheckNanos = System.nanoTime() + run.backoffNanos;
       onFailure("failed to update the snapshots in the archive; retrying", e);
     }
   }
@@ -298,17 +319,7 @@ public final class ContinuousBackup implements AutoCloseable {
   private Duration uploadSnapshotIfDue(Run run) throws IOException {
     long uploadedIndex = run.nextIndex - 1;
     ArchiveObject newest = last(archive.list(Kind.SNAPSHOT, run.timeline, 0, Integer.MAX_VALUE));
-    run.hasSnapshot =
-        newest != null
-            && new Catalog(
-                        run.timeline,
-                        List.of(),
-                        archive.list(
-                            Kind.SEGMENT, run.timeline, newest.lastIndex() + 1, Integer.MAX_VALUE))
-                    .chainFrom(newest)
-                    .end()
-                    .lastIndex()
-                >= uploadedIndex;
+    run.hasSnapshot = newest != null && leadsTo(newest, uploadedIndex);
     if (newest != null && run.hasSnapshot) {
       Duration remaining =
           config.snapshotInterval().minus(Duration.between(newest.time(), Instant.now()));
@@ -322,6 +333,19 @@ public final class ContinuousBackup implements AutoCloseable {
     uploadSnapshot(run.timeline);
     run.hasSnapshot = true;
     return config.snapshotInterval();
+  }
+
+  /**
+   * Returns whether an index can be restored from a snapshot with this member's current key alone.
+   */
+  private boolean leadsTo(ArchiveObject snapshot, long index) throws IOException {
+    List<ArchiveObject> segments =
+        archive.list(
+            Kind.SEGMENT, snapshot.timeline(), snapshot.lastIndex() + 1, Integer.MAX_VALUE);
+    Catalog.Chain chain = new Catalog(snapshot.timeline(), List.of(), segments).chainFrom(snapshot);
+    return chain.end().lastIndex() >= index
+        && archive.hasCurrentKey(snapshot)
+        && chain.segments().stream().allMatch(archive::hasCurrentKey);
   }
 
   private void uploadSnapshot(String timeline) throws IOException {

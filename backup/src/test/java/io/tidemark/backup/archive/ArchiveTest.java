@@ -124,6 +124,21 @@ final class ArchiveTest {
   }
 
   @Test
+  void unencryptedObjectIsRejectedIfThereAreKeys() throws IOException {
+    Archive archive =
+        Archive.open(
+            directory.toString(), Files.writeString(directory.resolve("key"), "k".repeat(32)));
+    archive.upload(
+        segment(1, 1),
+        out ->
+            SegmentCodec.write(
+                segment(1, 1), index -> new LogReader.Entry(1, ByteString.EMPTY), out));
+    assertThrows(
+        DamagedArchiveException.class,
+        () -> archive.download(segment(1, 1), directory.resolve("download"), bytes -> {}));
+  }
+
+  @Test
   void chainsBridgeOverlapsAndEndAtGaps() {
     List<ArchiveObject> snapshots =
         Stream.of(3, 12, 35).map(index -> object(Kind.SNAPSHOT, 0, index, "")).toList();

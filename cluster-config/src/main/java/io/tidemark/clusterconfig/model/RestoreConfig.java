@@ -9,6 +9,6 @@ import org.jspecify.annotations.Nullable;
  * @param url the archive, as in {@link BackupConfig}
  * @param keyFile the decryption keys, or null
  * @param timeline the ID of a timeline in the archive
- * @param revision the last revision to restore; 0 for all
+ * @param revision the last revision to restore
  */
 public record RestoreConfig(String url, @Nullable Path keyFile, String timeline, long revision) {}

@@ -166,7 +166,7 @@ final class ContinuousBackupIT {
     assertEquals(hashBeforeDeletion.revision(), copy.ranges().get(1).from());
     assertFailure(
         copy,
-        "the archive has timelines of several clusters; choose one of " + old.timeline(),
+        "the archive has several timelines; give --timeline with one of " + old.timeline(),
         "--latest");
     cluster.kill(0);
   }
@@ -236,7 +236,7 @@ final class ContinuousBackupIT {
         "--timeline=20260101T000000.000Z-1");
     assertFailure(
         archive,
-        "the archive ends earlier; the last restorable point is revision " + latest.revision(),
+        "has been idle since); the last restorable point is revision " + latest.revision(),
         "--to-revision=" + (latest.revision() + 1));
     assertFailure(archive, "the oldest restorable point is revision 1 at ", "--to-time=24h");
 

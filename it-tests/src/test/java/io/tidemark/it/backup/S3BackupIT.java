@@ -23,6 +23,8 @@ import io.tidemark.tools.harness.ClusterSpec;
 import io.tidemark.tools.harness.DataDirInspector;
 import io.tidemark.tools.harness.ProcessCluster;
 import io.tidemark.tools.process.Await;
+import io.tidemark.tools.process.Directories;
+import io.tidemark.tools.process.ExternalCommand;
 import io.tidemark.tools.process.ExternalCommand.Result;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -225,6 +227,49 @@ final class S3BackupIT {
             catalog.segments().get(i - 1).lastIndex() + 1, catalog.segments().get(i).firstIndex());
       }
     }
+  }
+
+  @Test
+  void rolledBackClusterDoesNotContinueItsTimelineAndANewKeyCausesASnapshot() throws Exception {
+    ProcessCluster cluster =
+        clusters.register(
+            ClusterSpec.of(1)
+                .flags(archive.memberFlags())
+                .flags("--backup-interval=100ms")
+                .start(member -> member.withEnvironment(s3.environment())));
+    archive.awaitRevision(cluster.client(0).put("a", "").orThrow().getHeader().getRevision());
+    cluster.kill(0);
+    String dataDir = cluster.member(0).spec().dataDir().toString();
+    assertEquals(
+        0, ExternalCommand.of("cp", "-a", dataDir, dataDir + ".old").run(TIMEOUT).exitCode());
+
+    Files.writeString(archive.keyFile(), "a new key, because the old one has been lost");
+    cluster.restart(0);
+    for (int i = 0; i < 50; i++) {
+      cluster.client(0).put("b", "").orThrow();
+    }
+    Hash hash = Hash.of(cluster.client(0).hashKv(0).orThrow());
+    Await.until(
+        "the upload",
+        TIMEOUT,
+        () -> cluster.metrics(0).get("tidemark_backup_restorable_revision") == hash.revision());
+    assertEquals(hash, archive.restoreAndHash("--latest"));
+    cluster.kill(0);
+
+    Directories.deleteRecursively(Path.of(dataDir));
+    Files.move(Path.of(dataDir + ".old"), Path.of(dataDir));
+    cluster.restart(0);
+    Await.until(
+        "a failure", TIMEOUT, () -> cluster.metrics(0).get("tidemark_backup_failures_total") > 0);
+    for (int i = 0; i < 100; i++) {
+      cluster.client(0).put("c", "").orThrow();
+    }
+    long failures = cluster.metrics(0).get("tidemark_backup_failures_total");
+    Await.until(
+        "further failures",
+        TIMEOUT,
+        () -> cluster.metrics(0).get("tidemark_backup_failures_total") > failures + 1);
+    assertEquals(hash, archive.restoreAndHash("--latest"));
   }
 
   @Test

@@ -62,7 +62,7 @@ final class HelmChartIT {
   private static final String BACKUP =
       "backup.url=" + ARCHIVE + ",backup.keySecret=key,s3.credentialsSecret=s3";
   private static final String RESTORE =
-      "restore.url=" + ARCHIVE + ",restore.keySecret=key,restore.timeline=";
+      "restore.url=" + ARCHIVE + ",restore.keySecret=key,restore.toRevision=2,restore.timeline=";
   private static final String FIRST_POD = "--endpoints=" + HelmRelease.url(0, 2379);
 
   /** Forwards port 9000 of a host in the virtual network to a Unix socket. */
@@ -246,7 +246,7 @@ final class HelmChartIT {
     String timeline = awaitArchived(archive, 0, 3);
 
     release.uninstall();
-    release.apply(values + "," + RESTORE + timeline + ",restore.toRevision=2");
+    release.apply(values + "," + RESTORE + timeline);
     assertEquals("key\nkept\n", run(asRoot("get", "key", FIRST_POD)));
     run(asRoot("put", "key", "new", FIRST_POD));
     awaitArchived(archive, 1, 3);

@@ -64,7 +64,8 @@ public final class BackupCommand {
     @Option(
         names = "--timeline",
         paramLabel = "ID",
-        description = "The timeline to use, as `backup list` prints it.")
+        description =
+            "The timeline to use, as `backup list` prints it; required if there are several.")
     @Nullable String timeline;
 
     @Option(
@@ -166,8 +167,7 @@ public final class BackupCommand {
 
   @Command(
       name = "verify",
-      description =
-          "Read every object of a timeline (default: the newest), and report the missing and damaged ones.")
+      description = "Read every object of a timeline, and report the missing and damaged ones.")
   static final class VerifyCommand extends ArchiveCommand {
     VerifyCommand(CliContext context) {
       super(context);
@@ -205,7 +205,7 @@ public final class BackupCommand {
   @Command(
       name = "restore",
       description =
-          "Create a data directory for a new cluster, or a snapshot file, from a point in a timeline (default: the newest).")
+          "Create a data directory for a new cluster, or a snapshot file, from a point in a timeline.")
   static final class RestoreCommand extends ArchiveCommand {
     @Option(
         names = "--to-revision",
