@@ -1,5 +1,6 @@
 package io.tidemark.raftcore.propose;
 
+import io.tidemark.api.flow.Flow;
 import io.tidemark.raftcore.config.RaftLimits;
 import io.tidemark.statemachine.ProposalDeduplicator;
 
@@ -11,8 +12,9 @@ import io.tidemark.statemachine.ProposalDeduplicator;
  * collect new commands from the clients that just received responses.
  *
  * <p>Entries in flight are applied in FIFO order, so a backlog must wait in the fair queue instead.
- * Their total size is therefore limited to a window: what the cluster applies within its base
- * latency plus a short queueing delay, like the bandwidth-delay product in TCP BBR.
+ * While the {@link LightClientDetector} reports a client that would wait for it, their total size
+ * is therefore limited to a window: what the cluster applies within its base latency plus a short
+ * queueing delay, like the bandwidth-delay product in TCP BBR.
  *
  * <p>Guarded by the proposer's lock.
  */
@@ -30,6 +32,14 @@ final class BatchingPolicy {
   private static final int DEEP_QUEUE_BYTES = 128 << 10;
 
   private static final int DEEP_QUEUE_COMMANDS = 64;
+
+  /**
+   * The window never makes a batch smaller, or an entry's fixed cost would take most of the
+   * throughput.
+   */
+  private static final int MIN_BATCH_BYTES = 256 << 10;
+
+  private static final long BASE_LATENCY_LIFETIME_NANOS = 10_000_000_000L;
 
   /** Lets the window grow while the latency stays at its base. */
   private static final double WINDOW_GAIN = 1.25;
@@ -51,10 +61,13 @@ final class BatchingPolicy {
   private final InFlightBatches inFlight;
   private final WriteThrottle throttle;
   private final CongestionDetector congestion = new CongestionDetector();
+  private final LightClientDetector lightClients = new LightClientDetector();
   private double windowBytes;
 
   /** The latency of an entry that waits behind no others. */
-  private long baseLatencyNanos = Long.MAX_VALUE;
+  private long baseLatencyNanos;
+
+  private long baseMeasuredNanos;
 
   private long lingerUntilNanos = System.nanoTime();
 
@@ -64,31 +77,55 @@ final class BatchingPolicy {
     this.limits = limits;
     this.queue = queue;
     this.inFlight = inFlight;
-    this.windowBytes = (double) limits.inFlightBytes();
   }
 
   /** Records that a batch finished applying at {@code endNanos}. */
   void onApplied(ProposalBatch batch, long endNanos) {
     long latencyNanos = Math.max(1, endNanos - batch.sentNanos);
     congestion.recordLatency(latencyNanos);
-    double bytesPerNano = (double) batch.bytesInFlight / latencyNanos; // Little's law
-    // With little in flight, a higher latency is not caused by a backlog but, for example, by a
-    // slower disk.
-    boolean unloaded = Math.min(windowBytes, (double) batch.bytesInFlight) <= 2 * DEEP_QUEUE_BYTES;
-    baseLatencyNanos = unloaded ? latencyNanos : Math.min(baseLatencyNanos, latencyNanos);
-    double target = bytesPerNano * (WINDOW_GAIN * baseLatencyNanos + TARGET_QUEUEING_NANOS);
-    windowBytes +=
-        (Math.min(target, (double) limits.inFlightBytes()) - windowBytes) / WINDOW_SMOOTHING;
+    updateWindow(batch, latencyNanos, endNanos);
     // After a batch of one command, do not wait for more: there is probably only one client, which
     // would just be delayed.
     long lingerNanos = batch.proposals.size() > 1 ? congestion.lingerNanos() : 0;
     lingerUntilNanos = endNanos + lingerNanos;
   }
 
+  private void updateWindow(ProposalBatch batch, long latencyNanos, long nowNanos) {
+    long smallestBatch =
+        batch.proposals.size() == 1 ? Math.max(MIN_BATCH_BYTES, batch.bytes) : MIN_BATCH_BYTES;
+    if (batch.bytesInFlight <= 2 * smallestBatch) {
+      // With little in flight, a higher latency is not caused by a backlog but, for example, by a
+      // slower disk.
+      baseLatencyNanos = latencyNanos;
+      baseMeasuredNanos = nowNanos;
+    } else if (!lightClients.isPresent()
+        || nowNanos - baseMeasuredNanos > BASE_LATENCY_LIFETIME_NANOS) {
+      // Drain the backlog to measure the base latency again, as BBR's ProbeRTT does.
+      windowBytes = 0;
+      baseMeasuredNanos = nowNanos - BASE_LATENCY_LIFETIME_NANOS;
+      return;
+    }
+    baseLatencyNanos = Math.min(baseLatencyNanos, latencyNanos);
+    double bytesPerNano = (double) batch.bytesInFlight / latencyNanos; // Little's law
+    double target = bytesPerNano * (WINDOW_GAIN * baseLatencyNanos + TARGET_QUEUEING_NANOS);
+    windowBytes +=
+        (Math.min(target, (double) limits.inFlightBytes()) - windowBytes) / WINDOW_SMOOTHING;
+  }
+
+  /** Records that a command was queued at {@code nowNanos}. */
+  void onQueued(Flow flow, long bytes, long nowNanos) {
+    lightClients.record(flow, bytes, nowNanos);
+  }
+
+  private long effectiveWindowBytes() {
+    return lightClients.isPresent() ? (long) windowBytes : limits.inFlightBytes();
+  }
+
   /** Returns the maximum size of the next batch, unless it has only one command. */
   long maxBatchBytes() {
     return Math.min(
-        limits.batchBytes(), Math.max(DEEP_QUEUE_BYTES, (long) windowBytes / BATCHES_PER_WINDOW));
+        limits.batchBytes(),
+        Math.max(MIN_BATCH_BYTES, effectiveWindowBytes() / BATCHES_PER_WINDOW));
   }
 
   /**
@@ -126,7 +163,8 @@ final class BatchingPolicy {
     }
     int active = inFlight.count();
     if (deepQueue) {
-      return active < 2 || (active < limits.maxBatchesInFlight() && inFlight.bytes() < windowBytes);
+      return active < 2
+          || (active < limits.maxBatchesInFlight() && inFlight.bytes() < effectiveWindowBytes());
     }
     return active < 2 && !congestion.shouldWaitForInFlight(System.nanoTime() - oldest.sentNanos);
   }

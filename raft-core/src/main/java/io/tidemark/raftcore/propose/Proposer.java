@@ -178,6 +178,7 @@ public final class Proposer implements Proposals {
       } else {
         queue.add(flow, proposal);
       }
+      batchingPolicy.onQueued(flow, proposal.size, deadlines.startNanos(proposal));
       signalIfReady();
       return proposal.future;
     } finally {

@@ -4,7 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
+import io.tidemark.api.flow.ClientAccount;
 import io.tidemark.api.flow.Flow;
+import io.tidemark.api.flow.Priority;
 import io.tidemark.raftcore.config.RaftLimits;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -22,7 +24,11 @@ class BatchingPolicyTest {
   private final BatchingPolicy policy =
       new BatchingPolicy(
           RaftLimits.defaults(1 << 20), queue, inFlight, new WriteThrottle(Duration.ZERO));
+  private final Flow busy = new Flow(new ClientAccount("busy"), Priority.NORMAL);
   private long sequence = 1;
+
+  /** What a second client proposes beside each MiB of the busy one. */
+  private long otherBytes = 100;
 
   /** Returns a batch that has just been sent. */
   private ProposalBatch entry(int commands) {
@@ -78,6 +84,9 @@ class BatchingPolicyTest {
     for (int n = 0; n < 64; n++) {
       queue.add(Flow.INTERNAL, deadlines.register(ByteString.EMPTY, Runnable::run));
     }
+    policy.onQueued(busy, 1 << 20, 0);
+    policy.onQueued(new Flow(new ClientAccount("other"), Priority.NORMAL), otherBytes, 0);
+    policy.onQueued(busy, 1 << 20, 1_000_000_000);
     for (int round = 0; round < 100; round++) {
       ProposalBatch last;
       do {
@@ -86,7 +95,6 @@ class BatchingPolicyTest {
         last.bytesInFlight = inFlight.bytes();
       } while (untilNext() == 0);
       inFlight.all().forEach(inFlight::remove);
-      last.sentNanos = System.nanoTime() - MINUTE;
       policy.onApplied(
           last,
           last.sentNanos + Math.max(minLatencyNanos, (long) (last.bytesInFlight / bytesPerNano)));
@@ -95,11 +103,24 @@ class BatchingPolicyTest {
   }
 
   @ParameterizedTest(name = "{0} ms, {1} MB/s")
-  @CsvSource({"1, 10, 131072", "1, 200, 562500", "40, 40, 600000", "1, 2000, 1048576"})
+  @CsvSource({"1, 10, 262144", "1, 200, 663840", "40, 40, 600000", "1, 2000, 1048576"})
   void bytesInFlightFollowTheBandwidthDelayProduct(long millis, double megabytes, double expected) {
     policy.onApplied(new ProposalBatch(0, List.of(), 0), millis * 1_000_000);
     assertEquals(
         expected, (double) settledBatchBytes(millis * 1_000_000, megabytes / 1000), expected / 100);
+  }
+
+  @Test
+  void windowDoesNotApplyToEqualClients() {
+    otherBytes = 1 << 19;
+    assertEquals(1 << 20, settledBatchBytes(1_000_000, 0.01));
+  }
+
+  @Test
+  void windowEndsWhenTheLightClientHasLeft() {
+    assertEquals(256 << 10, settledBatchBytes(1_000_000, 0.01));
+    policy.onQueued(busy, 1 << 20, MINUTE);
+    assertEquals(1 << 20, policy.maxBatchBytes());
   }
 
   @Test
