@@ -42,7 +42,7 @@ class RandomMembershipChangesIT {
         clustersExtension.start(ClusterSpec.of(members).flags("--election-timeout=2000")));
   }
 
-  @Tag("operations")
+  @Tag("long")
   @Test
   void fourRandomChangesWithKills() {
     runRandomChanges(4, Long.getLong("it.seed", 10));
