@@ -307,6 +307,8 @@ public final class CtlMain {
   private static boolean parseBoolean(String text) {
     return GoBool.parse(text)
         .orElseThrow(
-            () -> new CommandLine.TypeConversionException("'" + text + "' is not a boolean"));
+            () ->
+                new CommandLine.TypeConversionException(
+                    "'" + text + "' is not a boolean; the valid values are true and false"));
   }
 }

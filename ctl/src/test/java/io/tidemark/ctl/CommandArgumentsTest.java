@@ -102,7 +102,7 @@ class CommandArgumentsTest {
     assertFalse(parseOptions(env, "--hex=false", "version").hex);
     assertFalse(parseOptions(Map.of(), "--hex", "version", "--hex=0").hex);
     assertEquals(
-        "128 Error: Invalid value for option '--hex': 'no' is not a boolean",
+        "128 Error: Invalid value for option '--hex': 'no' is not a boolean; the valid values are true and false",
         runFailing("version", "--hex=no"));
   }
 

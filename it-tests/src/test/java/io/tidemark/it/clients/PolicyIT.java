@@ -107,7 +107,7 @@ final class PolicyIT {
           "1 Error: tidemark: invalid priority \"top\": the valid values are high, normal and low",
           error(endpoint, "policy set --prefix / --priority top"));
       assertEquals(
-          "128 Error: Invalid value for option '--coalesce': the valid values are true and false",
+          "128 Error: Invalid value for option '--coalesce': 'maybe' is not a boolean; the valid values are true and false",
           error(endpoint, "policy set --prefix / --coalesce=maybe"));
       assertEquals(
           "128 Error: give exactly one of --for-user, --certificate and --prefix (--user only logs in)",

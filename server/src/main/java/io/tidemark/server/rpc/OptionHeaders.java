@@ -6,8 +6,11 @@ import io.tidemark.api.flow.Priority;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Parses the gRPC metadata with which a client requests {@link ClientOptions}. */
-final class OptionHeaders {
+/**
+ * Parses the gRPC metadata with which a client requests {@link ClientOptions} and other extensions
+ * of etcd's API.
+ */
+public final class OptionHeaders {
   private static final Metadata.Key<String> PRIORITY = key(ClientOptions.PRIORITY_HEADER);
   private static final Metadata.Key<String> COALESCE = key(ClientOptions.COALESCE_HEADER);
   private static final Metadata.Key<String> KEYS_ONLY = key(ClientOptions.KEYS_ONLY_HEADER);
@@ -22,8 +25,8 @@ final class OptionHeaders {
   static ClientOptions parse(Metadata headers) {
     return new ClientOptions(
         parse(headers, PRIORITY, Priority::parse),
-        parse(headers, COALESCE, OptionHeaders::parseBoolean),
-        parse(headers, KEYS_ONLY, OptionHeaders::parseBoolean));
+        flag(headers, COALESCE),
+        flag(headers, KEYS_ONLY));
   }
 
   private static <T> @Nullable T parse(
@@ -37,6 +40,15 @@ final class OptionHeaders {
               "etcdserver: invalid value \"%.40s\" of %s: %s", value, key.name(), e.getMessage()),
           e);
     }
+  }
+
+  /**
+   * Returns a header that is {@code true} or {@code false}, or null if it is absent.
+   *
+   * @throws IllegalArgumentException for any other value, with a message for the client
+   */
+  public static @Nullable Boolean flag(Metadata headers, Metadata.Key<String> key) {
+    return parse(headers, key, OptionHeaders::parseBoolean);
   }
 
   private static boolean parseBoolean(String text) {

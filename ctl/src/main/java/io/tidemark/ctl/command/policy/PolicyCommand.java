@@ -10,7 +10,6 @@ import io.tidemark.api.tidemarkpb.PolicyListRequest;
 import io.tidemark.api.tidemarkpb.PolicyListResponse;
 import io.tidemark.api.tidemarkpb.PolicyRequest;
 import io.tidemark.api.tidemarkpb.PolicyResponse;
-import io.tidemark.clusterconfig.types.GoBool;
 import io.tidemark.ctl.cli.CommandException;
 import io.tidemark.ctl.cli.GoFormat;
 import io.tidemark.ctl.client.ClusterConnection;
@@ -97,14 +96,10 @@ public final class PolicyCommand {
 
     @Option(
         names = "--coalesce",
-        converter = BooleanConverter.class,
         description = "Send only the newest event of each key to a watcher that is behind.")
     @Nullable Boolean coalesce;
 
-    @Option(
-        names = "--keys-only",
-        converter = BooleanConverter.class,
-        description = "Omit the values from watch events.")
+    @Option(names = "--keys-only", description = "Omit the values from watch events.")
     @Nullable Boolean keysOnly;
 
     SetCommand(CliContext context) {
@@ -122,15 +117,6 @@ public final class PolicyCommand {
       Optional.ofNullable(keysOnly).ifPresent(policy::setKeysOnly);
       change(context, policy, PoliciesBlockingStub::set, "Policy set");
       return 0;
-    }
-  }
-
-  static final class BooleanConverter implements CommandLine.ITypeConverter<Boolean> {
-    @Override
-    public Boolean convert(String text) {
-      return GoBool.parse(text)
-          .orElseThrow(
-              () -> new CommandLine.TypeConversionException("the valid values are true and false"));
     }
   }
 

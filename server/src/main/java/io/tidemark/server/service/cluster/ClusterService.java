@@ -22,6 +22,7 @@ import io.tidemark.server.request.ResponseHeaders;
 import io.tidemark.server.request.WriteHandler;
 import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.rpc.MethodRegistry;
+import io.tidemark.server.rpc.OptionHeaders;
 import io.tidemark.server.rpc.Responder;
 import io.tidemark.statemachine.member.MemberChange;
 import io.tidemark.statemachine.member.MemberTable;
@@ -120,13 +121,12 @@ public final class ClusterService {
       responder.fail(EtcdError.MEMBER_BAD_URLS);
       return;
     }
-    String readReplica = Objects.requireNonNullElse(responder.headers().get(READ_REPLICA), "false");
-    if (!readReplica.equals("true") && !readReplica.equals("false")) {
-      responder.fail(
-          Status.INVALID_ARGUMENT.withDescription(
-              String.format(
-                  "etcdserver: invalid value \"%.40s\" of %s: the valid values are true and false",
-                  readReplica, READ_REPLICA.name())));
+    boolean readReplica;
+    try {
+      readReplica =
+          Objects.requireNonNullElse(OptionHeaders.flag(responder.headers(), READ_REPLICA), false);
+    } catch (IllegalArgumentException e) {
+      responder.fail(Status.INVALID_ARGUMENT.withDescription(e.getMessage()));
       return;
     }
     long seconds = TimeUnit.MILLISECONDS.toSeconds(System.currentTimeMillis());
@@ -138,7 +138,7 @@ public final class ClusterService {
             .setIsLearner(request.getIsLearner())
             .build();
     changeMembers(
-        readReplica.equals("true")
+        readReplica
             ? MemberChange.Add.ofReadReplica(member)
             : new MemberChange.Add(member, config.strictReconfigCheck(), config.maxLearners()),
         responder);
