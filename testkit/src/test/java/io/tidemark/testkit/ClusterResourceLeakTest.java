@@ -1,11 +1,9 @@
 package io.tidemark.testkit;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
-import java.net.Socket;
 import java.net.URI;
 import java.util.ArrayList;
 import java.util.List;
@@ -28,14 +26,15 @@ class ClusterResourceLeakTest {
     startAndCloseCluster(3);
   }
 
-  private static List<URI> startAndCloseCluster(int nodes) throws IOException {
+  private static void startAndCloseCluster(int nodes) throws IOException {
     try (TidemarkCluster cluster =
         TidemarkCluster.builder().withNodes(nodes).withPrefix("brief").start()) {
       assertTrue(
           MemberHttpClient.post(cluster.member(0), "/v3/kv/put", PUT).startsWith("HTTP/1.1 200"));
-      List<URI> ports = new ArrayList<>(cluster.clientEndpoints());
-      ports.addAll(cluster.peerEndpoints());
-      return ports;
+      List<URI> endpoints = new ArrayList<>(cluster.clientEndpoints());
+      endpoints.addAll(cluster.peerEndpoints());
+      Set<Integer> listening = JvmResourceSnapshot.listeningPorts();
+      endpoints.forEach(uri -> assertTrue(listening.contains(uri.getPort()), uri::toString));
     }
   }
 
@@ -60,18 +59,13 @@ class ClusterResourceLeakTest {
   @Timeout(120)
   void tenClustersLeakNoThreadsPortsOrFileDescriptors() throws IOException {
     JvmResourceSnapshot before = JvmResourceSnapshot.capture();
-    List<URI> ports = new ArrayList<>();
+    Set<Integer> ports = JvmResourceSnapshot.listeningPorts();
     for (int i = 0; i < 9; i++) {
-      ports.addAll(startAndCloseCluster(1));
+      startAndCloseCluster(1);
     }
-    ports.addAll(startAndCloseCluster(3));
+    startAndCloseCluster(3);
     assertNoLeaks(before, before.files());
-    for (URI port : ports) {
-      assertThrows(
-          IOException.class,
-          () -> new Socket(port.getHost(), port.getPort()).close(),
-          port::toString);
-    }
+    assertEquals(ports, JvmResourceSnapshot.listeningPorts());
   }
 
   @Test

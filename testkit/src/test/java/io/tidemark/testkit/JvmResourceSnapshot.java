@@ -6,7 +6,9 @@ import java.lang.management.BufferPoolMXBean;
 import java.lang.management.ManagementFactory;
 import java.lang.reflect.Field;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
@@ -33,6 +35,7 @@ import javax.management.ObjectName;
 record JvmResourceSnapshot(
     Set<String> threads, int files, Set<String> hooks, Properties properties, Set<String> beans) {
   private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(30);
+  private static final String TCP_LISTEN = "0A";
 
   static JvmResourceSnapshot capture() {
     return new JvmResourceSnapshot(
@@ -51,6 +54,35 @@ record JvmResourceSnapshot(
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
+  }
+
+  /**
+   * Returns the TCP ports on which this process listens. A connection attempt cannot tell, because
+   * the kernel may give a released port to another process at once.
+   *
+   * @see <a href="https://docs.kernel.org/networking/proc_net_tcp.html">/proc/net/tcp</a>
+   */
+  static Set<Integer> listeningPorts() throws IOException {
+    Set<String> open = new HashSet<>();
+    try (Stream<Path> files = Files.list(Path.of("/proc/self/fd"))) {
+      for (Path file : files.toList()) {
+        try {
+          open.add(Files.readSymbolicLink(file).toString());
+        } catch (NoSuchFileException e) {
+          // The descriptor was closed after the listing.
+        }
+      }
+    }
+    Set<Integer> ports = new TreeSet<>();
+    for (Path table : List.of(Path.of("/proc/net/tcp"), Path.of("/proc/net/tcp6"))) {
+      for (String line : Files.exists(table) ? Files.readAllLines(table) : List.<String>of()) {
+        String[] fields = line.strip().split(" +", -1);
+        if (fields[3].equals(TCP_LISTEN) && open.contains("socket:[" + fields[9] + "]")) {
+          ports.add(Integer.parseInt(fields[1].substring(fields[1].indexOf(':') + 1), 16));
+        }
+      }
+    }
+    return ports;
   }
 
   private static Set<String> hookNames() {
