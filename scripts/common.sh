@@ -2,7 +2,7 @@
 # Shared by the development scripts next to it; sourced, never run. Expects `set -euo pipefail`.
 
 ROOT=$(cd "${BASH_SOURCE[0]%/*}/.." && pwd) # it is sourced by a path, so there is a slash
-# What `mvn package` assembles; see docs/distribution.md.
+# What `mvn package` assembles; see docs/getting-started/install.md.
 INSTALLATION=$ROOT/dist/target/tidemark
 
 say() { printf '%s\n' "$*" >&2; }

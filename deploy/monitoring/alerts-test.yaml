@@ -21,7 +21,7 @@ tests:
           - exp_labels: {severity: critical, job: a}
             exp_annotations:
               summary: No member of a can be scraped.
-              runbook: docs/monitoring.md#tidemarkclusterdown
+              runbook: docs/operations/monitoring.md#tidemarkclusterdown
 
   - interval: 1m
     input_series:
@@ -37,7 +37,7 @@ tests:
           - exp_labels: {severity: warning, job: a, instance: '1'}
             exp_annotations:
               summary: Member 1 cannot be scraped.
-              runbook: docs/monitoring.md#tidemarkmemberdown
+              runbook: docs/operations/monitoring.md#tidemarkmemberdown
 
   - interval: 1m
     input_series:
@@ -54,7 +54,7 @@ tests:
           - exp_labels: {severity: critical, job: a, instance: '1'}
             exp_annotations:
               summary: Member 1 has no leader.
-              runbook: docs/monitoring.md#tidemarknoleader
+              runbook: docs/operations/monitoring.md#tidemarknoleader
 
   - interval: 1m
     input_series:
@@ -73,7 +73,7 @@ tests:
           - exp_labels: {severity: warning, job: a, Remote: down}
             exp_annotations:
               summary: Member down of a is unreachable from a peer.
-              runbook: docs/monitoring.md#tidemarkpeerunreachable
+              runbook: docs/operations/monitoring.md#tidemarkpeerunreachable
 
   - interval: 1m
     input_series:
@@ -89,7 +89,7 @@ tests:
           - exp_labels: {severity: warning, job: a}
             exp_annotations:
               summary: The leader of a changed more than 4 times in 15 minutes.
-              runbook: docs/monitoring.md#tidemarkfrequentelections
+              runbook: docs/operations/monitoring.md#tidemarkfrequentelections
 
   - interval: 1m
     input_series:
@@ -106,7 +106,7 @@ tests:
           - exp_labels: {severity: warning, job: a, instance: '1'}
             exp_annotations:
               summary: Member 1 is more than a minute behind the leader.
-              runbook: docs/monitoring.md#tidemarkmemberlagging
+              runbook: docs/operations/monitoring.md#tidemarkmemberlagging
 
   - interval: 1m
     input_series:
@@ -125,7 +125,7 @@ tests:
           - exp_labels: {severity: critical, job: a, instance: '1'}
             exp_annotations:
               summary: More than 5% of the requests to member 1 fail.
-              runbook: docs/monitoring.md#tidemarkrequestsfailing
+              runbook: docs/operations/monitoring.md#tidemarkrequestsfailing
 
   - interval: 1m
     input_series:
@@ -143,7 +143,7 @@ tests:
           - exp_labels: {severity: warning, job: a, instance: '1'}
             exp_annotations:
               summary: More than 1% of the entries from member 1 take over 1 s to commit.
-              runbook: docs/monitoring.md#tidemarkslowwrites
+              runbook: docs/operations/monitoring.md#tidemarkslowwrites
 
   - interval: 1m
     input_series:
@@ -159,7 +159,7 @@ tests:
           - exp_labels: {severity: warning, job: a, instance: '1'}
             exp_annotations:
               summary: Member 1 throttles writes because RocksDB compactions are behind.
-              runbook: docs/monitoring.md#tidemarkwritesthrottled
+              runbook: docs/operations/monitoring.md#tidemarkwritesthrottled
 
   - interval: 1m
     input_series:
@@ -175,7 +175,7 @@ tests:
           - exp_labels: {severity: warning, job: a, instance: '1'}
             exp_annotations:
               summary: Member 1 has had unsynced or blocked watchers for 15 minutes.
-              runbook: docs/monitoring.md#tidemarkwatcherslagging
+              runbook: docs/operations/monitoring.md#tidemarkwatcherslagging
 
   - interval: 1m
     input_series:
@@ -189,7 +189,7 @@ tests:
           - exp_labels: {severity: warning, job: a, instance: '1', listener: client}
             exp_annotations:
               summary: Member 1 rejects client connections.
-              runbook: docs/monitoring.md#tidemarkconnectionsrejected
+              runbook: docs/operations/monitoring.md#tidemarkconnectionsrejected
 
   - interval: 1m
     input_series:
@@ -207,7 +207,7 @@ tests:
           - exp_labels: {severity: critical, job: a, server_id: f1, alarm_type: NOSPACE}
             exp_annotations:
               summary: Member f1 of a has a NOSPACE alarm.
-              runbook: docs/monitoring.md#tidemarkalarmactive
+              runbook: docs/operations/monitoring.md#tidemarkalarmactive
 
   - interval: 1m
     input_series:
@@ -227,7 +227,7 @@ tests:
           - exp_labels: {severity: warning, job: a, instance: '1'}
             exp_annotations:
               summary: The database of member 1 is above 80% of its quota.
-              runbook: docs/monitoring.md#tidemarkquotaalmostfull
+              runbook: docs/operations/monitoring.md#tidemarkquotaalmostfull
 
   - interval: 1m
     input_series:
@@ -243,7 +243,7 @@ tests:
           - exp_labels: {severity: critical, job: a, instance: '1', directory: data}
             exp_annotations:
               summary: The data directory of member 1 is almost out of space.
-              runbook: docs/monitoring.md#tidemarkdiskalmostfull
+              runbook: docs/operations/monitoring.md#tidemarkdiskalmostfull
 
   - interval: 1m
     input_series:
@@ -257,7 +257,7 @@ tests:
           - exp_labels: {severity: warning, job: a, instance: '1', directory: data}
             exp_annotations:
               summary: The data directory of member 1 will be full within 4 hours.
-              runbook: docs/monitoring.md#tidemarkdiskfillingup
+              runbook: docs/operations/monitoring.md#tidemarkdiskfillingup
 
   - interval: 1m
     input_series:
@@ -277,7 +277,7 @@ tests:
           - exp_labels: {severity: warning, job: a, instance: '1'}
             exp_annotations:
               summary: More than 1% of the fsyncs of member 1 take over 0.5 s.
-              runbook: docs/monitoring.md#tidemarkslowfsync
+              runbook: docs/operations/monitoring.md#tidemarkslowfsync
 
   - interval: 1m
     input_series:
@@ -291,7 +291,7 @@ tests:
           - exp_labels: {severity: warning, job: a, instance: '1'}
             exp_annotations:
               summary: Member 1 failed to save a Raft snapshot.
-              runbook: docs/monitoring.md#tidemarksnapshotsfailing
+              runbook: docs/operations/monitoring.md#tidemarksnapshotsfailing
 
   - interval: 1m
     input_series:
@@ -308,7 +308,7 @@ tests:
           - exp_labels: {severity: warning, job: a, instance: '1'}
             exp_annotations:
               summary: Member 1 spends more than 20% of its time in GC pauses.
-              runbook: docs/monitoring.md#tidemarkhighgctime
+              runbook: docs/operations/monitoring.md#tidemarkhighgctime
 
   - interval: 1m
     input_series:
@@ -323,7 +323,7 @@ tests:
           - exp_labels: {severity: critical, job: a}
             exp_annotations:
               summary: The newest restorable point of a is more than a minute old.
-              runbook: docs/monitoring.md#tidemarkbackupstale
+              runbook: docs/operations/monitoring.md#tidemarkbackupstale
 
   - interval: 1m
     input_series:
@@ -338,7 +338,7 @@ tests:
           - exp_labels: {severity: warning, job: a}
             exp_annotations:
               summary: Backup operations of a have been failing for 15 minutes.
-              runbook: docs/monitoring.md#tidemarkbackupfailing
+              runbook: docs/operations/monitoring.md#tidemarkbackupfailing
 
   - interval: 1m
     input_series:
@@ -352,4 +352,4 @@ tests:
           - exp_labels: {severity: warning, job: a}
             exp_annotations:
               summary: The archive of a has a gap; some revisions cannot be restored.
-              runbook: docs/monitoring.md#tidemarkbackupgap
+              runbook: docs/operations/monitoring.md#tidemarkbackupgap

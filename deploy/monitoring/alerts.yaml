@@ -1,4 +1,4 @@
-# Prometheus alerting rules for Tidemark. docs/monitoring.md has a runbook entry for each.
+# Prometheus alerting rules for Tidemark. docs/operations/monitoring.md has a runbook entry for each.
 #
 # The rules name no job. A cluster is the set of targets that share the labels cluster, namespace and job;
 # the first two may be absent. A join with tidemark_build_info excludes other programs that export the same metric.
@@ -13,7 +13,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: No member of {{ $labels.job }} can be scraped.
-          runbook: docs/monitoring.md#tidemarkclusterdown
+          runbook: docs/operations/monitoring.md#tidemarkclusterdown
 
       - alert: TidemarkMemberDown
         expr: |
@@ -23,7 +23,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: Member {{ $labels.instance }} cannot be scraped.
-          runbook: docs/monitoring.md#tidemarkmemberdown
+          runbook: docs/operations/monitoring.md#tidemarkmemberdown
 
       - alert: TidemarkNoLeader
         expr: |
@@ -33,7 +33,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: Member {{ $labels.instance }} has no leader.
-          runbook: docs/monitoring.md#tidemarknoleader
+          runbook: docs/operations/monitoring.md#tidemarknoleader
 
       - alert: TidemarkPeerUnreachable
         expr: |
@@ -45,7 +45,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: Member {{ $labels.Remote }} of {{ $labels.job }} is unreachable from a peer.
-          runbook: docs/monitoring.md#tidemarkpeerunreachable
+          runbook: docs/operations/monitoring.md#tidemarkpeerunreachable
 
       - alert: TidemarkFrequentElections
         expr: |
@@ -57,7 +57,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: The leader of {{ $labels.job }} changed more than 4 times in 15 minutes.
-          runbook: docs/monitoring.md#tidemarkfrequentelections
+          runbook: docs/operations/monitoring.md#tidemarkfrequentelections
 
       - alert: TidemarkMemberLagging
         expr: |
@@ -67,7 +67,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: Member {{ $labels.instance }} is more than a minute behind the leader.
-          runbook: docs/monitoring.md#tidemarkmemberlagging
+          runbook: docs/operations/monitoring.md#tidemarkmemberlagging
 
   - name: tidemark-requests
     rules:
@@ -81,7 +81,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: More than 5% of the requests to member {{ $labels.instance }} fail.
-          runbook: docs/monitoring.md#tidemarkrequestsfailing
+          runbook: docs/operations/monitoring.md#tidemarkrequestsfailing
 
       - alert: TidemarkSlowWrites
         expr: histogram_quantile(0.99, rate(tidemark_write_commit_seconds_bucket[5m])) > 1
@@ -89,7 +89,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: More than 1% of the entries from member {{ $labels.instance }} take over 1 s to commit.
-          runbook: docs/monitoring.md#tidemarkslowwrites
+          runbook: docs/operations/monitoring.md#tidemarkslowwrites
 
       - alert: TidemarkWritesThrottled
         expr: rate(tidemark_write_throttle_delayed_total[5m]) + rate(tidemark_write_throttle_rejected_total[5m]) > 0
@@ -97,7 +97,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: Member {{ $labels.instance }} throttles writes because RocksDB compactions are behind.
-          runbook: docs/monitoring.md#tidemarkwritesthrottled
+          runbook: docs/operations/monitoring.md#tidemarkwritesthrottled
 
       - alert: TidemarkWatchersLagging
         expr: tidemark_watch_unsynced_watchers + tidemark_watch_victims > 0
@@ -105,7 +105,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: Member {{ $labels.instance }} has had unsynced or blocked watchers for 15 minutes.
-          runbook: docs/monitoring.md#tidemarkwatcherslagging
+          runbook: docs/operations/monitoring.md#tidemarkwatcherslagging
 
       - alert: TidemarkConnectionsRejected
         expr: rate(tidemark_connections_rejected_total[5m]) > 0
@@ -113,7 +113,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: Member {{ $labels.instance }} rejects {{ $labels.listener }} connections.
-          runbook: docs/monitoring.md#tidemarkconnectionsrejected
+          runbook: docs/operations/monitoring.md#tidemarkconnectionsrejected
 
   - name: tidemark-resources
     rules:
@@ -125,7 +125,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: Member {{ $labels.server_id }} of {{ $labels.job }} has a {{ $labels.alarm_type }} alarm.
-          runbook: docs/monitoring.md#tidemarkalarmactive
+          runbook: docs/operations/monitoring.md#tidemarkalarmactive
 
       - alert: TidemarkQuotaAlmostFull
         expr: |
@@ -135,7 +135,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: The database of member {{ $labels.instance }} is above 80% of its quota.
-          runbook: docs/monitoring.md#tidemarkquotaalmostfull
+          runbook: docs/operations/monitoring.md#tidemarkquotaalmostfull
 
       - alert: TidemarkDiskAlmostFull
         expr: |
@@ -145,7 +145,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: The {{ $labels.directory }} directory of member {{ $labels.instance }} is almost out of space.
-          runbook: docs/monitoring.md#tidemarkdiskalmostfull
+          runbook: docs/operations/monitoring.md#tidemarkdiskalmostfull
 
       - alert: TidemarkDiskFillingUp
         expr: |
@@ -155,7 +155,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: The {{ $labels.directory }} directory of member {{ $labels.instance }} will be full within 4 hours.
-          runbook: docs/monitoring.md#tidemarkdiskfillingup
+          runbook: docs/operations/monitoring.md#tidemarkdiskfillingup
 
       - alert: TidemarkSlowFsync
         expr: |
@@ -165,14 +165,14 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: More than 1% of the fsyncs of member {{ $labels.instance }} take over 0.5 s.
-          runbook: docs/monitoring.md#tidemarkslowfsync
+          runbook: docs/operations/monitoring.md#tidemarkslowfsync
 
       - alert: TidemarkSnapshotsFailing
         expr: increase(tidemark_snapshot_checkpoint_failures_total[30m]) > 0
         labels: {severity: warning}
         annotations:
           summary: Member {{ $labels.instance }} failed to save a Raft snapshot.
-          runbook: docs/monitoring.md#tidemarksnapshotsfailing
+          runbook: docs/operations/monitoring.md#tidemarksnapshotsfailing
 
       - alert: TidemarkHighGcTime
         expr: |
@@ -182,7 +182,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: Member {{ $labels.instance }} spends more than 20% of its time in GC pauses.
-          runbook: docs/monitoring.md#tidemarkhighgctime
+          runbook: docs/operations/monitoring.md#tidemarkhighgctime
 
   - name: tidemark-backup
     rules:
@@ -192,7 +192,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: The newest restorable point of {{ $labels.job }} is more than a minute old.
-          runbook: docs/monitoring.md#tidemarkbackupstale
+          runbook: docs/operations/monitoring.md#tidemarkbackupstale
 
       - alert: TidemarkBackupFailing
         expr: sum by (cluster, namespace, job) (rate(tidemark_backup_failures_total[5m])) > 0
@@ -200,11 +200,11 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: Backup operations of {{ $labels.job }} have been failing for 15 minutes.
-          runbook: docs/monitoring.md#tidemarkbackupfailing
+          runbook: docs/operations/monitoring.md#tidemarkbackupfailing
 
       - alert: TidemarkBackupGap
         expr: sum by (cluster, namespace, job) (increase(tidemark_backup_gaps_total[1h])) > 0
         labels: {severity: warning}
         annotations:
           summary: The archive of {{ $labels.job }} has a gap; some revisions cannot be restored.
-          runbook: docs/monitoring.md#tidemarkbackupgap
+          runbook: docs/operations/monitoring.md#tidemarkbackupgap

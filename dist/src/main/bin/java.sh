@@ -21,7 +21,7 @@ flags=(-cp "$home/lib/tidemark.jar" "-Djava.library.path=$home/lib/native:$home/
   --enable-native-access=ALL-UNNAMED -Dsun.misc.unsafe.memory.access=allow -XX:-UsePerfData
   -Xlog:disable -Xlog:all=error:stderr) # by default the JVM logs to standard output
 if [ -d /sys/kernel/mm/transparent_hugepage ]; then flags+=(-XX:+UseTransparentHugePages); fi
-# A member replaces final fields of Ratis (docs/ratis.md). JDK 26 warns of that (JEP 500); older JDKs reject the flag.
+# A member replaces final fields of Ratis (docs/internals/ratis.md). JDK 26 warns of that (JEP 500); older JDKs reject the flag.
 if ((feature >= 26)); then flags+=(--enable-final-field-mutation=ALL-UNNAMED); fi
 
 use_cache() {

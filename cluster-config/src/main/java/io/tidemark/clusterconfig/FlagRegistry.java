@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The definitions of all server flags, in {@code --help} order. Immutable.
  *
- * <p>{@code ConfigurationDocTest} checks that {@code docs/configuration.md} has the same
+ * <p>{@code ConfigurationDocTest} checks that {@code docs/reference/configuration.md} has the same
  * descriptions.
  */
 final class FlagRegistry {

@@ -9,11 +9,11 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
 /**
- * Checks that the flag table in {@code docs/configuration.md} matches the flag definitions and
- * their help texts.
+ * Checks that the flag table in {@code docs/reference/configuration.md} matches the flag
+ * definitions and their help texts.
  */
 class ConfigurationDocTest {
-  private static final Path DOC_FILE = Path.of("..", "docs", "configuration.md");
+  private static final Path DOC_FILE = Path.of("..", "docs", "reference", "configuration.md");
 
   private static String row(Flag flag) {
     String value = flag.defaultValue().isEmpty() ? "" : "`" + flag.defaultValue() + "`";

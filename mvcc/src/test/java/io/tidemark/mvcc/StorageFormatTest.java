@@ -30,8 +30,8 @@ import org.rocksdb.Options;
 import org.rocksdb.RocksDB;
 
 /**
- * Golden-byte tests for the storage format in docs/format.md. Changing these bytes changes the
- * format, which needs a new format version and an upgrade path.
+ * Golden-byte tests for the storage format in docs/internals/format.md. Changing these bytes
+ * changes the format, which needs a new format version and an upgrade path.
  */
 class StorageFormatTest {
   private static final String KEY_C_AT_3 = "63 0001 fffffffffffffffc";

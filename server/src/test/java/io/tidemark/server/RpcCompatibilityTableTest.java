@@ -14,8 +14,8 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests that the RPC table in {@code docs/compatibility.md} lists every RPC of the protocol exactly
- * once.
+ * Tests that the RPC table in {@code docs/reference/compatibility.md} lists every RPC of the
+ * protocol exactly once.
  */
 class RpcCompatibilityTableTest {
   private static final Pattern ROW =
@@ -24,7 +24,7 @@ class RpcCompatibilityTableTest {
   @Test
   void everyRpcHasARowInCompatibilityTable() throws IOException {
     Map<String, String> rows = new TreeMap<>();
-    ROW.matcher(Files.readString(Path.of("../docs/compatibility.md")))
+    ROW.matcher(Files.readString(Path.of("../docs/reference/compatibility.md")))
         .results()
         .forEach(row -> assertEquals(null, rows.put(row.group(1), row.group(2)), row.group(1)));
     Map<String, String> expected = new TreeMap<>();

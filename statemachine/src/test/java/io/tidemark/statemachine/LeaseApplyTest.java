@@ -266,7 +266,10 @@ final class LeaseApplyTest {
     assertEquals(List.of(bytes("k")), keys(1));
   }
 
-  /** Pins the row format in docs/format.md. A failure means that the store format has changed. */
+  /**
+   * Pins the row format in docs/internals/format.md. A failure means that the store format has
+   * changed.
+   */
   @Test
   void writesTheDocumentedRows() {
     fixture.apply(grant(-2, 60));

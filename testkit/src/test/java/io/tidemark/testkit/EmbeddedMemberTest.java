@@ -22,8 +22,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests embedding a {@link Member} directly, without the testkit. docs/embedding.md quotes this
- * code.
+ * Tests embedding a {@link Member} directly, without the testkit. docs/guides/testkit.md quotes
+ * this code.
  */
 @Timeout(120)
 class EmbeddedMemberTest {

@@ -12,7 +12,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Verifies that each Java snippet in docs/embedding.md appears verbatim in tested code. */
+/** Verifies that each Java snippet in docs/guides/testkit.md appears verbatim in tested code. */
 class EmbeddingDocSnippetsTest {
   private static final Pattern SNIPPET = Pattern.compile("```java\n(.*?)```", Pattern.DOTALL);
 
@@ -26,7 +26,7 @@ class EmbeddingDocSnippetsTest {
         }
       }
     }
-    Matcher snippets = SNIPPET.matcher(Files.readString(Path.of("../docs/embedding.md")));
+    Matcher snippets = SNIPPET.matcher(Files.readString(Path.of("../docs/guides/testkit.md")));
     int count = 0;
     while (snippets.find()) {
       for (String part : snippets.group(1).split("\n\\s*// \\.\\.\\.\n", -1)) {

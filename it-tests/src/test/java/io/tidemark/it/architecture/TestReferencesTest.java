@@ -17,8 +17,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * Checks that every test referenced by {@code docs/known-bugs-tests.md}, {@code docs/ratis.md} or a
- * mutant patch exists.
+ * Checks that every test referenced by {@code docs/internals/known-bugs-tests.md}, {@code
+ * docs/internals/ratis.md} or a mutant patch exists.
  */
 final class TestReferencesTest {
   private static final Path ROOT = Product.repositoryRoot();
@@ -27,7 +27,7 @@ final class TestReferencesTest {
 
   @Test
   void testsReferencedByKnownBugsExist() throws IOException {
-    String markdown = Files.readString(ROOT.resolve("docs/known-bugs-tests.md"));
+    String markdown = Files.readString(ROOT.resolve("docs/internals/known-bugs-tests.md"));
     List<String> rows = markdown.lines().filter(line -> line.startsWith("| ")).toList();
     assertTrue(rows.size() > 20, "the known-bugs table has too few rows");
     List<String> tests = new ArrayList<>();
@@ -58,7 +58,7 @@ final class TestReferencesTest {
 
   @Test
   void testsReferencedByRatisWorkaroundsExist() throws IOException {
-    String markdown = Files.readString(ROOT.resolve("docs/ratis.md"));
+    String markdown = Files.readString(ROOT.resolve("docs/internals/ratis.md"));
     assertEquals(List.of(), missingTests(testReferences(markdown)));
   }
 

@@ -33,7 +33,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /**
  * Differential test of the JSON gateway: sends the same requests in the same order to a real etcd
  * and to Tidemark. IDs, terms, addresses and tokens are masked. Everything else, including
- * revisions, must be equal, except for the differences in {@code docs/compatibility.md}.
+ * revisions, must be equal, except for the differences in {@code docs/reference/compatibility.md}.
  */
 @Tag("clients")
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)

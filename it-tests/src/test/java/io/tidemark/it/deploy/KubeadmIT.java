@@ -36,8 +36,9 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Runs the procedures of {@code docs/kubeadm.md} with the real kubeadm and control plane. A {@link
- * StandInKubelet} runs kubeadm's manifests, and uses the same image for each tag that exists.
+ * Runs the procedures of {@code docs/guides/kubernetes.md} with the real kubeadm and control plane.
+ * A {@link StandInKubelet} runs kubeadm's manifests, and uses the same image for each tag that
+ * exists.
  */
 @Tag("operations")
 @Timeout(value = 20, unit = TimeUnit.MINUTES)

@@ -12,9 +12,9 @@ import java.nio.file.Path;
 import java.util.Set;
 
 /**
- * A host that is prepared for kubeadm as {@code docs/kubeadm.md} describes. Its {@code /etc},
- * {@code /run} and {@code /var/lib} are private, and kubeadm finds no {@code systemctl} on it, so
- * kubeadm cannot change the machine.
+ * A host that is prepared for kubeadm as {@code docs/guides/kubernetes.md} describes. Its {@code
+ * /etc}, {@code /run} and {@code /var/lib} are private, and kubeadm finds no {@code systemctl} on
+ * it, so kubeadm cannot change the machine.
  */
 final class KubeadmNode {
   private static final String SETUP =

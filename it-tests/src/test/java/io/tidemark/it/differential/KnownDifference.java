@@ -14,7 +14,10 @@ import io.tidemark.api.mvccpb.KeyValue;
 import java.util.List;
 import java.util.Optional;
 
-/** The intentional differences from etcd's responses. Each is listed in docs/compatibility.md. */
+/**
+ * The intentional differences from etcd's responses. Each is listed in
+ * docs/reference/compatibility.md.
+ */
 enum KnownDifference {
   /**
    * In a {@code keys_only} response, etcd 3.7 omits the lease of each key. Tidemark includes it, as

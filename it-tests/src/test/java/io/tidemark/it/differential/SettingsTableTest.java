@@ -124,6 +124,6 @@ final class SettingsTableTest {
   }
 
   private static String document(String name) throws IOException {
-    return Files.readString(Product.repositoryRoot().resolve("docs").resolve(name));
+    return Files.readString(Product.repositoryRoot().resolve("docs/reference").resolve(name));
   }
 }

@@ -3,7 +3,8 @@
  * the results.
  *
  * <p>The package contains the request generators, the response normalization, and the known
- * differences that docs/compatibility.md lists. Its classes are confined to the test thread.
+ * differences that docs/reference/compatibility.md lists. Its classes are confined to the test
+ * thread.
  */
 @NullMarked
 package io.tidemark.it.differential;

@@ -36,8 +36,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests the procedures of {@code docs/disaster-recovery.md}, such as recovering after two of three
- * members have lost their disks.
+ * Tests the procedures of {@code docs/operations/disaster-recovery.md}, such as recovering after
+ * two of three members have lost their disks.
  */
 @Tag("operations")
 class DisasterRecoveryIT {

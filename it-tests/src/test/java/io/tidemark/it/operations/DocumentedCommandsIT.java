@@ -42,7 +42,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * of {@code scripts/cluster}. If a {@code text} block follows, the script must print its lines in
  * order; numbers may differ.
  *
- * <p>The regular test suite covers the README and operations.md; the long tests cover every listed
+ * <p>The regular test suite covers the README and maintenance.md; the long tests cover every listed
  * document.
  */
 @Timeout(value = 7, unit = TimeUnit.MINUTES)
@@ -61,20 +61,20 @@ class DocumentedCommandsIT {
   private static final Pattern BOOLEAN = Pattern.compile("\\b(true|false)\\b");
   private static final Pattern PADDING = Pattern.compile("[-\\s]+");
 
-  private static final String MIGRATION_PAGE = "migrating-from-etcd.md";
+  private static final String MIGRATION_PAGE = "guides/migrating-from-etcd.md";
 
   /** Maps each document in {@code docs} to a string that its commands must print. */
   private static final Map<String, String> EXPECTED_OUTPUT =
       Map.ofEntries(
-          Map.entry("tour.md", "holding the lock\n"),
-          Map.entry("history.md", "Reverted 2 keys\n"),
-          Map.entry("operations.md", "Snapshot saved at backup.db\n"),
-          Map.entry("watch-options.md", "\n/pods/a\nrunning\n"),
-          Map.entry("upgrading.md", "Downgrade cancel success"),
-          Map.entry("audit-log.md", "\"result\":\"denied\""),
-          Map.entry("policies.md", "Policy deleted\n"),
-          Map.entry("membership.md", ", started, n4, "),
-          Map.entry("disaster-recovery.md", "\ngreeting\nhello\n"),
+          Map.entry("getting-started/tour.md", "holding the lock\n"),
+          Map.entry("guides/history.md", "Reverted 2 keys\n"),
+          Map.entry("operations/maintenance.md", "Snapshot saved at backup.db\n"),
+          Map.entry("guides/watch-options.md", "\n/pods/a\nrunning\n"),
+          Map.entry("operations/upgrading.md", "Downgrade cancel success"),
+          Map.entry("operations/audit-log.md", "\"result\":\"denied\""),
+          Map.entry("operations/policies.md", "Policy deleted\n"),
+          Map.entry("operations/membership.md", ", started, n4, "),
+          Map.entry("operations/disaster-recovery.md", "\ngreeting\nhello\n"),
           Map.entry(MIGRATION_PAGE, "\ngreeting\nhello\n"));
 
   @RegisterExtension final ClustersExtension clustersExtension = ClustersExtension.perTest();
@@ -105,8 +105,8 @@ class DocumentedCommandsIT {
 
   @Tag("operations")
   @Test
-  void operationsPage() throws IOException {
-    runPage("operations.md");
+  void maintenancePage() throws IOException {
+    runPage("operations/maintenance.md");
   }
 
   @Tag("long")

@@ -120,10 +120,12 @@ class HealthProbesIT {
   }
 
   /**
-   * Returns the metrics in {@code docs/metrics.md} whose status column has one of the given values.
+   * Returns the metrics in {@code docs/reference/metrics.md} whose status column has one of the
+   * given values.
    */
   private static Map<String, String> documentedMetrics(Set<String> statuses) throws IOException {
-    return Files.readAllLines(Product.repositoryRoot().resolve("docs/metrics.md")).stream()
+    return Files.readAllLines(Product.repositoryRoot().resolve("docs/reference/metrics.md"))
+        .stream()
         .filter(line -> line.startsWith("| `") && !line.contains("*`"))
         .map(line -> Arrays.stream(line.split("\\|")).map(String::strip).toList())
         .filter(cells -> cells.size() > 4 && statuses.contains(cells.get(4)))

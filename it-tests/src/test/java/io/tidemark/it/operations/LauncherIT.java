@@ -69,7 +69,7 @@ class LauncherIT {
         Pattern.compile("<revision>(.*?)</revision>")
             .matcher(Files.readString(Product.repositoryRoot().resolve("pom.xml")));
     assertTrue(pom.find());
-    for (String consumer : List.of("examples/pom.xml", "docs/embedding.md")) {
+    for (String consumer : List.of("examples/pom.xml", "docs/guides/testkit.md")) {
       assertTrue(
           Files.readString(Product.repositoryRoot().resolve(consumer))
               .contains("version>" + pom.group(1) + "<"),

@@ -94,7 +94,7 @@ class MonitoringIT {
     String tests = read("alerts-test.yaml");
     assertEquals(alerts, matches("alertname: (\\w+), .* exp_alerts: \\[]", tests));
     assertEquals(alerts, matches("alertname: (\\w+)\n.*\n.*\n *- exp_labels", tests));
-    assertEquals(alerts, matches("### (\\w+)", read("../../docs/monitoring.md")));
+    assertEquals(alerts, matches("### (\\w+)", read("../../docs/operations/monitoring.md")));
   }
 
   @Test

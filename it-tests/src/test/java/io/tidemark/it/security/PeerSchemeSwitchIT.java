@@ -33,7 +33,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Switches a running cluster between http and https peer URLs, as docs/operations.md describes. */
+/**
+ * Switches a running cluster between http and https peer URLs, as docs/operations/maintenance.md
+ * describes.
+ */
 @Tag("security")
 @Tag("long")
 class PeerSchemeSwitchIT {

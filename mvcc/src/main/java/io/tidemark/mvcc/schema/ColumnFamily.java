@@ -2,7 +2,7 @@ package io.tidemark.mvcc.schema;
 
 import java.nio.charset.StandardCharsets;
 
-/** The column families. Their content is described in docs/format.md. */
+/** The column families. Their content is described in docs/internals/format.md. */
 public enum ColumnFamily {
   /**
    * Store metadata. It is RocksDB's default column family, so that a checkpoint's applied position

@@ -1,6 +1,6 @@
 /**
- * The on-disk schema described in docs/format.md: column families, key and row encodings, and the
- * key versions that rows decode to.
+ * The on-disk schema described in docs/internals/format.md: column families, key and row encodings,
+ * and the key versions that rows decode to.
  */
 @NullMarked
 package io.tidemark.mvcc.schema;

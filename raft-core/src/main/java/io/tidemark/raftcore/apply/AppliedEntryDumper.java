@@ -17,8 +17,8 @@ import java.nio.file.StandardOpenOption;
 
 /**
  * Records every applied entry as a line of JSON for external checkers, before any other listener
- * sees the entry. The format is described in {@code docs/fault-injection.md}. Entries replayed
- * after a crash are recorded again.
+ * sees the entry. The format is described in {@code docs/internals/fault-injection.md}. Entries
+ * replayed after a crash are recorded again.
  *
  * <p>For tests only: it adds one file write per entry to the apply thread.
  */

@@ -31,9 +31,11 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Checks {@code docs/metrics.md} against the {@code /metrics} output of a running member. */
+/**
+ * Checks {@code docs/reference/metrics.md} against the {@code /metrics} output of a running member.
+ */
 class MetricsTableTest {
-  private static final Path TABLE = Path.of("..", "docs", "metrics.md");
+  private static final Path TABLE = Path.of("..", "docs", "reference", "metrics.md");
   private static final Pattern DOCUMENTED_METRIC =
       Pattern.compile("(etcd|grpc|process|os|tidemark)_.*");
   private static final Pattern LIBRARY_METRIC = Pattern.compile("(jvm|ratis)_.*");

@@ -14,7 +14,9 @@ import java.util.Comparator;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Encodes users, roles and the auth status as rows of the AUTH table. See docs/format.md. */
+/**
+ * Encodes users, roles and the auth status as rows of the AUTH table. See docs/internals/format.md.
+ */
 public final class AuthSchema {
   /** The sort order of a role's permissions. */
   public static final Comparator<Permission> PERMISSION_ORDER =

@@ -7,7 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Encodes and decodes Raft log entries, as specified in {@code docs/format.md}.
+ * Encodes and decodes Raft log entries, as specified in {@code docs/internals/format.md}.
  *
  * <p>An entry is version (1 byte), member ID (8), incarnation (8), sequence (8), in version 2 a
  * time (8), and command count (4), followed by the kind (1), length (4) and message of each

@@ -1,6 +1,6 @@
 /**
  * The commands that a Raft log entry carries, their results, and their binary encoding as specified
- * in {@code docs/format.md}. All types are immutable or stateless.
+ * in {@code docs/internals/format.md}. All types are immutable or stateless.
  */
 @NullMarked
 package io.tidemark.statemachine.command;

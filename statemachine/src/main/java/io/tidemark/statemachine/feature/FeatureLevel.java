@@ -13,7 +13,8 @@ import java.util.TreeSet;
  *
  * @param number 1 for the first level, and consecutive from there
  * @param release the first release that supports this level, as {@code major.minor}
- * @param commandKinds the kinds of commands that may be proposed; see {@code docs/format.md}
+ * @param commandKinds the kinds of commands that may be proposed; see {@code
+ *     docs/internals/format.md}
  * @param limits the limits that are checked at apply time
  * @param separatesLargeValues whether the store may keep large values in a column family of their
  *     own (store format 5); this changes no outcome, hash or logical size

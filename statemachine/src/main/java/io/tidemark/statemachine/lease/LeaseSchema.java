@@ -5,7 +5,7 @@ import com.google.protobuf.UnsafeByteOperations;
 import java.nio.ByteBuffer;
 
 /**
- * Encodes lease rows, as specified in {@code docs/format.md}.
+ * Encodes lease rows, as specified in {@code docs/internals/format.md}.
  *
  * <p>The {@code LEASE} table maps a lease ID to its TTL and last renewal time. The {@code META}
  * table holds the lease clock: the leader's elapsed milliseconds, as last recorded in the Raft log.

@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** Checks the encoding of auth commands against docs/format.md. */
+/** Checks the encoding of auth commands against docs/internals/format.md. */
 final class AuthCommandCodecTest {
   private static final BatchId ID = new BatchId(1, 2, 3);
 

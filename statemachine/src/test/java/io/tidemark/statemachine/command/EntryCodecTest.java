@@ -44,7 +44,9 @@ final class EntryCodecTest {
               1, DowngradeInfo.newBuilder().setEnabled(true).setTargetVersion("0.1").build()),
           new Command.RaiseFeatureLevel(0x102, "99.0"));
 
-  /** The encoding specified in docs/format.md. Changing it requires a new format version. */
+  /**
+   * The encoding specified in docs/internals/format.md. Changing it requires a new format version.
+   */
   private static final String GOLDEN =
       "01" // version
           + "0102030405060708" // member id

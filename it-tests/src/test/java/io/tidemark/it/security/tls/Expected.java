@@ -4,7 +4,7 @@ import io.tidemark.tools.process.Product;
 
 /**
  * The expected result of a test case. The last two values are known differences from etcd, which
- * {@code docs/compatibility.md} lists.
+ * {@code docs/reference/compatibility.md} lists.
  */
 enum Expected {
   ACCEPTED,

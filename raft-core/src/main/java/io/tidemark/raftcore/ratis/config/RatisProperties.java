@@ -17,9 +17,9 @@ import org.apache.ratis.util.SizeInBytes;
 import org.apache.ratis.util.TimeDuration;
 
 /**
- * Builds the Ratis properties of a member. {@code docs/ratis.md} gives the reason for each. They
- * include the heartbeat interval and the randomized election timeout (etcd's {@code HeartbeatTick}
- * and {@code ElectionTick}).
+ * Builds the Ratis properties of a member. {@code docs/internals/ratis.md} gives the reason for
+ * each. They include the heartbeat interval and the randomized election timeout (etcd's {@code
+ * HeartbeatTick} and {@code ElectionTick}).
  */
 public final class RatisProperties {
   private static final long MIB = 1 << 20;

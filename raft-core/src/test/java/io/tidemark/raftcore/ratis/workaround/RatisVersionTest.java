@@ -16,7 +16,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class RatisVersionTest {
   @TempDir Path directory;
 
-  /** Fails after an upgrade of Ratis; {@code docs/ratis.md} lists what to review. */
+  /** Fails after an upgrade of Ratis; {@code docs/internals/ratis.md} lists what to review. */
   @Test
   void acceptsTheVersionsOfTheBuild() throws IOException {
     RatisVersion.check();

@@ -36,7 +36,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Tests the gateway over WebSockets. Expected values are those of etcd 3.7, except for the
- * differences in docs/compatibility.md.
+ * differences in docs/reference/compatibility.md.
  */
 @Timeout(60)
 final class WebSocketGatewayTest {
