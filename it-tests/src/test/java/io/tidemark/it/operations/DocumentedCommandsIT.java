@@ -66,6 +66,8 @@ class DocumentedCommandsIT {
   /** Maps each document in {@code docs} to a string that its commands must print. */
   private static final Map<String, String> EXPECTED_OUTPUT =
       Map.ofEntries(
+          Map.entry("getting-started/install.md", "\nOK\n"),
+          Map.entry("getting-started/quick-start.md", "\nstill here\n"),
           Map.entry("getting-started/tour.md", "holding the lock\n"),
           Map.entry("guides/history.md", "Reverted 2 keys\n"),
           Map.entry("operations/maintenance.md", "Snapshot saved at backup.db\n"),
@@ -151,7 +153,14 @@ class DocumentedCommandsIT {
                     "127.0.0.1:" + basePort,
                     "TIDEMARK_JVM_FLAGS",
                     MemberProcess.JVM_FLAGS))
-            .env(Map.of("PATH", EtcdBinaries.directory() + ":" + System.getenv("PATH")))
+            .env(
+                Map.of(
+                    "PATH",
+                    EtcdBinaries.directory()
+                        + ":"
+                        + Product.installation()
+                        + "/bin:"
+                        + System.getenv("PATH")))
             .inDirectory(directory)
             .run(TIMEOUT);
     assertEquals(0, result.exitCode(), result::describe);
