@@ -73,6 +73,7 @@ final class Reflector implements Runnable {
           mustList = false;
         }
         watch();
+        failures = 0;
         backoff = Duration.ZERO;
       } catch (RuntimeException e) {
         if (!state.isClosed()) {
@@ -200,14 +201,12 @@ final class Reflector implements Runnable {
         if (batch.ended()) {
           return;
         }
-        if (memberRevision < revision && batch.responses().get(0).isProgressNotify()) {
-          break;
-        }
       }
       if (memberRevision == 0) {
         throw timedOut("watch");
       }
-      // Silence is not an error: etcd ignores progress requests until it has the start revision.
+      // Silence is not an error: a member ignores progress requests until it has the start
+      // revision.
       // A member that is still behind the cache may have been restored from a backup.
       mustList = memberRevision < revision;
     }
