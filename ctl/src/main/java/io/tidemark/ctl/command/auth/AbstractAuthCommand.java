@@ -20,7 +20,7 @@ abstract class AbstractAuthCommand implements Callable<Integer> {
   private final int maxArgs;
   private final String usageError;
 
-  @Parameters(arity = "0..*")
+  @Parameters(arity = "0..*", hidden = true)
   List<String> args = List.of();
 
   /**

@@ -37,7 +37,10 @@ public final class RoleCommand {
         .addSubcommand(new RoleRevokePermissionCommand(context));
   }
 
-  @Command(name = "add", description = "Add a role.")
+  @Command(
+      name = "add",
+      customSynopsis = "${COMMAND-FULL-NAME} [OPTIONS] ROLE",
+      description = "Add a role.")
   static final class RoleAddCommand extends AbstractAuthCommand {
     RoleAddCommand(CliContext context) {
       super(context, 1, 1, "role add command requires role name as its argument");
@@ -51,7 +54,10 @@ public final class RoleCommand {
     }
   }
 
-  @Command(name = "delete", description = "Delete a role.")
+  @Command(
+      name = "delete",
+      customSynopsis = "${COMMAND-FULL-NAME} [OPTIONS] ROLE",
+      description = "Delete a role.")
   static final class RoleDeleteCommand extends AbstractAuthCommand {
     RoleDeleteCommand(CliContext context) {
       super(context, 1, 1, "role delete command requires role name as its argument");
@@ -65,7 +71,10 @@ public final class RoleCommand {
     }
   }
 
-  @Command(name = "get", description = "Show the permissions of a role.")
+  @Command(
+      name = "get",
+      customSynopsis = "${COMMAND-FULL-NAME} [OPTIONS] ROLE",
+      description = "Show the permissions of a role.")
   static final class RoleGetCommand extends AbstractAuthCommand {
     RoleGetCommand(CliContext context) {
       super(context, 1, 1, "role get command requires role name as its argument");
@@ -95,7 +104,8 @@ public final class RoleCommand {
 
   @Command(
       name = "grant-permission",
-      description = "Grant a permission to a role: ROLE read|write|readwrite KEY [END].")
+      customSynopsis = "${COMMAND-FULL-NAME} [OPTIONS] ROLE read|write|readwrite KEY [END]",
+      description = "Grant a permission to a role.")
   static final class RoleGrantPermissionCommand extends AbstractAuthCommand {
     @Option(names = "--prefix", description = "Apply to all keys with the prefix KEY.")
     boolean prefix;
@@ -152,7 +162,8 @@ public final class RoleCommand {
 
   @Command(
       name = "revoke-permission",
-      description = "Revoke a permission from a role: ROLE KEY [END].")
+      customSynopsis = "${COMMAND-FULL-NAME} [OPTIONS] ROLE KEY [END]",
+      description = "Revoke a permission from a role.")
   static final class RoleRevokePermissionCommand extends AbstractAuthCommand {
     @Option(names = "--prefix", description = "Apply to all keys with the prefix KEY.")
     boolean prefix;

@@ -39,7 +39,10 @@ public final class UserCommand {
         .addSubcommand(new UserRevokeRoleCommand(context));
   }
 
-  @Command(name = "add", description = "Add a user: NAME or NAME:PASSWORD.")
+  @Command(
+      name = "add",
+      customSynopsis = "${COMMAND-FULL-NAME} [OPTIONS] USER[:PASSWORD]",
+      description = "Add a user.")
   static final class UserAddCommand extends AbstractAuthCommand {
     @Option(
         names = "--interactive",
@@ -88,7 +91,10 @@ public final class UserCommand {
     }
   }
 
-  @Command(name = "delete", description = "Delete a user.")
+  @Command(
+      name = "delete",
+      customSynopsis = "${COMMAND-FULL-NAME} [OPTIONS] USER",
+      description = "Delete a user.")
   static final class UserDeleteCommand extends AbstractAuthCommand {
     UserDeleteCommand(CliContext context) {
       super(context, 1, 1, "user delete command requires user name as its argument");
@@ -102,7 +108,10 @@ public final class UserCommand {
     }
   }
 
-  @Command(name = "get", description = "Show the roles of a user.")
+  @Command(
+      name = "get",
+      customSynopsis = "${COMMAND-FULL-NAME} [OPTIONS] USER",
+      description = "Show the roles of a user.")
   static final class UserGetCommand extends AbstractAuthCommand {
     @Option(names = "--detail", description = "Also show the permissions of the user's roles.")
     boolean detail;
@@ -143,7 +152,10 @@ public final class UserCommand {
     }
   }
 
-  @Command(name = "passwd", description = "Change the password of a user.")
+  @Command(
+      name = "passwd",
+      customSynopsis = "${COMMAND-FULL-NAME} [OPTIONS] USER",
+      description = "Change the password of a user.")
   static final class UserChangePasswordCommand extends AbstractAuthCommand {
     @Option(
         names = "--interactive",
@@ -169,7 +181,10 @@ public final class UserCommand {
     }
   }
 
-  @Command(name = "grant-role", description = "Grant a role to a user: USER ROLE.")
+  @Command(
+      name = "grant-role",
+      customSynopsis = "${COMMAND-FULL-NAME} [OPTIONS] USER ROLE",
+      description = "Grant a role to a user.")
   static final class UserGrantRoleCommand extends AbstractAuthCommand {
     UserGrantRoleCommand(CliContext context) {
       super(context, 2, 2, "user grant command requires user name and role name as its argument");
@@ -187,7 +202,10 @@ public final class UserCommand {
     }
   }
 
-  @Command(name = "revoke-role", description = "Revoke a role from a user: USER ROLE.")
+  @Command(
+      name = "revoke-role",
+      customSynopsis = "${COMMAND-FULL-NAME} [OPTIONS] USER ROLE",
+      description = "Revoke a role from a user.")
   static final class UserRevokeRoleCommand extends AbstractAuthCommand {
     UserRevokeRoleCommand(CliContext context) {
       super(context, 2, 2, "user revoke-role requires user name and role name as its argument");

@@ -66,7 +66,7 @@ public final class MemberChangeCommands {
   public static final class AddCommand implements Callable<Integer> {
     private final CliContext context;
 
-    @Parameters(arity = "0..*", paramLabel = "NAME")
+    @Parameters(arity = "0..*", paramLabel = "NAME", hideParamSyntax = true)
     List<String> args = List.of();
 
     @Option(
@@ -144,7 +144,7 @@ public final class MemberChangeCommands {
   public static final class RemoveCommand implements Callable<Integer> {
     private final CliContext context;
 
-    @Parameters(arity = "0..*", paramLabel = "ID")
+    @Parameters(arity = "0..*", paramLabel = "ID", hideParamSyntax = true)
     List<String> args = List.of();
 
     public RemoveCommand(CliContext context) {
@@ -226,7 +226,7 @@ public final class MemberChangeCommands {
   public static final class UpdateCommand implements Callable<Integer> {
     private final CliContext context;
 
-    @Parameters(arity = "0..*", paramLabel = "ID")
+    @Parameters(arity = "0..*", paramLabel = "ID", hideParamSyntax = true)
     List<String> args = List.of();
 
     @Option(
@@ -263,7 +263,7 @@ public final class MemberChangeCommands {
   public static final class PromoteCommand implements Callable<Integer> {
     private final CliContext context;
 
-    @Parameters(arity = "0..*", paramLabel = "ID")
+    @Parameters(arity = "0..*", paramLabel = "ID", hideParamSyntax = true)
     List<String> args = List.of();
 
     public PromoteCommand(CliContext context) {

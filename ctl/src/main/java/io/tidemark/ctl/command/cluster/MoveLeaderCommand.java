@@ -23,7 +23,7 @@ import picocli.CommandLine.Parameters;
 public final class MoveLeaderCommand implements Callable<Integer> {
   private final CliContext context;
 
-  @Parameters(arity = "0..*", paramLabel = "MEMBER")
+  @Parameters(arity = "0..*", paramLabel = "MEMBER", hideParamSyntax = true)
   List<String> args = List.of();
 
   public MoveLeaderCommand(CliContext context) {

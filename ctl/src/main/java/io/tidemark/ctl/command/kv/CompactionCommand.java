@@ -22,7 +22,7 @@ import picocli.CommandLine.Parameters;
 public final class CompactionCommand implements Callable<Integer> {
   private final CliContext context;
 
-  @Parameters(arity = "0..*", paramLabel = "REVISION")
+  @Parameters(arity = "0..*", paramLabel = "REVISION", hideParamSyntax = true)
   List<String> args = List.of();
 
   @Option(

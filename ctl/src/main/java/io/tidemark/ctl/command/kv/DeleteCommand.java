@@ -19,7 +19,7 @@ import picocli.CommandLine.Parameters;
 public final class DeleteCommand implements Callable<Integer> {
   private final CliContext context;
 
-  @Parameters(arity = "0..*", paramLabel = "KEY [RANGE_END]")
+  @Parameters(arity = "0..*", paramLabel = "KEY [RANGE_END]", hideParamSyntax = true)
   List<String> args = List.of();
 
   @Option(names = "--prefix", description = "Delete all keys with the prefix KEY.")

@@ -21,7 +21,7 @@ import picocli.CommandLine.Parameters;
 public final class PutCommand implements Callable<Integer> {
   private final CliContext context;
 
-  @Parameters(arity = "0..*", paramLabel = "KEY [VALUE]")
+  @Parameters(arity = "0..*", paramLabel = "KEY [VALUE]", hideParamSyntax = true)
   List<String> args = List.of();
 
   @Option(

@@ -38,7 +38,7 @@ import picocli.CommandLine.Spec;
 public final class WatchCommand implements Callable<Integer> {
   private final CliContext context;
 
-  @Parameters(arity = "0..*", paramLabel = "KEY [RANGE_END] [-- COMMAND]")
+  @Parameters(arity = "0..*", paramLabel = "KEY [RANGE_END] [-- COMMAND]", hideParamSyntax = true)
   List<String> args = List.of();
 
   @Option(names = "--prefix", description = "Watch all keys with the prefix KEY.")

@@ -30,7 +30,7 @@ public final class ElectCommand implements Callable<Integer> {
 
   private final CliContext context;
 
-  @Parameters(arity = "0..*", paramLabel = "NAME [PROPOSAL]")
+  @Parameters(arity = "0..*", paramLabel = "NAME [PROPOSAL]", hideParamSyntax = true)
   List<String> args = List.of();
 
   @Option(

@@ -57,7 +57,7 @@ public final class LeaseCommand {
   public static final class GrantCommand implements Callable<Integer> {
     private final CliContext context;
 
-    @Parameters(arity = "0..*", paramLabel = "TTL")
+    @Parameters(arity = "0..*", paramLabel = "TTL", hideParamSyntax = true)
     List<String> args = List.of();
 
     public GrantCommand(CliContext context) {
@@ -94,7 +94,7 @@ public final class LeaseCommand {
   public static final class RevokeCommand implements Callable<Integer> {
     private final CliContext context;
 
-    @Parameters(arity = "0..*", paramLabel = "LEASE")
+    @Parameters(arity = "0..*", paramLabel = "LEASE", hideParamSyntax = true)
     List<String> args = List.of();
 
     public RevokeCommand(CliContext context) {
@@ -125,7 +125,7 @@ public final class LeaseCommand {
   public static final class TimeToLiveCommand implements Callable<Integer> {
     private final CliContext context;
 
-    @Parameters(arity = "0..*", paramLabel = "LEASE")
+    @Parameters(arity = "0..*", paramLabel = "LEASE", hideParamSyntax = true)
     List<String> args = List.of();
 
     @Option(names = "--keys", description = "Also print the keys attached to the lease.")
@@ -180,7 +180,7 @@ public final class LeaseCommand {
   public static final class KeepAliveCommand implements Callable<Integer> {
     private final CliContext context;
 
-    @Parameters(arity = "0..*", paramLabel = "LEASE")
+    @Parameters(arity = "0..*", paramLabel = "LEASE", hideParamSyntax = true)
     List<String> args = List.of();
 
     @Option(names = "--once", description = "Renew the lease once and exit.")

@@ -29,7 +29,7 @@ import picocli.CommandLine.Parameters;
 public final class LockCommand implements Callable<Integer> {
   private final CliContext context;
 
-  @Parameters(arity = "0..*", paramLabel = "NAME [COMMAND]")
+  @Parameters(arity = "0..*", paramLabel = "NAME [COMMAND]", hideParamSyntax = true)
   List<String> args = List.of();
 
   @Option(

@@ -20,7 +20,10 @@ import picocli.CommandLine.Parameters;
 public final class DowngradeCommand implements Callable<Integer> {
   private final CliContext context;
 
-  @Parameters(arity = "0..*", paramLabel = "validate|enable|cancel [VERSION]")
+  @Parameters(
+      arity = "0..*",
+      paramLabel = "validate|enable|cancel [VERSION]",
+      hideParamSyntax = true)
   List<String> args = List.of();
 
   public DowngradeCommand(CliContext context) {

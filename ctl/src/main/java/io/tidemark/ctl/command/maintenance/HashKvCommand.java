@@ -19,7 +19,9 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /** The {@code endpoint hashkv} command. */
-@Command(name = "hashkv", description = "Print the KV history hash of each endpoint.")
+@Command(
+    name = "hashkv",
+    description = "Print the hash of the keys at a revision on each endpoint.")
 public final class HashKvCommand implements Callable<Integer> {
   private final CliContext context;
 

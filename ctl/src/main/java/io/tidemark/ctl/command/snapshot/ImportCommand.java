@@ -28,6 +28,7 @@ public final class ImportCommand implements Callable<Integer> {
   @Parameters(
       arity = "0..*",
       paramLabel = "PATH",
+      hideParamSyntax = true,
       description = "Data directory or db file of the etcd member.")
   List<String> args = List.of();
 

@@ -40,7 +40,7 @@ public final class SnapshotCommand {
   public static final class StatusCommand implements Callable<Integer> {
     private final CliContext context;
 
-    @Parameters(arity = "0..*", paramLabel = "FILE")
+    @Parameters(arity = "0..*", paramLabel = "FILE", hideParamSyntax = true)
     List<String> args = List.of();
 
     public StatusCommand(CliContext context) {

@@ -27,7 +27,7 @@ public final class SnapshotRestoreCommand implements Callable<Integer> {
       description = "Accept a snapshot whose integrity hash is missing or wrong.")
   boolean skipHashCheck;
 
-  @Parameters(arity = "0..*", paramLabel = "FILE")
+  @Parameters(arity = "0..*", paramLabel = "FILE", hideParamSyntax = true)
   List<String> args = List.of();
 
   public SnapshotRestoreCommand(CliContext context) {

@@ -42,7 +42,7 @@ public final class SnapshotSaveCommand implements Callable<Integer> {
       description = "Read the data directory of a stopped member instead of an endpoint.")
   @Nullable Path dataDir;
 
-  @Parameters(arity = "0..*", paramLabel = "FILE")
+  @Parameters(arity = "0..*", paramLabel = "FILE", hideParamSyntax = true)
   List<String> args = List.of();
 
   public SnapshotSaveCommand(CliContext context) {
