@@ -32,7 +32,7 @@ record BenchCase(
     Routing routing,
     BiFunction<BenchCluster, Integer, BenchWorkload> workload,
     BiFunction<BenchCluster, Integer, BenchWorkload> warmupWorkload) {
-  /** The rows of docs/performance/results.md, in the syntax of {@code --rows}. */
+  /** The rows of docs/performance/index.md, in the syntax of {@code --rows}. */
   static final List<String> DEFAULTS =
       List.of(
           "kubernetes-4k@spread",

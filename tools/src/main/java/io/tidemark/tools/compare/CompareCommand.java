@@ -111,7 +111,7 @@ final class CompareCommand implements Callable<Integer> {
       names = "--rows",
       split = ",",
       description =
-          "Rows to measure (default: those of docs/performance/results.md). A suffix, as in"
+          "Rows to measure (default: those of docs/performance/index.md). A suffix, as in"
               + " put-1@follower, overrides --routing.")
   private List<String> caseNames = List.of();
 

@@ -37,7 +37,7 @@ record ComparisonReport(
     failovers = List.copyOf(failovers);
   }
 
-  /** Returns the summary table, as published in docs/performance/results.md. */
+  /** Returns the summary table, as published in docs/performance/index.md. */
   String summary() {
     List<String> lines = new ArrayList<>(List.of(conditions, LEGEND, "", SUMMARY_HEADER));
     cases.forEach(benchCase -> lines.add(benchCase.toSummary()));

@@ -1,0 +1,124 @@
+# The documentation site. scripts/docs builds it.
+site_name: Tidemark
+site_dir: target/site
+# Pages are .html files, so that the site also works without a web server, except for its search.
+use_directory_urls: false
+hooks: [docs/.site/hooks.py]
+
+strict: true
+validation:
+  omitted_files: warn
+  absolute_links: warn
+  unrecognized_links: warn
+  anchors: warn
+
+theme:
+  name: material
+  font: false
+  features: [content.code.copy, navigation.footer, navigation.indexes, navigation.tabs, search.highlight]
+  palette:
+    - media: '(prefers-color-scheme: light)'
+      scheme: default
+      primary: teal
+    - media: '(prefers-color-scheme: dark)'
+      scheme: slate
+      primary: teal
+extra_css: [site.css]
+
+markdown_extensions:
+  - toc:
+      permalink: true
+      # The anchors that code hosts make.
+      slugify: !!python/object/apply:pymdownx.slugs.slugify {kwds: {case: lower}}
+  - pymdownx.highlight
+  - pymdownx.superfences:
+      custom_fences:
+        - name: mermaid
+          class: mermaid
+          format: !!python/name:pymdownx.superfences.fence_code_format
+
+nav:
+  - Home: index.md
+  - Getting started:
+      - getting-started/install.md
+      - getting-started/quick-start.md
+      - getting-started/tour.md
+  - Concepts:
+      - concepts/data-model.md
+      - concepts/guarantees.md
+      - concepts/watch.md
+      - concepts/leases.md
+      - concepts/flow-control.md
+      - concepts/glossary.md
+  - Guides:
+      - Clients:
+          - guides/java.md
+          - guides/go.md
+          - guides/python.md
+          - guides/node.md
+      - On the JVM:
+          - guides/testkit.md
+          - guides/list-watch-cache.md
+      - guides/kubernetes.md
+      - guides/migrating-from-etcd.md
+      - guides/watch-options.md
+      - guides/history.md
+      - guides/console.md
+  - Operations:
+      - Deploy:
+          - operations/clustering.md
+          - operations/containers.md
+          - operations/security.md
+          - operations/sizing.md
+      - Run:
+          - operations/monitoring.md
+          - operations/maintenance.md
+          - operations/membership.md
+          - operations/read-replicas.md
+          - operations/policies.md
+          - operations/audit-log.md
+          - operations/upgrading.md
+      - Recover:
+          - operations/continuous-backup.md
+          - operations/disaster-recovery.md
+          - operations/troubleshooting.md
+  - Reference:
+      - reference/configuration.md
+      - reference/tidemarkctl.md
+      - reference/api.md
+      - reference/metrics.md
+      - reference/limits.md
+      - reference/compatibility.md
+      - Security model: SECURITY.md
+      - Changelog: CHANGELOG.md
+  - Performance: performance/index.md
+  - Internals:
+      - internals/index.md
+      - Architecture: ARCHITECTURE.md
+      - internals/format.md
+      - internals/ratis.md
+      - internals/ratis-bug-reports.md
+      - Contributing: CONTRIBUTING.md
+      - Testing:
+          - Tiers and layers: TESTING.md
+          - internals/fault-injection.md
+          - internals/conformance.md
+          - internals/known-bugs-tests.md
+      - Design decisions:
+          - adr/index.md
+          - 1. Java 17 and visitors: adr/0001-visitors.md
+          - 2. Dependencies: adr/0002-dependencies.md
+          - 3. gRPC and HTTP on one port: adr/0003-grpc-and-http-on-one-port.md
+          - 4. Storage layout: adr/0004-storage-layout.md
+          - 5. Watch delivery: adr/0005-watch-ring-dispatcher-cursors.md
+          - 6. Flags and the launcher: adr/0006-flags-and-launcher.md
+          - 7. Proposal retries: adr/0007-proposal-retry-and-deduplication.md
+          - 8. The watch checker: adr/0008-watch-checker-module.md
+          - 9. The console: adr/0009-console-through-one-member.md
+          - 10. Batching under congestion: adr/0010-fewer-entries-under-congestion.md
+          - 11. Inline replication: adr/0011-inline-log-replication.md
+          - 12. Deferred deletion: adr/0012-deferred-deletion.md
+          - 13. Feature levels: adr/0013-feature-levels.md
+          - 14. Autopilot: adr/0014-autopilot.md
+          - 15. Fairness and policies: adr/0015-fairness-and-watch-options.md
+          - 16. Continuous backup: adr/0016-continuous-backup.md
