@@ -13,8 +13,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The definitions of all server flags, in {@code --help} order. Immutable.
  *
- * <p>{@code ConfigurationDocTest} checks that {@code docs/reference/configuration.md} has the same
- * descriptions.
+ * <p>The tables in {@code docs/reference/configuration.md} are generated from them.
  */
 final class FlagRegistry {
   static final FlagRegistry INSTANCE = new FlagRegistry();

@@ -15,15 +15,17 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Checks that every test referenced by {@code docs/internals/known-bugs-tests.md}, {@code
- * docs/internals/ratis.md} or a mutant patch exists.
+ * docs/internals/ratis.md}, {@code docs/reference/compatibility.md} or a mutant patch exists.
  */
 final class TestReferencesTest {
   private static final Path ROOT = Product.repositoryRoot();
   private static final Pattern TEST_REFERENCE =
-      Pattern.compile("\\b([A-Z]\\w+(?:Test|IT))(?:#(\\w+))?");
+      Pattern.compile("\\b([A-Z]\\w+(?:Test|IT))\\b(?:#(\\w+))?");
 
   @Test
   void testsReferencedByKnownBugsExist() throws IOException {
@@ -56,9 +58,10 @@ final class TestReferencesTest {
     assertEquals(List.of(), missingTests(tests));
   }
 
-  @Test
-  void testsReferencedByRatisWorkaroundsExist() throws IOException {
-    String markdown = Files.readString(ROOT.resolve("docs/internals/ratis.md"));
+  @ParameterizedTest
+  @ValueSource(strings = {"docs/internals/ratis.md", "docs/reference/compatibility.md"})
+  void testsReferencedByPageExist(String page) throws IOException {
+    String markdown = Files.readString(ROOT.resolve(page));
     assertEquals(List.of(), missingTests(testReferences(markdown)));
   }
 

@@ -27,7 +27,7 @@ record MetricDescription(String type, String help) {
     Map<String, MetricDescription> byName = new HashMap<>();
     for (String name : lines.stringPropertyNames()) {
       String[] fields = lines.getProperty(name).split(": ", 2);
-      byName.put(name, new MetricDescription(fields[0], fields[1]));
+      byName.put(name, new MetricDescription(fields[0].split(" ", 2)[0], fields[1]));
     }
     return Map.copyOf(byName);
   }

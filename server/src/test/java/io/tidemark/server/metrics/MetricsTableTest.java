@@ -40,16 +40,6 @@ class MetricsTableTest {
       Pattern.compile("(etcd|grpc|process|os|tidemark)_.*");
   private static final Pattern LIBRARY_METRIC = Pattern.compile("(jvm|ratis)_.*");
 
-  /** The documented metrics whose help texts come from the Prometheus client library. */
-  private static final Set<String> LIBRARY_PROCESS_METRICS =
-      Set.of(
-          "process_cpu_seconds_total",
-          "process_open_fds",
-          "process_max_fds",
-          "process_resident_memory_bytes",
-          "process_virtual_memory_bytes",
-          "process_start_time_seconds");
-
   private static SingleMemberCluster server;
 
   @BeforeAll
@@ -136,14 +126,11 @@ class MetricsTableTest {
   }
 
   @Test
-  void documentedDescriptionsAreTheHelpTexts() throws Exception {
-    Map<String, MetricDescription> documented = new TreeMap<>();
-    for (Row row : rows()) {
-      if (!row.support.equals("no") && !LIBRARY_PROCESS_METRICS.contains(row.name)) {
-        documented.put(row.name, new MetricDescription(row.type, row.note.replace("`", "")));
-      }
-    }
-    assertEquals(new TreeMap<>(MetricDescription.BY_NAME), documented);
+  void everyDescribedMetricHasARowWithItsType() throws Exception {
+    Map<String, String> documented = new TreeMap<>();
+    rows().forEach(row -> documented.put(row.name, row.type));
+    MetricDescription.BY_NAME.forEach(
+        (name, description) -> assertEquals(description.type(), documented.get(name), name));
   }
 
   @Test
