@@ -2,7 +2,7 @@ package io.tidemark.api.concurrent;
 
 /**
  * The sizes of a member's thread pools for a number of processors. The table in {@code
- * docs/operations/maintenance.md} lists them for users.
+ * docs/operations/sizing.md} lists them for users.
  *
  * @param processors the processors that the member may use
  */

@@ -8,7 +8,7 @@ import java.lang.management.ManagementFactory;
 /**
  * Divides the memory of a member among the heap, the network buffers and the store. {@link Heap}
  * divides the heap further. All values are in bytes, and are ceilings, not reservations. The table
- * in {@code docs/operations/maintenance.md} lists them for users.
+ * in {@code docs/operations/sizing.md} lists them for users.
  *
  * @param totalBytes the memory that the process may use
  * @param heap the JVM's heap limit, which the launcher sets to 3/8 of the total

@@ -49,7 +49,7 @@ class MemoryBudgetTest {
     }
   }
 
-  /** The main rows of the table in {@code docs/operations/maintenance.md}, in MiB. */
+  /** The main rows of the table in {@code docs/operations/sizing.md}, in MiB. */
   @ParameterizedTest
   @CsvSource({
     "256,   96 24 11 7 114 12",

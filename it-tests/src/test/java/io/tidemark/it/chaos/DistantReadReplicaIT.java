@@ -57,7 +57,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
  * Tests three voters and a read replica whose links have a round-trip time of 80 ms and 1 % packet
- * loss, and prints the measurements in {@code docs/operations/read-replicas.md}.
+ * loss, and prints its latencies and traffic.
  */
 @Tag("long")
 @ResourceIntensive

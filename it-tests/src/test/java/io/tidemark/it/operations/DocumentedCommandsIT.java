@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.tidemark.it.support.ClustersExtension;
+import io.tidemark.it.support.CodeBlock;
 import io.tidemark.it.support.RequiresEtcd37;
 import io.tidemark.tools.harness.ClusterSpec;
 import io.tidemark.tools.harness.ProcessCluster;
@@ -18,7 +19,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
@@ -43,24 +43,11 @@ import org.junit.jupiter.params.provider.MethodSource;
  * order; numbers may differ.
  *
  * <p>The regular test suite covers the README and maintenance.md; the long tests cover every listed
- * document.
+ * document. {@code OperationsPagesIT} runs the pages that need several machines.
  */
 @Timeout(value = 7, unit = TimeUnit.MINUTES)
 class DocumentedCommandsIT {
   private static final Duration TIMEOUT = Duration.ofMinutes(6);
-  private static final Pattern CODE_BLOCK =
-      Pattern.compile("(?ms)^```sh\n(.*?)^```$(?:\n\n^```text\n(.*?)^```$)?");
-
-  /**
-   * IDs, numbers and booleans (such as which member is the leader) vary between runs and are
-   * masked.
-   */
-  private static final Pattern ID = Pattern.compile("\\b(?=[a-f]*\\d)[0-9a-f]{12,16}\\b");
-
-  private static final Pattern NUMBER = Pattern.compile("\\d[\\d.]*");
-  private static final Pattern BOOLEAN = Pattern.compile("\\b(true|false)\\b");
-  private static final Pattern PADDING = Pattern.compile("[-\\s]+");
-
   private static final String MIGRATION_PAGE = "guides/migrating-from-etcd.md";
 
   /** Maps each document in {@code docs} to a string that its commands must print. */
@@ -75,9 +62,16 @@ class DocumentedCommandsIT {
           Map.entry("operations/upgrading.md", "Downgrade cancel success"),
           Map.entry("operations/audit-log.md", "\"result\":\"denied\""),
           Map.entry("operations/policies.md", "Policy deleted\n"),
-          Map.entry("operations/membership.md", ", started, n4, "),
-          Map.entry("operations/disaster-recovery.md", "\ngreeting\nhello\n"),
           Map.entry(MIGRATION_PAGE, "\ngreeting\nhello\n"));
+
+  /** The options of {@code scripts/cluster up} for the documents that assume a running cluster. */
+  private static final Map<String, String> CLUSTER_OPTIONS =
+      Map.of(
+          "operations/maintenance.md", "-n 3",
+          "operations/upgrading.md", "-n 3",
+          "operations/policies.md", "-n 1",
+          "operations/audit-log.md",
+              "-n 1 -- --audit-log-path \"$PWD/audit.log\" --root-password secret");
 
   @RegisterExtension final ClustersExtension clustersExtension = ClustersExtension.perTest();
   @TempDir Path directory;
@@ -139,8 +133,12 @@ class DocumentedCommandsIT {
 
   private Result run(String page, Map<String, String> replacements) throws IOException {
     String text = Files.readString(Product.repositoryRoot().resolve("docs").resolve(page));
-    List<MatchResult> blocks = CODE_BLOCK.matcher(text).results().toList();
-    String script = blocks.stream().map(block -> block.group(1)).collect(Collectors.joining());
+    List<CodeBlock> blocks = CodeBlock.parse(text);
+    String script = blocks.stream().map(CodeBlock::script).collect(Collectors.joining());
+    if (CLUSTER_OPTIONS.containsKey(page)) {
+      script =
+          "scripts/cluster up --detach --data data " + CLUSTER_OPTIONS.get(page) + "\n" + script;
+    }
     for (Map.Entry<String, String> replaced : replacements.entrySet()) {
       script = script.replace(replaced.getKey(), replaced.getValue());
     }
@@ -164,36 +162,8 @@ class DocumentedCommandsIT {
             .inDirectory(directory)
             .run(TIMEOUT);
     assertEquals(0, result.exitCode(), result::describe);
-    for (MatchResult block : blocks) {
-      if (block.group(2) != null) {
-        assertPrinted(block.group(2), result);
-      }
-    }
+    blocks.forEach(block -> block.assertPrintedIn(result.out()));
     return result;
-  }
-
-  private static void assertPrinted(String output, Result result) {
-    Iterator<String> printed = result.out().lines().map(DocumentedCommandsIT::normalize).iterator();
-    for (String line : output.lines().toList()) {
-      boolean found = false;
-      while (!found && printed.hasNext()) {
-        found = printed.next().equals(normalize(line));
-      }
-      assertTrue(
-          found,
-          () ->
-              "line is missing from the output or out of order: "
-                  + line
-                  + "\n"
-                  + result.describe());
-    }
-  }
-
-  private static String normalize(String line) {
-    String text = ID.matcher(line).replaceAll("#");
-    text = NUMBER.matcher(text).replaceAll("#");
-    text = BOOLEAN.matcher(text).replaceAll("#");
-    return PADDING.matcher(text).replaceAll(" ").strip();
   }
 
   private String withFreePorts(String script) {

@@ -34,7 +34,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Switches a running cluster between http and https peer URLs, as docs/operations/maintenance.md
+ * Switches a running cluster between http and https peer URLs, as docs/operations/security.md
  * describes.
  */
 @Tag("security")
