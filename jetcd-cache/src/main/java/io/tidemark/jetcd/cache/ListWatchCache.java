@@ -63,7 +63,8 @@ public final class ListWatchCache implements AutoCloseable {
   /**
    * Returns a future that completes after the first list. It fails if the cache is closed first, or
    * on a permanent error, such as a missing permission or a wrong password. The cache retries even
-   * then; once it has succeeded, this method returns a completed future.
+   * then; once it has succeeded, this method returns a completed future. Dependent actions can run
+   * on the cache's thread.
    */
   public CompletableFuture<Void> synced() {
     return state.synced();

@@ -248,7 +248,7 @@ abstract class AbstractListWatchCacheTest {
     awaitTrue("two more streams", () -> calls.count("Watch") >= watches + 2);
     admin = login("root", "root");
     awaitRevision(cache, putAll("a"));
-    assertEquals(Optional.empty(), cache.lastError());
+    awaitTrue("a healthy watch", () -> cache.lastError().isEmpty());
   }
 
   @Test

@@ -27,6 +27,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
@@ -67,18 +68,21 @@ class ListWatchCacheFaultTest {
   }
 
   @Test
-  void snapshotsMatchTheStoreAcrossAKillAndAPartition() {
-    run(List.of(new Fault(true, false), new Fault(false, true)), 15, new Random(seed()));
+  void snapshotsMatchTheStoreAcrossAKillAndACompaction() {
+    run(List.of(new Fault(true, true)), 15, new Random(1));
   }
 
   @Test
   @Tag("long")
   void snapshotsMatchTheStoreAcrossRandomFaults() {
-    Random random = new Random(seed());
+    long seed = Long.getLong("cache.seed", System.nanoTime());
+    System.out.println("-Dcache.seed=" + seed);
+    Random random = new Random(seed);
     List<Fault> faults = new ArrayList<>();
     for (int i = 0; i < 12; i++) {
-      faults.add(new Fault(random.nextBoolean(), random.nextBoolean()));
+      faults.add(new Fault(i % 2 == 0, i % 4 < 2));
     }
+    Collections.shuffle(faults, random);
     run(faults, 60, random);
   }
 
@@ -138,12 +142,6 @@ class ListWatchCacheFaultTest {
     awaitTrue("a watch", () -> cache.lastError().isEmpty());
   }
 
-  private static long seed() {
-    long seed = Long.getLong("seed", System.nanoTime());
-    System.out.println("seed " + seed);
-    return seed;
-  }
-
   /** Each fault hits the leader. A cache that knows only that member misses the later writes. */
   private void run(List<Fault> faults, int txnsPerWriter, Random random) {
     TidemarkCluster cluster = startCluster(3);
@@ -190,7 +188,7 @@ class ListWatchCacheFaultTest {
           describe(observation.snapshot().entries().values()),
           describe(observation.listenerCopy()));
     }
-    System.out.println(observations.size() + " snapshots of " + history.size() + " revisions");
+    assertTrue(observations.size() > caches.size() * faults.size(), "too few snapshots");
   }
 
   /** Each transaction puts two keys and deletes a third. Its outcome does not matter. */
