@@ -19,6 +19,8 @@ public final class RpcErrorFormatter {
     if (text == null) {
       return status.getCode().name();
     }
+    // gRPC appends Netty's handlers to the description of a failed TLS handshake.
+    text = text.replaceFirst("\nChannel Pipeline: .*", "");
     Throwable cause = failure.getCause();
     return cause != null && cause.getMessage() != null && !text.startsWith(SERVER_PREFIX)
         ? text + " (" + cause.getMessage() + ")"
