@@ -58,7 +58,9 @@ nav:
           - guides/node.md
       - On the JVM:
           - guides/testkit.md
+          - guides/spring-boot.md
           - guides/list-watch-cache.md
+          - guides/embedding.md
       - guides/kubernetes.md
       - guides/migrating-from-etcd.md
       - guides/watch-options.md
@@ -122,3 +124,4 @@ nav:
           - 14. Autopilot: adr/0014-autopilot.md
           - 15. Fairness and policies: adr/0015-fairness-and-watch-options.md
           - 16. Continuous backup: adr/0016-continuous-backup.md
+          - 17. Libraries for the JVM: adr/0017-jvm-libraries.md

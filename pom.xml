@@ -1,7 +1,8 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <project xmlns="http://maven.apache.org/POM/4.0.0"
          xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
-         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd"
+         child.project.url.inherit.append.path="false">
   <modelVersion>4.0.0</modelVersion>
   <groupId>io.tidemark</groupId>
   <artifactId>tidemark</artifactId>
@@ -9,12 +10,23 @@
   <packaging>pom</packaging>
   <name>Tidemark</name>
   <description>A replicated key-value service with etcd's v3 API.</description>
+  <!-- scripts/publish replaces this address, here and in scm, with that of the source repository. -->
+  <url>https://example.org/tidemark</url>
   <licenses>
     <license>
       <name>Apache-2.0</name>
       <url>https://www.apache.org/licenses/LICENSE-2.0.txt</url>
     </license>
   </licenses>
+  <developers>
+    <developer>
+      <name>The Tidemark authors</name>
+    </developer>
+  </developers>
+  <scm child.scm.connection.inherit.append.path="false" child.scm.url.inherit.append.path="false">
+    <connection>scm:git:https://example.org/tidemark.git</connection>
+    <url>https://example.org/tidemark</url>
+  </scm>
 
   <modules>
     <module>api</module>
@@ -30,6 +42,10 @@
     <module>server</module>
     <module>ctl</module>
     <module>testkit</module>
+    <module>testkit-shaded</module>
+    <module>jetcd-cache</module>
+    <module>spring-boot-starter</module>
+    <module>bom</module>
     <module>tools</module>
     <module>dist</module>
     <module>it-tests</module>
@@ -53,6 +69,7 @@
     <excludedGroups>long,simulation</excludedGroups>
     <skipITs>true</skipITs>
     <checks.skip>false</checks.skip>
+    <shade.skip>false</shade.skip>
     <!-- Test JVMs that run side by side: per module for *Test, and for *IT. A module whose tests mostly wait
          for timeouts and fsync raises test.forks. -->
     <test.forks>1</test.forks>
@@ -76,6 +93,8 @@
     <guava.version>33.6.0-jre</guava.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <jetcd.version>0.8.7</jetcd.version>
+    <!-- The last version that runs on both Netty 4.1 and 4.2, and so with both Spring Boot 3 and 4. -->
+    <jetcd.oldest.version>0.8.5</jetcd.oldest.version>
     <jmh.version>1.37</jmh.version>
     <jqwik.version>1.9.3</jqwik.version>
     <jspecify.version>1.0.0</jspecify.version>
@@ -99,6 +118,9 @@
     <rocksdb.version>11.8.1</rocksdb.version>
     <slf4j.version>2.0.18</slf4j.version>
     <snakeyaml.version>2.5</snakeyaml.version>
+    <spring.version>6.2.19</spring.version>
+    <spring-boot.version>3.5.16</spring-boot.version>
+    <spring-boot-4.version>4.0.10</spring-boot-4.version>
     <tink.version>1.24.0</tink.version>
   </properties>
 
@@ -307,6 +329,38 @@
         <version>${netty.version}</version>
       </dependency>
       <dependency>
+        <groupId>org.springframework.boot</groupId>
+        <artifactId>spring-boot</artifactId>
+        <version>${spring-boot.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.springframework.boot</groupId>
+        <artifactId>spring-boot-actuator</artifactId>
+        <version>${spring-boot.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.springframework.boot</groupId>
+        <artifactId>spring-boot-autoconfigure</artifactId>
+        <version>${spring-boot.version}</version>
+      </dependency>
+      <dependency>
+        <!-- Spring Boot 4 moved the health API here. -->
+        <groupId>org.springframework.boot</groupId>
+        <artifactId>spring-boot-health</artifactId>
+        <version>${spring-boot-4.version}</version>
+        <exclusions>
+          <exclusion>
+            <groupId>*</groupId>
+            <artifactId>*</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>org.springframework</groupId>
+        <artifactId>spring-test</artifactId>
+        <version>${spring.version}</version>
+      </dependency>
+      <dependency>
         <groupId>org.jspecify</groupId>
         <artifactId>jspecify</artifactId>
         <version>${jspecify.version}</version>
@@ -402,6 +456,16 @@
       </dependency>
       <dependency>
         <groupId>io.tidemark</groupId>
+        <artifactId>tidemark-jetcd-cache</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.tidemark</groupId>
+        <artifactId>tidemark-spring-boot-starter</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.tidemark</groupId>
         <artifactId>tidemark-tools</artifactId>
         <version>${project.version}</version>
       </dependency>
@@ -466,6 +530,32 @@
           <version>3.1.4</version>
         </plugin>
         <plugin>
+          <artifactId>maven-shade-plugin</artifactId>
+          <version>3.6.1</version>
+        </plugin>
+        <plugin>
+          <!-- Lists the licenses of the dependencies. A dependency without a license fails the build. -->
+          <groupId>org.codehaus.mojo</groupId>
+          <artifactId>license-maven-plugin</artifactId>
+          <version>2.7.0</version>
+          <executions>
+            <execution>
+              <id>notices</id>
+              <phase>generate-resources</phase>
+              <goals>
+                <goal>add-third-party</goal>
+              </goals>
+              <configuration>
+                <includeScopes>compile,runtime</includeScopes>
+                <excludedGroups>io\.tidemark</excludedGroups>
+                <failOnMissing>true</failOnMissing>
+                <fileTemplate>/org/codehaus/mojo/license/third-party-file-groupByLicense.ftl</fileTemplate>
+                <outputDirectory>${project.build.directory}/notices</outputDirectory>
+              </configuration>
+            </execution>
+          </executions>
+        </plugin>
+        <plugin>
           <artifactId>maven-site-plugin</artifactId>
           <version>3.21.0</version>
         </plugin>
@@ -516,7 +606,6 @@
                     <exclude>org.projectlombok:*</exclude>
                     <exclude>org.mockito:*</exclude>
                     <exclude>org.easymock:*</exclude>
-                    <exclude>org.springframework*:*</exclude>
                     <exclude>com.google.inject:*</exclude>
                     <exclude>com.google.dagger:*</exclude>
                     <exclude>org.apache.ratis:ratis-metrics-default</exclude>
@@ -850,6 +939,7 @@
         <test>NoTestUnlessNamed</test>
         <excludedGroups>long</excludedGroups>
         <checks.skip>true</checks.skip>
+        <shade.skip>true</shade.skip>
         <spotless.check.skip>true</spotless.check.skip>
         <enforcer.skip>true</enforcer.skip>
       </properties>

@@ -78,6 +78,7 @@
     <dependency>
       <groupId>io.etcd</groupId>
       <artifactId>jetcd-core</artifactId>
+      <scope>compile</scope>
     </dependency>
     <dependency>
       <groupId>io.grpc</groupId>
@@ -142,6 +143,27 @@
       <artifactId>opentelemetry-sdk-trace</artifactId>
     </dependency>
     <dependency>
+      <groupId>org.springframework.boot</groupId>
+      <artifactId>spring-boot-actuator</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework.boot</groupId>
+      <artifactId>spring-boot-autoconfigure</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework.boot</groupId>
+      <artifactId>spring-boot-health</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework.boot</groupId>
+      <artifactId>spring-boot-test</artifactId>
+      <version>${spring-boot.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework</groupId>
+      <artifactId>spring-test</artifactId>
+    </dependency>
+    <dependency>
       <groupId>org.yaml</groupId>
       <artifactId>snakeyaml</artifactId>
     </dependency>
@@ -176,13 +198,10 @@
               <includes>
                 <include>*/src/main/java/**/*.java</include>
               </includes>
-              <excludes>
-                <exclude>examples/**</exclude>
-              </excludes>
               <testIncludes>
                 <include>*/src/test/java/**/*.java</include>
                 <include>*/src/jmh/java/**/*.java</include>
-                <include>examples/src/main/java/**/*.java</include>
+                <include>examples/jetcd/src/*/java/**/*.java</include>
               </testIncludes>
               <createMissingPackageInfoClass>false</createMissingPackageInfoClass>
             </configuration>

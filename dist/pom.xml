@@ -144,31 +144,12 @@
       <build>
         <plugins>
           <plugin>
-            <!-- Lists the licenses of the dependencies. A dependency without a license fails the build. -->
             <groupId>org.codehaus.mojo</groupId>
             <artifactId>license-maven-plugin</artifactId>
-            <version>2.7.0</version>
-            <executions>
-              <execution>
-                <id>notices</id>
-                <phase>generate-resources</phase>
-                <goals>
-                  <goal>add-third-party</goal>
-                </goals>
-                <configuration>
-                  <includeScopes>compile,runtime</includeScopes>
-                  <excludedGroups>io\.tidemark</excludedGroups>
-                  <failOnMissing>true</failOnMissing>
-                  <fileTemplate>/org/codehaus/mojo/license/third-party-file-groupByLicense.ftl</fileTemplate>
-                  <outputDirectory>${project.build.directory}/notices</outputDirectory>
-                </configuration>
-              </execution>
-            </executions>
           </plugin>
           <plugin>
             <!-- All classes in one jar, for java -jar. -->
             <artifactId>maven-shade-plugin</artifactId>
-            <version>3.6.1</version>
             <executions>
               <execution>
                 <phase>package</phase>

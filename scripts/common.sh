@@ -5,10 +5,25 @@ ROOT=$(cd "${BASH_SOURCE[0]%/*}/.." && pwd) # it is sourced by a path, so there 
 # What `mvn package` assembles; see docs/getting-started/install.md.
 INSTALLATION=$ROOT/dist/target/tidemark
 
+# The modules that applications depend on. They need the others that are published.
+# shellcheck disable=SC2034 # used by the scripts that source this file
+LIBRARIES=bom,backup-s3,spring-boot-starter,testkit-shaded
+
 say() { printf '%s\n' "$*" >&2; }
 die() {
   say "${0##*/}: $*"
   exit 1
+}
+
+# Prints the version in pom.xml.
+project_version() { sed -n 's/.*<revision>\(.*\)<\/revision>.*/\1/p' "$ROOT/pom.xml"; }
+
+# copy_tree DIRECTORY: copies the working tree, including uncommitted changes and excluding ignored files.
+copy_tree() {
+  mkdir -p "$1"
+  (cd "$ROOT" && git ls-files -z --cached --others --exclude-standard |
+    while IFS= read -r -d '' file; do if [ -e "$file" ]; then printf '%s\0' "$file"; fi; done |
+    tar -c --null -T - -f -) | tar -x -C "$1" -f -
 }
 
 # Sets JDK (a directory) and JDK_VERSION to TIDEMARK_JAVA_HOME, or else to the newest JDK installed:

@@ -56,6 +56,17 @@
       <optional>true</optional>
     </dependency>
     <dependency>
+      <!-- Only for @AutoConfigureTidemark. -->
+      <groupId>org.springframework.boot</groupId>
+      <artifactId>spring-boot</artifactId>
+      <scope>provided</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework</groupId>
+      <artifactId>spring-test</artifactId>
+      <scope>provided</scope>
+    </dependency>
+    <dependency>
       <groupId>ch.qos.logback</groupId>
       <artifactId>logback-classic</artifactId>
       <scope>test</scope>
@@ -70,31 +81,14 @@
   <build>
     <plugins>
       <plugin>
-        <!-- The examples are a standalone project. Adding their sources here makes mvn verify run their tests. -->
-        <groupId>org.codehaus.mojo</groupId>
-        <artifactId>build-helper-maven-plugin</artifactId>
-        <version>3.6.1</version>
-        <executions>
-          <execution>
-            <id>examples</id>
-            <phase>generate-test-sources</phase>
-            <goals>
-              <goal>add-test-source</goal>
-            </goals>
-            <configuration>
-              <sources>
-                <source>${project.basedir}/../examples/src/main/java</source>
-                <source>${project.basedir}/../examples/src/test/java</source>
-              </sources>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
-        <!-- The tests inspect the JVM's shutdown hooks. -->
+        <!-- The tests inspect the JVM's shutdown hooks. They run without epoll, as the shaded testkit does. -->
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
           <argLine>${test.jvm.args} @{coverage.agent} --add-opens java.base/java.lang=ALL-UNNAMED</argLine>
+          <systemPropertyVariables>
+            <io.netty.transport.noNative>true</io.netty.transport.noNative>
+            <org.apache.ratis.thirdparty.io.netty.transport.noNative>true</org.apache.ratis.thirdparty.io.netty.transport.noNative>
+          </systemPropertyVariables>
         </configuration>
       </plugin>
     </plugins>

@@ -71,6 +71,10 @@ public final class TidemarkCluster implements AutoCloseable {
 
   /** Creates a stopped cluster. Deletes its temporary directory again on failure. */
   static TidemarkCluster of(ClusterBuilder builder) {
+    if (System.getProperty("os.name").startsWith("Windows")) {
+      throw new UnsupportedOperationException(
+          "Tidemark does not run on Windows, where Java cannot fsync a directory; run the tests in WSL 2 or in a Linux container");
+    }
     Path dataDirectory = builder.directory();
     Path directory;
     try {

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests embedding a {@link Member} directly, without the testkit. docs/guides/testkit.md quotes
+ * Tests embedding a {@link Member} directly, without the testkit. docs/guides/embedding.md quotes
  * this code.
  */
 @Timeout(120)

@@ -56,6 +56,18 @@ final class ModuleDependenciesTest {
   static final ArchRule TESTKIT_DEPENDENCIES =
       dependsOnlyOn("testkit", "server", "clusterconfig", "api");
 
+  /** The client libraries also work with etcd, so they use nothing of the server. */
+  @ArchTest static final ArchRule JETCD_CACHE_DEPENDENCIES = dependsOnlyOn("jetcd");
+
+  @ArchTest static final ArchRule STARTER_DEPENDENCIES = dependsOnlyOn("spring", "jetcd");
+
+  @ArchTest
+  static final ArchRule ONLY_SPRING_PACKAGES_USE_SPRING =
+      noClasses()
+          .that(not(resideInAnyPackage("io.tidemark.spring..", "io.tidemark.testkit.spring..")))
+          .should()
+          .dependOnClassesThat(resideInAPackage("org.springframework.."));
+
   @ArchTest
   static final ArchRule TOOLS_DEPENDENCIES =
       dependsOnlyOn("tools", "api", "checker", "testkit", "backup", "clusterconfig");

@@ -69,7 +69,15 @@ class LauncherIT {
         Pattern.compile("<revision>(.*?)</revision>")
             .matcher(Files.readString(Product.repositoryRoot().resolve("pom.xml")));
     assertTrue(pom.find());
-    for (String consumer : List.of("examples/pom.xml", "docs/guides/testkit.md")) {
+    for (String consumer :
+        List.of(
+            "examples/jetcd/pom.xml",
+            "examples/spring-boot/pom.xml",
+            "examples/spring-boot/pom-boot-3.xml",
+            "docs/guides/testkit.md",
+            "docs/guides/embedding.md",
+            "docs/guides/list-watch-cache.md",
+            "docs/guides/spring-boot.md")) {
       assertTrue(
           Files.readString(Product.repositoryRoot().resolve(consumer))
               .contains("version>" + pom.group(1) + "<"),

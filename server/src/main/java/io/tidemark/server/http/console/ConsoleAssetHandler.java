@@ -22,7 +22,7 @@ import java.util.concurrent.CompletionStage;
  * authentication; the console loads its data through authenticated API calls.
  */
 public final class ConsoleAssetHandler implements HttpHandler {
-  /** All files in {@code src/main/resources/console}. */
+  /** All resources of this package. */
   static final List<String> FILES =
       List.of(
           "index.html",
@@ -124,9 +124,9 @@ public final class ConsoleAssetHandler implements HttpHandler {
   }
 
   private static ByteString readResource(String name) {
-    try (InputStream in = ConsoleAssetHandler.class.getResourceAsStream(PATH_PREFIX + name)) {
+    try (InputStream in = ConsoleAssetHandler.class.getResourceAsStream(name)) {
       if (in == null) {
-        throw new IllegalStateException("missing classpath resource " + PATH_PREFIX + name);
+        throw new IllegalStateException("missing classpath resource " + name);
       }
       return ByteString.readFrom(in);
     } catch (IOException e) {

@@ -22,7 +22,7 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
 class ConsoleAssetHandlerTest {
-  private static final Path SOURCES = Path.of("src/main/resources/console");
+  private static final Path SOURCES = Path.of("src/main/resources/io/tidemark/server/http/console");
 
   private final HttpRouter router = new HttpRouter();
 

@@ -1,8 +1,0 @@
-/**
- * Minimal, correct implementations of five common etcd use cases: service discovery, dynamic
- * configuration, leader election, a fenced lock and a reconciliation loop. They tolerate member
- * failures and never repeat an operation that must run only once.
- *
- * <p>The examples use jetcd and etcd's API only; nothing in them is specific to Tidemark.
- */
-package io.tidemark.examples;

@@ -1,0 +1,48 @@
+package io.tidemark.spring;
+
+import io.etcd.jetcd.ByteSequence;
+import java.nio.charset.StandardCharsets;
+import org.jspecify.annotations.Nullable;
+import org.springframework.boot.context.config.ConfigDataResource;
+
+/** A key prefix to import, and how to connect to its cluster. Immutable. */
+final class EtcdConfigResource extends ConfigDataResource {
+  private final String prefix;
+  private final EtcdProperties properties;
+  private final boolean optional;
+
+  EtcdConfigResource(String prefix, EtcdProperties properties, boolean optional) {
+    this.optional = optional;
+    this.prefix = prefix;
+    this.properties = properties;
+  }
+
+  ByteSequence prefix() {
+    return ByteSequence.from(prefix, StandardCharsets.UTF_8);
+  }
+
+  EtcdProperties properties() {
+    return properties;
+  }
+
+  /** Returns whether the application may start while the prefix cannot be read. */
+  boolean optional() {
+    return optional;
+  }
+
+  /** Spring Boot imports equal resources only once. */
+  @Override
+  public boolean equals(@Nullable Object other) {
+    return other instanceof EtcdConfigResource resource && prefix.equals(resource.prefix);
+  }
+
+  @Override
+  public int hashCode() {
+    return prefix.hashCode();
+  }
+
+  @Override
+  public String toString() {
+    return EtcdConfigResolver.SCHEME + prefix;
+  }
+}
