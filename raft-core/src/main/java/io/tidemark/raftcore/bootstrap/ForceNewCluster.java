@@ -18,7 +18,6 @@ import java.net.URI;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -107,16 +106,15 @@ public final class ForceNewCluster {
       // Use at least term 1 and index 1, so that the position differs from that of a new store.
       replica.forceNewCluster(Math.max(1, last.term()), Math.max(1, last.index() + 1), self);
       LOG.warn(
-          "{}: forced a new single-member cluster; applied log entries {} to {}, removed"
+          "{}: forced a new single-member cluster; applied {} more log entries, removed"
               + " members: {}",
           config.name(),
-          before.index() + 1,
-          last.index(),
+          last.index() - before.index(),
           members.stream()
               .map(Member::getID)
               .filter(id -> id != config.memberId())
               .map(Long::toHexString)
-              .collect(Collectors.joining(", ")));
+              .toList());
       return replica.applied();
     } catch (IllegalStateException e) {
       throw new IOException(e.getMessage(), e);

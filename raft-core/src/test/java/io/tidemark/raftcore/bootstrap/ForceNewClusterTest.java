@@ -5,6 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import com.google.protobuf.ByteString;
 import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.mvcc.ReadView;
@@ -29,6 +32,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.LoggerFactory;
 
 /**
  * Tests that {@code --force-new-cluster} turns a surviving member into a working single-member
@@ -173,6 +177,29 @@ final class ForceNewClusterTest {
         assertTrue(MemberTable.isRemoved(view, cluster.initialMembers().get(2).id()));
       }
       assertEquals(List.of(), List.copyOf(cluster.fatalErrors));
+    }
+  }
+
+  @Test
+  void logsThatRepeatedAttemptAppliedNothing() throws Exception {
+    Logger logger = (Logger) LoggerFactory.getLogger(ForceNewCluster.class);
+    ListAppender<ILoggingEvent> appender = new ListAppender<>();
+    appender.start();
+    try (TestCluster cluster = new TestCluster(directory, 1).startAll()) {
+      cluster.putSync(0, "k", "1");
+      cluster.abort(0);
+      RaftMemberConfig flags = cluster.initialMemberConfig(0);
+      assertTrue(ForceNewCluster.apply(flags).isPresent());
+      logger.addAppender(appender);
+      assertTrue(ForceNewCluster.apply(flags).isPresent());
+      assertEquals(
+          List.of(
+              flags.name()
+                  + ": forced a new single-member cluster; applied 0 more log entries, removed"
+                  + " members: []"),
+          appender.list.stream().map(ILoggingEvent::getFormattedMessage).toList());
+    } finally {
+      logger.detachAppender(appender);
     }
   }
 
