@@ -35,6 +35,16 @@
       <directoryMode>0755</directoryMode>
     </fileSet>
     <fileSet>
+      <directory>../deploy/monitoring</directory>
+      <outputDirectory>monitoring</outputDirectory>
+      <includes>
+        <include>alerts.yaml</include>
+        <include>dashboard.json</include>
+      </includes>
+      <fileMode>0644</fileMode>
+      <directoryMode>0755</directoryMode>
+    </fileSet>
+    <fileSet>
       <directory>src</directory>
       <outputDirectory>.</outputDirectory>
       <includes>

@@ -119,6 +119,15 @@ class DistributionIT {
   }
 
   @Test
+  void theArchiveHasTheAlertsAndTheDashboard() throws IOException {
+    for (String file : List.of("monitoring/alerts.yaml", "monitoring/dashboard.json")) {
+      assertEquals(
+          Files.readString(Product.repositoryRoot().resolve("deploy").resolve(file)),
+          Files.readString(home.resolve(file)));
+    }
+  }
+
+  @Test
   void buildIsReproducible() {
     Result result = run(BUILD_TIMEOUT, Product.script("dist").toString(), "--check");
     assertTrue(result.describe().contains("two builds are equal"), result::describe);
