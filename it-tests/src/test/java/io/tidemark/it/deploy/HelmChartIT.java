@@ -158,6 +158,7 @@ final class HelmChartIT {
   }
 
   @Test
+  @Tag("long")
   void installsAndReplacesALostVolume() throws IOException {
     install();
     String withoutPassword =

@@ -61,7 +61,7 @@ class MirroredTreeIT {
   private final Random random = new Random(7);
   private int changes;
 
-  @Tag("kv")
+  @Tag("long")
   @Test
   void copiesOnEveryMemberEqualTheTree() {
     runScenario(FileTree.ofProjectSources(directory));
