@@ -1,6 +1,9 @@
 package io.tidemark.spring;
 
 import io.etcd.jetcd.Client;
+import java.util.List;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
@@ -9,6 +12,7 @@ import org.springframework.boot.context.properties.EnableConfigurationProperties
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.core.env.ConfigurableEnvironment;
 
 /**
  * Provides a jetcd {@link Client}, the live refresh of imported properties, and a health indicator.
@@ -24,8 +28,30 @@ public class EtcdAutoConfiguration {
 
   @Bean
   @ConditionalOnProperty(name = "etcd.refresh.enabled", matchIfMissing = true)
-  EtcdConfigRefresher etcdConfigRefresher(ConfigurableApplicationContext context) {
-    return new EtcdConfigRefresher(context);
+  EtcdConfigRefresher etcdConfigRefresher(
+      ConfigurableApplicationContext context, EtcdProperties properties) {
+    return new EtcdConfigRefresher(context, properties);
+  }
+
+  /** Prevents a start with the configuration of another cluster, such as that for development. */
+  @Bean
+  SmartInitializingSingleton etcdImportCheck(
+      ConfigurableEnvironment environment, EtcdProperties properties) {
+    return () -> {
+      for (EtcdPropertySource source : EtcdPropertySource.allOf(environment)) {
+        List<String> used = source.resource().properties().endpoints();
+        if (source.revision() > 0 && !used.equals(properties.endpoints())) {
+          throw new IllegalStateException(
+              "%s was imported from %s, but etcd.endpoints is %s; move spring.config.import to the file that sets etcd.endpoints, or set that property in the environment"
+                  .formatted(source.getName(), used, properties.endpoints()));
+        }
+      }
+    };
+  }
+
+  /** Returns the only or the primary client, or else the first. */
+  private static Client choose(ObjectProvider<Client> clients) {
+    return clients.getIfUnique(() -> clients.orderedStream().findFirst().orElseThrow());
   }
 
   /** The health indicator for Spring Boot 3. */
@@ -36,9 +62,9 @@ public class EtcdAutoConfiguration {
     @Bean
     @ConditionalOnMissingBean(name = "etcdHealthIndicator")
     org.springframework.boot.actuate.health.HealthIndicator etcdHealthIndicator(
-        Client client, EtcdProperties properties) {
+        ObjectProvider<Client> clients, EtcdProperties properties) {
       return () -> {
-        EtcdHealth health = EtcdHealth.check(client, properties.timeout());
+        EtcdHealth health = EtcdHealth.check(choose(clients), properties.timeout());
         return org.springframework.boot.actuate.health.Health.status(health.status())
             .withDetails(health.details())
             .build();
@@ -54,9 +80,9 @@ public class EtcdAutoConfiguration {
     @Bean
     @ConditionalOnMissingBean(name = "etcdHealthIndicator")
     org.springframework.boot.health.contributor.HealthIndicator etcdHealthIndicator(
-        Client client, EtcdProperties properties) {
+        ObjectProvider<Client> clients, EtcdProperties properties) {
       return () -> {
-        EtcdHealth health = EtcdHealth.check(client, properties.timeout());
+        EtcdHealth health = EtcdHealth.check(choose(clients), properties.timeout());
         return org.springframework.boot.health.contributor.Health.status(health.status())
             .withDetails(health.details())
             .build();

@@ -4,7 +4,7 @@ import java.util.Set;
 
 /**
  * Published after imported properties have changed in the environment, and the affected {@code
- * ConfigurationProperties} beans have been bound again. The changes of one transaction are in one
+ * ConfigurationProperties} beans have been updated. The changes of one transaction are in one
  * event. Listeners run on a background thread, and delay later changes while they run.
  *
  * @param names the properties that were added, changed or removed

@@ -30,13 +30,11 @@ final class EtcdConfigLoader implements ConfigDataLoader<EtcdConfigResource> {
   @Override
   public ConfigData load(ConfigDataLoaderContext context, EtcdConfigResource resource)
       throws IOException {
-    EtcdPropertySource source = new EtcdPropertySource(resource);
     EtcdProperties properties = resource.properties();
     try (Client client = properties.clientBuilder().build();
         ListWatchCache cache = ListWatchCache.builder(client, resource.prefix()).build()) {
       try {
         cache.synced().get(properties.timeout().toMillis(), TimeUnit.MILLISECONDS);
-        source.update(cache.snapshot().entries().values());
       } catch (ExecutionException | TimeoutException e) {
         Throwable cause = cache.lastError().orElse(e);
         String problem =
@@ -48,17 +46,17 @@ final class EtcdConfigLoader implements ConfigDataLoader<EtcdConfigResource> {
         if (!resource.optional()) {
           throw new IllegalStateException(
               problem
-                  + "; check the etcd.* properties, or import optional:"
+                  + "; check the etcd.* properties, which an import does not see in profile-specific files unless it is in the same file, or import optional:"
                   + resource
                   + " to start without it",
               cause);
         }
         log.warn(problem + "; starting without these properties");
       }
+      return new ConfigData(List.of(new EtcdPropertySource(resource, cache.snapshot())));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new InterruptedIOException("interrupted while reading " + resource);
     }
-    return new ConfigData(List.of(source));
   }
 }

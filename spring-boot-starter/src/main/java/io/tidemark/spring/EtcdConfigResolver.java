@@ -4,6 +4,7 @@ import java.util.List;
 import org.springframework.boot.context.config.ConfigDataLocation;
 import org.springframework.boot.context.config.ConfigDataLocationResolver;
 import org.springframework.boot.context.config.ConfigDataLocationResolverContext;
+import org.springframework.boot.context.config.Profiles;
 import org.springframework.boot.context.properties.bind.Binder;
 
 /** Resolves {@code etcd:PREFIX} in {@code spring.config.import}. */
@@ -19,6 +20,13 @@ final class EtcdConfigResolver implements ConfigDataLocationResolver<EtcdConfigR
   @Override
   public List<EtcdConfigResource> resolve(
       ConfigDataLocationResolverContext context, ConfigDataLocation location) {
+    return List.of();
+  }
+
+  /** Resolves in this later phase, in which other imports, such as of secrets, have been loaded. */
+  @Override
+  public List<EtcdConfigResource> resolveProfileSpecific(
+      ConfigDataLocationResolverContext context, ConfigDataLocation location, Profiles profiles) {
     Binder binder = context.getBinder();
     String prefix = location.getNonPrefixedValue(SCHEME);
     if (prefix.startsWith("//")) {

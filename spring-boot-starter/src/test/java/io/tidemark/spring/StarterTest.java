@@ -17,9 +17,13 @@ import io.tidemark.spring.TestApplication.Pool;
 import io.tidemark.testkit.TestCertificates;
 import io.tidemark.testkit.TidemarkCluster;
 import io.tidemark.testkit.TidemarkClusterExtension;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -28,12 +32,16 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.function.Executable;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.actuate.health.Health;
 import org.springframework.boot.actuate.health.HealthIndicator;
 import org.springframework.boot.actuate.health.Status;
+import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.support.GenericApplicationContext;
 
 /** Runs applications with the starter against a cluster. */
 @Timeout(120)
@@ -114,17 +122,94 @@ class StarterTest {
       assertEquals("new", pool.name);
       assertEquals(new Fixed(1), context.getBean(Fixed.class));
 
-      put(client, "/live/pool/max-size", "many");
-      assertEquals(Set.of("pool.max-size"), application.nextEvent().names());
-      assertEquals(2, pool.maxSize);
-
-      put(client, "/live/pool/max-size", "3", "/live/pool/name", "new");
-      assertEquals(Set.of("pool.max-size"), application.nextEvent().names());
-      assertEquals(3, pool.maxSize);
-
       client.getKVClient().delete(bytes("/live/pool/name")).join();
       assertEquals(Set.of("pool.name"), application.nextEvent().names());
       assertNull(context.getEnvironment().getProperty("pool.name"));
+      assertEquals("", pool.name);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"many", "-1"})
+  void anInvalidValueLeavesTheWholeBeanUnchangedUntilItIsCorrected(String invalid)
+      throws InterruptedException {
+    String prefix = "/invalid" + invalid + "/";
+    put(client, prefix + "pool/max-size", "1");
+    try (var context = run("--spring.config.import=etcd:" + prefix)) {
+      TestApplication application = context.getBean(TestApplication.class);
+      Pool pool = context.getBean(Pool.class);
+      put(client, prefix + "pool/max-size", invalid, prefix + "pool/name", "new");
+      application.nextEvent();
+      assertEquals(List.of(1, ""), List.of(pool.maxSize, pool.name));
+      put(client, prefix + "pool/max-size", "3");
+      application.nextEvent();
+      assertEquals(List.of(3, "new"), List.of(pool.maxSize, pool.name));
+    }
+  }
+
+  @Test
+  void collectionsAndNestedObjectsFollowAndOtherStateSurvives() throws InterruptedException {
+    put(client, "/nested/pool/hosts", "a,b", "/nested/pool/tokens/old", "1");
+    try (var context = run("--spring.config.import=etcd:/nested/")) {
+      TestApplication application = context.getBean(TestApplication.class);
+      Pool pool = context.getBean(Pool.class);
+      List<String> beingRead = pool.hosts;
+      pool.name = "set by the application";
+      put(
+          client,
+          "/nested/pool/hosts",
+          "c",
+          "/nested/pool/tokens/new",
+          "2",
+          "/nested/pool/limits/rate",
+          "9");
+      application.nextEvent();
+      client.getKVClient().delete(bytes("/nested/pool/tokens/old")).join();
+      application.nextEvent();
+      assertEquals(List.of("a", "b"), beingRead);
+      assertEquals(List.of("c"), pool.hosts);
+      assertEquals(Map.of("new", "2"), pool.tokens);
+      assertEquals(9, pool.limits.rate);
+      assertEquals("set by the application", pool.name);
+    }
+  }
+
+  @Test
+  void importSeesOtherImportsAndNeverSilentlyUsesAnotherCluster(@TempDir Path directory)
+      throws IOException {
+    put(client, "/files/pool/max-size", "4");
+    Files.writeString(
+        Files.createDirectory(directory.resolve("secrets")).resolve("etcd.endpoints"),
+        extension.clientEndpoints().get(0).toString());
+    Files.writeString(
+        directory.resolve("application.properties"),
+        "spring.config.import=configtree:" + directory + "/secrets/,etcd:/files/");
+    Files.writeString(
+        directory.resolve("application-prod.properties"), "etcd.endpoints=http://production:2379");
+    String location = "--spring.config.location=" + directory + "/";
+    try (var context = TestApplication.run(location)) {
+      assertEquals(4, context.getBean(Pool.class).maxSize);
+    }
+    assertFails(
+        "but etcd.endpoints is [http://production:2379]",
+        () -> TestApplication.run(location, "--spring.profiles.active=prod"));
+  }
+
+  @Test
+  void healthWorksWithSeveralClientsOfTheApplication() {
+    try (var context =
+        new SpringApplicationBuilder(TestApplication.class)
+            .initializers(
+                (GenericApplicationContext beans) -> {
+                  for (String name : List.of("first", "second")) {
+                    beans.registerBean(
+                        name,
+                        Client.class,
+                        () -> Client.builder().endpoints(extension.clientEndpoints()).build());
+                  }
+                })
+            .run()) {
+      assertEquals(Status.UP, health(context).getStatus());
     }
   }
 

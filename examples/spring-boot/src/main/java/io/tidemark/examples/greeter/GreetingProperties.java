@@ -2,7 +2,7 @@ package io.tidemark.examples.greeter;
 
 import org.springframework.boot.context.properties.ConfigurationProperties;
 
-/** Bound again when a key under {@code /config/greeter/greeting/} changes. */
+/** Updated when a key under {@code /config/greeter/greeting/} changes. */
 @ConfigurationProperties("greeting")
 public class GreetingProperties {
   private volatile String text = "";
