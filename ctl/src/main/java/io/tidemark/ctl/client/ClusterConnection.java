@@ -1,7 +1,10 @@
 package io.tidemark.ctl.client;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.grpc.Channel;
 import io.grpc.ClientInterceptors;
+import io.grpc.ConnectivityState;
+import io.grpc.Deadline;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.NameResolverRegistry;
@@ -12,11 +15,15 @@ import io.grpc.stub.AbstractStub;
 import io.grpc.stub.MetadataUtils;
 import io.netty.channel.ChannelOption;
 import io.tidemark.api.errors.EtcdError;
+import io.tidemark.api.etcdserverpb.MaintenanceGrpc;
+import io.tidemark.api.etcdserverpb.StatusRequest;
 import io.tidemark.ctl.cli.CommandException;
 import io.tidemark.ctl.cli.GoFormat;
+import java.net.ConnectException;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
@@ -63,6 +70,20 @@ public final class ClusterConnection implements AutoCloseable {
    * user must be authenticated.
    */
   public static ClusterConnection open(GlobalOptions options, List<ClientEndpoint> endpoints) {
+    return open(options, endpoints, Duration.ZERO);
+  }
+
+  /**
+   * Like {@link #open}, but waits up to {@code --dial-timeout} while no endpoint is listening. As
+   * with etcdctl, a script can then use a member that it has just started.
+   */
+  public static ClusterConnection openWhenListening(
+      GlobalOptions options, List<ClientEndpoint> endpoints) {
+    return open(options, endpoints, GoFormat.parseDuration("--dial-timeout", options.dialTimeout));
+  }
+
+  private static ClusterConnection open(
+      GlobalOptions options, List<ClientEndpoint> endpoints, Duration patience) {
     options.validateForConnection();
     boolean tls = options.usesTls(endpoints.get(0));
     for (ClientEndpoint clientEndpoint : endpoints) {
@@ -96,10 +117,42 @@ public final class ClusterConnection implements AutoCloseable {
     } else {
       builder.usePlaintext();
     }
-    ManagedChannel managedChannel = builder.build();
     Duration timeout = GoFormat.parseDuration("--command-timeout", options.commandTimeout);
+    ManagedChannel managedChannel = builder.build();
+    Deadline deadline = Deadline.after(patience.toNanos(), TimeUnit.NANOSECONDS);
+    while (!deadline.isExpired() && isRefused(managedChannel, deadline)) {
+      LockSupport.parkNanos(RETRY_BACKOFF_NANOS);
+      managedChannel.enterIdle(); // the next call connects again, without gRPC's backoff
+    }
     return new ClusterConnection(
         managedChannel, authenticate(managedChannel, options, timeout), timeout);
+  }
+
+  /** Connects, and returns whether that failed because nothing listens. Other errors are final. */
+  private static boolean isRefused(ManagedChannel channel, Deadline deadline) {
+    ConnectivityState state = channel.getState(true);
+    while (state == ConnectivityState.IDLE || state == ConnectivityState.CONNECTING) {
+      CountDownLatch changed = new CountDownLatch(1);
+      channel.notifyWhenStateChanged(state, changed::countDown);
+      if (!Uninterruptibles.awaitUninterruptibly(
+          changed, deadline.timeRemaining(TimeUnit.NANOSECONDS), TimeUnit.NANOSECONDS)) {
+        return false;
+      }
+      state = channel.getState(true);
+    }
+    if (state != ConnectivityState.TRANSIENT_FAILURE) {
+      return false;
+    }
+    // Only a call reveals the cause. In this state it fails without being sent.
+    try {
+      var unused =
+          MaintenanceGrpc.newBlockingStub(channel)
+              .withDeadline(deadline)
+              .status(StatusRequest.getDefaultInstance());
+      return false;
+    } catch (StatusRuntimeException error) {
+      return error.getCause() instanceof ConnectException;
+    }
   }
 
   /**

@@ -28,9 +28,12 @@ public record CliContext(GlobalOptions options, InputStream in, PrintStream out,
   }
 
   public ClusterConnection connect() {
-    return ClusterConnection.open(options, endpoints());
+    return ClusterConnection.openWhenListening(options, endpoints());
   }
 
+  /**
+   * Connects to one member. It does not wait for the member, so that a report can name it as down.
+   */
   public ClusterConnection connect(ClientEndpoint clientEndpoint) {
     return ClusterConnection.open(options, List.of(clientEndpoint));
   }
