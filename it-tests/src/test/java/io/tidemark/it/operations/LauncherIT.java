@@ -32,6 +32,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the launcher script and {@code java -jar}, as a service manager runs them. */
@@ -286,6 +287,38 @@ class LauncherIT {
     bytes[bytes.length / 2] ^= 1;
     Files.setLastModifiedTime(Files.write(jar, bytes), time);
     assertFalse(usesCache(launcher));
+  }
+
+  /** The gate trains on the newest JDK. Older ones write another kind of cache. */
+  @Test
+  @Tag("long")
+  @Timeout(600)
+  void trainsOnTheOldestSupportedJdk() {
+    Path copy = directory.resolve("copy");
+    Map<String, String> jdk =
+        Map.of(
+            "TIDEMARK_JAVA_HOME",
+            ClusterSpec.installedJdk(17)
+                .orElseGet(() -> abort("JDK 17 is not installed"))
+                .toString());
+    Result trained =
+        ExternalCommand.of(
+                "sh",
+                "-c",
+                "mkdir \"$0\" && cp -Rp bin conf lib \"$0\" && \"$0/bin/train\"",
+                copy.toString())
+            .inDirectory(Product.installation())
+            .env(jdk)
+            .run(Duration.ofMinutes(8));
+    assertEquals(0, trained.exitCode(), trained::describe);
+    Result loaded =
+        ExternalCommand.of(copy.resolve("bin/tidemark").toString(), "--help")
+            .env(jdk)
+            .env(Map.of("TIDEMARK_JVM_FLAGS", "-Xshare:on -Xlog:class+load"))
+            .run(TIMEOUT);
+    assertTrue(
+        loaded.out().contains("io.tidemark.server.Main source: shared objects file"),
+        loaded::describe);
   }
 
   private static boolean usesCache(ExternalCommand launcher) {
