@@ -206,7 +206,11 @@ public final class SnapshotRestore {
               !child.endsWith(RestoredDataDir.STAGING_DIRECTORY)
                   && !child.endsWith(SCRATCH_DIRECTORY)
                   && !child.endsWith("lost+found"))) {
-        throw new IOException(flag + " \"" + directory + "\" not empty or could not be read");
+        throw new IOException(
+            flag
+                + " \""
+                + directory
+                + "\" not empty or could not be read; it has files, so move it aside or give another directory");
       }
     }
   }

@@ -166,7 +166,7 @@ final class FlagValues {
   private BigInteger integer(String name) {
     Optional<BigInteger> value = parseInteger(string(name));
     if (value.isEmpty()) {
-      addInvalidValue(name, "parse error");
+      addInvalidValue(name, "parse error; give a whole number without a unit");
     }
     return value.orElseGet(() -> new BigInteger(defaultOf(name)));
   }

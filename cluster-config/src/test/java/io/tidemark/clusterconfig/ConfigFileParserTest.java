@@ -133,7 +133,9 @@ class ConfigFileParserTest {
     assertEquals(
         List.of(
             "invalid value for name in " + file + ": unexpected mapping",
-            "invalid value \"soon\" for heartbeat-interval in " + file + ": parse error"),
+            "invalid value \"soon\" for heartbeat-interval in "
+                + file
+                + ": parse error; give a whole number without a unit"),
         ConfigTestUtils.errors("--config-file=" + file));
     assertEquals(
         List.of("error parsing configuration file " + writeConfigFile("- a") + ": not a mapping"),
@@ -160,7 +162,9 @@ class ConfigFileParserTest {
             """);
     assertEquals(
         List.of(
-            "invalid value \"soon\" for heartbeat-interval in " + file + ": parse error",
+            "invalid value \"soon\" for heartbeat-interval in "
+                + file
+                + ": parse error; give a whole number without a unit",
             "unrecognized key in " + file + ": nmae",
             "unrecognized key in " + file + ": client-transport-security.cert-fil"),
         ConfigTestUtils.errors("--config-file=" + file));

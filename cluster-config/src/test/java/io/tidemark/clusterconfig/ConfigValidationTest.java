@@ -29,7 +29,7 @@ class ConfigValidationTest {
             "flag provided but not defined: -nonsense",
             "'stray' is not a valid flag",
             "flag needs an argument: -name",
-            "invalid value \"soon\" for flag -heartbeat-interval: parse error",
+            "invalid value \"soon\" for flag -heartbeat-interval: parse error; give a whole number without a unit",
             "invalid value \"-1\" for ETCD_MAX_TXN_OPS: value out of range [0, 2147483647]"),
         ConfigTestUtils.errors(
             Map.of("ETCD_MAX_TXN_OPS", "-1"),

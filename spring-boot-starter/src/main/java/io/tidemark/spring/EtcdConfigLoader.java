@@ -30,6 +30,9 @@ final class EtcdConfigLoader implements ConfigDataLoader<EtcdConfigResource> {
   @Override
   public ConfigData load(ConfigDataLoaderContext context, EtcdConfigResource resource)
       throws IOException {
+    if (!resource.enabled()) {
+      return ConfigData.EMPTY;
+    }
     EtcdProperties properties = resource.properties();
     try (Client client = properties.clientBuilder().build();
         ListWatchCache cache = ListWatchCache.builder(client, resource.prefix()).build()) {
@@ -46,9 +49,9 @@ final class EtcdConfigLoader implements ConfigDataLoader<EtcdConfigResource> {
         if (!resource.optional()) {
           throw new IllegalStateException(
               problem
-                  + "; check the etcd.* properties, which an import does not see in profile-specific files unless it is in the same file, or import optional:"
+                  + "; check the etcd.* properties (a profile-specific file is read after the import), or use optional:"
                   + resource
-                  + " to start without it",
+                  + ". In a test, add @AutoConfigureTidemark or set etcd.import.enabled=false",
               cause);
         }
         log.warn(problem + "; starting without these properties");

@@ -28,6 +28,7 @@ final class EtcdConfigResolver implements ConfigDataLocationResolver<EtcdConfigR
   public List<EtcdConfigResource> resolveProfileSpecific(
       ConfigDataLocationResolverContext context, ConfigDataLocation location, Profiles profiles) {
     Binder binder = context.getBinder();
+    boolean enabled = binder.bind("etcd.import.enabled", Boolean.class).orElse(true);
     String prefix = location.getNonPrefixedValue(SCHEME);
     if (prefix.startsWith("//")) {
       throw new IllegalArgumentException(
@@ -42,6 +43,7 @@ final class EtcdConfigResolver implements ConfigDataLocationResolver<EtcdConfigR
         new EtcdConfigResource(
             prefix.endsWith("/") ? prefix : prefix + "/",
             binder.bindOrCreate(EtcdProperties.PREFIX, EtcdProperties.class),
-            location.isOptional()));
+            location.isOptional(),
+            enabled));
   }
 }

@@ -10,8 +10,10 @@ final class EtcdConfigResource extends ConfigDataResource {
   private final String prefix;
   private final EtcdProperties properties;
   private final boolean optional;
+  private final boolean enabled;
 
-  EtcdConfigResource(String prefix, EtcdProperties properties, boolean optional) {
+  EtcdConfigResource(String prefix, EtcdProperties properties, boolean optional, boolean enabled) {
+    this.enabled = enabled;
     this.optional = optional;
     this.prefix = prefix;
     this.properties = properties;
@@ -28,6 +30,11 @@ final class EtcdConfigResource extends ConfigDataResource {
   /** Returns whether the application may start while the prefix cannot be read. */
   boolean optional() {
     return optional;
+  }
+
+  /** Returns false if the import is turned off, as for a test without a cluster. */
+  boolean enabled() {
+    return enabled;
   }
 
   /** Spring Boot imports equal resources only once. */

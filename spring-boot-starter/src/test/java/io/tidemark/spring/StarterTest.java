@@ -243,6 +243,17 @@ class StarterTest {
   }
 
   @Test
+  void aDisabledImportNeedsNoCluster() {
+    try (var context =
+        TestApplication.run(
+            "--spring.config.import=etcd:",
+            "--etcd.endpoints=127.0.0.1:1",
+            "--etcd.import.enabled=false")) {
+      assertEquals(List.of(), EtcdPropertySource.allOf(context.getEnvironment()));
+    }
+  }
+
+  @Test
   void healthReportsTheRevision() {
     long revision = put(client, "any", "value");
     try (var context = run()) {

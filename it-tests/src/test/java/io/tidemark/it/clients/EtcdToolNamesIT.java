@@ -180,7 +180,12 @@ class EtcdToolNamesIT {
     Files.createDirectories(data.resolve("lost+found"));
     String restore = "--data-dir " + data + " snapshot restore " + file + " --wal-dir " + wal;
     assertEquals(
-        new Result(1, "", "Error: wal-dir \"" + wal + "\" not empty or could not be read\n"),
+        new Result(
+            1,
+            "",
+            "Error: wal-dir \""
+                + wal
+                + "\" not empty or could not be read; it has files, so move it aside or give another directory\n"),
         run(ETCDUTL, restore));
     Files.move(wal, directory.resolve("old-wal"));
     output(ETCDUTL, restore);

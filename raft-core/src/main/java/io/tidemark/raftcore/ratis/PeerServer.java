@@ -45,6 +45,7 @@ import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
 import org.apache.ratis.thirdparty.io.netty.channel.ChannelOption;
 import org.apache.ratis.thirdparty.io.netty.channel.EventLoopGroup;
 import org.apache.ratis.thirdparty.io.netty.channel.ServerChannel;
+import org.apache.ratis.thirdparty.io.netty.channel.epoll.Epoll;
 import org.apache.ratis.thirdparty.io.netty.channel.epoll.EpollEventLoopGroup;
 import org.apache.ratis.thirdparty.io.netty.channel.epoll.EpollServerDomainSocketChannel;
 import org.apache.ratis.thirdparty.io.netty.channel.epoll.EpollServerSocketChannel;
@@ -105,7 +106,8 @@ final class PeerServer implements GrpcServices.Customizer, AutoCloseable {
     this.preVoteThrottle = new PreVoteThrottle(config.electionTimeout());
     this.snapshotReceiver = snapshotReceiver;
     this.voteFsync = voteFsync;
-    this.eventLoop = NettyUtils.newEventLoopGroup("tidemark-" + id + "-peer-io", 1, true);
+    this.eventLoop =
+        NettyUtils.newEventLoopGroup("tidemark-" + id + "-peer-io", 1, Epoll.isAvailable());
     this.blockingExecutor = InlineCallExecutorSupplier.newCachedPool("tidemark-" + id + "-peer");
   }
 
