@@ -18,8 +18,8 @@ die() {
 # Prints the version in pom.xml.
 project_version() { sed -n 's/.*<revision>\(.*\)<\/revision>.*/\1/p' "$ROOT/pom.xml"; }
 
-# copy_tree DIRECTORY: copies the working tree, including uncommitted changes and excluding ignored files.
-copy_tree() {
+# copy_sources DIRECTORY: copies the working tree, including uncommitted changes and excluding ignored files.
+copy_sources() {
   mkdir -p "$1"
   (cd "$ROOT" && git ls-files -z --cached --others --exclude-standard |
     while IFS= read -r -d '' file; do if [ -e "$file" ]; then printf '%s\0' "$file"; fi; done |

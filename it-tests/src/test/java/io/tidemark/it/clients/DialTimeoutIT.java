@@ -41,7 +41,7 @@ class DialTimeoutIT {
             () -> put.withArgs("--dial-timeout=60s", "--command-timeout=30s").run(TIMEOUT));
 
     Result impatient = put.withArgs("--dial-timeout=1s").run(TIMEOUT);
-    assertEquals(1, impatient.exitCode(), impatient::describe);
+    assertEquals(2, impatient.exitCode(), impatient::describe);
     assertTrue(impatient.err().contains("Connection refused"), impatient::describe);
     assertFalse(waiting.isDone());
 

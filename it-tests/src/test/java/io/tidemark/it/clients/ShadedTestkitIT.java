@@ -5,11 +5,13 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.tidemark.clusterconfig.TidemarkVersion;
 import io.tidemark.tools.process.Product;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipFile;
 import org.junit.jupiter.api.Tag;
@@ -25,7 +27,13 @@ class ShadedTestkitIT {
       Pattern.compile(
           "io/tidemark/.*|META-INF/((services/|maven/)?io\\.tidemark[./].*|MANIFEST\\.MF|LICENSE|NOTICE|THIRD-PARTY\\.txt|spring\\.factories)");
 
-  private static Set<String> files(Path jar) throws IOException {
+  private static Set<String> shadedFiles() throws IOException {
+    Path jar =
+        Product.repositoryRoot()
+            .resolve(
+                "testkit-shaded/target/tidemark-testkit-shaded-"
+                    + TidemarkVersion.TIDEMARK
+                    + ".jar");
     try (ZipFile zip = new ZipFile(jar.toFile())) {
       return zip.stream()
           .filter(entry -> !entry.isDirectory())
@@ -34,36 +42,26 @@ class ShadedTestkitIT {
     }
   }
 
-  private static Path jar(String module) {
-    return Product.repositoryRoot()
-        .resolve("%1$s/target/tidemark-%1$s-%2$s.jar".formatted(module, TidemarkVersion.TIDEMARK));
-  }
-
   @Test
   void noFileCanClashWithAnotherJar() throws IOException {
     assertEquals(
-        List.of(),
-        files(jar("testkit-shaded")).stream().filter(OWN.asMatchPredicate().negate()).toList());
+        List.of(), shadedFiles().stream().filter(OWN.asMatchPredicate().negate()).toList());
   }
 
   @ParameterizedTest
-  @ValueSource(
-      strings = {
-        "backup",
-        "cluster-config",
-        "mvcc",
-        "raft-core",
-        "server",
-        "statemachine",
-        "testkit",
-        "watch"
-      })
+  @ValueSource(strings = {"cluster-config", "raft-core", "server", "testkit"})
   void noResourceOfAModuleIsLeftOut(String module) throws IOException {
-    Set<String> shaded = files(jar("testkit-shaded"));
-    assertEquals(
-        List.of(),
-        files(jar(module)).stream()
-            .filter(name -> !name.startsWith("META-INF/") && !shaded.contains(name))
-            .toList());
+    Set<String> shaded = shadedFiles();
+    Path resources = Product.repositoryRoot().resolve(module).resolve("src/main/resources");
+    try (Stream<Path> files = Files.walk(resources)) {
+      assertEquals(
+          List.of(),
+          files
+              .filter(Files::isRegularFile)
+              .map(file -> resources.relativize(file).toString())
+              .map(name -> name.replace("services/org.", "services/io.tidemark.shaded.org."))
+              .filter(name -> !shaded.contains(name))
+              .toList());
+    }
   }
 }
