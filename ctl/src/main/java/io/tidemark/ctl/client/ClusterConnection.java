@@ -83,7 +83,7 @@ public final class ClusterConnection implements AutoCloseable {
   }
 
   private static ClusterConnection open(
-      GlobalOptions options, List<ClientEndpoint> endpoints, Duration patience) {
+      GlobalOptions options, List<ClientEndpoint> endpoints, Duration maxWait) {
     options.validateForConnection();
     boolean tls = options.usesTls(endpoints.get(0));
     for (ClientEndpoint clientEndpoint : endpoints) {
@@ -119,7 +119,7 @@ public final class ClusterConnection implements AutoCloseable {
     }
     Duration timeout = GoFormat.parseDuration("--command-timeout", options.commandTimeout);
     ManagedChannel managedChannel = builder.build();
-    Deadline deadline = Deadline.after(patience.toNanos(), TimeUnit.NANOSECONDS);
+    Deadline deadline = Deadline.after(maxWait.toNanos(), TimeUnit.NANOSECONDS);
     while (!deadline.isExpired() && isRefused(managedChannel, deadline)) {
       LockSupport.parkNanos(RETRY_BACKOFF_NANOS);
       managedChannel.enterIdle(); // the next call connects again, without gRPC's backoff
