@@ -49,13 +49,7 @@ final class PropertiesBeanUpdater {
         changed.stream().map(name -> ConfigurationPropertyName.adapt(name, '.')).toList();
     List<ConfigurationPropertiesBean> beans =
         ConfigurationPropertiesBean.getAll(context).values().stream()
-            .filter(
-                bean ->
-                    names.stream()
-                        .anyMatch(
-                            ConfigurationPropertyName.of(bean.getAnnotation().prefix())
-                                ::isAncestorOf))
-            .filter(this::canInstantiate)
+            .filter(bean -> isAffected(bean, names) && canInstantiate(bean))
             .toList();
     for (ConfigurationPropertiesBean bean : beans) {
       logFailure(bean, () -> lastBound.computeIfAbsent(bean.getName(), name -> bindNew(bean)));
@@ -70,6 +64,12 @@ final class PropertiesBeanUpdater {
             copyChanges(previous == null ? bean.getInstance() : previous, next, bean.getInstance());
           });
     }
+  }
+
+  private static boolean isAffected(
+      ConfigurationPropertiesBean bean, List<ConfigurationPropertyName> names) {
+    ConfigurationPropertyName prefix = ConfigurationPropertyName.of(bean.getAnnotation().prefix());
+    return names.stream().anyMatch(prefix::isAncestorOf);
   }
 
   private static void logFailure(ConfigurationPropertiesBean bean, Runnable step) {

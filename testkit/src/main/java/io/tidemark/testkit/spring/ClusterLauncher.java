@@ -7,9 +7,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Base64;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Collectors;
@@ -19,8 +17,8 @@ import org.springframework.boot.SpringApplication;
 import org.springframework.boot.context.event.ApplicationEnvironmentPreparedEvent;
 import org.springframework.boot.context.event.ApplicationFailedEvent;
 import org.springframework.boot.context.event.SpringApplicationEvent;
-import org.springframework.context.ApplicationContextInitializer;
 import org.springframework.context.ApplicationListener;
+import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.core.Ordered;
 import org.springframework.core.env.MapPropertySource;
 import org.springframework.core.env.MutablePropertySources;
@@ -94,27 +92,18 @@ final class ClusterLauncher implements ApplicationListener<SpringApplicationEven
     // The application's production credentials do not exist in this cluster.
     sources.addFirst(
         new MapPropertySource(NAME, Map.of("etcd.endpoints", endpoints, "etcd.user", "")));
-    application.setInitializers(withRegistrationFirst(application, cluster));
+    application.addInitializers(context -> register(cluster, context));
     if (!sources.contains(DEFAULT_PROPERTIES)) {
       sources.addLast(
           new MapPropertySource(DEFAULT_PROPERTIES, Map.of(LIBRARY_LOG_LEVEL, "error")));
     }
   }
 
-  private List<ApplicationContextInitializer<?>> withRegistrationFirst(
-      SpringApplication application, TidemarkCluster cluster) {
-    List<ApplicationContextInitializer<?>> initializers =
-        new ArrayList<>(application.getInitializers());
-    initializers.add(
-        0,
-        context -> {
-          DefaultSingletonBeanRegistry beans =
-              (DefaultSingletonBeanRegistry) context.getBeanFactory();
-          beans.registerSingleton(NAME, cluster);
-          // Beans are destroyed in reverse order, so the cluster outlives its clients.
-          beans.registerDisposableBean(NAME, this::close);
-        });
-    return initializers;
+  /** Beans are destroyed in reverse order of registration, so the cluster outlives its clients. */
+  private void register(TidemarkCluster cluster, ConfigurableApplicationContext context) {
+    DefaultSingletonBeanRegistry beans = (DefaultSingletonBeanRegistry) context.getBeanFactory();
+    beans.registerSingleton(NAME, cluster);
+    beans.registerDisposableBean(NAME, this::close);
   }
 
   private static void put(HttpClient client, URI endpoint, String entry) {

@@ -19,7 +19,7 @@ final class ContextCacheKeyFactory implements ContextCustomizerFactory {
     @Override
     public void customizeContext(
         ConfigurableApplicationContext context, MergedContextConfiguration configuration) {
-      if (!context.containsBean(ClusterLauncher.NAME)) {
+      if (!context.getEnvironment().getPropertySources().contains(ClusterLauncher.NAME)) {
         throw new IllegalStateException(
             "@AutoConfigureTidemark requires a Spring Boot test, such as @SpringBootTest; in other tests, use TidemarkClusterExtension");
       }
