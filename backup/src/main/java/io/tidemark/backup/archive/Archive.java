@@ -1,5 +1,6 @@
 package io.tidemark.backup.archive;
 
+import io.tidemark.api.io.FastGzipOutputStream;
 import io.tidemark.backup.SnapshotRestore;
 import io.tidemark.backup.archive.ArchiveObject.Kind;
 import io.tidemark.backup.bbolt.CorruptFileException;
@@ -18,9 +19,7 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.function.LongConsumer;
-import java.util.zip.Deflater;
 import java.util.zip.GZIPInputStream;
-import java.util.zip.GZIPOutputStream;
 import java.util.zip.ZipException;
 import org.jspecify.annotations.Nullable;
 
@@ -133,7 +132,8 @@ public final class Archive implements Closeable {
           // The buffer keeps small writes from each crossing into the native compressor.
           try (OutputStream out =
               new BufferedOutputStream(
-                  new FastGzipOutputStream(keys.encrypt(object, target)), BUFFER_BYTES)) {
+                  new FastGzipOutputStream(keys.encrypt(object, target), BUFFER_BYTES),
+                  BUFFER_BYTES)) {
             content.writeTo(out);
           }
         });
@@ -199,13 +199,6 @@ public final class Archive implements Closeable {
   @Override
   public void close() throws IOException {
     store.close();
-  }
-
-  private static final class FastGzipOutputStream extends GZIPOutputStream {
-    FastGzipOutputStream(OutputStream out) throws IOException {
-      super(out, BUFFER_BYTES);
-      def.setLevel(Deflater.BEST_SPEED);
-    }
   }
 
   /** Counts the bytes that are read from the store, and throws its errors unchecked. */

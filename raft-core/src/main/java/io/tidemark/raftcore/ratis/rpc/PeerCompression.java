@@ -1,12 +1,11 @@
 package io.tidemark.raftcore.ratis.rpc;
 
+import io.tidemark.api.io.FastGzipOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.util.UUID;
-import java.util.zip.Deflater;
 import java.util.zip.GZIPInputStream;
-import java.util.zip.GZIPOutputStream;
 import org.apache.ratis.thirdparty.io.grpc.Codec;
 import org.apache.ratis.thirdparty.io.grpc.CompressorRegistry;
 import org.apache.ratis.thirdparty.io.grpc.stub.AbstractStub;
@@ -44,11 +43,7 @@ public final class PeerCompression implements Codec {
 
   @Override
   public OutputStream compress(OutputStream out) throws IOException {
-    return new GZIPOutputStream(out, BUFFER_BYTES) {
-      {
-        def.setLevel(Deflater.BEST_SPEED);
-      }
-    };
+    return new FastGzipOutputStream(out, BUFFER_BYTES);
   }
 
   @Override
