@@ -18,6 +18,7 @@ import java.util.regex.Pattern;
 final class WebSocketHandshake {
   private static final String ACCEPT_GUID = "258EAFA5-E914-47DA-95CA-C5AB0DC85B11";
   private static final String PROTOCOL_HEADER = "sec-websocket-protocol";
+  private static final String OPTION_PREFIX = "grpc-metadata-tidemark-";
 
   /** A valid {@code Sec-WebSocket-Key}: 16 bytes in base64. */
   private static final Pattern KEY = Pattern.compile("[A-Za-z0-9+/]{22}==");
@@ -55,17 +56,20 @@ final class WebSocketHandshake {
   /**
    * Returns the headers of the call. Browsers cannot set headers on a WebSocket, so the token comes
    * in the cookie {@code token} or else as the subprotocols {@code Bearer, <token>}. As in etcd, no
-   * other header is forwarded, not even {@code Authorization}.
+   * header is forwarded, not even {@code Authorization}, except for Tidemark's own metadata.
    */
   static Map<String, String> callHeaders(Map<String, String> headers) {
+    Map<String, String> forwarded = new HashMap<>(headers);
+    forwarded.keySet().removeIf(name -> !name.startsWith(OPTION_PREFIX));
     Matcher token = TOKEN_COOKIE.matcher(headers.getOrDefault("cookie", ""));
     if (!token.find()) {
       token = TOKEN_PROTOCOL.matcher(headers.getOrDefault(PROTOCOL_HEADER, ""));
       if (!token.find()) {
-        return Map.of();
+        return forwarded;
       }
     }
-    return Map.of("authorization", "Bearer " + token.group(1));
+    forwarded.put("authorization", "Bearer " + token.group(1));
+    return forwarded;
   }
 
   private static boolean hasToken(Map<String, String> headers, String name, String token) {

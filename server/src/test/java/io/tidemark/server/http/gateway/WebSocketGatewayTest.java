@@ -104,6 +104,39 @@ final class WebSocketGatewayTest {
   }
 
   @Test
+  void watchOptionsComeFromTheHandshake() throws Exception {
+    long first = put("c", ByteString.copyFromUtf8("1"));
+    long last = put("c", ByteString.copyFromUtf8("2"));
+    try (RawWebSocket socket =
+        new RawWebSocket(
+            port,
+            "/v3/watch",
+            "Cookie: token=" + token,
+            "Grpc-Metadata-Tidemark-Watch-Coalesce: true",
+            "Grpc-Metadata-Tidemark-Watch-Keys-Only: true")) {
+      socket.send("{\"create_request\":{\"key\":\"Yw==\",\"start_revision\":" + first + "}}");
+      assertEquals(CREATED, read(socket));
+      assertEquals(
+          ("{\"result\":{H,\"events\":[{\"kv\":{\"key\":\"Yw==\",\"create_revision\":\"%d\","
+                  + "\"mod_revision\":\"%d\",\"version\":\"2\"}}]}}")
+              .formatted(first, last),
+          read(socket));
+    }
+  }
+
+  @Test
+  void unknownOptionValueEndsTheCall() throws Exception {
+    try (RawWebSocket socket =
+        new RawWebSocket(port, "/v3/watch", "Grpc-Metadata-Tidemark-Watch-Coalesce: yes")) {
+      assertEquals(
+          "{\"error\":{\"grpc_code\":3,\"http_code\":400,\"code\":3,\"message\":\"etcdserver: invalid value "
+              + "\\\"yes\\\" of tidemark-watch-coalesce: the valid values are true and false\"}}",
+          read(socket));
+      assertEquals("close 1000", socket.read());
+    }
+  }
+
+  @Test
   void jdkClientCompletesTheHandshake() throws Exception {
     CompletableFuture<String> first = new CompletableFuture<>();
     WebSocket.Listener listener =
