@@ -194,6 +194,11 @@ class ConsoleIT {
   private void checkWatchFeed() {
     browserPage.press("4");
     browserPage.awaitText(".status", "Watching: 0 events.");
+    // The feed ignores a policy's watch options.
+    var policies = PoliciesGrpc.newBlockingStub(cluster.client(servingMember).channel());
+    Policy.Builder policy =
+        Policy.newBuilder().setPrefix(ByteString.copyFromUtf8("/live/")).setKeysOnly(true);
+    var unusedSet = policies.set(PolicyRequest.newBuilder().setPolicy(policy).build());
     watchPrefix("/live/");
     fixture.put("/live/a", "one");
     fixture.put("/live/a", "two");
@@ -202,6 +207,7 @@ class ConsoleIT {
     browserPage.awaitTexts(".feed td.key", "/live/a", "/live/a", "/live/a");
     browserPage.awaitTexts(".feed td.text", "two", "two", "one");
     screenshot("watch");
+    var unusedDelete = policies.delete(PolicyRequest.newBuilder().setPolicy(policy).build());
   }
 
   private void watchPrefix(String prefix) {
