@@ -35,7 +35,8 @@ import org.jspecify.annotations.Nullable;
  * <p>A message has the same limits as an HTTP request. Exceeding one closes the connection: with
  * code 1009 for the message size, 1008 for the time from first to last byte, and 1013 for the
  * server-wide limit on buffered request bytes. Reading is paused while messages wait for {@link
- * #poll}, so the queue holds at most the messages of one read.
+ * #poll}, so the queue holds at most the messages of one read. The time limit starts again when
+ * reading resumes.
  *
  * <p>Confined to the connection's event loop.
  */
@@ -56,7 +57,10 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
 
   private @Nullable ByteString pendingPing;
   private boolean pongInFlight;
+
+  /** The timeout of the incomplete message, even if it has elapsed; null if there is none. */
   private @Nullable Future<?> timer;
+
   private boolean closed;
 
   /**
@@ -174,6 +178,10 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
     if (message != null) {
       completeBytes.record(queuedBytes);
       queuedBytes -= message.size();
+      if (messages.isEmpty() && timer != null) { // reading resumes in the middle of a message
+        timer.cancel(false);
+        startTimer();
+      }
     }
     if (messages.isEmpty() && !closed) {
       ctx.channel().config().setAutoRead(true);
@@ -239,8 +247,12 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
     }
   }
 
+  private void startTimer() {
+    Runnable onTimeout = this::onMessageTimeout;
+    timer = ctx.executor().schedule(onTimeout, messageTimeout.toNanos(), TimeUnit.NANOSECONDS);
+  }
+
   private void onMessageTimeout() {
-    timer = null;
     if (messages.isEmpty()) { // otherwise the server paused reading, and the client is not at fault
       close(WebSocketCloseStatus.POLICY_VIOLATION);
     }
@@ -268,26 +280,24 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
   private final class ByteCounter extends ChannelInboundHandlerAdapter {
     @Override
     public void channelRead(ChannelHandlerContext context, Object bytes) {
-      count(context, ((ByteBuf) bytes).readableBytes());
+      count(((ByteBuf) bytes).readableBytes());
       if (closed) {
         ReferenceCountUtil.release(bytes);
         return;
       }
       context.fireChannelRead(bytes);
       // If this read ended one message and began the next, count and time the next one.
-      if (timer == null && decoder.bufferedBytes() > 0) {
-        count(context, decoder.bufferedBytes());
+      if (timer == null && (fragments != null || decoder.bufferedBytes() > 0)) {
+        count((fragments == null ? 0 : fragments.size()) + decoder.bufferedBytes());
       }
     }
 
-    private void count(ChannelHandlerContext context, int bytes) {
+    private void count(int bytes) {
       if (!closed && !incompleteBytes.record(bytes)) {
         close(WebSocketCloseStatus.TRY_AGAIN_LATER);
       }
       if (!closed && timer == null) {
-        Runnable onTimeout = WebSocketConnection.this::onMessageTimeout;
-        timer =
-            context.executor().schedule(onTimeout, messageTimeout.toNanos(), TimeUnit.NANOSECONDS);
+        startTimer();
       }
     }
   }

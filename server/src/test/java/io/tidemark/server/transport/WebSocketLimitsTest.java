@@ -31,6 +31,8 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests the limits on the memory that a WebSocket client can hold. The client in these tests never
@@ -153,6 +155,31 @@ final class WebSocketLimitsTest {
     assertEquals(ByteString.copyFromUtf8("x".repeat(MAX_MESSAGE_BYTES)), socket.poll());
     assertNull(socket.poll());
     assertEquals(513, budget.usedBytes());
+    advance(30);
+    assertClosed(1008);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 29, 30, 3600})
+  void incompleteMessageHasTheWholeTimeoutAfterReadingResumes(int pausedSeconds) {
+    channel.writeInbound(
+        Unpooled.copiedBuffer(
+            frame(FINAL | TEXT, "a"), Arrays.copyOf(frame(FINAL | TEXT, "abc"), 7)));
+    advance(pausedSeconds);
+    assertEquals(ByteString.copyFromUtf8("a"), socket.poll());
+    advance(29);
+    assertNull(socket.poll());
+    assertEquals(List.of(), written);
+    advance(1);
+    assertClosed(1008);
+  }
+
+  @Test
+  void fragmentThatArrivesWithThePreviousMessageIsCountedAndTimed() {
+    channel.writeInbound(Unpooled.copiedBuffer(frame(FINAL | TEXT, "a"), frame(TEXT, "abc")));
+    assertEquals(ByteString.copyFromUtf8("a"), socket.poll());
+    assertNull(socket.poll());
+    assertEquals(515, budget.usedBytes());
     advance(30);
     assertClosed(1008);
   }
