@@ -315,6 +315,16 @@ tests:
       - {series: 'tidemark_backup_lag_seconds{job="a", instance="1"}', values: '2 90 150 210 0x30'}
       - {series: 'tidemark_backup_lag_seconds{job="a", instance="2"}', values: '0x3 270+60x30'}
       - {series: 'tidemark_backup_lag_seconds{job="a", namespace="b", instance="1"}', values: '2 90 2x30'}
+      # A member without a backup becomes the leader in c, stays a follower in b, and is alone in d.
+      - {series: 'tidemark_backup_enabled{job="a", namespace="c", instance="1"}', values: '0x30'}
+      - {series: 'etcd_server_is_leader{job="a", namespace="c", instance="1"}', values: '0 1x30'}
+      - {series: 'tidemark_backup_enabled{job="a", namespace="c", instance="2"}', values: '1x30'}
+      - {series: 'tidemark_backup_enabled{job="a", namespace="b", instance="1"}', values: '1x30'}
+      - {series: 'etcd_server_is_leader{job="a", namespace="b", instance="1"}', values: '1x30'}
+      - {series: 'tidemark_backup_enabled{job="a", namespace="b", instance="2"}', values: '0x30'}
+      - {series: 'etcd_server_is_leader{job="a", namespace="b", instance="2"}', values: '0x30'}
+      - {series: 'tidemark_backup_enabled{job="a", namespace="d", instance="1"}', values: '0x30'}
+      - {series: 'etcd_server_is_leader{job="a", namespace="d", instance="1"}', values: '1x30'}
     alert_rule_test:
       - {alertname: TidemarkBackupStale, eval_time: 5m, exp_alerts: []}
       - alertname: TidemarkBackupStale
@@ -324,6 +334,30 @@ tests:
             exp_annotations:
               summary: The newest restorable point of a is more than a minute old.
               runbook: docs/operations/monitoring.md#tidemarkbackupstale
+          - exp_labels: {severity: critical, job: a, namespace: c}
+            exp_annotations:
+              summary: The newest restorable point of a is more than a minute old.
+              runbook: docs/operations/monitoring.md#tidemarkbackupstale
+
+  - interval: 1m
+    input_series:
+      - {series: 'tidemark_backup_enabled{job="a", instance="1"}', values: '0x30'}
+      - {series: 'etcd_server_is_learner{job="a", instance="1"}', values: '0x30'}
+      - {series: 'tidemark_backup_enabled{job="a", instance="2"}', values: '1x30'}
+      - {series: 'etcd_server_is_learner{job="a", instance="2"}', values: '0x30'}
+      - {series: 'tidemark_backup_enabled{job="a", instance="3"}', values: '0x30'}
+      - {series: 'etcd_server_is_learner{job="a", instance="3"}', values: '1x30'}
+      - {series: 'tidemark_backup_enabled{job="a", namespace="b", instance="1"}', values: '0x30'}
+      - {series: 'etcd_server_is_learner{job="a", namespace="b", instance="1"}', values: '0x30'}
+    alert_rule_test:
+      - {alertname: TidemarkBackupNotConfigured, eval_time: 14m, exp_alerts: []}
+      - alertname: TidemarkBackupNotConfigured
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: a, instance: '1'}
+            exp_annotations:
+              summary: Member 1 has no --backup-url, although other members have one.
+              runbook: docs/operations/monitoring.md#tidemarkbackupnotconfigured
 
   - interval: 1m
     input_series:

@@ -187,12 +187,25 @@ groups:
   - name: tidemark-backup
     rules:
       - alert: TidemarkBackupStale
-        expr: max by (cluster, namespace, job) (tidemark_backup_lag_seconds) > 60
+        expr: |
+          max by (cluster, namespace, job) (tidemark_backup_lag_seconds) > 60
+          or max by (cluster, namespace, job) (tidemark_backup_enabled == 0 and etcd_server_is_leader == 1)
+            and on (cluster, namespace, job) tidemark_backup_enabled == 1
         for: 5m
         labels: {severity: critical}
         annotations:
           summary: The newest restorable point of {{ $labels.job }} is more than a minute old.
           runbook: docs/operations/monitoring.md#tidemarkbackupstale
+
+      - alert: TidemarkBackupNotConfigured
+        expr: |
+          tidemark_backup_enabled == 0 and etcd_server_is_learner == 0
+          and on (cluster, namespace, job) tidemark_backup_enabled == 1
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: Member {{ $labels.instance }} has no --backup-url, although other members have one.
+          runbook: docs/operations/monitoring.md#tidemarkbackupnotconfigured
 
       - alert: TidemarkBackupFailing
         expr: sum by (cluster, namespace, job) (rate(tidemark_backup_failures_total[5m])) > 0

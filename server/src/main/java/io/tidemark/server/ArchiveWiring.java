@@ -87,9 +87,10 @@ final class ArchiveWiring {
                         clusterId)));
     Supplier<Optional<BackupStatus>> status = () -> backup.map(ContinuousBackup::status);
     raft.statusReporter().setBackupStatus(status);
+    metrics.registerGauge("tidemark_backup_enabled", () -> backup.isPresent() ? 1 : 0);
     metrics.registerGauge(
         "tidemark_backup_lag_seconds",
-        () -> status.get().map(leader -> leader.getAgeMillis() / 1e3).orElse(0.0));
+        () -> status.get().map(point -> point.getAgeMillis() / 1e3).orElse(0.0));
     metrics.registerGauge(
         "tidemark_backup_restorable_revision",
         () -> status.get().map(BackupStatus::getRestorableRevision).orElse(0L));

@@ -66,7 +66,7 @@ public final class ContinuousBackup implements AutoCloseable {
   private final AtomicLong failures = new AtomicLong();
   private final AtomicLong gaps = new AtomicLong();
 
-  /** Null while this member is not the leader. Written by the segment thread. */
+  /** Set by {@link #leadershipOf}. The segment thread clears it when this member is a follower. */
   private volatile @Nullable Leadership leadership;
 
   private volatile boolean closed;
@@ -140,13 +140,15 @@ public final class ContinuousBackup implements AutoCloseable {
             this::pollSnapshots, 0, pollNanos, TimeUnit.NANOSECONDS);
   }
 
-  /** Returns the newest restorable point and its age, or null if this member is not the leader. */
-  public @Nullable BackupStatus status() {
-    Leadership current = leadership;
-    if (current == null || current.term != member.readyLeaderTerm()) {
-      return null;
+  /** Returns the newest restorable point and its age; both are 0 unless this is the leader. */
+  public BackupStatus status() {
+    long term = member.readyLeaderTerm();
+    if (term < 0) {
+      return BackupStatus.getDefaultInstance();
     }
-    Point point = current.restorable;
+    // The age must grow even if the segment thread has been stuck in the store since an earlier
+    // term.
+    Point point = leadershipOf(term).restorable;
     return BackupStatus.newBuilder()
         .setRestorableRevision(point.revision)
         .setAgeMillis(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - point.nanos))
@@ -163,14 +165,22 @@ public final class ContinuousBackup implements AutoCloseable {
     return gaps.get();
   }
 
-  private void pollLog(boolean closing) {
-    long term = member.readyLeaderTerm();
+  private synchronized Leadership leadershipOf(long term) {
     Leadership current = leadership;
-    // A stopping leader may already have transferred leadership. Its successor may be stopping too.
-    if (!closing && (current == null || current.term != term)) {
-      current = term < 0 ? null : new Leadership(term);
+    if (current == null || current.term < term) {
+      current = new Leadership(term);
       leadership = current;
     }
+    return current;
+  }
+
+  private void pollLog(boolean closing) {
+    long term = member.readyLeaderTerm();
+    // A stopping leader may already have transferred leadership. Its successor may be stopping too.
+    if (term < 0 && !closing) {
+      leadership = null;
+    }
+    Leadership current = term < 0 || closing ? leadership : leadershipOf(term);
     if (current == null || (!closing && System.nanoTime() - current.nextUploadNanos < 0)) {
       return;
     }
@@ -296,8 +306,12 @@ public final class ContinuousBackup implements AutoCloseable {
       return;
     }
     try {
-      Duration untilNext = uploadSnapshotIfDue(run);
-      deleteExpired(run.timeline);
+      Duration untilNext;
+      try {
+        untilNext = uploadSnapshotIfDue(run);
+      } finally {
+        deleteExpired(run.timeline); // the upload may have failed because the archive is full
+      }
       run.backoffNanos = 0;
       run.nextCheckNanos =
           System.nanoTime() + Collections.min(List.of(untilNext, CATALOG_CHECK_INTERVAL)).toNanos();

@@ -21,7 +21,13 @@ function link(url) {
 }
 
 // The leader reports how far the continuous backup has got.
-function backup({ revision, age }) {
+function backup(member, cluster) {
+  if (!member.backup) {
+    const expected = !member.learner && cluster.members.some((other) => other.backup);
+    return expected ? h("div", { class: "lag bad", "data-backup": "" }, h("span", {}, "Backup: ", h("b", {}, "off while this member is the leader"), "; it has no --backup-url")) : null;
+  }
+  if (member.leader !== member.id) return null;
+  const { revision, age } = member.backup;
   const text = revision > 0 ? ["revision ", h("b", {}, count(revision)), `, ${count(Math.round(age / 1000))} s old`] : [`none from this leader after ${count(Math.round(age / 1000))} s`];
   return h("div", { class: `lag ${age > 60_000 ? "bad" : ""}`, "data-backup": "" }, h("span", {}, "Newest restorable point: ", text));
 }
@@ -48,7 +54,7 @@ function card(member, cluster) {
       stat("Feature level", count(member.featureLevel), `This member supports levels up to ${member.maxFeatureLevel}`),
       stat("Round-trip time", member.id === cluster.self ? "–" : `${member.roundTrip.toFixed(1)} ms`, "Measured over the peer port from the member that serves this console"),
     ),
-    member.backup ? backup(member.backup) : null,
+    backup(member, cluster),
     h(
       "div",
       { class: `lag ${member.lag > 1000 ? "bad" : ""}` },
