@@ -10,7 +10,7 @@ import java.util.concurrent.atomic.AtomicLongArray;
 public final class ClientAccount {
   /** The measured quantities. The first five are totals; the others are current values. */
   public enum Usage {
-    /** Calls, and messages of watch streams. */
+    /** Calls, and messages of watch and keep-alive streams. */
     REQUESTS,
     RECEIVED_BYTES,
     SENT_BYTES,
@@ -29,7 +29,9 @@ public final class ClientAccount {
     /** The estimated heap of open calls. */
     CALL_BYTES,
     /** The bytes of requests that are being received or processed. */
-    INBOUND_BYTES;
+    INBOUND_BYTES,
+    /** The lease renewals that are in progress. */
+    PENDING_RENEWALS;
 
     static final List<Usage> ALL = List.of(values());
 

@@ -17,6 +17,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,6 +27,7 @@ import org.jspecify.annotations.Nullable;
 public final class FakeServerCall extends ServerCall<RawRequest, CompositeMessage> {
   public final BlockingQueue<CompositeMessage> messages = new LinkedBlockingQueue<>();
   public final CompletableFuture<Status> closed = new CompletableFuture<>();
+  public final AtomicInteger requestedMessages = new AtomicInteger();
   public final Listener<RawRequest> listener;
 
   private volatile boolean ready = true;
@@ -35,6 +37,7 @@ public final class FakeServerCall extends ServerCall<RawRequest, CompositeMessag
 
   private FakeServerCall(
       ServerMethodDefinition<RawRequest, CompositeMessage> method,
+      Metadata headers,
       ScheduledExecutorService loop,
       ByteSemaphore.@Nullable Account responses) {
     this.method = method;
@@ -43,7 +46,7 @@ public final class FakeServerCall extends ServerCall<RawRequest, CompositeMessag
             .set(CallAttributes.EVENT_LOOP, loop)
             .set(CallAttributes.RESPONSE_ACCOUNT, responses)
             .build();
-    this.listener = method.getServerCallHandler().startCall(this, new Metadata());
+    this.listener = method.getServerCallHandler().startCall(this, headers);
   }
 
   /** Starts a call, delivers one request and half-closes. */
@@ -53,12 +56,23 @@ public final class FakeServerCall extends ServerCall<RawRequest, CompositeMessag
       MessageLite request,
       ScheduledExecutorService loop,
       ByteSemaphore.@Nullable Account responses) {
-    FakeServerCall call =
-        new FakeServerCall(
-            Objects.requireNonNull(methodRegistry.find(method.getFullMethodName())),
-            loop,
-            responses);
-    RawRequest message = RawRequest.of(request.toByteString(), methodRegistry.maxMessageBytes());
+    return start(
+        Objects.requireNonNull(methodRegistry.find(method.getFullMethodName())),
+        new Metadata(),
+        request,
+        loop,
+        responses);
+  }
+
+  /** Starts a call with headers, delivers one request and half-closes. */
+  public static FakeServerCall start(
+      ServerMethodDefinition<RawRequest, CompositeMessage> method,
+      Metadata headers,
+      MessageLite request,
+      ScheduledExecutorService loop,
+      ByteSemaphore.@Nullable Account responses) {
+    FakeServerCall call = new FakeServerCall(method, headers, loop, responses);
+    RawRequest message = RawRequest.of(request.toByteString(), ServiceFixture.MAX_MESSAGE_BYTES);
     // Listener callbacks must run on the event loop, which may already have tasks for this call.
     CompletableFuture.runAsync(
             () -> {
@@ -77,7 +91,9 @@ public final class FakeServerCall extends ServerCall<RawRequest, CompositeMessag
   }
 
   @Override
-  public void request(int count) {}
+  public void request(int count) {
+    requestedMessages.addAndGet(count);
+  }
 
   @Override
   public void sendHeaders(Metadata headers) {}

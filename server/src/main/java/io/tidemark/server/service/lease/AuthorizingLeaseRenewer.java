@@ -3,6 +3,10 @@ package io.tidemark.server.service.lease;
 import io.grpc.Attributes;
 import io.grpc.Metadata;
 import io.tidemark.api.errors.EtcdError;
+import io.tidemark.api.flow.ClientAccount;
+import io.tidemark.api.flow.FairExecutor;
+import io.tidemark.api.flow.Flow;
+import io.tidemark.api.flow.Priority;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.raftcore.apply.LocalStore;
 import io.tidemark.raftcore.lease.KeepAliveBatcher;
@@ -13,6 +17,7 @@ import io.tidemark.server.request.RequiredPermission;
 import io.tidemark.statemachine.lease.LeaseReader;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -57,7 +62,7 @@ final class AuthorizingLeaseRenewer {
   }
 
   /** Authorizes and renews a lease. The future never completes exceptionally. */
-  CompletableFuture<KeepAliveResult> renew(long id) {
+  CompletableFuture<KeepAliveResult> renew(long id, ClientAccount client) {
     if (!authorizer.authState().isEnabled()) {
       return keepAlives.keepAlive(id);
     }
@@ -66,13 +71,19 @@ final class AuthorizingLeaseRenewer {
             ? authorizer.readBarrier()
             : CompletableFuture.completedFuture(Optional.empty());
     return ready.thenCompose(
-        failure -> failure.isPresent() ? failed(failure.get()) : authorizeAndRenew(id));
+        failure -> failure.isPresent() ? failed(failure.get()) : authorizeAndRenew(id, client));
   }
 
-  private CompletableFuture<KeepAliveResult> authorizeAndRenew(long id) {
+  private CompletableFuture<KeepAliveResult> authorizeAndRenew(long id, ClientAccount client) {
+    // Priorities do not apply to renewals: the lease of a low-priority client must not expire.
+    Flow flow = new Flow(client, Priority.NORMAL);
+    Executor executor =
+        check ->
+            readExecutors
+                .leaseRenewals()
+                .execute(new FairExecutor.Task(flow, FairExecutor.TASK_OVERHEAD_BYTES, check));
     try {
-      return CompletableFuture.supplyAsync(
-              () -> Optional.ofNullable(checkPermission(id)), readExecutors.leaseRenewals())
+      return CompletableFuture.supplyAsync(() -> Optional.ofNullable(checkPermission(id)), executor)
           .thenCompose(
               rejection ->
                   rejection.isPresent() ? failed(rejection.get()) : keepAlives.keepAlive(id))

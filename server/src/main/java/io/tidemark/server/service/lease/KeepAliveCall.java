@@ -6,10 +6,13 @@ import io.grpc.Status;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.LeaseKeepAliveRequest;
 import io.tidemark.api.etcdserverpb.LeaseKeepAliveResponse;
+import io.tidemark.api.flow.ClientAccount;
+import io.tidemark.api.flow.ClientAccount.Usage;
 import io.tidemark.raftcore.concurrent.Futures;
 import io.tidemark.raftcore.lease.KeepAliveResult;
 import io.tidemark.server.request.LeaderLossMonitor;
 import io.tidemark.server.request.ResponseHeaders;
+import io.tidemark.server.rpc.CallAttributes;
 import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.rpc.RawRequest;
@@ -29,13 +32,16 @@ import org.slf4j.LoggerFactory;
  * renewals share a Raft entry, and responses are sent in request order. After the client
  * half-closes, the call ends with the last response.
  *
- * <p>At most {@value #MAX_PENDING_RENEWALS} renewals are pending; at that limit the call stops
- * reading requests (backpressure). Confined to the connection's event loop.
+ * <p>At most {@value #MAX_PENDING_RENEWALS} renewals are pending, and only one while the client's
+ * streams together have {@value #MAX_PENDING_PER_CLIENT}, so that one client cannot fill the queues
+ * that all renewals share. At either limit the call stops reading requests (backpressure). Confined
+ * to the connection's event loop.
  */
 final class KeepAliveCall extends ServerCall.Listener<RawRequest>
     implements LeaderLossMonitor.TerminableStream {
   private static final Logger LOG = LoggerFactory.getLogger(KeepAliveCall.class);
   private static final int MAX_PENDING_RENEWALS = 1024;
+  static final int MAX_PENDING_PER_CLIENT = 8192;
 
   private final ServerCall<RawRequest, CompositeMessage> call;
   private final MethodRegistry methodRegistry;
@@ -45,6 +51,10 @@ final class KeepAliveCall extends ServerCall.Listener<RawRequest>
   private final Consumer<KeepAliveCall> onClose;
   private final Deque<PendingRenewal> pending = new ArrayDeque<>();
   private final AtomicBoolean flushScheduled = new AtomicBoolean();
+
+  /** Replaced when the call starts. */
+  private ClientAccount client;
+
   private boolean requestsPaused;
   private boolean halfClosed;
   private boolean closed;
@@ -62,9 +72,16 @@ final class KeepAliveCall extends ServerCall.Listener<RawRequest>
     this.responseHeaders = responseHeaders;
     this.eventLoop = eventLoop;
     this.onClose = onClose;
+    this.client = CallAttributes.connectionAccount(call.getAttributes());
   }
 
-  void start() {
+  void start(Metadata headers) {
+    try {
+      client = methodRegistry.classify(headers, call.getAttributes()).client();
+    } catch (MethodRegistry.InvalidMessageException e) {
+      end(e.status());
+      return;
+    }
     call.sendHeaders(new Metadata());
     call.request(1);
   }
@@ -74,14 +91,17 @@ final class KeepAliveCall extends ServerCall.Listener<RawRequest>
     if (closed) {
       return;
     }
+    client.add(Usage.REQUESTS, 1);
+    client.add(Usage.RECEIVED_BYTES, message.bytes().size());
     try {
       long id = methodRegistry.parse(message, LeaseKeepAliveRequest.parser()).getID();
       // Read the revision before the renewal, so that the response proves that the lease was alive
       // at that revision.
       long revision = renewer.revision();
-      PendingRenewal renewal = new PendingRenewal(id, revision, renewer.renew(id));
+      PendingRenewal renewal = new PendingRenewal(id, revision, renewer.renew(id, client));
       pending.add(renewal);
-      Futures.logFailure(renewal.result.thenRun(this::scheduleFlush));
+      client.add(Usage.PENDING_RENEWALS, 1);
+      Futures.logFailure(renewal.result.thenRun(this::onRenewalDone));
     } catch (MethodRegistry.InvalidMessageException e) {
       end(e.status());
       return;
@@ -116,7 +136,8 @@ final class KeepAliveCall extends ServerCall.Listener<RawRequest>
   }
 
   /** Schedules sending the completed responses on the event loop. May be called from any thread. */
-  private void scheduleFlush() {
+  private void onRenewalDone() {
+    client.add(Usage.PENDING_RENEWALS, -1);
     if (flushScheduled.compareAndSet(false, true)) {
       execute(
           () -> {
@@ -152,7 +173,9 @@ final class KeepAliveCall extends ServerCall.Listener<RawRequest>
   }
 
   private void requestNextMessage() {
-    requestsPaused = pending.size() >= MAX_PENDING_RENEWALS || !call.isReady();
+    int limit =
+        client.get(Usage.PENDING_RENEWALS) < MAX_PENDING_PER_CLIENT ? MAX_PENDING_RENEWALS : 1;
+    requestsPaused = pending.size() >= limit || !call.isReady();
     if (!requestsPaused) {
       call.request(1);
     }
@@ -183,19 +206,24 @@ final class KeepAliveCall extends ServerCall.Listener<RawRequest>
 
     @Override
     public Boolean renewed(KeepAliveResult.Renewed renewed) {
-      call.sendMessage(
+      CompositeMessage response =
           CompositeMessage.of(
               LeaseKeepAliveResponse.newBuilder()
                   .setHeader(responseHeaders.build(renewal.revision))
                   .setID(renewal.id)
                   .setTTL(renewed.ttlSeconds())
-                  .build()));
+                  .build());
+      call.sendMessage(response);
+      client.add(Usage.SENT_BYTES, response.size());
       return true;
     }
 
     @Override
     public Boolean failed(KeepAliveResult.Failed failed) {
       EtcdError error = failed.error();
+      if (error == EtcdError.TOO_MANY_REQUESTS) {
+        client.add(Usage.REJECTIONS, 1);
+      }
       methodRegistry.audit(
           call,
           renewer.credentials(),

@@ -195,7 +195,7 @@ public final class LeaseService implements AutoCloseable {
     InboundBytesLimiter.onLimitExceeded(
         () -> stream.terminate(RpcStatus.of(EtcdError.TOO_MANY_REQUESTS)));
     leaderLossMonitor.register(stream, metadata);
-    stream.start();
+    stream.start(metadata);
     return stream;
   }
 

@@ -6,8 +6,11 @@ import io.grpc.Status;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.LeaseGrpc;
 import io.tidemark.api.etcdserverpb.LeaseKeepAliveRequest;
+import io.tidemark.api.flow.ClientAccount;
+import io.tidemark.api.flow.ClientAccount.Usage;
 import io.tidemark.server.request.LeaderLossMonitor;
 import io.tidemark.server.request.ReadExecutorSaturationTest;
+import io.tidemark.server.rpc.CallClassifier;
 import io.tidemark.server.testing.FakeServerCall;
 import io.tidemark.server.testing.ServiceFixture;
 import io.tidemark.server.testing.SingleMemberCluster;
@@ -27,28 +30,56 @@ import org.junit.jupiter.api.io.TempDir;
 final class KeepAliveFaultTest {
   @TempDir Path data;
 
+  private final ClientAccount client = new ClientAccount("client");
+
   @Test
   void unreadableStoreEndsStreamWithUnavailable() throws Exception {
-    Status status = keepAliveWithAuthEnabled(services -> services.storeClosed = true);
+    Status status = keepAliveWithAuthEnabled(services -> services.storeClosed = true, call -> {});
     assertEquals(Status.Code.UNAVAILABLE, status.getCode());
     assertEquals(EtcdError.STOPPED.message(), status.getDescription());
   }
 
   /** The permission error proves that the request reached the authorization check. */
   @Test
-  void saturatedReadExecutorsDoNotBlockKeepAlive() throws Exception {
+  void queuesThatOthersHaveFilledDoNotFailKeepAlive() throws Exception {
     CountDownLatch unblock = new CountDownLatch(1);
+    CountDownLatch unblockRenewals = new CountDownLatch(1);
     Status status =
         keepAliveWithAuthEnabled(
             services -> {
               ReadExecutorSaturationTest.saturate(services.readExecutors.shortReads(), unblock);
               ReadExecutorSaturationTest.saturate(services.readExecutors.scans(), unblock);
+              ReadExecutorSaturationTest.saturate(
+                  services.readExecutors.leaseRenewals(), unblockRenewals);
+            },
+            call -> {
+              assertEquals(2, call.requestedMessages.get());
+              unblockRenewals.countDown();
+            });
+    assertEquals(EtcdError.USER_EMPTY.message(), status.getDescription());
+    assertEquals(2, client.get(Usage.REQUESTS), "the call and its message");
+    assertEquals(0, client.get(Usage.PENDING_RENEWALS));
+  }
+
+  @Test
+  void clientWithManyPendingRenewalsGetsOnePerStream() throws Exception {
+    CountDownLatch unblock = new CountDownLatch(1);
+    client.add(Usage.PENDING_RENEWALS, KeepAliveCall.MAX_PENDING_PER_CLIENT);
+    Status status =
+        keepAliveWithAuthEnabled(
+            services ->
+                ReadExecutorSaturationTest.saturate(
+                    services.readExecutors.leaseRenewals(), unblock),
+            call -> {
+              assertEquals(1, call.requestedMessages.get());
+              unblock.countDown();
             });
     assertEquals(EtcdError.USER_EMPTY.message(), status.getDescription());
   }
 
   /** Injects the fault and returns the final status of an anonymous keep-alive stream. */
-  private Status keepAliveWithAuthEnabled(Consumer<ServiceFixture> fault) throws Exception {
+  private Status keepAliveWithAuthEnabled(
+      Consumer<ServiceFixture> fault, Consumer<FakeServerCall> afterRequest) throws Exception {
     Duration second = Duration.ofSeconds(1);
     try (SingleMemberCluster server = SingleMemberCluster.start(data, "--bcrypt-cost=4");
         ServiceFixture services = new ServiceFixture(server.member);
@@ -68,12 +99,16 @@ final class KeepAliveFaultTest {
                 services.backendQuota,
                 new LeaseGrantFactory(second))) {
       leases.register(services.methodRegistry);
+      services.methodRegistry.setClassifier(
+          (headers, attributes, requested) ->
+              new CallClassifier.Classification(client, range -> requested));
       server.enableAuth();
       fault.accept(services);
       FakeServerCall call =
           services.call(
               LeaseGrpc.getLeaseKeepAliveMethod(),
               LeaseKeepAliveRequest.newBuilder().setID(1).build());
+      afterRequest.accept(call);
       return call.closed.get();
     }
   }
