@@ -28,8 +28,13 @@ public final class ReadExecutors implements AutoCloseable {
   private final FairExecutor healthProbes;
 
   public ReadExecutors(String member) {
-    int threads = MemoryBudget.Heap.current().readThreads();
-    shortReads = new FairExecutor("tidemark-" + member + "-read-", threads, MAX_QUEUED_SHORT_READS);
+    MemoryBudget.Heap heap = MemoryBudget.Heap.current();
+    int threads = heap.readThreads();
+    // Slightly more than the open calls may hold, so that only cancelled calls and large requests
+    // fill the queue.
+    int maxShortReads =
+        (int) Math.min(MAX_QUEUED_SHORT_READS, heap.bytes() / 8 / FairExecutor.TASK_OVERHEAD_BYTES);
+    shortReads = new FairExecutor("tidemark-" + member + "-read-", threads, maxShortReads);
     scans = new FairExecutor("tidemark-" + member + "-scan-", threads, MAX_QUEUED_SCANS);
     oversizeReads = new FairExecutor("tidemark-" + member + "-oversize-", 1, MAX_QUEUED_SCANS);
     leaseRenewals = new FairExecutor("tidemark-" + member + "-renew-", 1, MAX_QUEUED_SHORT_READS);

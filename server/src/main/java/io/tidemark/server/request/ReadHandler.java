@@ -30,6 +30,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -70,6 +71,13 @@ public final class ReadHandler {
    */
   private static final int MAX_SHARED_READS_PER_FLOW = 16;
 
+  /**
+   * The tasks that flows share are served in FIFO order. While this many are queued, each flow gets
+   * its own task, so that a backlog waits in the fair order.
+   */
+  static final int MAX_QUEUED_SHARED_TASKS = 64;
+
+  private final AtomicInteger queuedSharedTasks = new AtomicInteger();
   private final EventLoopBatcher<PendingRead> readsWithBarrier =
       new EventLoopBatcher<>(this::dispatchAfterBarrier);
   private final EventLoopBatcher<PendingRead> readsWithoutBarrier =
@@ -205,25 +213,35 @@ public final class ReadHandler {
                 Collectors.groupingBy(
                     read -> read.responder.flow(), LinkedHashMap::new, Collectors.toList()));
     Map<Priority, List<PointRead>> shared = new EnumMap<>(Priority.class);
+    boolean mayShare = byFlow.size() > 1 && queuedSharedTasks.get() < MAX_QUEUED_SHARED_TASKS;
     byFlow.forEach(
         (flow, own) -> {
-          if (own.size() > MAX_SHARED_READS_PER_FLOW) {
-            submitBatch(eventLoop, flow, own);
+          if (!mayShare || own.size() > MAX_SHARED_READS_PER_FLOW) {
+            submitBatch(eventLoop, flow, own, () -> {});
           } else {
             shared.computeIfAbsent(flow.priority(), absent -> new ArrayList<>()).addAll(own);
           }
         });
-    shared.forEach((priority, few) -> submitBatch(eventLoop, Flow.shared(priority), few));
+    shared.forEach(
+        (priority, few) -> {
+          queuedSharedTasks.incrementAndGet();
+          submitBatch(eventLoop, Flow.shared(priority), few, queuedSharedTasks::decrementAndGet);
+        });
   }
 
-  private void submitBatch(Executor eventLoop, Flow flow, List<PointRead> batch) {
+  /** Queues one task for the reads, and calls {@code onDequeued} when it starts or is rejected. */
+  private void submitBatch(
+      Executor eventLoop, Flow flow, List<PointRead> batch, Runnable onDequeued) {
     long bytes = batch.stream().mapToLong(read -> read.responder.retainedBytes()).sum();
+    Runnable action =
+        () -> {
+          onDequeued.run();
+          readBatch(eventLoop, batch);
+        };
     try {
-      batch
-          .get(0)
-          .executor
-          .execute(new FairExecutor.Task(flow, bytes, () -> readBatch(eventLoop, batch)));
+      batch.get(0).executor.execute(new FairExecutor.Task(flow, bytes, action));
     } catch (RejectedExecutionException full) {
+      onDequeued.run();
       batch.forEach(this::submitSeparately); // some of them may still fit
     }
   }

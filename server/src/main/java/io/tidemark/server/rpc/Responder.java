@@ -4,6 +4,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.Message;
 import com.google.protobuf.MessageLite;
 import io.grpc.Attributes;
+import io.grpc.InternalMetadata;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
@@ -36,6 +37,9 @@ public final class Responder extends CallStageTimer {
    * limit on open calls bounds their memory.
    */
   public static final int UNTRACKED_RESPONSE_BYTES = 8 * 1024;
+
+  /** The heap that the name or the value of a header takes, besides its bytes. */
+  private static final int HEADER_PART_OVERHEAD_BYTES = 24;
 
   private static final Logger LOG = LoggerFactory.getLogger(Responder.class);
 
@@ -82,7 +86,7 @@ public final class Responder extends CallStageTimer {
   // Set on the event loop before the request is handled. Until then, the flow is that of the
   // connection.
   private Flow flow;
-  private int requestBytes;
+  private long retainedBytes = FairExecutor.TASK_OVERHEAD_BYTES;
 
   private volatile boolean done;
   private volatile @Nullable Runnable readyCallback;
@@ -103,7 +107,10 @@ public final class Responder extends CallStageTimer {
   /** Assigns the call to its flow, and counts its request. */
   void setFlow(Flow flow, int requestBytes) {
     this.flow = flow;
-    this.requestBytes = requestBytes;
+    retainedBytes += requestBytes;
+    for (byte[] part : InternalMetadata.serialize(headers)) {
+      retainedBytes += HEADER_PART_OVERHEAD_BYTES + part.length;
+    }
     flow.client().add(Usage.REQUESTS, 1);
     flow.client().add(Usage.RECEIVED_BYTES, requestBytes);
   }
@@ -136,9 +143,13 @@ public final class Responder extends CallStageTimer {
     return flow;
   }
 
-  /** Returns the estimated heap that the call holds while it waits in a queue. */
+  /**
+   * Returns the estimated heap that the call holds while it waits in a queue. It includes the
+   * request and the headers, because a cancelled call stays queued but no longer counts against the
+   * transport's limits.
+   */
   public long retainedBytes() {
-    return (long) FairExecutor.TASK_OVERHEAD_BYTES + requestBytes;
+    return retainedBytes;
   }
 
   /** Returns an action as a task of this call, for a {@link FairExecutor}. */

@@ -3,10 +3,15 @@ package io.tidemark.server.request;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.google.protobuf.ByteString;
+import io.grpc.Metadata;
 import io.grpc.Status;
 import io.tidemark.api.etcdserverpb.KVGrpc;
 import io.tidemark.api.etcdserverpb.RangeRequest;
+import io.tidemark.api.flow.ClientAccount;
 import io.tidemark.api.flow.FairExecutor;
+import io.tidemark.api.flow.Flow;
+import io.tidemark.api.flow.Priority;
+import io.tidemark.server.rpc.CallClassifier;
 import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.testing.FakeServerCall;
 import io.tidemark.server.testing.ServiceFixture;
@@ -14,6 +19,8 @@ import io.tidemark.server.testing.SingleMemberCluster;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import org.junit.jupiter.api.Test;
@@ -62,6 +69,69 @@ final class ReadBatchingTest {
         assertEquals(Status.OK, calls.get(i).closed.get());
         assertEquals("k" + i, calls.get(i).messages.remove().toByteString().toStringUtf8());
       }
+    }
+  }
+
+  @Test
+  void backlogIsQueuedByClientAndChargedForItsHeaders() throws Exception {
+    try (SingleMemberCluster server = SingleMemberCluster.start(data);
+        ServiceFixture services = new ServiceFixture(server.member)) {
+      Metadata.Key<String> name = Metadata.Key.of("name", Metadata.ASCII_STRING_MARSHALLER);
+      Map<String, ClientAccount> clients =
+          Map.of("a", new ClientAccount("a"), "b", new ClientAccount("b"));
+      services.methodRegistry.setClassifier(
+          (headers, attributes, requested) ->
+              new CallClassifier.Classification(
+                  Objects.requireNonNull(clients.get(headers.get(name))), range -> requested));
+      BlockingQueue<FairExecutor.Task> tasks = new LinkedBlockingQueue<>();
+      ReadHandler readHandler = services.newReadHandler(services.readExecutors.scans());
+      List<Runnable> arrivals = new ArrayList<>();
+      services.methodRegistry.add(
+          KVGrpc.getRangeMethod(),
+          RangeRequest.parser(),
+          (request, responder) ->
+              arrivals.add(
+                  () ->
+                      readHandler.readKey(
+                          false,
+                          task -> tasks.add((FairExecutor.Task) task),
+                          RequiredPermission.NONE,
+                          responder,
+                          view -> CompositeMessage.of(request.getKey()))));
+      for (String client : List.of("a", "b")) {
+        Metadata headers = new Metadata();
+        headers.put(name, client);
+        FakeServerCall.start(
+            Objects.requireNonNull(
+                services.methodRegistry.find(KVGrpc.getRangeMethod().getFullMethodName())),
+            headers,
+            RangeRequest.getDefaultInstance(),
+            services.manualTimerEventLoop,
+            null);
+      }
+      Runnable bothRead = () -> arrivals.forEach(Runnable::run);
+
+      services.manualTimerEventLoop.execute(arrivals.get(0));
+      FairExecutor.Task alone = tasks.take();
+      assertEquals("a", alone.flow().client().name());
+      assertEquals(FairExecutor.TASK_OVERHEAD_BYTES + 2 * 24 + "namea".length(), alone.bytes());
+
+      List<FairExecutor.Task> shared = new ArrayList<>();
+      while (shared.size() < ReadHandler.MAX_QUEUED_SHARED_TASKS) {
+        services.manualTimerEventLoop.execute(bothRead);
+        shared.add(tasks.take());
+      }
+      assertEquals(
+          List.of(Flow.shared(Priority.NORMAL)),
+          shared.stream().map(FairExecutor.Task::flow).distinct().toList());
+      services.manualTimerEventLoop.execute(bothRead);
+      assertEquals("a", tasks.take().flow().client().name());
+      assertEquals("b", tasks.take().flow().client().name());
+
+      shared.get(0).run();
+      tasks.clear(); // A slow first read leaves the second one to a task of its own.
+      services.manualTimerEventLoop.execute(bothRead);
+      assertEquals(Flow.shared(Priority.NORMAL), tasks.take().flow());
     }
   }
 

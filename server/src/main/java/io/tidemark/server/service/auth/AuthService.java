@@ -202,9 +202,10 @@ public final class AuthService {
                 .passwordHasher()
                 .executor()
                 .execute(
-                    () ->
-                        ReadHandler.runOrFail(
-                            responder, () -> hashAndPropose(password, responder, change)));
+                    responder.task(
+                        () ->
+                            ReadHandler.runOrFail(
+                                responder, () -> hashAndPropose(password, responder, change))));
           } catch (RejectedExecutionException full) {
             responder.fail(EtcdError.TOO_MANY_REQUESTS);
           }
