@@ -1,6 +1,5 @@
 package io.tidemark.raftcore.propose;
 
-import io.tidemark.api.flow.ClientAccount;
 import io.tidemark.api.flow.Flow;
 import java.util.HashMap;
 import java.util.LongSummaryStatistics;
@@ -10,7 +9,7 @@ import java.util.concurrent.TimeUnit;
 /**
  * Detects whether some client proposes far fewer bytes than another. Only such a client gains from
  * few bytes in flight. For a single client or equal ones, large batches are better, because they
- * share the cost of an entry.
+ * share the cost of an entry. Each priority of a client counts as a client of its own.
  *
  * <p>Guarded by the proposer's lock.
  */
@@ -23,7 +22,7 @@ final class LightClientDetector {
   /** How long a light client is expected to propose again. */
   private static final long MEMORY_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-  private final Map<ClientAccount, long[]> bytesInPeriod = new HashMap<>();
+  private final Map<Flow, long[]> bytesInPeriod = new HashMap<>();
   private long periodStartNanos;
   private long lastSeenNanos;
   private boolean present;
@@ -44,7 +43,7 @@ final class LightClientDetector {
       periodStartNanos = nowNanos;
     }
     if (!flow.equals(Flow.INTERNAL)) {
-      bytesInPeriod.computeIfAbsent(flow.client(), client -> new long[1])[0] += bytes;
+      bytesInPeriod.computeIfAbsent(flow, absent -> new long[1])[0] += bytes;
     }
   }
 

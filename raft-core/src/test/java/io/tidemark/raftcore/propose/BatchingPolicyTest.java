@@ -25,6 +25,7 @@ class BatchingPolicyTest {
       new BatchingPolicy(
           RaftLimits.defaults(1 << 20), queue, inFlight, new WriteThrottle(Duration.ZERO));
   private final Flow busy = new Flow(new ClientAccount("busy"), Priority.NORMAL);
+  private Flow other = new Flow(new ClientAccount("other"), Priority.NORMAL);
   private long sequence = 1;
 
   /** What a second client proposes beside each MiB of the busy one. */
@@ -85,7 +86,7 @@ class BatchingPolicyTest {
       queue.add(Flow.INTERNAL, deadlines.register(ByteString.EMPTY, Runnable::run));
     }
     policy.onQueued(busy, 1 << 20, 0);
-    policy.onQueued(new Flow(new ClientAccount("other"), Priority.NORMAL), otherBytes, 0);
+    policy.onQueued(other, otherBytes, 0);
     policy.onQueued(busy, 1 << 20, 1_000_000_000);
     for (int round = 0; round < 100; round++) {
       ProposalBatch last;
@@ -114,6 +115,12 @@ class BatchingPolicyTest {
   void windowDoesNotApplyToEqualClients() {
     otherBytes = 1 << 19;
     assertEquals(1 << 20, settledBatchBytes(1_000_000, 0.01));
+  }
+
+  @Test
+  void windowAppliesToAnotherPriorityOfTheSameClient() {
+    other = new Flow(busy.client(), Priority.HIGH);
+    assertEquals(256 << 10, settledBatchBytes(1_000_000, 0.01));
   }
 
   @Test
