@@ -336,14 +336,25 @@ final class MemberWiring {
             authorizer, readHandler, writeHandler, readExecutors, responseHeaders, authManager)
         .register(methodRegistry);
     new HealthService(servingState).register(methodRegistry);
-    addProbeRoutes(
-        probeRouter,
-        metrics,
-        methodRegistry.clients(),
-        raft,
-        new RaftGauges(raft, raftConfig),
-        new ReplicaHealthChecks(
-            store, raft.statusReporter(), hasLeader, readHandler, readExecutors));
+    new HealthHandler(
+            new ReplicaHealthChecks(
+                store, raft.statusReporter(), hasLeader, readHandler, readExecutors),
+            metrics)
+        .register(probeRouter);
+    MetricsHandler metricsHandler =
+        newMetricsHandler(metrics, raft, new RaftGauges(raft, raftConfig));
+    ClientRegistry clients = methodRegistry.clients();
+    probeRouter.addGet(
+        "/metrics", metricsHandler.with(scrape -> ClientMetrics.addTo(scrape, clients)));
+    clientRouter.addGet(
+        "/metrics",
+        metricsHandler.with(
+            scrape -> {
+              // The client port must not reveal user names to a client that has not logged in.
+              if (!authorizer.authState().isEnabled()) {
+                ClientMetrics.addTo(scrape, clients);
+              }
+            }));
     addClientRoutes(clientRouter, raft, methodRegistry, readExecutors);
     clientRouter.addGet(
         "/debug/vars", new DebugVarsHandler(StartupLog.effectiveFlags(config), raft));
@@ -520,29 +531,21 @@ final class MemberWiring {
     return TransportServer.listen(transportConfig.forMetricsUrls(urls), noMethods, probeRouter);
   }
 
-  /** Registers the health and metrics endpoints. */
-  private void addProbeRoutes(
-      HttpRouter router,
-      MetricRegistry metrics,
-      ClientRegistry clients,
-      RaftMember raft,
-      RaftGauges raftGauges,
-      ReplicaHealthChecks healthChecks) {
-    new HealthHandler(healthChecks, metrics).register(router);
+  private MetricsHandler newMetricsHandler(
+      MetricRegistry metrics, RaftMember raft, RaftGauges raftGauges) {
     MemberGauges gauges =
         new MemberGauges(raft, version, config.limits().quotaBackendBytes(), readiness::isOpen);
     Consumer<Scrape> collector =
         scrape -> {
           gauges.addTo(scrape);
           raftGauges.addTo(scrape);
-          ClientMetrics.addTo(scrape, clients);
           addRejections(scrape, "client", transport);
           addRejections(scrape, "metrics", metricsTransport);
           addFeatureGates(scrape);
         };
     MetricsHandler handler = new MetricsHandler(config.name(), metrics, collector);
     closer.add("metrics handler", handler);
-    router.addGet("/metrics", handler);
+    return handler;
   }
 
   /** Exports the etcd feature gates that Tidemark implements. */

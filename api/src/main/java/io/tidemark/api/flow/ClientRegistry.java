@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
  * made a call.
  *
  * <p>For metrics, accounts are summed up in groups: each user is one, and so are the connections
- * from one host. If there are {@value #MAX_GROUPS} groups, a new one replaces the oldest that has
- * no open connection, or else counts as {@code other}. Thread-safe.
+ * from one host. If there are {@value #MAX_GROUPS} groups of its kind, a new one replaces the
+ * oldest that has no open connection, or else counts as {@code other}. Thread-safe.
  */
 public final class ClientRegistry {
   static final int MAX_GROUPS = 100;
@@ -31,7 +31,10 @@ public final class ClientRegistry {
   private final Map<ClientAccount, Group> open = new HashMap<>();
 
   @GuardedBy("this")
-  private final Map<String, Group> groups = new LinkedHashMap<>();
+  private final Map<String, Group> userGroups = new LinkedHashMap<>();
+
+  @GuardedBy("this")
+  private final Map<String, Group> hostGroups = new LinkedHashMap<>();
 
   @GuardedBy("this")
   private final Group other = new Group("other");
@@ -52,12 +55,13 @@ public final class ClientRegistry {
   }
 
   /** Opens the account of a connection. The caller must {@link #close} it. */
-  public ClientAccount openConnection(@Nullable SocketAddress remote) {
+  public synchronized ClientAccount openConnection(@Nullable SocketAddress remote) {
     if (remote instanceof InetSocketAddress inet && inet.getAddress() != null) {
       String host = inet.getAddress().getHostAddress();
-      return open((host.contains(":") ? "[" + host + "]" : host) + ":" + inet.getPort(), host);
+      return open(
+          (host.contains(":") ? "[" + host + "]" : host) + ":" + inet.getPort(), host, hostGroups);
     }
-    return open("unix", "unix");
+    return open("unix", "unix", hostGroups);
   }
 
   /**
@@ -80,13 +84,15 @@ public final class ClientRegistry {
       }
       nextUserCheck = Math.max(MAX_GROUPS, 2 * users.size());
     }
-    return users.computeIfAbsent(name, absent -> open("user:" + name, "user:" + name));
+    Map<String, Group> groups = userGroups;
+    return users.computeIfAbsent(name, absent -> open("user:" + name, "user:" + name, groups));
   }
 
-  private synchronized ClientAccount open(String name, String groupName) {
+  private synchronized ClientAccount open(
+      String name, String groupName, Map<String, Group> groups) {
     Group group = groups.get(groupName);
     if (group == null) {
-      group = evictIdleGroup() ? groups.computeIfAbsent(groupName, Group::new) : other;
+      group = evictIdleGroup(groups) ? groups.computeIfAbsent(groupName, Group::new) : other;
     }
     ClientAccount account = new ClientAccount(name);
     group.openAccounts++;
@@ -95,8 +101,7 @@ public final class ClientRegistry {
   }
 
   /** Returns whether a group can be added, after evicting one if necessary. */
-  @GuardedBy("this")
-  private boolean evictIdleGroup() {
+  private static boolean evictIdleGroup(Map<String, Group> groups) {
     Iterator<Group> oldestFirst = groups.values().iterator();
     while (groups.size() >= MAX_GROUPS && oldestFirst.hasNext()) {
       if (oldestFirst.next().openAccounts == 0) {
@@ -125,7 +130,8 @@ public final class ClientRegistry {
   /** Returns the current sums of each group, in a new account with the group's name. */
   public synchronized List<ClientAccount> groupTotals() {
     Map<Group, ClientAccount> totals = new LinkedHashMap<>();
-    groups.values().forEach(group -> addTo(totals, group, group.closed));
+    userGroups.values().forEach(group -> addTo(totals, group, group.closed));
+    hostGroups.values().forEach(group -> addTo(totals, group, group.closed));
     addTo(totals, other, other.closed);
     open.forEach((account, group) -> addTo(totals, group, account));
     return List.copyOf(totals.values());

@@ -58,6 +58,15 @@ final class ClientRegistryTest {
   }
 
   @Test
+  void hostsDoNotDisplaceUsers() throws UnknownHostException {
+    for (int host = 0; host < 150; host++) {
+      connect(host, 1);
+    }
+    registry.user("late", name -> true).add(Usage.REQUESTS, 7);
+    assertEquals(7, totals(Usage.REQUESTS).get("user:late"));
+  }
+
+  @Test
   void accountsOfDeletedUsersAreClosed() {
     ClientAccount root = registry.user("root", "root"::equals);
     for (int i = 0; i < 1000; i++) {

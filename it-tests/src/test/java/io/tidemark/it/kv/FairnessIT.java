@@ -23,8 +23,11 @@ import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.api.etcdserverpb.TxnRequest;
 import io.tidemark.it.support.ResourceIntensive;
 import io.tidemark.tools.client.MemberClient;
+import io.tidemark.tools.client.MemberMetrics;
 import io.tidemark.tools.harness.ClusterSpec;
 import io.tidemark.tools.harness.ProcessCluster;
+import io.tidemark.tools.process.PortAllocator;
+import java.net.URI;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -86,7 +89,11 @@ final class FairnessIT {
   @EnumSource(names = {"SMALL_PUTS", "SCANS"})
   void userGetsOneShareOverManyConnections(Load load) throws Exception {
     List<MemberClient> connections = new ArrayList<>();
-    try (ProcessCluster cluster = ClusterSpec.of(1).flags("--memory-bytes=536870912").start()) {
+    URI metricsUrl = URI.create("http://127.0.0.1:" + PortAllocator.allocate());
+    try (ProcessCluster cluster =
+        ClusterSpec.of(1)
+            .flags("--memory-bytes=536870912", "--listen-metrics-urls=" + metricsUrl)
+            .start()) {
       AuthGrpc.AuthBlockingStub auth = cluster.client(0).auth();
       for (String user : List.of("root", "noisy")) {
         var added =
@@ -114,10 +121,9 @@ final class FairnessIT {
                 .range(RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("k")).build());
       }
       run(load, channels, cluster.client(0).login("root", "secret"));
-      assertTrue(
-          cluster.metrics(0).get("tidemark_client_rejections_total{client=\"user:noisy\"}") > 0);
-      assertEquals(
-          0, cluster.metrics(0).get("tidemark_client_rejections_total{client=\"user:root\"}"));
+      MemberMetrics metrics = MemberMetrics.of(metricsUrl);
+      assertTrue(metrics.get("tidemark_client_rejections_total{client=\"user:noisy\"}") > 0);
+      assertEquals(0, metrics.get("tidemark_client_rejections_total{client=\"user:root\"}"));
     } finally {
       connections.forEach(MemberClient::close);
     }

@@ -4,7 +4,6 @@ import com.codahale.metrics.MetricRegistry;
 import com.google.protobuf.ByteString;
 import io.tidemark.api.concurrent.DaemonThreads;
 import io.tidemark.server.http.HttpHandler;
-import io.tidemark.server.http.ServerHttpRequest;
 import io.tidemark.server.http.ServerHttpResponse;
 import io.tidemark.server.metrics.ProcessMetrics;
 import io.tidemark.server.metrics.Scrape;
@@ -23,7 +22,7 @@ import java.util.function.Consumer;
  * <p>A scrape reads files and the store, so it runs on a dedicated thread. At most 64 scrapes are
  * queued; further requests get status 503.
  */
-public final class MetricsHandler implements HttpHandler, AutoCloseable {
+public final class MetricsHandler implements AutoCloseable {
   private static final int MAX_QUEUED_SCRAPES = 64;
 
   private final MetricRegistry registry;
@@ -49,10 +48,14 @@ public final class MetricsHandler implements HttpHandler, AutoCloseable {
     executor.allowCoreThreadTimeOut(true);
   }
 
-  @Override
-  public CompletionStage<ServerHttpResponse> handle(ServerHttpRequest request) {
+  /** Returns the handler for one listener, which adds the metrics that depend on the listener. */
+  public HttpHandler with(Consumer<Scrape> furtherMetrics) {
+    return request -> submit(collector.andThen(furtherMetrics));
+  }
+
+  private CompletionStage<ServerHttpResponse> submit(Consumer<Scrape> source) {
     try {
-      return CompletableFuture.supplyAsync(this::scrape, executor);
+      return CompletableFuture.supplyAsync(() -> scrape(source), executor);
     } catch (RejectedExecutionException e) {
       return CompletableFuture.completedFuture(
           ServerHttpResponse.text(503, "too many concurrent scrapes, or the member is stopping\n"));
@@ -64,9 +67,9 @@ public final class MetricsHandler implements HttpHandler, AutoCloseable {
     executor.shutdown();
   }
 
-  private ServerHttpResponse scrape() {
+  private ServerHttpResponse scrape(Consumer<Scrape> source) {
     Scrape scrape = new Scrape();
-    collector.accept(scrape);
+    source.accept(scrape);
     scrape.addAll(registry);
     ProcessMetrics.addTo(scrape);
     return ServerHttpResponse.of(

@@ -1,8 +1,12 @@
 package io.tidemark.server.http.probes;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.protobuf.ByteString;
+import io.tidemark.api.etcdserverpb.KVGrpc;
+import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.server.testing.SingleMemberCluster;
 import io.tidemark.server.testing.TestPortAllocator;
 import java.net.URI;
@@ -29,7 +33,8 @@ class MetricsPortTest {
   void showsMetricsAndHealthAndNothingElse(@TempDir Path data) throws Exception {
     int port = TestPortAllocator.take();
     try (SingleMemberCluster server =
-        SingleMemberCluster.start(data, "--listen-metrics-urls=http://127.0.0.1:" + port)) {
+        SingleMemberCluster.start(
+            data, "--bcrypt-cost=4", "--listen-metrics-urls=http://127.0.0.1:" + port)) {
       assertEquals("{\"health\":\"true\",\"reason\":\"\"}", get(port, "/health").body());
       assertEquals("ok\n", get(port, "/readyz").body());
       assertTrue(get(port, "/metrics").body().contains("\netcd_server_has_leader 1\n"));
@@ -40,6 +45,20 @@ class MetricsPortTest {
       assertEquals(200, get(clientPort, "/version").statusCode());
       assertEquals(200, get(clientPort, "/metrics").statusCode());
       assertEquals(404, get(clientPort, "/nothing").statusCode());
+
+      // With authentication, only the metrics port names clients.
+      assertTrue(get(clientPort, "/metrics").body().contains("\ntidemark_client_requests_total{"));
+      server.enableAuth();
+      var put =
+          KVGrpc.newBlockingStub(server.asRoot("r"))
+              .put(PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("k")).build());
+      assertTrue(
+          get(port, "/metrics")
+              .body()
+              .contains("\ntidemark_client_requests_total{client=\"user:root\"} 1\n"));
+      String onClientPort = get(clientPort, "/metrics").body();
+      assertTrue(onClientPort.contains("\netcd_server_has_leader 1\n"));
+      assertFalse(onClientPort.contains("tidemark_client_"));
     }
   }
 }
