@@ -253,7 +253,8 @@ public final class RaftMember implements AutoCloseable {
             writeMetrics,
             e -> onFatalError("proposing", e));
     this.diskSpace =
-        new DiskSpaceMonitor(config, replica, proposer, snapshotter::triggerAtNextEntry);
+        new DiskSpaceMonitor(
+            config, replica, proposer, snapshotter::triggerAtNextEntry, node::isReadReplica);
     this.readIndexBatcher =
         new ReadIndexBatcher(
             leaderClient, appliedIndex, config.requestTimeout(), executors.completion);

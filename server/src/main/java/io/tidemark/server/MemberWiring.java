@@ -418,6 +418,7 @@ final class MemberWiring {
             raft.proposals(),
             config.limits().quotaBackendBytes(),
             raft::isDiskSpaceLow,
+            raft.statusReporter()::isReadReplica,
             raftConfig.memberId());
     new KvService(
             authorizer,

@@ -21,6 +21,8 @@ import io.tidemark.tools.harness.ClusterSpec;
 import io.tidemark.tools.harness.ProcessCluster;
 import io.tidemark.tools.harness.TmpfsDisk;
 import io.tidemark.tools.process.Await;
+import io.tidemark.tools.process.MemberProcess;
+import io.tidemark.tools.process.MemberSpec;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -117,6 +119,39 @@ class DiskSpaceIT {
     disarm(client);
     put(client, "key", 1).orThrow();
     assertEquals(List.of(), alarms(client));
+  }
+
+  @Test
+  @Tag("long")
+  void readReplicaWithoutSpaceStopsNoWrites() throws IOException {
+    ProcessCluster cluster = clusters.start(ClusterSpec.of(1).smallDisks(Set.of(1)));
+    MemberClient voter = cluster.client(0);
+    MemberProcess process = cluster.member(cluster.allocateMember());
+    MemberSpec spec = process.spec();
+    voter.withHeader("tidemark-read-replica", "true").memberAdd(spec.peerUrl(), true).orThrow();
+    process.setSpec(
+        spec.withInitialCluster(
+            cluster.member(0).spec().initialCluster() + ",m1=" + spec.peerUrl(),
+            List.of("--initial-cluster-state=existing", "--quota-backend-bytes=500000")));
+    process.start();
+    cluster.awaitServing(1);
+    MemberClient replica = cluster.client(1);
+
+    assertEquals(NO_SPACE, put(replica, "key", 1 << 20).describe());
+    put(voter, "key", 1 << 20).orThrow();
+
+    int fillerBytes = (int) spec.dataDir().toFile().getUsableSpace() - (30 << 20);
+    Files.write(spec.dataDir().resolve("filler"), new byte[fillerBytes]);
+    Await.until(
+        "the warning",
+        TIMEOUT,
+        () -> process.recentOutput().contains("this read replica stops when it is full"));
+    for (int i = 0; i < 80; i++) {
+      put(voter, "key", 1 << 20).orThrow();
+    }
+    assertEquals(1, process.awaitExit(TIMEOUT));
+    put(voter, "key", 1).orThrow();
+    assertEquals(List.of(), alarms(voter));
   }
 
   private CallResult<PutResponse> put(MemberClient client, String key, int bytes) {

@@ -9,13 +9,16 @@ import io.tidemark.statemachine.command.Command;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.spi.LoggingEventBuilder;
 
 /**
  * Raises the NOSPACE alarm when the file system of the data directory or of {@code --wal-dir} has
  * less free space than its reserve. The reserve is left for deletions, compactions and the alarm
- * itself. Every member checks its own disks, because it stores the writes of all members.
+ * itself. Every member checks its own disks, because it stores the writes of all members. A read
+ * replica only logs a warning, because it must never stop the writes of the cluster.
  *
  * <p>Old snapshots hold hard links to files that the store has deleted, and with writes stopped no
  * new snapshot would replace them. While space is low, the monitor therefore requests snapshots and
@@ -32,9 +35,8 @@ public final class DiskSpaceMonitor {
   private static final Duration SNAPSHOT_INTERVAL = Duration.ofSeconds(10);
 
   // The base reserve is the size of the store, within these bounds. The upper one covers the Raft
-  // log at
-  // its largest and the output of a RocksDB compaction. The lower one lets a small store run on a
-  // nearly full disk, as in a test.
+  // log at its largest and the output of a RocksDB compaction. The lower one lets a small store run
+  // on a nearly full disk, as in a test.
   private static final long MIN_BASE_RESERVE_BYTES = 256L << 20;
   private static final long MAX_BASE_RESERVE_BYTES = 1L << 30;
 
@@ -48,6 +50,7 @@ public final class DiskSpaceMonitor {
   private final LocalReplica replica;
   private final Proposals proposals;
   private final Runnable requestSnapshot;
+  private final BooleanSupplier readReplica;
   private final AlarmMember alarm;
   private CompletableFuture<?> proposal = CompletableFuture.completedFuture(null);
   private long lastProposalNanos = System.nanoTime();
@@ -58,11 +61,13 @@ public final class DiskSpaceMonitor {
       RaftMemberConfig config,
       LocalReplica replica,
       Proposals proposals,
-      Runnable requestSnapshot) {
+      Runnable requestSnapshot,
+      BooleanSupplier readReplica) {
     this.config = config;
     this.replica = replica;
     this.proposals = proposals;
     this.requestSnapshot = requestSnapshot;
+    this.readReplica = readReplica;
     this.alarm =
         AlarmMember.newBuilder().setMemberID(config.memberId()).setAlarm(AlarmType.NOSPACE).build();
   }
@@ -99,19 +104,23 @@ public final class DiskSpaceMonitor {
       return false;
     }
     long now = System.nanoTime();
-    if (available >= reserve) {
+    boolean belowReserve = available < reserve;
+    if (!belowReserve || readReplica.getAsBoolean()) {
       // RocksDB may only be rewriting files that snapshots still link to.
       if (now - lastSnapshotNanos >= SNAPSHOT_INTERVAL.toNanos()) {
         lastSnapshotNanos = now;
         requestSnapshot.run();
+        if (belowReserve) {
+          warning(directory, available, reserve)
+              .log(
+                  "file system is almost full; this read replica stops when it is full."
+                      + " Free up space");
+        }
       }
-      return false;
+      return belowReserve;
     }
     if (idle && (!raised || now - lastProposalNanos >= SNAPSHOT_INTERVAL.toNanos())) {
-      LOG.atWarn()
-          .addKeyValue("path", directory)
-          .addKeyValue("available-bytes", available)
-          .addKeyValue("reserve-bytes", reserve)
+      warning(directory, available, reserve)
           .log(
               "file system is almost full; raising alarm. Free up space, or delete keys,"
                   + " compact and defragment, and then run `alarm disarm`");
@@ -120,5 +129,12 @@ public final class DiskSpaceMonitor {
       proposal = proposals.propose(new Command.RaiseAlarm(alarm));
     }
     return true;
+  }
+
+  private static LoggingEventBuilder warning(Path directory, long available, long reserve) {
+    return LOG.atWarn()
+        .addKeyValue("path", directory)
+        .addKeyValue("available-bytes", available)
+        .addKeyValue("reserve-bytes", reserve);
   }
 }

@@ -20,6 +20,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Enforces the backend quota, like etcd's {@code BackendQuota}. A request that would exceed the
  * quota is rejected and raises the NOSPACE alarm, which then blocks such requests on every member.
+ * A read replica rejects the request without the alarm, because it must never stop the writes of
+ * the cluster.
  *
  * <p>Only the member that receives the request checks its own size, using etcd's cost estimates.
  * Thread-safe; no method blocks.
@@ -38,6 +40,7 @@ public final class BackendQuota {
   private final Proposals proposals;
   private final long quotaBytes;
   private final BooleanSupplier diskSpaceLow;
+  private final BooleanSupplier readReplica;
   private final AlarmMember alarm;
   private final AtomicBoolean raisingAlarm = new AtomicBoolean();
 
@@ -46,6 +49,7 @@ public final class BackendQuota {
    *
    * @param quotaBytes the maximum size of the store; negative for no limit
    * @param diskSpaceLow whether a file system of this member is almost full
+   * @param readReplica whether this member is a read replica
    * @param memberId the member ID to put in the NOSPACE alarm
    */
   public BackendQuota(
@@ -53,7 +57,9 @@ public final class BackendQuota {
       Proposals proposals,
       long quotaBytes,
       BooleanSupplier diskSpaceLow,
+      BooleanSupplier readReplica,
       long memberId) {
+    this.readReplica = readReplica;
     this.diskSpaceLow = diskSpaceLow;
     this.store = store;
     this.proposals = proposals;
@@ -77,7 +83,9 @@ public final class BackendQuota {
     if (cost == 0 || quotaBytes < 0 || store.logicalBytes() + cost < quotaBytes) {
       return true;
     }
-    if (store.alarms().all().contains(alarm) || !raisingAlarm.compareAndSet(false, true)) {
+    if (readReplica.getAsBoolean()
+        || store.alarms().all().contains(alarm)
+        || !raisingAlarm.compareAndSet(false, true)) {
       onRejected.accept(EtcdError.NO_SPACE);
       return false;
     }

@@ -81,7 +81,7 @@ public final class ServiceFixture implements AutoCloseable {
     store = intercept(LocalStore.class, raft.store());
     proposals = intercept(Proposals.class, raft.proposals());
     authorizer = new Authorizer(new AnonymousAuthenticator(), store.authStore(), raft.reads());
-    backendQuota = new BackendQuota(store, proposals, -1, () -> false, 2);
+    backendQuota = new BackendQuota(store, proposals, -1, () -> false, () -> false, 2);
     leaderLossMonitor = new LeaderLossMonitor("direct", () -> true, Duration.ofHours(1));
   }
 
