@@ -2,6 +2,7 @@ package io.tidemark.api.flow;
 
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLongArray;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What one client uses on this member. A client is a user or, without authentication, a connection.
@@ -48,6 +49,9 @@ public final class ClientAccount {
   private final String name;
   private final AtomicLongArray usage = new AtomicLongArray(Usage.ALL.size());
 
+  /** Null until a user calls on this connection, and this account once a second user has. */
+  private volatile @Nullable ClientAccount soleUser;
+
   public ClientAccount(String name) {
     this.name = name;
   }
@@ -68,6 +72,18 @@ public final class ClientAccount {
   /** Returns {@code user:NAME}, or the address and port of a connection. */
   public String name() {
     return name;
+  }
+
+  /** Records that a user has made a call on this connection. Call on its event loop. */
+  public void recordUser(ClientAccount user) {
+    ClientAccount previous = soleUser;
+    soleUser = previous == null || previous.name.equals(user.name) ? user : this;
+  }
+
+  /** Returns the only user of this connection so far, or this account if it had none or several. */
+  public ClientAccount soleUserOrSelf() {
+    ClientAccount user = soleUser;
+    return user == null ? this : user;
   }
 
   public void add(Usage quantity, long delta) {

@@ -41,15 +41,23 @@ public final class CallMemoryLimiter {
   /**
    * Acquires the bytes if they fit within the limit. After a successful call, the caller must
    * {@link #release} them.
+   *
+   * <p>The user of the call is not known yet, so the share of the connection's only user so far
+   * applies. A rejection after {@link #transfer} comes too late for a burst over many connections,
+   * because the calls hold their memory until the event loop has read all of them and writes the
+   * rejections.
+   *
+   * @param client the account of the connection
    */
   public boolean tryAcquire(ClientAccount client, long bytes) {
-    if (ClientAccount.isWithinShare(
-        client.get(Usage.CALL_BYTES), maxBytes - usedBytes.addAndGet(bytes))) {
+    ClientAccount user = client.soleUserOrSelf();
+    long held = client.get(Usage.CALL_BYTES) + (user == client ? 0 : user.get(Usage.CALL_BYTES));
+    if (ClientAccount.isWithinShare(held, maxBytes - usedBytes.addAndGet(bytes))) {
       client.add(Usage.CALL_BYTES, bytes);
       return true;
     }
     usedBytes.addAndGet(-bytes);
-    client.add(Usage.REJECTIONS, 1);
+    user.add(Usage.REJECTIONS, 1);
     return false;
   }
 

@@ -89,6 +89,7 @@ public final class InboundBytesLimiter extends ServerStreamTracer {
     if (previous == null || previous == caller) {
       return true;
     }
+    previous.recordUser(caller);
     connection = previous;
     client = caller;
     previous.add(Usage.INBOUND_BYTES, -bytes);
