@@ -141,12 +141,12 @@ final class ManualCompactionScheduler implements AutoCloseable {
     // bytes rewritten per written byte and the wasted space.
     long minGarbageBytes = force ? 1 : Math.max(thresholdBytes, logicalBytes.getAsLong());
     return ValueGarbageCollector.garbageBytes(backend) < minGarbageBytes
-        || ValueGarbageCollector.collect(backend, options, this::awaitSpace);
+        || ValueGarbageCollector.collect(backend, options, logicalBytes, this::awaitSpace);
   }
 
   /** Waits until {@code bytes} can be written and half of the free disk space remains. */
-  private boolean awaitSpace(long bytes) {
-    for (int second = 0; backend.availableDiskBytes() / 2 < bytes; second++) {
+  private boolean awaitSpace(LongSupplier bytes) {
+    for (int second = 0; backend.availableDiskBytes() / 2 < bytes.getAsLong(); second++) {
       synchronized (lock) {
         if (stopped || second == SPACE_TIMEOUT_SECONDS) {
           return false;

@@ -10,6 +10,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.LongPredicate;
+import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import org.rocksdb.CompactRangeOptions;
 
 /**
@@ -59,12 +61,16 @@ final class ValueGarbageCollector {
    * Deletes the listed values and rewrites their SST files. Views that are already open can still
    * read the values. They stay listed if the rewrite fails or is cancelled, so that it is repeated.
    *
-   * @param awaitSpace waits for the given bytes of free disk space, and returns false if it gives
-   *     up
+   * @param logicalBytes the size of the store without its garbage
+   * @param awaitSpace waits for the supplied bytes of free disk space, and returns false if it
+   *     gives up
    * @return whether the files were rewritten
    */
   static boolean collect(
-      RocksDbBackend backend, CompactRangeOptions options, LongPredicate awaitSpace) {
+      RocksDbBackend backend,
+      CompactRangeOptions options,
+      LongSupplier logicalBytes,
+      Predicate<LongSupplier> awaitSpace) {
     long oldest = Long.MAX_VALUE;
     long newest = 0;
     SerializedWriteBatch tombstones = new SerializedWriteBatch(0);
@@ -83,8 +89,18 @@ final class ValueGarbageCollector {
         unlisting.delete(backend.columnFamilyId(ColumnFamily.META), rows.key());
       }
     }
+    long deleted = backend.latestSequence();
     backend.flush();
-    boolean rewritten = rewrite(backend, oldest, newest + 1, options, awaitSpace);
+    // Files that are mostly garbage can be rewritten on an almost full disk, unless an older view
+    // makes RocksDB copy the garbage too.
+    LongPredicate awaitSpaceToRewrite =
+        fileBytes ->
+            awaitSpace.test(
+                () ->
+                    backend.hasSnapshotBefore(deleted)
+                        ? fileBytes
+                        : Math.min(fileBytes, logicalBytes.getAsLong()));
+    boolean rewritten = rewrite(backend, oldest, newest + 1, options, awaitSpaceToRewrite);
     if (rewritten) {
       backend.write(unlisting.toBytes());
     }

@@ -583,6 +583,21 @@ public final class RocksDbBackend {
     }
   }
 
+  /** Returns RocksDB's sequence number of the latest write. */
+  public long latestSequence() {
+    return db.getLatestSequenceNumber();
+  }
+
+  /** Returns whether an open snapshot does not include the write with that sequence number. */
+  public boolean hasSnapshotBefore(long sequence) {
+    try {
+      long oldest = db.getLongProperty("rocksdb.oldest-snapshot-sequence"); // 0 if there is none
+      return oldest != 0 && oldest < sequence;
+    } catch (RocksDBException e) {
+      throw storageException("reading a property", e);
+    }
+  }
+
   /** Returns the free space of the store's file system, or the maximum if it reports no size. */
   public long availableDiskBytes() {
     File directory = new File(db.getName());

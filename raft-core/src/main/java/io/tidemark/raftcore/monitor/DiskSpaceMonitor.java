@@ -1,6 +1,7 @@
 package io.tidemark.raftcore.monitor;
 
 import io.tidemark.api.etcdserverpb.AlarmMember;
+import io.tidemark.api.etcdserverpb.AlarmRequest;
 import io.tidemark.api.etcdserverpb.AlarmType;
 import io.tidemark.raftcore.apply.LocalReplica;
 import io.tidemark.raftcore.config.RaftMemberConfig;
@@ -22,7 +23,7 @@ import org.slf4j.spi.LoggingEventBuilder;
  *
  * <p>Old snapshots hold hard links to files that the store has deleted, and with writes stopped no
  * new snapshot would replace them. While space is low, the monitor therefore requests snapshots and
- * proposes the alarm again, since only an applied entry starts one. The requests begin at twice the
+ * proposes an entry, since only an applied entry starts one. The requests begin at twice the
  * reserve.
  *
  * <p>{@link #tick} is confined to one thread, and blocks on the file system.
@@ -110,6 +111,10 @@ public final class DiskSpaceMonitor {
       if (now - lastSnapshotNanos >= SNAPSHOT_INTERVAL.toNanos()) {
         lastSnapshotNanos = now;
         requestSnapshot.run();
+        if (raised && idle) {
+          // This entry changes nothing. Raising the alarm again could undo an operator's disarm.
+          proposal = proposals.propose(new Command.Alarm(AlarmRequest.getDefaultInstance()));
+        }
         if (belowReserve) {
           warning(directory, available, reserve)
               .log(
