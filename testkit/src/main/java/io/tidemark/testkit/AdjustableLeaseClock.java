@@ -12,7 +12,7 @@ import java.util.function.LongSupplier;
  * <p>After {@link #advance}, expired leases are revoked within about a second, because a leader
  * that detects a clock jump first processes the keep-alives that may have arrived meanwhile. A
  * keep-alive that was in flight when its sender stopped may be among them, and still renews its
- * lease.
+ * lease. Each jump starts that wait again, so advance the clock once, and then wait for the expiry.
  */
 public final class AdjustableLeaseClock {
   private final LongSupplier systemClock;

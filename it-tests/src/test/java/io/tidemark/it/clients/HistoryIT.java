@@ -97,14 +97,11 @@ final class HistoryIT {
       String empty = mark();
       ctl("put k 1");
       String first = mark();
-      ctl("put k 2 --lease=" + ctl("lease grant 100").split(" ", -1)[1]);
-      Await.until(
-          "the expiry",
-          TIMEOUT,
-          () -> {
-            cluster.leaseClock().advance(Duration.ofSeconds(50));
-            return ctl("get k").isEmpty();
-          });
+      String lease = ctl("lease grant 100").split(" ", -1)[1];
+      ctl("put k 2 --lease=" + lease);
+      ctl("lease keep-alive --once " + lease); // the leader has then started the TTL
+      cluster.leaseClock().advance(Duration.ofSeconds(101));
+      Await.until("the expiry", TIMEOUT, () -> ctl("get k").isEmpty());
       for (String command :
           List.of(
               "user add root:p", "user grant-role root root", "user add ann:p", "auth enable")) {
