@@ -54,7 +54,8 @@ class MemoryBudgetIT {
   private static final Set<String> OVERLOAD_OUTCOMES =
       Set.of(
           "OK",
-          "RESOURCE_EXHAUSTED etcdserver: too many requests",
+          "RESOURCE_EXHAUSTED etcdserver: too many requests", // from the transport
+          "UNKNOWN etcdserver: too many requests", // from a full queue, with etcd's code
           "UNAVAILABLE etcdserver: request timed out");
 
   @RegisterExtension final ClustersExtension clusters = ClustersExtension.perTest();
