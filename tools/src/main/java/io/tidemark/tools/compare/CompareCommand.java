@@ -78,7 +78,7 @@ final class CompareCommand implements Callable<Integer> {
 
   @Option(
       names = "--fresh-pairs",
-      defaultValue = "2",
+      defaultValue = "3",
       description =
           "--pairs for the rows that start a new cluster for every run (default: ${DEFAULT-VALUE}).")
   private int freshPairs;
