@@ -330,8 +330,9 @@ class ConsoleIT {
     fixture.putBytes(
         ByteString.copyFrom(new byte[] {'e', 'v', 'i', 'l', (byte) 0xff, (byte) 0xc0, '/', 0, 'z'}),
         ByteString.copyFrom(new byte[] {(byte) 0xff, (byte) 0xfe, 'm', 'z'}));
-    browserPage.press("3");
-    browserPage.press("/");
+    // Both keys arrive before any other task runs, as they may from a fast typist.
+    browserPage.evaluate(
+        "['3', '/'].map(key => document.body.dispatchEvent(new KeyboardEvent('keydown', {key, bubbles: true}))).length");
     browserPage.type("evil");
     browserPage.press("Enter");
     browserPage.press("Escape");

@@ -135,6 +135,13 @@ function toggleTheme() {
   localStorage.setItem(THEME_KEY, root.dataset.theme);
 }
 
+// Setting location.hash would switch in a later task, so the next key could reach the previous view.
+function navigate(hash) {
+  if (location.hash === hash) return;
+  history.pushState(null, "", hash);
+  route();
+}
+
 function onKeyDown(event) {
   if (event.ctrlKey || event.metaKey || event.altKey || event.defaultPrevented || help.open) return;
   const field = event.target.closest("input:not([type=range]), textarea, select");
@@ -146,9 +153,7 @@ function onKeyDown(event) {
   const number = Number(event.key);
   const action =
     number >= 1 && number <= VIEWS.length
-      ? () => {
-          location.hash = `#/${VIEWS[number - 1][0]}`;
-        }
+      ? () => navigate(`#/${VIEWS[number - 1][0]}`)
       : { "?": () => help.showModal(), d: toggleTheme }[event.key] ?? current?.keys?.[event.key];
   if (!action) return;
   event.preventDefault();
