@@ -86,7 +86,7 @@ class SnapshotInstallCrashIT {
   @RegisterExtension final ClustersExtension clustersExtension = ClustersExtension.perTest();
 
   @Test
-  @Tag("chaos")
+  @Tag("long")
   void recoversFromKillInEachInstallPhase() {
     killInEachPhase(20);
   }

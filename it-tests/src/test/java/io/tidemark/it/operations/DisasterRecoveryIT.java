@@ -46,6 +46,7 @@ class DisasterRecoveryIT {
   @RegisterExtension final ClustersExtension clustersExtension = ClustersExtension.perTest();
 
   @Test
+  @Tag("long")
   void restoresClusterFromSurvivorsSnapshot() throws IOException {
     assumeTrue(Product.underTest() == Product.TIDEMARK, "applies only to Tidemark");
     ProcessCluster cluster = clustersExtension.start(ClusterSpec.of(3));

@@ -262,6 +262,7 @@ class MembershipIT {
   }
 
   @Test
+  @Tag("long")
   void replacesDeadMemberAndUpdatesPeerUrl() throws IOException {
     cluster = clustersExtension.start(ClusterSpec.of(3));
     List<KvOperation> history = new ArrayList<>();
