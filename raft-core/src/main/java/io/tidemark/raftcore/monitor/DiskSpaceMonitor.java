@@ -13,7 +13,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.slf4j.spi.LoggingEventBuilder;
 
 /**
  * Raises the NOSPACE alarm when the file system of the data directory or of {@code --wal-dir} has
@@ -54,7 +53,6 @@ public final class DiskSpaceMonitor {
   private final BooleanSupplier readReplica;
   private final AlarmMember alarm;
   private CompletableFuture<?> proposal = CompletableFuture.completedFuture(null);
-  private long lastProposalNanos = System.nanoTime();
   private long lastSnapshotNanos = System.nanoTime();
   private volatile boolean low;
 
@@ -106,40 +104,35 @@ public final class DiskSpaceMonitor {
     }
     long now = System.nanoTime();
     boolean belowReserve = available < reserve;
-    if (!belowReserve || readReplica.getAsBoolean()) {
-      // RocksDB may only be rewriting files that snapshots still link to.
-      if (now - lastSnapshotNanos >= SNAPSHOT_INTERVAL.toNanos()) {
-        lastSnapshotNanos = now;
-        requestSnapshot.run();
-        if (raised && idle) {
-          // This entry changes nothing. Raising the alarm again could undo an operator's disarm.
-          proposal = proposals.propose(new Command.Alarm(AlarmRequest.getDefaultInstance()));
-        }
-        if (belowReserve) {
-          warning(directory, available, reserve)
-              .log(
-                  "file system is almost full; this read replica stops when it is full."
-                      + " Free up space");
-        }
-      }
+    boolean raise = belowReserve && !raised && !readReplica.getAsBoolean();
+    if (!idle || (!raise && now - lastSnapshotNanos < SNAPSHOT_INTERVAL.toNanos())) {
       return belowReserve;
     }
-    if (idle && (!raised || now - lastProposalNanos >= SNAPSHOT_INTERVAL.toNanos())) {
-      warning(directory, available, reserve)
-          .log(
-              "file system is almost full; raising alarm. Free up space, or delete keys,"
-                  + " compact and defragment, and then run `alarm disarm`");
-      lastProposalNanos = now;
-      requestSnapshot.run();
-      proposal = proposals.propose(new Command.RaiseAlarm(alarm));
+    if (belowReserve) {
+      warn(directory, available, reserve);
     }
-    return true;
+    // Even above the reserve, snapshots may link to files that RocksDB has rewritten.
+    lastSnapshotNanos = now;
+    requestSnapshot.run();
+    if (raise) {
+      proposal = proposals.propose(new Command.RaiseAlarm(alarm));
+    } else if (raised) {
+      // This entry changes nothing. Raising the alarm again could undo an operator's disarm.
+      proposal = proposals.propose(new Command.Alarm(AlarmRequest.getDefaultInstance()));
+    }
+    return belowReserve;
   }
 
-  private static LoggingEventBuilder warning(Path directory, long available, long reserve) {
-    return LOG.atWarn()
+  private void warn(Path directory, long available, long reserve) {
+    LOG.atWarn()
         .addKeyValue("path", directory)
         .addKeyValue("available-bytes", available)
-        .addKeyValue("reserve-bytes", reserve);
+        .addKeyValue("reserve-bytes", reserve)
+        .log(
+            readReplica.getAsBoolean()
+                ? "file system is almost full; this read replica stops when it is full."
+                    + " Free up space"
+                : "file system is almost full; raising alarm. Free up space, or delete keys,"
+                    + " compact and defragment, and then run `alarm disarm`");
   }
 }

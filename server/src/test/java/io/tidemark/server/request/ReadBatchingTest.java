@@ -22,7 +22,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -37,20 +39,7 @@ final class ReadBatchingTest {
     try (SingleMemberCluster server = SingleMemberCluster.start(data);
         ServiceFixture services = new ServiceFixture(server.member)) {
       BlockingQueue<Runnable> tasks = new LinkedBlockingQueue<>();
-      ReadHandler readHandler = services.newReadHandler(services.readExecutors.scans());
-      List<Runnable> arrivals = new ArrayList<>();
-      services.methodRegistry.add(
-          KVGrpc.getRangeMethod(),
-          RangeRequest.parser(),
-          (request, responder) ->
-              arrivals.add(
-                  () ->
-                      readHandler.readKey(
-                          true,
-                          tasks::add,
-                          RequiredPermission.NONE,
-                          responder,
-                          view -> slowEcho(request))));
+      List<Runnable> arrivals = deferReads(services, true, tasks::add, ReadBatchingTest::slowEcho);
       List<FakeServerCall> calls = new ArrayList<>();
       for (int i = 0; i < 3; i++) {
         RangeRequest request =
@@ -84,20 +73,12 @@ final class ReadBatchingTest {
               new CallClassifier.Classification(
                   Objects.requireNonNull(clients.get(headers.get(name))), range -> requested));
       BlockingQueue<FairExecutor.Task> tasks = new LinkedBlockingQueue<>();
-      ReadHandler readHandler = services.newReadHandler(services.readExecutors.scans());
-      List<Runnable> arrivals = new ArrayList<>();
-      services.methodRegistry.add(
-          KVGrpc.getRangeMethod(),
-          RangeRequest.parser(),
-          (request, responder) ->
-              arrivals.add(
-                  () ->
-                      readHandler.readKey(
-                          false,
-                          task -> tasks.add((FairExecutor.Task) task),
-                          RequiredPermission.NONE,
-                          responder,
-                          view -> CompositeMessage.of(request.getKey()))));
+      List<Runnable> arrivals =
+          deferReads(
+              services,
+              false,
+              task -> tasks.add((FairExecutor.Task) task),
+              request -> CompositeMessage.of(request.getKey()));
       for (String client : List.of("a", "b")) {
         Metadata headers = new Metadata();
         headers.put(name, client);
@@ -142,5 +123,30 @@ final class ReadBatchingTest {
       Thread.onSpinWait();
     }
     return CompositeMessage.of(request.getKey());
+  }
+
+  /**
+   * Registers Range, and returns a list to which each call adds the action that starts its read.
+   */
+  private static List<Runnable> deferReads(
+      ServiceFixture services,
+      boolean linearizable,
+      Executor executor,
+      Function<RangeRequest, CompositeMessage> read) {
+    ReadHandler readHandler = services.newReadHandler(services.readExecutors.scans());
+    List<Runnable> arrivals = new ArrayList<>();
+    services.methodRegistry.add(
+        KVGrpc.getRangeMethod(),
+        RangeRequest.parser(),
+        (request, responder) ->
+            arrivals.add(
+                () ->
+                    readHandler.readKey(
+                        linearizable,
+                        executor,
+                        RequiredPermission.NONE,
+                        responder,
+                        view -> read.apply(request))));
+    return arrivals;
   }
 }
