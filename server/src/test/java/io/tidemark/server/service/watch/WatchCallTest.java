@@ -181,8 +181,14 @@ final class WatchCallTest {
     return Stream.generate(() -> watch(key, 1).get(0)).limit(count).toList();
   }
 
+  /** Waits until the dispatcher thread has synced the watcher of every open call. */
   private void awaitWatchers() {
+    awaitWatchers(() -> {});
+  }
+
+  private void awaitWatchers(Runnable meanwhile) {
     while (store.stats().synced() != calls.stream().filter(call -> !call.isCancelled()).count()) {
+      meanwhile.run();
       spin();
     }
   }
@@ -308,6 +314,10 @@ final class WatchCallTest {
       call.resumeReading();
       loop.runAll();
     }
+    // The second event exceeded the connection's share of the send queues, so some watchers are
+    // victims, which the dispatcher thread retries as the queues drain.
+    awaitWatchers(loop::runAll);
+    loop.runAll();
     stalled.forEach(call -> assertEquals(List.of(first, second), call.events()));
   }
 
