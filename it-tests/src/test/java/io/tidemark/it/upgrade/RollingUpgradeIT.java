@@ -38,6 +38,7 @@ import io.tidemark.tools.process.Product;
 import io.tidemark.tools.process.TimeoutScale;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;
@@ -48,6 +49,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -176,7 +178,14 @@ class RollingUpgradeIT {
 
     start(third, newBuild);
     awaitLevel(newLevel);
-    putLargeValue();
+    // A member postpones the new format to a later large value if it is flushing or compacting.
+    Await.until(
+        "every store to have the new format",
+        TIMEOUT,
+        () -> {
+          putLargeValue();
+          return IntStream.range(0, 3).allMatch(this::separatesLargeValues);
+        });
     load.awaitWrites();
     assertLevel(newLevel);
     for (int member = 0; member < 3; member++) {
@@ -220,16 +229,21 @@ class RollingUpgradeIT {
   }
 
   /** Asserts that each store has the column family for large values only if the level allows it. */
-  private void assertStoreFormat(FeatureLevel level) throws IOException {
+  private void assertStoreFormat(FeatureLevel level) {
     for (int member = 0; member < 3; member++) {
+      assertEquals(level.separatesLargeValues(), separatesLargeValues(member), "m" + member);
+    }
+  }
+
+  private boolean separatesLargeValues(int member) {
+    try {
       Path stores = cluster.member(member).spec().dataDir().resolve("member/kv");
       Path store = stores.resolve(Files.readString(stores.resolve("CURRENT")).strip());
       Path manifest = store.resolve(Files.readString(store.resolve("CURRENT")).strip());
       // The manifest records the name of a column family after its length.
-      assertEquals(
-          level.separatesLargeValues(),
-          Files.readString(manifest, ISO_8859_1).contains("\6values"),
-          manifest::toString);
+      return Files.readString(manifest, ISO_8859_1).contains("\6values");
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 
