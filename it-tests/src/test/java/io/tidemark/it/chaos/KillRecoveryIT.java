@@ -15,6 +15,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -23,7 +24,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /**
  * Kills each member in rotation under write load, shortly before its next snapshot, when it has the
  * most log entries to replay. The member must recover quickly, and all members must end up
- * identical and contain every acknowledged write. The test tagged {@code long} writes at full rate.
+ * identical and contain every acknowledged write. The test of repeated kills writes at full rate.
  */
 @ResourceIntensive
 class KillRecoveryIT {
@@ -40,13 +41,15 @@ class KillRecoveryIT {
   @RegisterExtension final ClustersExtension clustersExtension = ClustersExtension.perTest();
 
   @Tag("chaos")
-  @ParameterizedTest(name = "{0} bytes, {1} clients, {2} ms think time, snapshot every {3} entries")
-  @CsvSource({"256, 8, 50, 150", "1048576, 2, 200, 10"})
-  void everyMemberRecoversFromKill(
-      int valueBytes, int writers, int thinkMillis, int snapshotCount) {
-    Duration thinkTime = Duration.ofMillis(thinkMillis);
-    runKillRounds(
-        3, valueBytes, writers, thinkTime, snapshotCount, MAX_RECOVERY_TIME_ON_SHARED_CPU);
+  @Test
+  void everyMemberRecoversFromKill() {
+    runKillRounds(3, 256, 8, Duration.ofMillis(50), 150, MAX_RECOVERY_TIME_ON_SHARED_CPU);
+  }
+
+  @Tag("long")
+  @Test
+  void everyMemberRecoversFromKillWithLargeValues() {
+    runKillRounds(3, 1 << 20, 2, Duration.ofMillis(200), 10, MAX_RECOVERY_TIME_ON_SHARED_CPU);
   }
 
   @Tag("long")

@@ -39,9 +39,9 @@ class ConsoleLargeKeyspaceIT {
     assumeTrue(Browser.isInstalled(), "Chromium is not installed");
   }
 
-  /** Checks only the results, not the response times, because other tests run concurrently. */
+  /** Checks only the results, so it also passes on a busy machine. */
   @Test
-  @Tag("console")
+  @Tag("long")
   void browsesTwentyThousandKeys() {
     browse(20_000);
   }

@@ -51,10 +51,8 @@ class LargeRequestBurstIT {
 
   @RegisterExtension final ClustersExtension clustersExtension = ClustersExtension.perTest();
 
-  /**
-   * Other tests share the CPU cores, so the election timeout is scaled like the test's timeouts.
-   */
-  @Tag("kv")
+  /** The election timeout is scaled like the test's timeouts, for a busy machine. */
+  @Tag("long")
   @Test
   void burstOfLargestPutsKeepsLeader() {
     long electionMillis = TimeoutScale.scale(Duration.ofSeconds(1)).toMillis();
