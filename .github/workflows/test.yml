@@ -26,7 +26,7 @@ jobs:
           - simulation kv security
           - chaos
           - clients operations console
-          - budgets conformance
+          - examples budgets conformance
     steps:
       - uses: actions/checkout@v4
       - uses: ./.github/actions/setup
