@@ -23,7 +23,7 @@ final class CampaignCall extends WaiterCall {
       ResponseHeaders responseHeaders,
       CampaignRequest request,
       Responder responder) {
-    super(client, responseHeaders, request.getName(), request.getLease(), responder);
+    super(client, responseHeaders, request.getName(), responder);
     this.request = request;
   }
 
@@ -69,7 +69,7 @@ final class CampaignCall extends WaiterCall {
 
   private CompletableFuture<Void> awaitLeadership(
       ByteString key, long lease, long createRevision, long modRevision, TxnResponse enqueued) {
-    markEnqueued(key, modRevision);
+    markEnqueued(key, enqueued.getSucceeded(), modRevision);
     long headerRevision = enqueued.getHeader().getRevision();
     if (WaitQueueKeys.isFirst(enqueued, createRevision)) {
       respond(key, lease, createRevision, headerRevision);

@@ -18,7 +18,7 @@ final class LockCall extends WaiterCall {
       ResponseHeaders responseHeaders,
       LockRequest request,
       Responder responder) {
-    super(client, responseHeaders, request.getName(), request.getLease(), responder);
+    super(client, responseHeaders, request.getName(), responder);
     this.request = request;
   }
 
@@ -39,7 +39,7 @@ final class LockCall extends WaiterCall {
         enqueued.getSucceeded()
             ? enqueued.getHeader().getRevision()
             : enqueued.getResponses(0).getResponseRange().getKvs(0).getCreateRevision();
-    markEnqueued(key, enqueued.getHeader().getRevision());
+    markEnqueued(key, enqueued.getSucceeded(), enqueued.getHeader().getRevision());
     if (WaitQueueKeys.isFirst(enqueued, createRevision)) {
       respond(key, enqueued.getHeader().getRevision());
       return CompletableFuture.completedFuture(null);

@@ -14,19 +14,16 @@ import org.jspecify.annotations.Nullable;
  * Base class for Lock and Campaign calls, which wait in a queue until their key is the oldest. If
  * the call ends earlier for any reason, its key is deleted.
  *
- * <p>All calls with the same lease share one key. A call that uses a client's lease and ends before
+ * <p>All calls with the same lease share one key. A call that finds the key present and ends before
  * it starts waiting therefore leaves the key in place: the client may hold the lock with that key,
  * or be waiting in another call. Only the call that last wrote the key can delete it; if that call
- * ended early, the key remains until the lease expires.
+ * left it in place, the key remains until the lease expires.
  */
 abstract class WaiterCall {
   final LocalKvClient client;
   final ResponseHeaders responseHeaders;
   final Responder responder;
   final ByteString name;
-
-  /** Whether the client supplied the lease, so that other calls may use the same key. */
-  private final boolean sharesKey;
 
   /**
    * What is needed to delete this call's key and stop its wait. Null before the key is written, and
@@ -35,21 +32,11 @@ abstract class WaiterCall {
   @GuardedBy("this")
   private @Nullable QueueEntry entry;
 
-  /**
-   * Creates a call that is not yet enqueued.
-   *
-   * @param lease the lease ID from the request, or 0 for none
-   */
   WaiterCall(
-      LocalKvClient client,
-      ResponseHeaders responseHeaders,
-      ByteString name,
-      long lease,
-      Responder responder) {
+      LocalKvClient client, ResponseHeaders responseHeaders, ByteString name, Responder responder) {
     this.client = client;
     this.responseHeaders = responseHeaders;
     this.name = name;
-    this.sharesKey = lease != 0;
     this.responder = responder;
   }
 
@@ -57,10 +44,11 @@ abstract class WaiterCall {
    * The call's entry in the queue.
    *
    * @param cleanupTxn deletes the call's key
+   * @param createdKey whether this call created the key, so that no earlier call can be using it
    * @param predecessorWatcher null until the call starts waiting
    */
   private record QueueEntry(
-      TxnRequest cleanupTxn, @Nullable PredecessorWatcher predecessorWatcher) {}
+      TxnRequest cleanupTxn, boolean createdKey, @Nullable PredecessorWatcher predecessorWatcher) {}
 
   abstract CompletableFuture<Void> run();
 
@@ -88,10 +76,11 @@ abstract class WaiterCall {
   /**
    * Records that the key is in the queue.
    *
+   * @param created whether this call created the key
    * @param modRevision the revision at which this call wrote the key
    */
-  final synchronized void markEnqueued(ByteString key, long modRevision) {
-    entry = new QueueEntry(WaitQueueKeys.deleteIfUnmodifiedTxn(key, modRevision), null);
+  final synchronized void markEnqueued(ByteString key, boolean created, long modRevision) {
+    entry = new QueueEntry(WaitQueueKeys.deleteIfUnmodifiedTxn(key, modRevision), created, null);
   }
 
   /**
@@ -111,7 +100,7 @@ abstract class WaiterCall {
         return CompletableFuture.failedFuture(LocalKvClient.toException(EtcdError.CANCELED));
       }
       predecessorWatcher = PredecessorWatcher.start(client, WaitQueueKeys.prefix(name), revision);
-      entry = new QueueEntry(entry.cleanupTxn, predecessorWatcher);
+      entry = new QueueEntry(entry.cleanupTxn, entry.createdKey, predecessorWatcher);
     }
     return predecessorWatcher
         .whenFirst()
@@ -146,8 +135,8 @@ abstract class WaiterCall {
   }
 
   /**
-   * Stops waiting and deletes the call's key, unless the call never began to wait and another call
-   * with the same lease may be using the key. The future completes after the first attempt to
+   * Stops waiting and deletes the call's key, unless the call never began to wait and an earlier
+   * call with the same lease may be using the key. The future completes after the first attempt to
    * delete the key.
    */
   final CompletableFuture<Void> dequeue() {
@@ -156,7 +145,7 @@ abstract class WaiterCall {
       removed = entry;
       entry = null;
     }
-    if (removed == null || (removed.predecessorWatcher == null && sharesKey)) {
+    if (removed == null || (removed.predecessorWatcher == null && !removed.createdKey)) {
       return CompletableFuture.completedFuture(null);
     }
     if (removed.predecessorWatcher != null) {

@@ -24,10 +24,13 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests calls that share a lease, and therefore a key. A call that is cancelled before its proposal
- * completes must not delete the key, because another call may already own the lock through it.
+ * completes must delete the key if it created it, but not if another call uses it.
  */
 @Timeout(60)
 final class SharedLeaseLockTest {
@@ -106,7 +109,8 @@ final class SharedLeaseLockTest {
   @Test
   void waiterKeepsQueuePosition() throws Exception {
     var owner = LockGrpc.newBlockingStub(server.channel).lock(lock("wanted", 1));
-    cancelBeforeProposalCompletes(services.call(LockGrpc.getLockMethod(), lock("wanted", 2)));
+    services.call(LockGrpc.getLockMethod(), lock("wanted", 2));
+    services.deferredResults.take().run();
     List<String> before = queue("wanted");
     assertEquals(2, before.size());
     cancelBeforeProposalCompletes(
@@ -132,6 +136,40 @@ final class SharedLeaseLockTest {
     assertEquals(before, queue("late"));
     var released = owner.unlock(UnlockRequest.newBuilder().setKey(held).build());
     assertEquals("late/2", later.get(10, TimeUnit.SECONDS).getKey().toStringUtf8());
+  }
+
+  /** Otherwise the key would block all later calls for as long as its lease is renewed. */
+  @ParameterizedTest
+  @CsvSource({"false, false", "false, true", "true, false", "true, true"})
+  void canceledCallDeletesTheKeyThatItCreated(boolean election, boolean hasOwner) throws Exception {
+    String name = "created-" + election + "-" + hasOwner;
+    if (hasOwner) {
+      var owner = LockGrpc.newBlockingStub(server.channel).lock(lock(name, 1));
+    }
+    List<String> before = queue(name);
+    cancelBeforeProposalCompletes(enqueue(election, name, 2));
+    assertEquals(before, queue(name));
+    services.deferredResults.take().run(); // the result of the deletion
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void canceledCallKeepsTheKeyThatItCreatedForALaterOwner(boolean election) throws Exception {
+    String name = "adopted-" + election;
+    FakeServerCall first = enqueue(election, name, 1);
+    Runnable firstResult = services.deferredResults.take();
+    var owner = LockGrpc.newBlockingStub(server.channel).lock(lock(name, 1));
+    List<String> before = queue(name);
+    first.listener.onCancel();
+    firstResult.run();
+    services.deferredResults.take().run(); // the result of the attempted deletion
+    assertEquals(before, queue(name));
+  }
+
+  private static FakeServerCall enqueue(boolean election, String name, long lease) {
+    return election
+        ? services.call(ElectionGrpc.getCampaignMethod(), campaign(name, lease))
+        : services.call(LockGrpc.getLockMethod(), lock(name, lease));
   }
 
   /** The lease was granted for this call, so no other call can share the key. */
