@@ -65,7 +65,6 @@ final class KubeadmIT {
   }
 
   @Test
-  @Tag("long")
   void runsTheEtcdManifestAndRestoresASnapshot() throws IOException {
     KubeadmNode node = addNode("cp1", "etcd");
     createEtcdPod(node);
