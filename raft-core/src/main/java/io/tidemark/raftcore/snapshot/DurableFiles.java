@@ -20,8 +20,35 @@ public final class DurableFiles {
     Path temp = file.resolveSibling(file.getFileName() + ".new");
     Files.writeString(temp, text, StandardCharsets.UTF_8);
     fsyncFile(temp);
-    Files.move(temp, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
-    fsyncDirectory(file.resolveSibling("."));
+    move(temp, file);
+  }
+
+  /**
+   * Renames a file or directory atomically and durably, replacing a file at the target. The caller
+   * must have fsynced its content.
+   */
+  public static void move(Path source, Path target) throws IOException {
+    Files.move(source, target, StandardCopyOption.ATOMIC_MOVE);
+    fsyncDirectory(target.resolveSibling("."));
+  }
+
+  /**
+   * Creates a directory and its missing parents, and makes the path to it durable. Parents that
+   * exist are fsynced too, because whoever created them may not have done so.
+   *
+   * @return {@code directory}
+   */
+  public static Path createDirectories(Path directory) throws IOException {
+    Path real = Files.createDirectories(directory).toRealPath();
+    Object device = Files.getAttribute(real, "unix:dev");
+    for (Path parent = real.getParent();
+        parent != null && device.equals(Files.getAttribute(parent, "unix:dev"));
+        parent = parent.getParent()) {
+      if (Files.isReadable(parent) && Files.isWritable(parent)) {
+        fsyncDirectory(parent);
+      }
+    }
+    return directory;
   }
 
   /** Fsyncs a file's content and metadata. */
