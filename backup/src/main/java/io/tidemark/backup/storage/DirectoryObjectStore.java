@@ -12,7 +12,6 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.SimpleFileVisitor;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.time.Duration;
@@ -41,7 +40,9 @@ final class DirectoryObjectStore implements ObjectStore {
   public void put(String name, Content content) throws IOException {
     Path file = root.resolve(name);
     Path directory = Objects.requireNonNull(file.getParent());
-    createDirectories(directory);
+    if (!Files.isDirectory(directory)) {
+      DurableFiles.createDirectories(directory);
+    }
     Path temporary =
         Files.createTempFile(directory, TEMPORARY_PREFIX, ""); // readable only by the owner
     try {
@@ -58,19 +59,9 @@ final class DirectoryObjectStore implements ObjectStore {
             });
         channel.force(true);
       }
-      Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
-      DurableFiles.fsyncDirectory(directory);
+      DurableFiles.move(temporary, file);
     } finally {
       Files.deleteIfExists(temporary);
-    }
-  }
-
-  private static void createDirectories(Path directory) throws IOException {
-    Path parent = directory.getParent();
-    if (parent != null && !Files.isDirectory(directory)) {
-      createDirectories(parent);
-      Files.createDirectories(directory);
-      DurableFiles.fsyncDirectory(parent);
     }
   }
 
@@ -117,7 +108,11 @@ final class DirectoryObjectStore implements ObjectStore {
 
   @Override
   public void delete(String name) throws IOException {
-    Files.deleteIfExists(root.resolve(name));
+    Path file = root.resolve(name);
+    if (Files.deleteIfExists(file)) {
+      // Retention deletes in an order that keeps the archive restorable.
+      DurableFiles.fsyncDirectory(file.resolveSibling("."));
+    }
   }
 
   @Override

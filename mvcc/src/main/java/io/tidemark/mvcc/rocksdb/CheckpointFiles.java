@@ -78,7 +78,7 @@ final class CheckpointFiles {
     fsync(copy);
   }
 
-  private static void fsync(Path path) throws IOException {
+  static void fsync(Path path) throws IOException {
     try (FileChannel channel = FileChannel.open(path, READ)) {
       channel.force(true);
     }

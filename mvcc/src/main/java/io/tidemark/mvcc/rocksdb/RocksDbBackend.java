@@ -125,7 +125,10 @@ public final class RocksDbBackend {
     RocksDbBackend backend;
     boolean isNew;
     try {
-      Files.createDirectories(directory);
+      if (Files.notExists(directory)) {
+        // RocksDB fsyncs its directory, but not the entry for it.
+        CheckpointFiles.fsync(Files.createDirectories(directory).resolve(".."));
+      }
       isNew = !StoreMetadata.checkFormat(directory);
       List<ColumnFamilyDescriptor> descriptors = new ArrayList<>();
       Set<ColumnFamily> families = StoreMetadata.columnFamilies(directory);

@@ -10,6 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
@@ -144,19 +145,15 @@ public final class WalDirectory implements AutoCloseable {
   public void link() throws IOException {
     // Create the link first: after a crash it proves that the new log belongs to this data
     // directory.
+    DurableFiles.createDirectories(target);
+    Path group = DurableFiles.createDirectories(Objects.requireNonNull(current.getParent()));
     if (!Files.isSymbolicLink(current) || !target.equals(Files.readSymbolicLink(current))) {
-      Path group = Files.createDirectories(current.getParent());
       Files.deleteIfExists(current);
       Files.createSymbolicLink(current, target);
-      DurableFiles.fsyncDirectory(group);
     }
+    DurableFiles.fsyncDirectory(group);
     if (!Files.exists(target.resolve(RAFT_META_FILE))) {
       DurableFiles.writeAtomically(target.resolve(RAFT_META_FILE), INITIAL_META);
-      for (Path parent = target.getParent(); parent != null; parent = parent.getParent()) {
-        if (Files.isWritable(parent)) {
-          DurableFiles.fsyncDirectory(parent);
-        }
-      }
     }
     // Log entries contain keys, values and password hashes.
     MemberIdentityFile.restrictPermissions(target);

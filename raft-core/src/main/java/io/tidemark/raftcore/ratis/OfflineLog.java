@@ -105,8 +105,8 @@ public final class OfflineLog implements AutoCloseable {
 
   /**
    * Deletes all entries and writes a single-member configuration at {@code position}, after which
-   * the log continues. Keeps the term and the vote. The change is durable on return; after a
-   * failure the log is either unchanged, or empty with its old configuration.
+   * the log continues. Keeps the term and the vote. The change is durable on return. Segments that
+   * a failure leaves behind end before the store, so the next start discards them.
    */
   public void resetToSingleMember(AppliedPosition position, long memberId) throws IOException {
     List<LogSegmentPath> segments = LogSegmentPath.getLogSegmentPaths(storage);
@@ -135,7 +135,8 @@ public final class OfflineLog implements AutoCloseable {
     }
     // Upcast, because RaftStorageImpl.getStorageDir() returns a non-public type.
     RaftStorage publicStorage = storage;
-    DurableFiles.fsyncDirectory(publicStorage.getStorageDir().getCurrentDir().toPath());
+    Path current = publicStorage.getStorageDir().getCurrentDir().toPath();
+    DurableFiles.fsyncDirectory(DurableFiles.createDirectories(current)); // the log may be new
   }
 
   @Override

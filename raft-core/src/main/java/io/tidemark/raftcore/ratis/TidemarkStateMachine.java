@@ -11,6 +11,7 @@ import io.tidemark.raftcore.ratis.rpc.ShadedByteStrings;
 import io.tidemark.raftcore.snapshot.SnapshotStorage;
 import io.tidemark.statemachine.AppliedEntry;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.Collection;
 import java.util.List;
@@ -76,8 +77,14 @@ final class TidemarkStateMachine extends BaseStateMachine {
   /** The thread that writes the Raft log; null until its first flush. */
   private volatile @Nullable Thread logWorker;
 
-  private volatile Runnable beforeFlush = () -> {};
   private volatile Runnable fsyncMetadata = () -> {};
+
+  /**
+   * Entries can arrive before startup has installed the hook that fsyncs new segments, so until
+   * then every flush fsyncs the log's directory.
+   */
+  private volatile Runnable beforeFlush = () -> fsyncMetadata.run();
+
   private volatile LongConsumer beforeTruncate = firstIndex -> {};
 
   /** Confined to the apply thread. */
@@ -234,11 +241,18 @@ final class TidemarkStateMachine extends BaseStateMachine {
   }
 
   /**
-   * Pauses the state machine before Ratis installs a received snapshot. Called on a gRPC thread
-   * under Ratis's server lock, so it must not wait for the apply thread.
+   * Pauses the state machine before Ratis installs a received snapshot, and fsyncs the snapshot and
+   * its configuration, because the next start relies on any snapshot that it finds. Called on a
+   * gRPC thread under Ratis's server lock, so it must not wait for the apply thread.
    */
   @Override
   public void pause() {
+    try {
+      storage.fsyncReceived();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e); // fails the transfer; the sender retries
+    }
+    fsyncMetadata.run();
     getLifeCycle().transition(LifeCycle.State.PAUSING);
     getLifeCycle().transition(LifeCycle.State.PAUSED);
     pauseCount.incrementAndGet();

@@ -75,7 +75,7 @@ public final class SnapshotFiles {
    * files are copied, because RocksDB modifies them.
    */
   static void copy(Path snapshot, Path target) throws IOException {
-    Files.createDirectories(target);
+    DurableFiles.createDirectories(target);
     for (Path file : filesOf(snapshot)) {
       Path copy = target.resolve(snapshot.relativize(file).toString());
       Files.createDirectories(copy.getParent());
@@ -84,7 +84,7 @@ public final class SnapshotFiles {
       } else {
         Files.copy(file, copy, StandardCopyOption.REPLACE_EXISTING);
       }
-      DurableFiles.fsyncFile(copy); // Ratis does not fsync received files
+      DurableFiles.fsyncFile(copy);
     }
     DurableFiles.fsyncDirectory(target);
   }

@@ -30,7 +30,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The two newest snapshots are retained: the newest is sent to followers, and the log is kept
  * from the previous one on. Snapshots in {@link SnapshotPins}, and the log after them, are retained
- * too.
+ * too. Neither publishing nor pruning is fsynced: the store is durable up to every checkpoint, and
+ * each start publishes a new one.
  *
  * <p>{@link #publish} and {@link #prune} run on the background thread. {@link #getLatestSnapshot}
  * is thread-safe, and is called in every iteration of every appender. The other methods run at
@@ -49,7 +50,8 @@ public final class SnapshotStorage implements StateMachineStorage {
   @Override
   public void init(RaftStorage raftStorage) throws IOException {
     Path snapshots = raftStorage.getStorageDir().getStateMachineDir().toPath();
-    Files.createDirectories(snapshots);
+    // This also makes the directories durable that Ratis has created for the log.
+    DurableFiles.createDirectories(snapshots);
     directory = snapshots;
     deleteLeftovers(snapshots);
   }
@@ -62,17 +64,14 @@ public final class SnapshotStorage implements StateMachineStorage {
    */
   public void publishAtStart(CheckpointSource store, Path stagingDir) throws IOException {
     SnapshotFiles.delete(stagingDir);
-    AppliedPosition position = store.applied();
-    if (position.index() < 0) {
+    if (store.applied().index() < 0) {
       return;
     }
+    AppliedPosition position = store.checkpoint(stagingDir);
     Path target = directory().resolve(SnapshotFiles.name(position));
-    if (!Files.exists(target)) {
-      AppliedPosition checkpointPosition = store.checkpoint(stagingDir);
-      target = directory().resolve(SnapshotFiles.name(checkpointPosition));
-      Files.move(stagingDir, target);
-      position = checkpointPosition;
-    }
+    // A snapshot of this name may lack files, if a power failure has interrupted its deletion.
+    SnapshotFiles.delete(target);
+    Files.move(stagingDir, target);
     latest = toSnapshotInfo(new SnapshotFiles.SnapshotDir(target, position));
   }
 
@@ -103,6 +102,20 @@ public final class SnapshotStorage implements StateMachineStorage {
   /** Returns the pins of the snapshots that are being sent to followers. */
   public SnapshotPins pins() {
     return pins;
+  }
+
+  /** Fsyncs the files and directories of a received snapshot, before Ratis renames it. */
+  public void fsyncReceived() throws IOException {
+    try (Stream<Path> tree =
+        Files.walk(directory().resolveSibling(RaftStorageDirectory.TMP_DIR_NAME))) {
+      for (Path path : tree.toList()) {
+        if (Files.isDirectory(path)) {
+          DurableFiles.fsyncDirectory(path);
+        } else {
+          DurableFiles.fsyncFile(path);
+        }
+      }
+    }
   }
 
   /** The directory of an installed snapshot, and the index in its name. */

@@ -76,7 +76,8 @@ public final class StoreDirectory {
         failIfStoresExist();
         writeCurrent(1);
       }
-      long generation = generationOf(currentPath());
+      // A killed process may not have fsynced CURRENT, which must outlast the other stores.
+      long generation = generationOf(DurableFiles.createDirectories(currentPath()));
       // Delete all store directories but the live one: replaced stores, and copies that a crash
       // left unfinished.
       delete(other -> other != generation);

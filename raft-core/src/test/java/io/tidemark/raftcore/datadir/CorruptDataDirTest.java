@@ -136,9 +136,11 @@ class CorruptDataDirTest {
         member.resolve("raft"), "the Raft log was created earlier, but is now missing: ");
   }
 
+  /** A power failure during a purge leaves such a gap. */
   @Test
-  void rejectsMissingSegment() throws Exception {
-    assertStartFailsWithout(closedSegment(), "log entries are missing between ");
+  void toleratesMissingSegmentThatIsApplied() throws Exception {
+    Files.delete(closedSegment());
+    assertRecovers();
   }
 
   @Test

@@ -36,12 +36,15 @@ final class VoteDurabilityTest {
   @Test
   void fsyncsVoteBeforeGrantingIt() throws Exception {
     assertFsyncedBeforeResponse(
+        List.of(FILE, DIRECTORY, RESPONSE),
         other -> other.requestVote(1, 1).thenApply(vote -> vote.getServerReply().getSuccess()));
   }
 
   @Test
   void fsyncsTermBeforeAcknowledgingItsFirstEntry() throws Exception {
+    // A new term also rolls the log, and the second fsync of the directory is for the new segment.
     assertFsyncedBeforeResponse(
+        List.of(FILE, DIRECTORY, DIRECTORY, RESPONSE),
         other -> other.append(1, 2, 2).thenApply(reply -> reply.getMatchIndex() == 2));
   }
 
@@ -50,7 +53,8 @@ final class VoteDurabilityTest {
    * fsyncs and the response.
    */
   private void assertFsyncedBeforeResponse(
-      Function<FakeRaftPeer, CompletableFuture<Boolean>> request) throws Exception {
+      List<String> expected, Function<FakeRaftPeer, CompletableFuture<Boolean>> request)
+      throws Exception {
     try (TestCluster cluster = new TestCluster(directory, 3);
         FakeRaftPeer old = new FakeRaftPeer(cluster, 1, 1, 0);
         FakeRaftPeer next = new FakeRaftPeer(cluster, 2, 2, 0);
@@ -75,8 +79,7 @@ final class VoteDurabilityTest {
               .map(VoteDurabilityTest::step)
               .filter(List.of(FILE, DIRECTORY, RESPONSE)::contains)
               .toList();
-      assertEquals(
-          List.of(FILE, DIRECTORY, RESPONSE), steps.subList(steps.lastIndexOf(FILE), steps.size()));
+      assertEquals(expected, steps.subList(steps.lastIndexOf(FILE), steps.size()));
     }
   }
 

@@ -22,8 +22,9 @@ import org.slf4j.LoggerFactory;
  * missing.
  *
  * <p>The index is written after each fsync of the log, before the entries are acknowledged. The
- * file itself is not fsynced, which would double write latency. The index is therefore exact after
- * a process crash, and a lower bound, as of the kernel's last writeback, after a power failure.
+ * file itself is fsynced only when a segment is closed, because an fsync per write would double the
+ * latency. The index is therefore exact after a process crash, and a lower bound that covers the
+ * closed segments after a power failure.
  *
  * <p>Thread-safe; guarded by this object's lock. Blocks on disk I/O.
  */
@@ -76,6 +77,13 @@ public final class DurableIndexFile implements AutoCloseable {
   /** Records that the log is fsynced up to an index. */
   public synchronized void advance(long index) throws IOException {
     write(index, false);
+  }
+
+  /** Fsyncs the index that was last recorded. */
+  public synchronized void fsync() throws IOException {
+    if (file != null && !closed) {
+      file.getFD().sync();
+    }
   }
 
   /** Records an index, which may be lower than the current one, and fsyncs it. */

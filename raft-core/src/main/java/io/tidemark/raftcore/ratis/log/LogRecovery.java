@@ -193,9 +193,8 @@ public final class LogRecovery {
     return closed.matches() && Long.parseLong(closed.group(2)) <= appliedIndex;
   }
 
-  /** Deletes segments oldest first, so that a crash leaves no gap. */
-  private static void delete(List<LogSegmentPath> segments, RaftStorage storage)
-      throws IOException {
+  /** Deletes segments durably. {@link SegmentGapRepair} completes an interrupted deletion. */
+  static void delete(List<LogSegmentPath> segments, RaftStorage storage) throws IOException {
     for (LogSegmentPath segment : segments) {
       Files.delete(segment.getPath());
     }

@@ -38,17 +38,18 @@ public final class TornWriteRepair {
   private TornWriteRepair() {}
 
   /**
-   * Truncates a torn write at the end of the newest segment. Must run before Ratis opens the log.
-   * Blocks while it reads that segment.
+   * Runs the {@link SegmentGapRepair}, and truncates a torn write at the end of the newest segment.
+   * Must run before Ratis opens the log. Blocks while it reads that segment.
    *
    * @param appliedIndex the store's applied index
    * @return the index of the last log entry, or -1 if there are no segments
    * @throws CorruptDataException if the segment is corrupt in another way, or fsynced entries are
-   *     missing; the log is left unchanged
+   *     missing; the segment is left unchanged
    */
   public static long repair(RaftStorage storage, long appliedIndex) throws IOException {
     Path logDir = storage.getStorageDir().getCurrentDir().toPath();
     try (DurableIndexFile durableIndex = new DurableIndexFile(logDir)) {
+      SegmentGapRepair.repair(storage, appliedIndex, durableIndex.read());
       List<LogSegmentPath> segments = LogSegmentPath.getLogSegmentPaths(storage);
       long last = RaftLog.INVALID_LOG_INDEX;
       if (segments.isEmpty()) {
@@ -60,9 +61,9 @@ public final class TornWriteRepair {
         // Fsync first: a killed process may have left entries only in the page cache, and this
         // member will acknowledge every entry that it finds.
         DurableFiles.fsyncFile(newest);
-        if (last < LogRecovery.lastIndexByName(newest)) {
-          // Finish an interrupted truncation: Ratis truncates a segment first and renames it
-          // afterwards.
+        long lastByName = LogRecovery.lastIndexByName(newest);
+        if (lastByName >= 0 && last != lastByName) {
+          // An interrupted truncation has shortened the segment or renamed it, but not both.
           Files.move(newest, logDir.resolve("log_inprogress_" + first));
         }
       }

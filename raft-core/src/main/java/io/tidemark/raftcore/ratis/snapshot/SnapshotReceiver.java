@@ -202,8 +202,9 @@ public final class SnapshotReceiver implements ServerInterceptor {
 
   private static void fsync(List<Path> files) {
     for (Path file : files) {
-      // The file is missing if the chunk was rejected, or if the snapshot was moved into place; the
-      // restore then fsyncs it.
+      // The file is missing if the chunk was rejected, or if the snapshot was fsynced and moved
+      // into
+      // place.
       if (Files.exists(file)) {
         try {
           DurableFiles.fsyncFile(file);

@@ -4,13 +4,19 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.tidemark.raftcore.ratis.log.DurableIndexFile;
 import io.tidemark.raftcore.ratis.log.LogFlushTracker;
 import io.tidemark.raftcore.ratis.log.RaftEventListener;
+import io.tidemark.raftcore.snapshot.DurableFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.channels.ClosedByInterruptException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.RaftLog;
@@ -31,7 +37,8 @@ import org.jspecify.annotations.Nullable;
  * paper requires.
  *
  * <p>Because it sees every change of the flush index, this class also updates the {@link
- * DurableIndexFile} and the {@link LogFlushTracker}. Thread-safe.
+ * DurableIndexFile} and the {@link LogFlushTracker}, and fsyncs what Ratis does not: a new
+ * segment's directory entry, a truncation, and the renaming of an installed snapshot. Thread-safe.
  */
 public final class TruncationFlushIndexGuard {
   private static final String FLUSH_INDEX = "flushIndex";
@@ -75,7 +82,10 @@ public final class TruncationFlushIndexGuard {
     Object worker = RatisReflection.getField(division.getRaftLog(), "fileLogWorker");
     RaftLogIndex flushed = (RaftLogIndex) RatisReflection.getField(worker, FLUSH_INDEX);
     if (!(flushed instanceof GuardedFlushIndex)) {
-      RatisReflection.setField(worker, FLUSH_INDEX, new GuardedFlushIndex(flushed));
+      RatisReflection.setField(
+          worker,
+          FLUSH_INDEX,
+          new GuardedFlushIndex(flushed, RatisReflection.fieldGetter(worker, "out")));
     }
   }
 
@@ -111,8 +121,49 @@ public final class TruncationFlushIndexGuard {
     }
   }
 
+  /**
+   * Makes a log roll durable. Without an open segment, the worker has just closed one: the durable
+   * index is fsynced, so that recovery never takes a missing closed segment for a truncation.
+   * Otherwise it is about to acknowledge the first entries of a segment, whose name must survive.
+   */
+  private void fsyncRoll(boolean segmentOpen) {
+    try {
+      if (segmentOpen) {
+        DurableFiles.fsyncDirectory(logDirectory());
+      } else {
+        durableIndex.fsync();
+      }
+    } catch (IOException e) {
+      throw reportFatal(e);
+    }
+  }
+
+  /**
+   * Makes a truncation durable before the entries that replace the removed ones are written, and an
+   * installed snapshot before the log that it replaces is purged.
+   */
+  private void fsyncNewEnd(long lastIndex) {
+    Path log = logDirectory();
+    try (DirectoryStream<Path> truncated = Files.newDirectoryStream(log, "log_*-" + lastIndex)) {
+      for (Path segment : truncated) {
+        DurableFiles.fsyncFile(segment);
+      }
+      DurableFiles.fsyncDirectory(log);
+      DurableFiles.fsyncDirectory(log.resolveSibling("."));
+    } catch (IOException e) {
+      throw reportFatal(e);
+    }
+  }
+
+  private Path logDirectory() {
+    return division.getRaftStorage().getStorageDir().getCurrentDir().toPath();
+  }
+
   private UncheckedIOException reportFatal(IOException e) {
-    events.onFatalError("writing the log", e);
+    // The log worker is interrupted when the member stops.
+    if (!(e instanceof ClosedByInterruptException)) {
+      events.onFatalError("writing the log", e);
+    }
     return new UncheckedIOException(e);
   }
 
@@ -165,9 +216,16 @@ public final class TruncationFlushIndexGuard {
   private final class GuardedFlushIndex extends RaftLogIndex {
     private final RaftLogIndex flushed;
 
-    GuardedFlushIndex(RaftLogIndex flushed) {
+    /** Returns the stream of the open segment, or null if there is none. */
+    private final Supplier<Object> openSegment;
+
+    /** Confined to the log worker. */
+    private @Nullable Object lastSegment;
+
+    GuardedFlushIndex(RaftLogIndex flushed, Supplier<Object> openSegment) {
       super(FLUSH_INDEX, RaftLog.INVALID_LOG_INDEX);
       this.flushed = flushed;
+      this.openSegment = openSegment;
     }
 
     @Override
@@ -181,6 +239,11 @@ public final class TruncationFlushIndexGuard {
 
     @Override
     public boolean updateIncreasingly(long index, Consumer<Object> log) {
+      Object segment = openSegment.get();
+      if (segment != lastSegment) {
+        fsyncRoll(segment != null);
+        lastSegment = segment;
+      }
       if (index > flushed.get()) {
         // Record the durable index first: advancing the flush index acknowledges the entries.
         advanceDurableIndex(index);
@@ -195,6 +258,7 @@ public final class TruncationFlushIndexGuard {
      */
     @Override
     public boolean setUnconditionally(long index, Consumer<Object> log) {
+      fsyncNewEnd(index);
       lowerDurableIndex(index);
       boolean changed = flushed.setUnconditionally(index, log);
       onTruncateDone();
