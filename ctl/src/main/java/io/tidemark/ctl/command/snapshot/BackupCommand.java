@@ -16,7 +16,6 @@ import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
@@ -258,7 +257,7 @@ public final class BackupCommand {
           try (FileChannel written = FileChannel.open(result.file(), StandardOpenOption.WRITE)) {
             written.force(true);
           }
-          Files.move(result.file(), file, StandardCopyOption.ATOMIC_MOVE);
+          SnapshotSaveCommand.moveDurably(result.file(), file);
           context
               .out()
               .printf(

@@ -67,13 +67,23 @@ public final class SnapshotSaveCommand implements Callable<Integer> {
     try {
       write(partFile);
       SnapshotRestore.verify(partFile);
-      Files.move(
-          partFile, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+      moveDurably(partFile, file);
     } catch (IOException e) {
       throw SnapshotCommand.toCommandException(e);
     }
     context.out().print("Snapshot saved at " + args.get(0) + "\n");
     return 0;
+  }
+
+  /** Renames an fsynced file, so that a power failure cannot undo what the command has reported. */
+  static void moveDurably(Path source, Path target) throws IOException {
+    Files.move(source, target, StandardCopyOption.ATOMIC_MOVE);
+    Path directory = target.resolveSibling(".");
+    if (Files.isReadable(directory)) { // a drop box is only writable
+      try (FileChannel channel = FileChannel.open(directory)) {
+        channel.force(true);
+      }
+    }
   }
 
   private void write(Path partFile) throws IOException {

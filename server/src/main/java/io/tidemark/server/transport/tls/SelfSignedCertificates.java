@@ -1,5 +1,6 @@
 package io.tidemark.server.transport.tls;
 
+import io.tidemark.raftcore.snapshot.DurableFiles;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.math.BigInteger;
@@ -61,7 +62,7 @@ public final class SelfSignedCertificates {
     if (Files.exists(certificateFile(directory)) && Files.exists(keyFile(directory))) {
       return;
     }
-    Files.createDirectories(directory);
+    DurableFiles.createDirectories(directory);
     try {
       KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
       generator.initialize(new ECGenParameterSpec("secp256r1"));
@@ -115,9 +116,14 @@ public final class SelfSignedCertificates {
     try (JcaPEMWriter pem = new JcaPEMWriter(text)) {
       pem.writeObject(content);
     }
-    Files.deleteIfExists(file);
+    // An existing file is never generated again, so it must not appear before its content is
+    // durable.
+    Path temp = file.resolveSibling(file.getFileName() + ".new");
+    Files.deleteIfExists(temp);
     Files.createFile(
-        file, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
-    Files.writeString(file, text.toString(), StandardCharsets.US_ASCII);
+        temp, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
+    Files.writeString(temp, text.toString(), StandardCharsets.US_ASCII);
+    DurableFiles.fsyncFile(temp);
+    DurableFiles.move(temp, file);
   }
 }
