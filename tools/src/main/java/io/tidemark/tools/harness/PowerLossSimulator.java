@@ -16,8 +16,8 @@ import java.util.Random;
 
 /**
  * Simulates a power failure of one member: kills the process and discards all writes that it had
- * not fsynced. The member preloads a library that journals its writes and fsyncs; see {@code
- * powerloss.c}. Requires gcc.
+ * not fsynced, and a random subset of such creations, deletions and renames. The member preloads a
+ * library that journals its writes and fsyncs; see {@code powerloss.c}. Requires gcc.
  *
  * <p>Not thread-safe.
  */
@@ -123,6 +123,14 @@ public final class PowerLossSimulator {
         stallFile.toString());
   }
 
+  /**
+   * Returns the environment variable with which a member dies right after it has created, deleted
+   * or renamed {@code changes} files, or never for 0. Call {@link #powerOff} afterwards.
+   */
+  public static Map<String, String> dieAfter(int changes) {
+    return Map.of("POWERLOSS_AFTER", Integer.toString(changes));
+  }
+
   /** Makes every subsequent fsync of the member hang, so that unsynced writes accumulate. */
   public void stallFsyncs() {
     try {
@@ -135,7 +143,8 @@ public final class PowerLossSimulator {
   /**
    * Kills the member and discards its unsynced writes. The member can be restarted afterwards.
    *
-   * @param random selects the unsynced Raft log sectors that survive, simulating a torn write
+   * @param random selects the unsynced directory entries, truncations and Raft log sectors that
+   *     survive
    */
   public UnsyncedWrites.Loss powerOff(MemberProcess process, Random random) {
     long pid = process.pid();
@@ -160,7 +169,7 @@ public final class PowerLossSimulator {
     try (DirectoryStream<Path> all =
         Files.newDirectoryStream(directory, member + JOURNAL_SUFFIX + ".*")) {
       for (Path journal : all) {
-        Files.delete(journal);
+        UnsyncedEntries.deleteTree(journal);
       }
     }
   }

@@ -25,23 +25,24 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /**
- * The writes that a process never fsynced, read from the journal of {@code powerloss.c}. Only file
- * contents are rolled back, not directory entries: a file that was never fsynced remains, either
- * empty or with its previous length.
+ * The writes that a process never fsynced, read from the journal of {@code powerloss.c}. {@link
+ * UnsyncedEntries} holds its changes of directories.
  */
 public final class UnsyncedWrites {
   private static final int HEADER_WORDS = 6;
   private static final long WRITE = 1;
+  private static final long SYNC = 2;
+  private static final long TRUNCATE = 6;
   private static final int SECTOR_BYTES = 512;
 
   /**
-   * The undo record of one write.
+   * The undo record of one write or truncation.
    *
    * @param offset the file offset of the write
    * @param size the file size before the write
    * @param overwritten the previous contents at that offset, up to the previous end of the file
    */
-  private record Write(long offset, long size, byte[] overwritten) {}
+  private record Write(long offset, long size, byte[] overwritten, boolean truncation) {}
 
   /**
    * The data lost in a simulated power failure.
@@ -49,13 +50,18 @@ public final class UnsyncedWrites {
    * @param bytes the number of bytes truncated or reverted
    * @param files the names of the affected files
    * @param logBytes the portion of {@code bytes} that was in Raft log segments
+   * @param entries the creations, deletions and renames that were undone, oldest first
    */
-  public record Loss(long bytes, Set<String> files, long logBytes) {}
+  public record Loss(long bytes, Set<String> files, long logBytes, List<String> entries) {}
 
   /** The unsynced writes by inode, newest first. */
   private final Map<Long, Deque<Write>> writes = new HashMap<>();
 
-  private UnsyncedWrites() {}
+  private final UnsyncedEntries entries;
+
+  private UnsyncedWrites(UnsyncedEntries entries) {
+    this.entries = entries;
+  }
 
   /**
    * Collects the writes that no fsync covered from the journal that {@code powerloss.c} kept for an
@@ -66,16 +72,20 @@ public final class UnsyncedWrites {
     read(
         journal,
         (position, header, overwritten) -> {
-          if (header[0] != WRITE) {
+          if (header[0] == SYNC) {
             syncedUpTo.merge(header[1], header[2], Math::max);
           }
         });
-    UnsyncedWrites unsynced = new UnsyncedWrites();
+    UnsyncedWrites unsynced =
+        new UnsyncedWrites(new UnsyncedEntries(Path.of(journal + ".deleted"), syncedUpTo));
     read(
         journal,
         (position, header, overwritten) -> {
-          if (header[0] == WRITE && position >= syncedUpTo.getOrDefault(header[1], 0L)) {
-            unsynced.add(header[1], new Write(header[2], header[4], overwritten));
+          boolean truncation = header[0] == TRUNCATE;
+          if (header[0] != WRITE && !truncation) {
+            unsynced.entries.add(position, header, overwritten);
+          } else if (position >= syncedUpTo.getOrDefault(header[1], 0L)) {
+            unsynced.add(header[1], new Write(header[2], header[4], overwritten, truncation));
           }
         });
     return unsynced;
@@ -120,11 +130,12 @@ public final class UnsyncedWrites {
   }
 
   /**
-   * Rolls back the unsynced writes in all files under a directory. Because a disk persists sectors
-   * in any order, the open Raft log segment keeps a random half of its unsynced sectors (a torn
-   * write).
+   * Rolls back a random subset of the unsynced directory entries and truncations, and the unsynced
+   * writes in all files under a directory. Because a disk persists sectors in any order, the open
+   * Raft log segment keeps a random half of its unsynced sectors (a torn write).
    */
   Loss discard(Path directory, Random random) throws IOException {
+    List<String> lostEntries = entries.discard(directory, random);
     long bytes = 0;
     long logBytes = 0;
     Set<String> files = new TreeSet<>();
@@ -144,10 +155,13 @@ public final class UnsyncedWrites {
         logBytes += name.startsWith("log_") ? lost : 0;
       }
     }
-    return new Loss(bytes, files, logBytes);
+    return new Loss(bytes, files, logBytes, lostEntries);
   }
 
   private static List<Path> files(Path directory) {
+    if (Files.notExists(directory)) {
+      return List.of();
+    }
     try (Stream<Path> all = Files.walk(directory)) {
       return all.filter(Files::isRegularFile).sorted().toList();
     } catch (IOException e) {
@@ -159,6 +173,13 @@ public final class UnsyncedWrites {
     byte[] before = Files.readAllBytes(file);
     try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
       for (Write write : newestFirst) {
+        if (write.truncation()) {
+          boolean persisted = random.nextBoolean();
+          if (!persisted) {
+            channel.write(ByteBuffer.wrap(write.overwritten()), write.offset());
+          }
+          continue;
+        }
         if (channel.size() > write.size()) {
           channel.truncate(write.size());
         }
@@ -173,8 +194,8 @@ public final class UnsyncedWrites {
       keepSomeSectors(before, after, random);
       Files.write(file, after);
     }
-    long lost = before.length - after.length;
-    for (int i = 0; i < after.length; i++) {
+    long lost = Math.abs(before.length - after.length);
+    for (int i = 0; i < Math.min(before.length, after.length); i++) {
       lost += before[i] == after[i] ? 0 : 1;
     }
     return lost;
@@ -182,8 +203,9 @@ public final class UnsyncedWrites {
 
   private static void keepSomeSectors(byte[] written, byte[] synced, Random random) {
     List<Integer> unsynced = new ArrayList<>();
-    for (int position = 0; position < synced.length; position += SECTOR_BYTES) {
-      int end = Math.min(position + SECTOR_BYTES, synced.length);
+    int length = Math.min(written.length, synced.length);
+    for (int position = 0; position < length; position += SECTOR_BYTES) {
+      int end = Math.min(position + SECTOR_BYTES, length);
       if (!Arrays.equals(written, position, end, synced, position, end)) {
         unsynced.add(position);
       }
@@ -191,7 +213,7 @@ public final class UnsyncedWrites {
     Collections.shuffle(unsynced, random);
     for (int position : unsynced.subList(0, unsynced.size() / 2)) {
       System.arraycopy(
-          written, position, synced, position, Math.min(SECTOR_BYTES, synced.length - position));
+          written, position, synced, position, Math.min(SECTOR_BYTES, length - position));
     }
   }
 }

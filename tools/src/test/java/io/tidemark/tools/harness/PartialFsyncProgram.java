@@ -6,11 +6,12 @@ import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 
 /**
- * A test program that writes files, fsyncs only some of the writes, prints {@code written}, and
- * waits to be killed.
+ * A test program that writes files, fsyncs only some of the writes and directory entries, prints
+ * {@code written}, and waits to be killed.
  */
 final class PartialFsyncProgram {
   private PartialFsyncProgram() {}
@@ -50,6 +51,27 @@ final class PartialFsyncProgram {
       write(deleted, "abc", 0);
     }
     Files.delete(directory.resolve("deleted"));
+    Files.writeString(directory.resolve("replaced"), "old");
+    Files.writeString(directory.resolve("replaced.tmp"), "new");
+    Files.createDirectories(directory.resolve("removed/inner"));
+    Files.writeString(directory.resolve("truncated"), "abcdef");
+    for (String name : new String[] {"replaced", "replaced.tmp", "truncated", "removed", "."}) {
+      try (FileChannel synced = FileChannel.open(directory.resolve(name))) {
+        synced.force(true);
+      }
+    }
+    try (FileChannel truncated = open(directory.resolve("truncated"));
+        FileChannel created = open(directory.resolve("created"))) {
+      truncated.truncate(2);
+      created.force(true);
+    }
+    Files.move(
+        directory.resolve("replaced.tmp"),
+        directory.resolve("replaced"),
+        StandardCopyOption.ATOMIC_MOVE);
+    Files.move(directory.resolve("removed"), directory.resolve("moved"));
+    Files.delete(directory.resolve("moved/inner"));
+    Files.delete(directory.resolve("moved"));
     System.out.println("written");
     System.out.flush();
     int unused = System.in.read();

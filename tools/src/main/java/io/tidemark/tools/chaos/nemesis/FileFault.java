@@ -88,11 +88,8 @@ final class FileFault implements Fault {
       case MISSING -> {
         candidates.add(log.metaFile());
         candidates.add(dataDir.resolve("member").resolve("kv").resolve("CURRENT"));
-        // Delete only a middle segment. A missing first or last segment is indistinguishable from
-        // one that was purged or never written.
-        if (closed.size() > 2) {
-          candidates.addAll(closed.subList(1, closed.size() - 1));
-        }
+        // No segment is a candidate: if the store has applied it, the member completes the purge
+        // that it seems to have begun, and starts.
       }
       case CORRUPT -> {
         candidates.addAll(closed);

@@ -21,6 +21,7 @@ final class PowerLossFault implements Fault {
   private final Set<String> files = new TreeSet<>();
   private long lostBytes;
   private long lostLogBytes;
+  private long lostEntries;
   private boolean allTargetsLostData = true;
 
   /** Requires a cluster with power loss simulation. */
@@ -39,7 +40,8 @@ final class PowerLossFault implements Fault {
       lostBytes += loss.bytes();
       lostLogBytes += loss.logBytes();
       files.addAll(loss.files());
-      allTargetsLostData &= loss.bytes() > 0;
+      lostEntries += loss.entries().size();
+      allTargetsLostData &= loss.bytes() > 0 || !loss.entries().isEmpty();
     }
   }
 
@@ -56,7 +58,14 @@ final class PowerLossFault implements Fault {
   @Override
   public String evidence() {
     return allTargetsLostData
-        ? lostBytes + " unsynced bytes lost, " + lostLogBytes + " of them in the Raft log: " + files
+        ? lostBytes
+            + " unsynced bytes lost, "
+            + lostLogBytes
+            + " of them in the Raft log: "
+            + files
+            + "; "
+            + lostEntries
+            + " changes of directory entries lost"
         : "";
   }
 
