@@ -16,6 +16,7 @@ import io.tidemark.ctl.command.cluster.MemberCommand;
 import io.tidemark.ctl.command.cluster.MoveLeaderCommand;
 import io.tidemark.ctl.command.history.HistoryCommand;
 import io.tidemark.ctl.command.history.RevertCommand;
+import io.tidemark.ctl.command.kubernetes.PatchConfigMapCommand;
 import io.tidemark.ctl.command.kv.CompactionCommand;
 import io.tidemark.ctl.command.kv.DeleteCommand;
 import io.tidemark.ctl.command.kv.GetCommand;
@@ -238,6 +239,7 @@ public final class CtlMain {
     commands.put("move-leader", () -> new MoveLeaderCommand(context));
     commands.put("downgrade", () -> new DowngradeCommand(context));
     commands.put("top", () -> new TopCommand(context));
+    commands.put("patch-configmap", () -> new PatchConfigMapCommand(context));
     commands.put("version", () -> new VersionCommand(context, program.executable()));
     return commands;
   }
