@@ -1,4 +1,5 @@
-# The number of members: 1, 3 or 5. Change it with `helm upgrade`, never with `kubectl scale`.
+# The number of members: 1, 3 or 5. Change it with `helm upgrade`; `kubectl scale` removes no member.
+# 0 stops the cluster, and keeps its members and volumes.
 replicas: 3
 
 # A hook that removes the surplus members before an upgrade or a rollback deletes their pods.
@@ -12,7 +13,12 @@ image:
   pullPolicy: IfNotPresent
   pullSecrets: []
 
-# Further flags of each member, such as --auto-compaction-retention=1h, and further variables.
+# How much history is kept: a duration, or a number of revisions with the mode "revision". 0 disables compaction.
+compaction:
+  mode: periodic
+  retention: 8h
+
+# Further flags of each member, such as --log-level=debug, and further variables.
 extraArgs: []
 extraEnv: []
 
@@ -24,26 +30,38 @@ resources:
   limits:
     memory: 1Gi
 
-# Kubernetes cannot change these after the installation.
 persistence:
+  # Kubernetes cannot change these two after the installation.
   size: 10Gi
   storageClass: ""
+  # Retain or Delete. With Delete, scaling to 0 deletes all data.
+  whenScaled: Retain
+  # Retain or Delete. With Delete, `helm uninstall` deletes all data.
+  whenDeleted: Retain
 
 auth:
   # A secret with the password of the user root. Authentication is then enabled before the first client is served.
   rootPasswordSecret: ""
   rootPasswordKey: password
 
+# Peers always use mutual TLS. Without issuerRef and peerSecret, the chart generates their certificate.
+# Set one of the two for Argo CD and `helm template`, which would generate another certificate each time.
 tls:
-  # TLS for clients and peers. Choose it at the installation: it is part of the peer URLs.
+  # TLS for clients. It needs issuerRef or serverSecret.
   enabled: false
-  # Either a cert-manager issuer that fills in ca.crt, such as {name: my-ca, kind: Issuer} ...
+  # A cert-manager issuer that fills in ca.crt, such as {name: my-ca, kind: Issuer}.
   issuerRef: {}
-  # ... or two secrets with ca.crt, tls.crt and tls.key. The peers' CA must not sign the certificates of clients.
+  # Secrets with ca.crt, tls.crt and tls.key, in place of the issuer. The peers' CA must not sign the certificates of clients.
   serverSecret: ""
   peerSecret: ""
   # Whether clients must present a certificate from the CA in the server's secret.
   clientCertAuth: false
+
+networkPolicy:
+  # Admits only the members to the peer port.
+  enabled: true
+  # The sources that may reach the client and metrics ports, such as [{podSelector: {}}]. Empty admits all.
+  clientsFrom: []
 
 backup:
   # Continuous backup to s3://BUCKET/PREFIX[?endpoint=URL&region=REGION]. Empty disables it.
@@ -54,7 +72,20 @@ backup:
   # A secret whose entry "key" encrypts the archive.
   keySecret: ""
 
-# Starts a new cluster from an archive. It has no effect on a member that has data or joins a running cluster.
+# Once the release has had a cluster, members that have all lost their data wait for one of the next three settings.
+# Each value works once, and has no effect on a member that has data. Set replicas=0 before you set one.
+
+# Starts an empty cluster. Give a word that this release has not used before, such as today's date.
+bootstrap: ""
+
+# Starts a new cluster from a snapshot of etcd or Tidemark.
+import:
+  # A volume that all pods can mount at once, such as {persistentVolumeClaim: {claimName: snapshots, readOnly: true}}.
+  volume: {}
+  # The snapshot's path in that volume.
+  path: ""
+
+# Starts a new cluster from an archive.
 restore:
   url: ""
   # The ID that `tidemarkctl backup list` prints. Quote it, or use --set-string.
@@ -62,6 +93,13 @@ restore:
   # The last revision to restore, which that command prints too.
   toRevision: 0
   keySecret: ""
+
+# Recovers from quorum loss: starts one pod once with --force-new-cluster. Follow docs/operations/containers.md.
+recovery:
+  # The pod whose data is kept, such as db-tidemark-1.
+  pod: ""
+  # A word that this release has not used before, such as today's date.
+  id: ""
 
 # The credentials for backup.url and restore.url.
 s3:

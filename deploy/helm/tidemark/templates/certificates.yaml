@@ -1,6 +1,6 @@
-{{- if and .Values.tls.enabled .Values.tls.issuerRef }}
 {{- $name := include "tidemark.name" . }}
-{{- range list "server" "peer" }}
+{{- range $.Values.tls.enabled | ternary (list "server" "peer") (list "peer") }}
+{{- if and $.Values.tls.issuerRef (not (get $.Values.tls (print . "Secret"))) }}
 ---
 apiVersion: cert-manager.io/v1
 kind: Certificate

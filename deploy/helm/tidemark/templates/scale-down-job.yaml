@@ -1,11 +1,13 @@
 {{- /*
 Removes the surplus members before their pods stop, so that the rest keep a quorum. An upgrade runs the job unless
 it is known not to shrink the cluster. A rollback always does: it uses the hooks that were stored with its target.
+Scaling to 0 removes no member.
 */ -}}
-{{- if .Values.scaleDownJob }}
+{{- if and .Values.scaleDownJob .Values.replicas }}
 {{- $name := include "tidemark.name" . }}
 {{- $current := lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
-{{- $mayShrink := or (not $current) (gt (int $current.spec.replicas) (int .Values.replicas)) }}
+{{- $members := dig "data" "members" 0 (lookup "v1" "ConfigMap" .Release.Namespace $name) }}
+{{- $mayShrink := or (not $current) (gt (max $current.spec.replicas $members) (int .Values.replicas)) }}
 {{- $endpoints := list }}
 {{- range until (int .Values.replicas) }}
 {{- $endpoints = append $endpoints (include "tidemark.url" (list $ (printf "%s-%d" $name .) 2379)) }}
@@ -25,11 +27,22 @@ spec:
       labels: {{- include "tidemark.labels" . | nindent 8 }}
     spec:
       {{- include "tidemark.pod" . | nindent 6 }}
+      automountServiceAccountToken: false
       restartPolicy: Never
       containers:
         - name: scale-down
           {{- include "tidemark.container" . | nindent 10 }}
           command:
+            {{- /* Helm renders nothing for a rollback, so the job itself checks whether the release is stopped. */}}
+            - bash
+            - -ec
+            - |
+              if [ "$REPLICAS" != 0 ]; then exec "$@"; fi
+              if [ "${MEMBERS:-0}" -gt {{ .Values.replicas }} ]; then
+                echo "the stopped cluster has $MEMBERS members, and must run to remove any: set replicas=$MEMBERS first" >&2
+                exit 1
+              fi
+            - scale-down
             - tidemarkctl
             - --endpoints={{ join "," $endpoints }}
             - --dial-timeout=30s
@@ -49,6 +62,12 @@ spec:
             - retain
             {{- range until (int .Values.replicas) }}
             - {{ include "tidemark.url" (list $ (printf "%s-%d" $name .) 2380) }}
+            {{- end }}
+          env:
+            {{- range list "replicas" "members" }}
+            - name: {{ upper . }}
+              valueFrom:
+                configMapKeyRef: {name: {{ $name }}, key: {{ . }}, optional: true}
             {{- end }}
           resources:
             requests: {cpu: 100m, memory: 256Mi}

@@ -1,20 +1,11 @@
 {{- $name := include "tidemark.name" . }}
 {{- $scheme := include "tidemark.scheme" . }}
 {{- $tls := .Values.tls }}
-{{- if and (not $tls.enabled) (or $tls.issuerRef $tls.serverSecret $tls.peerSecret $tls.clientCertAuth) }}
-{{- fail "the tls settings have no effect without tls.enabled=true" }}
-{{- end }}
 {{- $backup := .Values.backup }}
 {{- $restore := .Values.restore }}
-{{- if and $restore.url (not (and $restore.timeline $restore.toRevision)) }}
-{{- fail "restore.url needs restore.timeline and restore.toRevision, which `tidemarkctl backup list` prints" }}
-{{- end }}
-{{- if and (not $restore.url) (or $restore.timeline $restore.toRevision $restore.keySecret) }}
-{{- fail "the restore settings have no effect without restore.url" }}
-{{- end }}
-{{- if and (not $backup.url) $backup.keySecret }}
-{{- fail "backup.keySecret has no effect without backup.url" }}
-{{- end }}
+{{- $recoveredKey := include "tidemark.recoveredKey" . }}
+{{- include "tidemark.validateValues" . }}
+{{- include "tidemark.validateChange" . }}
 {{- $archives := dict "backup" $backup "restore" $restore }}
 apiVersion: apps/v1
 kind: StatefulSet
@@ -27,10 +18,9 @@ spec:
   # No member becomes ready before a majority runs.
   podManagementPolicy: Parallel
   minReadySeconds: 5
-  # The data of a removed member can never be used again.
   persistentVolumeClaimRetentionPolicy:
-    whenScaled: Delete
-    whenDeleted: Retain
+    whenScaled: {{ .Values.persistence.whenScaled }}
+    whenDeleted: {{ .Values.persistence.whenDeleted }}
   selector:
     matchLabels: {{- include "tidemark.selector" . | nindent 6 }}
   template:
@@ -41,6 +31,7 @@ spec:
       annotations: {{ toJson .Values.podAnnotations }}
     spec:
       {{- include "tidemark.pod" . | nindent 6 }}
+      automountServiceAccountToken: false
       {{- if or $backup.url $restore.url }}
       serviceAccountName: {{ $name }}
       {{- end }}
@@ -57,29 +48,72 @@ spec:
             - weight: 100
               podAffinityTerm: {{ toJson $term }}
           {{- end }}
+      {{- if .Values.import.volume }}
+      initContainers:
+        - name: import
+          {{- include "tidemark.container" . | nindent 10 }}
+          command:
+            - bash
+            - -ec
+            - |
+              if [ "$ETCD_INITIAL_CLUSTER_STATE" = existing ] || [ -e /var/lib/etcd/data/member ]; then
+                echo "skipping the import: this member has data, or the snapshot has been imported before"
+              else
+                exec "$@"
+              fi
+            - import
+            - etcdutl
+            - snapshot
+            - restore
+            - {{ print "/var/lib/import/" .Values.import.path | quote }}
+            - --initial-cluster=$(ETCD_INITIAL_CLUSTER)
+            {{- include "tidemark.memberFlags" . | nindent 12 }}
+          env: {{- include "tidemark.clusterEnv" . | nindent 12 }}
+          resources: {{ toJson .Values.resources }}
+          volumeMounts:
+            - {name: data, mountPath: /var/lib/etcd}
+            - {name: tmp, mountPath: /tmp}
+            - {name: import, mountPath: /var/lib/import, readOnly: true}
+      {{- end }}
       containers:
         - name: tidemark
           {{- include "tidemark.container" . | nindent 10 }}
           command:
+            {{- if $recoveredKey }}
+            {{- /*
+            A second start with the flag would remove the members that have joined since. The file prevents that until
+            the record job has run, and the record prevents it on a volume that replaces this one.
+            */}}
+            - bash
+            - -ec
+            - |
+              marker=/var/lib/etcd/{{ $recoveredKey }}
+              if [ "$POD_NAME" = {{ .Values.recovery.pod }} ] && [ -z "$RECOVERED" ] && [ ! -e "$marker" ]; then
+                touch "$marker"
+                sync "$marker" /var/lib/etcd
+                exec "$@" --force-new-cluster
+              fi
+              exec "$@"
+            - recover
+            {{- end }}
             - etcd
             - --autopilot
-            - --name=$(POD_NAME)
-            - --data-dir=/var/lib/etcd/data
-            - --initial-cluster-token={{ .Release.Namespace }}/{{ $name }}
-            - --initial-advertise-peer-urls={{ include "tidemark.url" (list . "$(POD_NAME)" 2380) }}
+            {{- include "tidemark.memberFlags" . | nindent 12 }}
             - --advertise-client-urls={{ include "tidemark.url" (list . "$(POD_NAME)" 2379) }}
-            - --listen-peer-urls={{ $scheme }}://0.0.0.0:2380
+            - --listen-peer-urls=https://0.0.0.0:2380
             - --listen-client-urls={{ $scheme }}://0.0.0.0:2379
             - --listen-metrics-urls=http://0.0.0.0:2381
+            - --auto-compaction-mode={{ .Values.compaction.mode }}
+            - --auto-compaction-retention={{ include "tidemark.text" .Values.compaction.retention }}
             {{- if $tls.enabled }}
             - --cert-file=/etc/tidemark/server/tls.crt
             - --key-file=/etc/tidemark/server/tls.key
+            {{- end }}
             - --peer-cert-file=/etc/tidemark/peer/tls.crt
             - --peer-key-file=/etc/tidemark/peer/tls.key
             - --peer-trusted-ca-file=/etc/tidemark/peer/ca.crt
             - --peer-client-cert-auth
-            {{- end }}
-            {{- if $tls.issuerRef }}
+            {{- if and $tls.issuerRef (not $tls.peerSecret) }}
             {{- /* The issuer also signs the certificates of clients. */}}
             - --peer-cert-allowed-cn={{ $name }}-peer
             {{- end }}
@@ -108,20 +142,23 @@ spec:
             {{- end }}
           args: {{ toJson .Values.extraArgs }}
           env:
-            - name: POD_NAME
+            {{- include "tidemark.clusterEnv" . | nindent 12 }}
+            # A new pod sets the data of a removed member aside and joins. A restarted container does not.
+            - name: ETCD_INSTANCE_ID
               valueFrom:
                 fieldRef:
-                  fieldPath: metadata.name
-            - name: ETCD_INITIAL_CLUSTER
+                  fieldPath: metadata.uid
+            {{- with $recoveredKey }}
+            - name: RECOVERED
               valueFrom:
-                configMapKeyRef:
-                  name: {{ $name }}
-                  key: initial-cluster
+                configMapKeyRef: {name: {{ $name }}, key: {{ . }}, optional: true}
+            {{- end }}
             {{- with .Values.extraEnv }}{{ toYaml . | nindent 12 }}{{ end }}
-          {{- with .Values.s3.credentialsSecret }}
           envFrom:
+            - configMapRef: {name: {{ $name }}-defaults}
+            {{- with .Values.s3.credentialsSecret }}
             - secretRef: {name: {{ quote . }}}
-          {{- end }}
+            {{- end }}
           ports:
             - {name: client, containerPort: 2379}
             - {name: peer, containerPort: 2380}
@@ -149,6 +186,9 @@ spec:
             {{- end }}
             {{- end }}
       volumes: {{- include "tidemark.volumes" (list . "server" "peer") | nindent 8 }}
+        {{- with .Values.import.volume }}
+        - {{ merge (dict "name" "import") . | toJson }}
+        {{- end }}
         {{- range $kind, $archive := $archives }}
         {{- with $archive.keySecret }}
         - name: {{ $kind }}-key

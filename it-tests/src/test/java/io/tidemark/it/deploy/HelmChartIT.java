@@ -16,14 +16,10 @@ import io.tidemark.backup.archive.Catalog;
 import io.tidemark.clusterconfig.TidemarkVersion;
 import io.tidemark.it.backup.S3Server;
 import io.tidemark.it.support.ClustersExtension;
-import io.tidemark.testkit.pki.TestCertificateAuthority;
-import io.tidemark.tools.harness.ClusterSpec;
-import io.tidemark.tools.harness.ProcessCluster;
 import io.tidemark.tools.process.Await;
 import io.tidemark.tools.process.EtcdBinaries;
 import io.tidemark.tools.process.ExternalCommand;
 import io.tidemark.tools.process.ExternalCommand.Result;
-import io.tidemark.tools.process.PortAllocator;
 import io.tidemark.tools.process.Product;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -113,17 +109,19 @@ final class HelmChartIT {
             "restore.url=s3://b", "needs restore.timeline",
             "restore.toRevision=5", "no effect without restore.url",
             "tls.enabled=true", "needs either tls.issuerRef",
+            "bootstrap=a,import.path=b,import.volume.nfs.path=c", "only one of",
             "tls.serverSecret=a", "no effect without tls.enabled=true")
         .forEach(
             (values, error) -> {
               Result result =
-                  helm.withArgs("template", chart, "--set=" + values).run(Commands.TIMEOUT);
+                  helm.withArgs("template", chart, "--set=tls.peerSecret=p," + values)
+                      .run(Commands.TIMEOUT);
               assertTrue(result.exitCode() == 1 && result.err().contains(error), result::describe);
             });
   }
 
   @Test
-  void rendersTheRestoreSettingsOfAValuesFile() throws IOException {
+  void rendersSafeDefaultsAndTheRestoreSettingsOfAValuesFile() throws IOException {
     Path values =
         Files.writeString(
             directory.resolve("values.yaml"),
@@ -140,9 +138,14 @@ final class HelmChartIT {
                     "db",
                     HelmRelease.CHART.toString(),
                     "--values=" + values)))
-        .forEach(object -> objects.put(string(object, "kind"), object));
+        .forEach(
+            object ->
+                objects.put(
+                    string(object, "kind") + "/" + string(object, "metadata.name"), object));
+    assertSafeDefaults(objects);
     JsonElement pod =
-        Commands.at(Objects.requireNonNull(objects.get("StatefulSet")), "spec.template.spec");
+        Commands.at(
+            Objects.requireNonNull(objects.get("StatefulSet/db-tidemark")), "spec.template.spec");
     assertEquals(
         List.of(
             "--restore-url=s3://b/p",
@@ -152,9 +155,36 @@ final class HelmChartIT {
             .filter(flag -> flag.matches("--(backup|restore).*"))
             .toList());
     assertEquals("43200", string(pod, "containers.0.startupProbe.failureThreshold"));
-    JsonObject account = Objects.requireNonNull(objects.get("ServiceAccount"));
+    JsonObject account = Objects.requireNonNull(objects.get("ServiceAccount/db-tidemark"));
     assertEquals(string(account, "metadata.name"), string(pod, "serviceAccountName"));
     assertEquals("reader", string(account, "metadata.annotations.role"));
+  }
+
+  private static void assertSafeDefaults(Map<String, JsonObject> objects) {
+    JsonObject set = Objects.requireNonNull(objects.get("StatefulSet/db-tidemark"));
+    assertEquals(
+        parseYaml("{whenScaled: Retain, whenDeleted: Retain}").get(0),
+        Commands.at(set, "spec.persistentVolumeClaimRetentionPolicy"));
+    List<String> flags = Commands.strings(set, "spec.template.spec.containers.0.command");
+    assertTrue(
+        flags.containsAll(
+            List.of(
+                "--listen-peer-urls=https://0.0.0.0:2380",
+                "--peer-client-cert-auth",
+                "--auto-compaction-retention=8h")),
+        flags::toString);
+    assertEquals(
+        "true",
+        string(
+            Objects.requireNonNull(objects.get("Secret/db-tidemark-peer-generated")), "immutable"));
+    assertEquals(
+        parseYaml(
+                "{ingress: [{ports: [{port: 2380}], from: [{podSelector: %s}]}, {ports: [{port: 2379}, {port: 2381}]}]}"
+                    .formatted(Commands.at(set, "spec.selector")))
+            .get(0)
+            .get("ingress"),
+        Commands.at(
+            Objects.requireNonNull(objects.get("NetworkPolicy/db-tidemark")), "spec.ingress"));
   }
 
   @Test
@@ -246,7 +276,8 @@ final class HelmChartIT {
     run(asRoot("put", "key", "mistake", FIRST_POD));
     String timeline = awaitArchived(archive, 0, 3);
 
-    release.uninstall();
+    release.apply(values + ",replicas=0");
+    IntStream.range(0, 3).forEach(release::deleteVolume);
     release.apply(values + "," + RESTORE + timeline);
     assertEquals("key\nkept\n", run(asRoot("get", "key", FIRST_POD)));
     run(asRoot("put", "key", "new", FIRST_POD));
@@ -256,6 +287,12 @@ final class HelmChartIT {
     loseVolume(0);
     memberIds(3);
     assertEquals("key\nnew\n", run(asRoot("get", "key", FIRST_POD)));
+
+    // Nor do members that have all lost their volumes restore again.
+    release.scale(0);
+    IntStream.range(0, 3).forEach(release::deleteVolume);
+    release.scale(3);
+    release.assertWaitsWithoutData();
   }
 
   /** Waits until the timeline at {@code position} reaches a revision, and returns its ID. */
@@ -278,92 +315,6 @@ final class HelmChartIT {
             throw new UncheckedIOException(e);
           }
         });
-  }
-
-  /**
-   * The kinds of cert-manager and the Prometheus Operator are left out: their CRDs are not
-   * installed.
-   */
-  @Test
-  @Tag("long")
-  void kubeApiserverAcceptsTheObjectsUnderRestrictedPodSecurity() throws IOException {
-    ExternalCommand kubectl = ExternalCommand.of(kubernetes("kubectl")).env(startApiserver());
-    ExternalCommand helm =
-        ExternalCommand.of(kubernetes("helm"), "--namespace=apps")
-            .env(Map.of("KUBECONFIG", directory.resolve("kubeconfig").toString()));
-    Await.until(
-        "kube-apiserver",
-        Commands.TIMEOUT,
-        () ->
-            kubectl.withArgs("create", "namespace", "apps").run(Commands.TIMEOUT).exitCode() == 0);
-    run(
-        kubectl.withArgs(
-            "label",
-            "namespace",
-            "apps",
-            "pod-security.kubernetes.io/enforce=restricted",
-            "pod-security.kubernetes.io/warn=restricted"));
-    String chart = HelmRelease.CHART.toString();
-    for (String values :
-        List.of(
-            "replicas=3",
-            "replicas=5,antiAffinity=preferred,tls.enabled=true,tls.serverSecret=a,tls.peerSecret=b,auth.rootPasswordSecret=c",
-            BACKUP + "," + RESTORE + "a1")) {
-      run(
-          kubectl
-              .withArgs(
-                  "apply",
-                  "--namespace=apps",
-                  "--dry-run=server",
-                  "--validate=strict",
-                  "--warnings-as-errors",
-                  "--filename=-")
-              .withInput(run(helm.withArgs("template", "db", chart, "--set=" + values))));
-    }
-    run(helm.withArgs("install", "db", chart));
-    for (int replicas : List.of(1, 3, 5)) {
-      String upgrade =
-          run(
-              helm.withArgs(
-                  "upgrade", "db", chart, "--dry-run=server", "--set=replicas=" + replicas));
-      assertEquals(replicas < 3, upgrade.contains("pre-upgrade"), upgrade);
-    }
-  }
-
-  /** Returns the environment of its clients. */
-  private Map<String, String> startApiserver() throws IOException {
-    ProcessCluster store = clustersExtension.start(ClusterSpec.of(1));
-    TestCertificateAuthority ca = new TestCertificateAuthority(directory.resolve("ca"), "ca");
-    TestCertificateAuthority.Identity server = ca.issue("apiserver");
-    int port = PortAllocator.allocate();
-    clustersExtension.register(
-        ExternalCommand.of(
-                kubernetes("kube-apiserver"),
-                "--etcd-servers=http://" + store.endpoint(0),
-                "--bind-address=127.0.0.1",
-                "--advertise-address=10.0.0.1",
-                "--secure-port=" + port,
-                "--tls-cert-file=" + server.certificate(),
-                "--tls-private-key-file=" + server.key(),
-                "--token-auth-file="
-                    + Files.writeString(directory.resolve("tokens"), "t,admin,1,system:masters\n"),
-                "--service-account-issuer=https://localhost",
-                "--service-account-key-file=" + server.certificate(),
-                "--service-account-signing-key-file=" + server.key())
-            .start(directory.resolve("apiserver.log")));
-    String config =
-        """
-        apiVersion: v1
-        kind: Config
-        clusters: [{name: c, cluster: {server: "https://127.0.0.1:%s", certificate-authority: "%s"}}]
-        users: [{name: u, user: {token: t}}]
-        contexts: [{name: x, context: {cluster: c, user: u}}]
-        current-context: x
-        """
-            .formatted(port, ca.certificate());
-    return Map.of(
-        "KUBECONFIG", Files.writeString(directory.resolve("kubeconfig"), config).toString(),
-        "KUBECACHEDIR", directory.resolve("cache").toString());
   }
 
   private void install() throws IOException {

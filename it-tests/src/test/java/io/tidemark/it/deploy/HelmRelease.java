@@ -9,6 +9,7 @@ import static io.tidemark.it.deploy.Commands.run;
 import static io.tidemark.it.deploy.Commands.string;
 import static io.tidemark.it.deploy.Commands.strings;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.gson.JsonElement;
@@ -19,20 +20,26 @@ import io.tidemark.tools.process.Directories;
 import io.tidemark.tools.process.ExternalCommand;
 import io.tidemark.tools.process.ExternalCommand.Result;
 import io.tidemark.tools.process.ExternalCommand.Running;
+import io.tidemark.tools.process.OutputLog;
 import io.tidemark.tools.process.Product;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Base64;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.UUID;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Runs a release of the Helm chart without Kubernetes. This class does the work of the StatefulSet
  * controller, the kubelet and cert-manager on the objects that {@code helm template} renders. Each
- * new pod has a new address. Confined to one thread.
+ * new pod has a new address and UID. {@link HelmUpgradeIT} covers what the chart looks up. Confined
+ * to one thread.
  */
 final class HelmRelease {
   static final Path CHART = Product.repositoryRoot().resolve("deploy/helm/tidemark");
@@ -42,16 +49,24 @@ final class HelmRelease {
   private final VirtualNetwork network;
   private final Path directory;
   private final TestCertificateAuthority ca;
+  private final StandInApiServer apiServer;
   private final Map<Integer, Pod> pods = new TreeMap<>();
+
+  /** The keys that the record job has added to the ConfigMap. */
+  private final Map<String, String> records = new HashMap<>();
+
   private List<JsonObject> objects = List.of();
+  private String recordJob = "";
+  private int starts;
 
-  private record Pod(VirtualNetwork.Host host, Running running) {}
+  private record Pod(VirtualNetwork.Host host, String uid, JsonObject owner, Running running) {}
 
-  HelmRelease(ContainerImage image, VirtualNetwork network, Path directory) {
+  HelmRelease(ContainerImage image, VirtualNetwork network, Path directory) throws IOException {
     this.image = image;
     this.network = network;
     this.directory = directory;
     this.ca = new TestCertificateAuthority(directory.resolve("ca"), "ca");
+    this.apiServer = new StandInApiServer(network, ca, secret("account"));
   }
 
   static String url(int ordinal, int port) {
@@ -67,93 +82,165 @@ final class HelmRelease {
     return Files.createDirectories(directory.resolve("secret-" + name));
   }
 
-  /** Installs or upgrades the release, and waits until all pods are ready. */
+  /** Installs or upgrades the release, and waits until all pods are ready and its job has run. */
   void apply(String values) throws IOException {
-    JsonElement oldTemplate = objects.isEmpty() ? null : at(object("StatefulSet"), "spec.template");
-    objects =
-        parseYaml(
-            run(
-                ExternalCommand.of(
-                    kubernetes("helm"),
-                    "template",
-                    "db",
-                    CHART.toString(),
-                    "--namespace=apps",
-                    "--set=" + values)));
-    if (oldTemplate == null) {
-      issueCertificates();
-    } else {
-      // The job is retried: removals are rejected for a few seconds after a member has started.
-      ExternalCommand job = container(network.addHost("job"), "job", object("Job"));
-      Await.until(
-          "the scale-down job",
-          Commands.TIMEOUT,
-          () -> {
-            Result result = job.run(Commands.TIMEOUT);
-            assertTrue(
-                result.exitCode() == 0 || result.err().contains("unhealthy cluster"),
-                result::describe);
-            return result.exitCode() == 0;
-          });
-    }
-    int replicas = at(object("StatefulSet"), "spec.replicas").getAsInt();
-    List<Integer> oldPods = List.copyOf(pods.keySet());
-    for (int ordinal = 0; ordinal < Math.max(replicas, oldPods.size()); ordinal++) {
-      if (ordinal >= replicas) {
-        deletePod(ordinal);
-        deleteVolume(ordinal);
-      } else if (!pods.containsKey(ordinal)) {
-        createPod(ordinal);
-      }
-    }
-    pods.keySet().forEach(this::awaitReady);
-    if (oldTemplate != null && !oldTemplate.equals(at(object("StatefulSet"), "spec.template"))) {
-      for (int ordinal = Math.min(replicas, oldPods.size()) - 1; ordinal >= 0; ordinal--) {
+    applyWithoutWaiting(values);
+    awaitReady();
+    for (int ordinal = pods.size() - 1; ordinal >= 0; ordinal--) {
+      if (!at(pod(ordinal).owner(), "spec.template")
+          .equals(at(object("StatefulSet"), "spec.template"))) {
         deletePod(ordinal);
         createPod(ordinal);
         awaitReady(ordinal);
       }
     }
+    runRecordJob();
   }
 
-  /** Deletes the pods and their volumes. The secrets remain. */
-  void uninstall() throws IOException {
-    for (int ordinal : List.copyOf(pods.keySet())) {
-      deletePod(ordinal);
-      deleteVolume(ordinal);
+  /** Runs the hook, and creates and deletes pods. It neither rolls pods nor runs the record job. */
+  void applyWithoutWaiting(String values) throws IOException {
+    List<JsonObject> rendered = render(values);
+    if (!objects.isEmpty()) {
+      runScaleDownJob(rendered);
     }
-    objects = List.of();
+    objects = rendered;
+    createSecrets();
+    scale(at(object("StatefulSet"), "spec.replicas").getAsInt());
+  }
+
+  static List<JsonObject> render(String values) {
+    return parseYaml(
+        run(
+            ExternalCommand.of(
+                kubernetes("helm"),
+                "template",
+                "db",
+                CHART.toString(),
+                "--namespace=apps",
+                "--set=" + values)));
+  }
+
+  /** Runs the hook of an upgrade to the rendered objects, if they have one. */
+  void runScaleDownJob(List<JsonObject> rendered) throws IOException {
+    JsonObject hook = job(rendered, "-scale-down");
+    if (hook == null) {
+      return;
+    }
+    // The job is retried: removals are rejected for a few seconds after a member has started.
+    ExternalCommand job = jobCommand(hook);
+    Await.until(
+        "the scale-down job",
+        Commands.TIMEOUT,
+        () -> {
+          Result result = job.run(Commands.TIMEOUT);
+          assertTrue(
+              result.exitCode() == 0 || result.err().contains("unhealthy cluster"),
+              result::describe);
+          return result.exitCode() == 0;
+        });
+  }
+
+  /** Runs the hook of a rollback to a revision with these values once. */
+  Result runRollbackHook(String values) throws IOException {
+    return jobCommand(Objects.requireNonNull(job(render(values), "-scale-down")))
+        .run(Commands.TIMEOUT);
+  }
+
+  /** Runs the record job, unless it has completed already. */
+  void runRecordJob() throws IOException {
+    JsonObject job = job(objects, "-record-");
+    if (job != null && !string(job, "metadata.name").equals(recordJob)) {
+      run(jobCommand(job));
+      records.putAll(apiServer.lastPatch());
+    }
+    recordJob = job == null ? "" : string(job, "metadata.name");
+  }
+
+  /** Does what {@code kubectl scale} does. */
+  void scale(int replicas) throws IOException {
+    assertEquals(
+        "Retain",
+        string(object("StatefulSet"), "spec.persistentVolumeClaimRetentionPolicy.whenScaled"));
+    while (pods.size() > replicas) {
+      deletePod(pods.size() - 1);
+    }
+    while (pods.size() < replicas) {
+      createPod(pods.size());
+    }
   }
 
   void createPod(int ordinal) throws IOException {
     VirtualNetwork.Host host = network.addHost(podName(ordinal) + DOMAIN);
+    String uid = UUID.randomUUID().toString();
+    JsonObject owner = object("StatefulSet");
+    for (JsonElement init : items(owner, "spec.template.spec.initContainers")) {
+      run(container(host, podName(ordinal), uid, owner, init));
+    }
+    startContainer(ordinal, host, uid, owner);
+  }
+
+  /** Stops the container, and starts it again in the same pod. */
+  void restartContainer(int ordinal) throws IOException {
+    Pod pod = pod(ordinal);
+    pod.running().process().toHandle().destroy();
+    awaitExit(ordinal);
+    startContainer(ordinal, pod.host(), pod.uid(), pod.owner());
+  }
+
+  private void startContainer(int ordinal, VirtualNetwork.Host host, String uid, JsonObject owner)
+      throws IOException {
+    ExternalCommand command =
+        container(host, podName(ordinal), uid, owner, at(owner, "spec.template.spec.containers.0"));
     pods.put(
         ordinal,
-        new Pod(
-            host,
-            network.start(
-                podName(ordinal), container(host, podName(ordinal), object("StatefulSet")))));
+        new Pod(host, uid, owner, network.start(podName(ordinal) + "-" + ++starts, command)));
   }
 
   /** Sends SIGTERM, and asserts that the container exits with 0. */
   void deletePod(int ordinal) throws IOException {
-    Pod pod = Objects.requireNonNull(pods.remove(ordinal));
-    pod.running().process().toHandle().destroy();
-    assertEquals(0, pod.running().process().onExit().join().exitValue());
-    network.removeHost(pod.host());
+    pod(ordinal).running().process().toHandle().destroy();
+    assertEquals(0, awaitExit(ordinal));
+    network.removeHost(Objects.requireNonNull(pods.remove(ordinal)).host());
+  }
+
+  int awaitExit(int ordinal) {
+    Process process = pod(ordinal).running().process();
+    Await.until("the exit of " + podName(ordinal), Commands.TIMEOUT, () -> !process.isAlive());
+    return process.exitValue();
+  }
+
+  OutputLog log(int ordinal) {
+    return pod(ordinal).running().output();
+  }
+
+  Path volume(int ordinal) {
+    return directory.resolve("data-" + podName(ordinal));
   }
 
   void deleteVolume(int ordinal) {
-    Directories.deleteRecursively(directory.resolve("data-" + podName(ordinal)));
+    Directories.deleteRecursively(volume(ordinal));
   }
 
   long pid(int ordinal) {
-    return Objects.requireNonNull(pods.get(ordinal)).running().process().pid();
+    return pod(ordinal).running().process().pid();
+  }
+
+  /** Asserts that every pod waits for the operator instead of creating a cluster. */
+  void assertWaitsWithoutData() {
+    for (int ordinal : pods.keySet()) {
+      log(ordinal)
+          .awaitLine("the remedy", line -> line.contains("Helm: bootstrap"), Commands.TIMEOUT);
+      assertFalse(Files.exists(volume(ordinal).resolve("data/member")));
+    }
+  }
+
+  void awaitReady() {
+    pods.keySet().forEach(this::awaitReady);
   }
 
   /** Waits until all three probes of a pod succeed. */
   void awaitReady(int ordinal) {
-    Pod pod = Objects.requireNonNull(pods.get(ordinal));
+    Pod pod = pod(ordinal);
     pod.running()
         .output()
         .awaitLine(
@@ -181,8 +268,17 @@ final class HelmRelease {
     }
   }
 
-  private void issueCertificates() throws IOException {
+  /** Creates the secrets that do not exist yet. */
+  private void createSecrets() throws IOException {
     for (JsonObject object : objects) {
+      if (string(object, "kind").equals("Secret")) {
+        for (Map.Entry<String, JsonElement> entry : object.getAsJsonObject("data").entrySet()) {
+          Path file = secret(string(object, "metadata.name")).resolve(entry.getKey());
+          if (!Files.exists(file)) {
+            Files.write(file, Base64.getDecoder().decode(entry.getValue().getAsString()));
+          }
+        }
+      }
       if (string(object, "kind").equals("Certificate")
           && !Files.exists(secret(string(object, "spec.secretName")).resolve("tls.key"))) {
         TestCertificateAuthority.Identity identity =
@@ -197,21 +293,21 @@ final class HelmRelease {
     }
   }
 
-  private ExternalCommand container(VirtualNetwork.Host host, String podName, JsonObject owner)
+  private ExternalCommand jobCommand(JsonObject job) throws IOException {
+    return container(
+        network.addHost("job"), "job", "", job, at(job, "spec.template.spec.containers.0"));
+  }
+
+  private ExternalCommand container(
+      VirtualNetwork.Host host, String podName, String uid, JsonObject owner, JsonElement spec)
       throws IOException {
     JsonElement pod = at(owner, "spec.template.spec");
-    JsonElement spec = at(pod, "containers.0");
     Container container =
         new Container(image, host, at(pod, "securityContext.runAsUser").getAsInt());
-    for (JsonElement source : items(spec, "envFrom")) {
-      try (Stream<Path> entries = Files.list(secret(string(source, "secretRef.name")))) {
-        for (Path entry : entries.toList()) {
-          container.env(entry.getFileName().toString(), Files.readString(entry));
-        }
-      }
-    }
-    for (JsonElement variable : items(spec, "env")) {
-      container.env(string(variable, "name"), value(variable, podName));
+    environment(spec, Map.of("metadata.name", podName, "metadata.uid", uid))
+        .forEach(container::env);
+    if (find(pod, "automountServiceAccountToken") == null) {
+      container.mount(secret("account"), "/var/run/secrets/kubernetes.io/serviceaccount", false);
     }
     for (JsonElement mount : items(spec, "volumeMounts")) {
       String name = string(mount, "name");
@@ -226,13 +322,61 @@ final class HelmRelease {
     return container.command(spec);
   }
 
-  private String value(JsonElement variable, String podName) {
-    JsonElement configMap = find(variable, "valueFrom.configMapKeyRef");
-    if (configMap != null) {
-      return string(object("ConfigMap"), "data." + string(configMap, "key"));
+  private Map<String, String> environment(JsonElement spec, Map<String, String> fields)
+      throws IOException {
+    Map<String, String> environment = new HashMap<>();
+    for (JsonElement source : items(spec, "envFrom")) {
+      if (find(source, "configMapRef") != null) {
+        environment.putAll(configMap(string(source, "configMapRef.name")));
+        continue;
+      }
+      try (Stream<Path> entries = Files.list(secret(string(source, "secretRef.name")))) {
+        for (Path entry : entries.toList()) {
+          environment.put(entry.getFileName().toString(), Files.readString(entry));
+        }
+      }
     }
-    assertEquals("metadata.name", string(variable, "valueFrom.fieldRef.fieldPath"));
-    return podName;
+    for (JsonElement variable : items(spec, "env")) {
+      JsonElement reference = find(variable, "valueFrom.configMapKeyRef");
+      String value =
+          reference == null
+              ? fields.get(string(variable, "valueFrom.fieldRef.fieldPath"))
+              : configMap(string(reference, "name")).get(string(reference, "key"));
+      if (value != null) {
+        environment.put(string(variable, "name"), value);
+      } else {
+        assertEquals("true", string(variable, "valueFrom.configMapKeyRef.optional"));
+      }
+    }
+    return environment;
+  }
+
+  private Map<String, String> configMap(String name) {
+    Map<String, String> data = new HashMap<>(name.equals("db-tidemark") ? records : Map.of());
+    for (JsonObject object : objects) {
+      if (string(object, "kind").equals("ConfigMap")
+          && string(object, "metadata.name").equals(name)) {
+        object
+            .getAsJsonObject("data")
+            .entrySet()
+            .forEach(entry -> data.put(entry.getKey(), entry.getValue().getAsString()));
+      }
+    }
+    return data;
+  }
+
+  private Pod pod(int ordinal) {
+    return Objects.requireNonNull(pods.get(ordinal));
+  }
+
+  static @Nullable JsonObject job(List<JsonObject> objects, String namePart) {
+    return objects.stream()
+        .filter(
+            object ->
+                string(object, "kind").equals("Job")
+                    && string(object, "metadata.name").contains(namePart))
+        .findFirst()
+        .orElse(null);
   }
 
   private JsonObject object(String kind) {
