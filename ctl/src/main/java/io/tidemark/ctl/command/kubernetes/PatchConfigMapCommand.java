@@ -15,6 +15,7 @@ import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
@@ -79,7 +80,11 @@ public final class PatchConfigMapCommand implements Callable<Integer> {
     if (!readyUrls.isEmpty()) {
       context.err().println("waiting for 200 OK from one of " + readyUrls);
       while (readyUrls.stream().noneMatch(PatchConfigMapCommand::isReady)) {
-        Thread.sleep(POLL_INTERVAL.toMillis());
+        // A member that does not run yet cannot send an event to wait for.
+        LockSupport.parkNanos(POLL_INTERVAL.toNanos());
+        if (Thread.interrupted()) {
+          throw new InterruptedException();
+        }
       }
     }
     try {
