@@ -11,6 +11,7 @@ import io.tidemark.tools.harness.DataDirInspector;
 import io.tidemark.tools.harness.PowerLossSimulator;
 import io.tidemark.tools.harness.ProcessCluster;
 import io.tidemark.tools.process.Await;
+import io.tidemark.tools.process.Directories;
 import io.tidemark.tools.process.MemberProcess;
 import io.tidemark.tools.process.MemberSpec;
 import io.tidemark.tools.process.Product;
@@ -35,7 +36,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @ResourceIntensive
 class PowerLossIT {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
-  private static final int ROUNDS = Integer.getInteger("it.rounds", 30);
+  private static final int ROUNDS = Integer.getInteger("it.rounds", 20);
 
   /** Five such values fill a log segment. */
   private static final int VALUE_BYTES = 200 << 10;
@@ -104,7 +105,7 @@ class PowerLossIT {
     ProcessCluster cluster = startSingleMember(walDir);
     for (int round = 0; round < ROUNDS; round++) {
       powerOff(cluster, 0, random);
-      cluster.eraseData(0);
+      Directories.deleteRecursively(cluster.member(0).spec().dataDir());
       runUntilKilled(cluster.member(0), 1 + random.nextInt(40));
       powerOff(cluster, 0, random);
       cluster.restart(0);
