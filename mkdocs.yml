@@ -125,3 +125,4 @@ nav:
           - 15. Fairness and policies: adr/0015-fairness-and-watch-options.md
           - 16. Continuous backup: adr/0016-continuous-backup.md
           - 17. Libraries for the JVM: adr/0017-jvm-libraries.md
+          - 18. Timelines: adr/0018-timelines.md

@@ -136,9 +136,9 @@ public final class SnapshotRestore {
       SnapshotRestorer.Result result =
           RestoredDataDir.create(
               raftConfig,
-              (store, initialCluster) ->
+              (store, initialCluster, contents) ->
                   SnapshotRestorer.restore(
-                      file, store, raftConfig.mvccLimits(), initialCluster, changes));
+                      file, store, raftConfig.mvccLimits(), initialCluster, changes, contents));
       return new RestoreResult(
           dataDir,
           raftConfig.memberId(),

@@ -10,11 +10,13 @@ import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.raftcore.bootstrap.RestoredDataDir;
 import io.tidemark.statemachine.member.InitialCluster;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
+import java.util.zip.Checksum;
 
 /**
  * Creates the initial store of a new cluster from a snapshot file, like {@code etcdutl snapshot
@@ -49,6 +51,7 @@ final class SnapshotRestorer {
   /**
    * Restores a snapshot file into an empty or nonexistent directory.
    *
+   * @param contents receives the restored state, which is the same for equivalent files
    * @throws CorruptFileException if the file contains data that etcd never writes; the message is
    *     suitable for the user, and the directory is left unusable
    */
@@ -57,7 +60,8 @@ final class SnapshotRestorer {
       Path store,
       MvccLimits limits,
       InitialCluster initialCluster,
-      Options options)
+      Options options,
+      Checksum contents)
       throws IOException {
     BboltReader bbolt = file.bbolt();
     long compacted = MetaBucket.compactRevision(bbolt);
@@ -65,7 +69,18 @@ final class SnapshotRestorer {
     long compactRevision = options.markCompacted() ? revision : compacted;
     try (BulkLoader loader =
         BulkLoader.create(store, limits, compactRevision, LeaseBucket::reattachKey)) {
-      load(bbolt, loader, List.of());
+      contents.update(
+          ByteBuffer.allocate(2 * Long.BYTES).putLong(revision).putLong(compactRevision).flip());
+      load(
+          bbolt,
+          loader,
+          List.of(),
+          (codec, key, value) -> {
+            if (isSameInEquivalentFiles(codec, key, compacted)) {
+              contents.update(key.asReadOnlyByteBuffer());
+              contents.update(value.asReadOnlyByteBuffer());
+            }
+          });
       RestoredDataDir.finishStore(loader, initialCluster, revision);
     }
     return new Result(revision, compactRevision);
@@ -81,12 +96,28 @@ final class SnapshotRestorer {
     try (BulkLoader loader =
         BulkLoader.create(store, limits, compacted, LeaseBucket::reattachKey)) {
       // The state follows the lease bucket in the file, so its rows replace those of that bucket.
-      load(bbolt, loader, List.of(state));
+      load(bbolt, loader, List.of(state), (codec, key, value) -> {});
       loader.finish(lastRevision(bbolt, compacted), position);
     }
   }
 
-  private static void load(BboltReader bbolt, BulkLoader loader, List<BucketCodec> extra)
+  /**
+   * Files of one state that different members wrote can differ in their log position, and in the
+   * compacted versions that have not been deleted yet.
+   */
+  private static boolean isSameInEquivalentFiles(BucketCodec codec, ByteString key, long compacted)
+      throws IOException {
+    return codec instanceof KeyBucket
+        ? KeyBucket.mainRevision(key) > compacted
+        : !(codec instanceof MetaBucket);
+  }
+
+  private interface EntryListener {
+    void onRestored(BucketCodec codec, ByteString key, ByteString value) throws IOException;
+  }
+
+  private static void load(
+      BboltReader bbolt, BulkLoader loader, List<BucketCodec> extra, EntryListener listener)
       throws IOException {
     Map<ByteString, BucketCodec> codecs = new TreeMap<>(KeyComparator::compare);
     Stream.concat(BucketCodecs.all(() -> {}).stream(), extra.stream())
@@ -95,7 +126,12 @@ final class SnapshotRestorer {
         (name, bucket) -> {
           BucketCodec codec = codecs.get(name);
           if (codec != null) {
-            bbolt.forEachEntryOf(bucket, (key, value) -> codec.restore(key, value, loader));
+            bbolt.forEachEntryOf(
+                bucket,
+                (key, value) -> {
+                  codec.restore(key, value, loader);
+                  listener.onRestored(codec, key, value);
+                });
           }
         });
   }

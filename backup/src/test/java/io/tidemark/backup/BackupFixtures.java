@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.zip.CRC32C;
 
 /** Helpers to create, back up and restore stores in tests. */
 final class BackupFixtures {
@@ -65,7 +66,7 @@ final class BackupFixtures {
     try (SnapshotFileReader snapshot =
         SnapshotFileReader.open(file, SnapshotFileReader.HashCheck.REQUIRED)) {
       return SnapshotRestorer.restore(
-          snapshot, store, MvccLimits.defaults(), INITIAL_CLUSTER, options);
+          snapshot, store, MvccLimits.defaults(), INITIAL_CLUSTER, options, new CRC32C());
     }
   }
 

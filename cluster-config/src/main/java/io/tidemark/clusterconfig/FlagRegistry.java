@@ -167,6 +167,12 @@ final class FlagRegistry {
         "read-replica",
         false,
         "With --autopilot, join the cluster as a read replica, which never votes. Not an etcd flag.");
+    supported(
+        "instance-id",
+        Kind.STRING,
+        "",
+        "With --autopilot, identifies the pod that runs this member. If the member was removed while"
+            + " it ran under another ID, its data is set aside and it joins again. Not an etcd flag.");
     boolFlag(
         "force-new-cluster",
         false,

@@ -74,11 +74,13 @@ public record MemberConfig(
         new BootstrapConfig(
             cluster,
             bootstrap.state(),
+            bootstrap.stateGiven(),
             bootstrap.token(),
             bootstrap.strictReconfigCheck(),
             bootstrap.autoPromoteLearners(),
             bootstrap.autopilot(),
             bootstrap.readReplica(),
+            bootstrap.instanceId(),
             bootstrap.forceNewCluster(),
             bootstrap.srvDomain(),
             bootstrap.srvName());

@@ -191,11 +191,13 @@ final class MemberConfigFactory {
     return new BootstrapConfig(
         cluster,
         flags.enumValue("initial-cluster-state", BootstrapConfig.ClusterState.class),
+        flags.isSet("initial-cluster-state"),
         discovery == null ? flags.string("initial-cluster-token") : discovery.token(),
         flags.bool("strict-reconfig-check"),
         flags.bool("auto-promote-learners") || flags.bool("autopilot"),
         flags.bool("autopilot"),
         flags.bool("read-replica"),
+        flags.string("instance-id"),
         flags.bool("force-new-cluster"),
         flags.string("discovery-srv"),
         flags.string("discovery-srv-name"));

@@ -223,6 +223,10 @@ final class MemberConfigValidator {
   }
 
   private void checkAutopilot() {
+    if (!config.bootstrap().instanceId().isEmpty()
+        && (!config.bootstrap().autopilot() || config.walDir() != null)) {
+      flags.addError("--instance-id needs --autopilot, and does not support --wal-dir; omit it");
+    }
     if (config.bootstrap().readReplica() && !config.bootstrap().autopilot()) {
       flags.addError(
           "--read-replica needs --autopilot; otherwise omit it, and add the member with"

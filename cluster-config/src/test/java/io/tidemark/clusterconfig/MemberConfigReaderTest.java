@@ -41,11 +41,13 @@ class MemberConfigReaderTest {
         new BootstrapConfig(
             Map.of("default", List.of(PEER)),
             BootstrapConfig.ClusterState.NEW,
+            false,
             "etcd-cluster",
             true,
             false,
             false,
             false,
+            "",
             false,
             "",
             ""),

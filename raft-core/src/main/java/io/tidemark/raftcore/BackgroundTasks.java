@@ -3,6 +3,8 @@ package io.tidemark.raftcore;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.AlarmMember;
 import io.tidemark.api.etcdserverpb.AlarmType;
+import io.tidemark.api.etcdserverpb.Member;
+import io.tidemark.api.peerpb.DescribeClusterRequest;
 import io.tidemark.api.peerpb.JoinRequest;
 import io.tidemark.api.peerpb.JoinResponse;
 import io.tidemark.api.peerpb.PeerHashKvRequest;
@@ -19,6 +21,7 @@ import io.tidemark.raftcore.failpoint.Failpoint;
 import io.tidemark.raftcore.membership.FeatureLevelMonitor;
 import io.tidemark.raftcore.membership.JoinCoordinator;
 import io.tidemark.raftcore.membership.LearnerAutoPromoter;
+import io.tidemark.raftcore.monitor.PeerProber;
 import io.tidemark.raftcore.peer.PeerClient;
 import io.tidemark.raftcore.propose.ProposalResult;
 import io.tidemark.raftcore.propose.Proposer;
@@ -28,8 +31,10 @@ import io.tidemark.statemachine.auth.AuthState;
 import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.feature.SupportedLevels;
 import io.tidemark.statemachine.member.MemberChange;
+import java.net.URI;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -65,6 +70,7 @@ public final class BackgroundTasks {
       Proposer proposer,
       PeerClient peerClient,
       StatusReporter statusReporter,
+      PeerProber prober,
       MemberExecutors executors,
       Consumer<RuntimeException> errorHandler) {
     this.config = config;
@@ -78,11 +84,9 @@ public final class BackgroundTasks {
     this.joinCoordinator =
         new JoinCoordinator(
             config.memberId(),
-            config.backgroundTasks().joinToken(),
+            config.backgroundTasks().autopilot(),
             node.group(),
-            membership::members,
-            membership::readReplicas,
-            this::validateAndPropose);
+            new JoinContext(prober));
     this.levelMonitor =
         new FeatureLevelMonitor(
             SupportedLevels.OF_PROCESS,
@@ -125,14 +129,6 @@ public final class BackgroundTasks {
 
   CompletableFuture<JoinResponse> join(JoinRequest request) {
     return joinCoordinator.join(request);
-  }
-
-  private CompletableFuture<Optional<EtcdError>> validateAndPropose(MemberChange change) {
-    return membership
-        .validateMemberChange(change)
-        .thenCompose(
-            error ->
-                error.isPresent() ? CompletableFuture.completedFuture(error) : propose(change));
   }
 
   /** Proposes a change as root, a user that always exists while authentication is enabled. */
@@ -189,6 +185,71 @@ public final class BackgroundTasks {
 
   void close() {
     hasher.close();
+  }
+
+  private final class JoinContext implements JoinCoordinator.Cluster {
+    private final PeerProber prober;
+
+    JoinContext(PeerProber prober) {
+      this.prober = prober;
+    }
+
+    @Override
+    public String timeline() {
+      return node.addressBook().timeline();
+    }
+
+    @Override
+    public boolean isAuthEnabled() {
+      return replica.authStore().state().isEnabled();
+    }
+
+    @Override
+    public List<Member> members() {
+      return membership.members();
+    }
+
+    @Override
+    public Set<Long> readReplicas() {
+      return membership.readReplicas();
+    }
+
+    @Override
+    public CompletableFuture<Long> joiningIdAt(String peerUrl) {
+      return node.describe(URI.create(peerUrl), 2 * RPC_TIMEOUT_NANOS)
+          .handle((response, failure) -> failure == null ? response.getJoiningId() : 0);
+    }
+
+    @Override
+    public CompletableFuture<Boolean> isActive(long id) {
+      CompletableFuture<Boolean> active =
+          CompletableFuture.completedFuture(prober.hasJustStarted() || prober.isActive(id));
+      DescribeClusterRequest request = DescribeClusterRequest.newBuilder().setMemberId(id).build();
+      for (long peer : membership.peerIds()) {
+        active =
+            active.thenCombine(
+                peerClient
+                    .describe(RatisNode.peerId(peer), request, RPC_TIMEOUT_NANOS)
+                    .handle(
+                        (response, failure) ->
+                            failure == null
+                                && response.getDirectory().getTimeline().equals(timeline())
+                                && (response.getMemberActive() || response.getMemberId() == id)),
+                Boolean::logicalOr);
+      }
+      return active;
+    }
+
+    @Override
+    public CompletableFuture<Optional<EtcdError>> propose(MemberChange change) {
+      return membership
+          .validateMemberChange(change)
+          .thenCompose(
+              error ->
+                  error.isPresent()
+                      ? CompletableFuture.completedFuture(error)
+                      : BackgroundTasks.this.propose(change));
+    }
   }
 
   private final class MemberHashCheckContext implements HashCheckContext {

@@ -12,6 +12,7 @@ import io.tidemark.raftcore.config.PeerInfo;
 import io.tidemark.raftcore.config.RaftMemberConfig;
 import io.tidemark.raftcore.datadir.FeatureLevelFile;
 import io.tidemark.raftcore.datadir.MembersFile;
+import io.tidemark.raftcore.datadir.TimelineFile;
 import io.tidemark.raftcore.membership.ConfChangeValidator;
 import io.tidemark.raftcore.membership.ConfChangeWaiter;
 import io.tidemark.raftcore.membership.ConfStateReconciler;
@@ -25,6 +26,7 @@ import io.tidemark.raftcore.ratis.election.LeadershipTransferResult;
 import io.tidemark.raftcore.ratis.transport.PeerAddressBook;
 import io.tidemark.raftcore.readindex.AppliedIndexTracker;
 import io.tidemark.raftcore.readindex.NotLeaderException;
+import io.tidemark.raftcore.timeline.TimelineRules;
 import io.tidemark.statemachine.command.BatchId;
 import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.command.EntryCodec;
@@ -64,6 +66,7 @@ final class MembershipManager implements ClusterAdmin {
   private final SelfRemovalMonitor removalMonitor;
   private final ConfChangeWaiter confChangeWaiter;
   private final MembersFile file;
+  private final TimelineFile timelineFile;
   private final FeatureLevelFile levelFile;
   private final MembershipLogger log;
   private volatile List<Member> members = List.of();
@@ -87,6 +90,7 @@ final class MembershipManager implements ClusterAdmin {
       RatisNode node,
       PeerClient peerClient,
       MemberExecutors executors,
+      TimelineFile timelineFile,
       Runnable onRemoved)
       throws IOException {
     this.config = config;
@@ -95,6 +99,7 @@ final class MembershipManager implements ClusterAdmin {
     this.node = node;
     this.peerClient = peerClient;
     this.executors = executors;
+    this.timelineFile = timelineFile;
     this.group = node.group();
     this.health = new PeerHealthTracker(group, config.electionTimeout(), System::nanoTime);
     this.file = MembersFile.open(config.dataDirectory().resolve("member"), config.initialMembers());
@@ -329,14 +334,23 @@ final class MembershipManager implements ClusterAdmin {
   /**
    * Returns this member's current view of the cluster, including the removal status of member
    * {@code id}.
+   *
+   * @param active whether that member has recently exchanged a probe with this one
    */
-  DescribeClusterResponse describe(long id) {
+  DescribeClusterResponse describe(long id, boolean active) {
     FeatureLevel level = replica.clusterVersion().level();
     try (ReadView view = replica.view()) {
       return DescribeClusterResponse.newBuilder()
           .setBootstrapping(node.term() == 0 && !isLoaded())
           .setClusterId(config.clusterId())
           .setMemberId(config.memberId())
+          .setDirectory(timelineFile.identity().toProto())
+          .addAllPeerUrls(
+              peers().stream()
+                  .filter(peer -> peer.id() == config.memberId())
+                  .flatMap(peer -> peer.urlStrings().stream())
+                  .toList())
+          .setMemberActive(active)
           .setRemoved(MemberTable.isRemoved(view, id))
           .setInConfiguration(group.confState().contains(id))
           .addAllMembers(MemberTable.members(view))
@@ -386,15 +400,36 @@ final class MembershipManager implements ClusterAdmin {
     return ids.stream().filter(id -> id != config.memberId()).toList();
   }
 
+  /** Returns the members with their peer URLs, including this one. */
+  List<PeerInfo> peers() {
+    return file.members();
+  }
+
+  /** Returns those of the {@link #peers} that are not known to be learners. */
+  List<PeerInfo> voters() {
+    List<Long> learners = members.stream().filter(Member::getIsLearner).map(Member::getID).toList();
+    return peers().stream().filter(peer -> !learners.contains(peer.id())).toList();
+  }
+
+  /** Returns whether this member votes, according to both the member table and Ratis. */
+  boolean isVoter() {
+    Boolean fromTable = learner;
+    return (fromTable == null ? config.isInitialMember() : !fromTable)
+        && group.confState().voters().contains(config.memberId());
+  }
+
+  private boolean sharesHistory(DescribeClusterResponse response) {
+    return new TimelineRules(config.clusterId(), config.memberId(), timelineFile.identity())
+        .sharesHistory(response);
+  }
+
   private CompletableFuture<Boolean> isRunning(long id) {
     return peerClient
         .describe(
             RatisNode.peerId(id), DescribeClusterRequest.getDefaultInstance(), RPC_TIMEOUT_NANOS)
         .handle(
             (response, failure) ->
-                failure == null
-                    && response.getMemberId() == id
-                    && response.getClusterId() == config.clusterId());
+                failure == null && response.getMemberId() == id && sharesHistory(response));
   }
 
   private CompletableFuture<SelfRemovalMonitor.RemovalStatus> fetchRemovalStatus(long peerId) {
@@ -405,9 +440,7 @@ final class MembershipManager implements ClusterAdmin {
             RPC_TIMEOUT_NANOS)
         .handle(
             (response, failure) -> {
-              if (failure != null
-                  || response.getClusterId() != config.clusterId()
-                  || !response.getRemoved()) {
+              if (failure != null || !sharesHistory(response) || !response.getRemoved()) {
                 return SelfRemovalMonitor.RemovalStatus.MEMBER;
               }
               return response.getInConfiguration()

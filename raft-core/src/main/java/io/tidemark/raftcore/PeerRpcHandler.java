@@ -12,6 +12,7 @@ import io.tidemark.api.peerpb.ReadIndexRequest;
 import io.tidemark.api.tidemarkpb.MemberStatus;
 import io.tidemark.raftcore.concurrent.Futures;
 import io.tidemark.raftcore.lease.Lessor;
+import io.tidemark.raftcore.monitor.PeerProber;
 import io.tidemark.raftcore.peer.PeerHandler;
 import io.tidemark.raftcore.peer.SubmitResult;
 import io.tidemark.raftcore.ratis.RatisNode;
@@ -29,8 +30,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Serves peer RPCs by delegating each to the responsible component. No method blocks. The peer port
- * is bound only after all components have been constructed.
+ * Serves peer RPCs by delegating each to the responsible component. Only {@link #describe} may
+ * block. The peer port is bound only after all components have been constructed.
  */
 final class PeerRpcHandler implements PeerHandler {
   /**
@@ -55,6 +56,7 @@ final class PeerRpcHandler implements PeerHandler {
       ReadIndexBatcher readIndexBatcher,
       BackgroundTasks backgroundTasks,
       StatusReporter statusReporter,
+      PeerProber prober,
       Executor completionExecutor) {}
 
   /**
@@ -114,6 +116,7 @@ final class PeerRpcHandler implements PeerHandler {
       return CompletableFuture.failedFuture(
           new RejectedExecutionException("too many pending DescribeCluster requests"));
     }
+    targets().prober.onCall(request);
     // Only half of the permits may wait for a read barrier; the other half is reserved for peer
     // probes.
     CompletableFuture<?> barrier =
@@ -125,7 +128,12 @@ final class PeerRpcHandler implements PeerHandler {
             .copy()
             .completeOnTimeout(null, LINEARIZABLE_WAIT_SECONDS, TimeUnit.SECONDS)
             .thenApplyAsync(
-                any -> targets().membership.describe(request.getMemberId()),
+                any ->
+                    targets()
+                        .membership
+                        .describe(
+                            request.getMemberId(),
+                            targets().prober.isActive(request.getMemberId())),
                 targets().completionExecutor);
     Futures.whenComplete(
         CompletableFuture.allOf(barrier, response), (any, failure) -> describePermits.release());

@@ -13,8 +13,10 @@ import io.tidemark.raftcore.config.MemberEnvironment;
 import io.tidemark.raftcore.config.RaftLimits;
 import io.tidemark.raftcore.config.RaftMemberConfig;
 import io.tidemark.raftcore.datadir.IncarnationFile;
+import io.tidemark.raftcore.datadir.InstanceFile;
 import io.tidemark.raftcore.datadir.MemberIdentityFile;
 import io.tidemark.raftcore.datadir.StorageOpener;
+import io.tidemark.raftcore.datadir.TimelineFile;
 import io.tidemark.raftcore.datadir.WalDirectory;
 import io.tidemark.raftcore.lease.KeepAliveBatcher;
 import io.tidemark.raftcore.lease.LeaseClock;
@@ -39,26 +41,30 @@ import io.tidemark.raftcore.propose.ProposerStats;
 import io.tidemark.raftcore.ratis.LogReader;
 import io.tidemark.raftcore.ratis.RatisNode;
 import io.tidemark.raftcore.ratis.log.RaftEventListener;
+import io.tidemark.raftcore.ratis.transport.PeerAddressBook;
 import io.tidemark.raftcore.ratis.transport.PeerTransport;
 import io.tidemark.raftcore.readindex.AppliedIndexTracker;
 import io.tidemark.raftcore.readindex.LinearizableReads;
 import io.tidemark.raftcore.readindex.ReadIndexBatcher;
+import io.tidemark.raftcore.snapshot.DurableFiles;
 import io.tidemark.raftcore.snapshot.SnapshotStorage;
 import io.tidemark.raftcore.snapshot.Snapshotter;
 import io.tidemark.raftcore.snapshot.StoreDirectory;
+import io.tidemark.raftcore.timeline.TimelineMonitor;
 import io.tidemark.statemachine.command.BatchId;
 import io.tidemark.statemachine.command.Command;
 import io.tidemark.watch.WatchableStore;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.FileSystemException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -102,6 +108,8 @@ public final class RaftMember implements AutoCloseable {
   private final LeaseClock leaseClock;
   private final Lessor lessor;
   private final KeepAliveBatcher keepAliveBatcher;
+  private final TimelineMonitor timelineMonitor;
+  private final PeerProber prober;
   private final PeerMetrics peerMetrics;
   private final ElectionLogger electionLogger;
   private final StatusReporter statusReporter;
@@ -143,8 +151,9 @@ public final class RaftMember implements AutoCloseable {
     if (wal != null) {
       resources.add("WAL directory", wal);
     }
-    Files.createDirectories(raft);
+    DurableFiles.createDirectories(raft);
     MemberIdentityFile.verifyOrCreate(member, config);
+    TimelineFile timelineFile = TimelineFile.open(member, config.clusterId());
     Path snapshotDir = raft.resolve(RatisNode.group(config.clusterId()).toString()).resolve("sm");
     this.executors =
         resources.add(
@@ -196,7 +205,7 @@ public final class RaftMember implements AutoCloseable {
     this.node =
         new RatisNode(
             config,
-            environment.addressMapper(),
+            new PeerAddressBook(self, timelineFile::timeline, environment.addressMapper()),
             raft,
             stagingDir,
             replica,
@@ -266,7 +275,27 @@ public final class RaftMember implements AutoCloseable {
             node,
             peerClient,
             executors,
+            timelineFile,
             this::terminateAfterRemoval);
+    BooleanSupplier hasLeader = () -> node.leader() != null;
+    this.timelineMonitor =
+        new TimelineMonitor(
+            config,
+            timelineFile,
+            new TimelineMonitor.Dependencies(
+                membership::voters,
+                node::term,
+                hasLeader,
+                e -> onFatalError("joining the cluster", e)));
+    this.prober =
+        new PeerProber(
+            config,
+            membership::peers,
+            hasLeader,
+            timelineMonitor,
+            peerClient,
+            peerMetrics,
+            executors.timer);
     this.statusReporter =
         new StatusReporter(
             config,
@@ -286,6 +315,7 @@ public final class RaftMember implements AutoCloseable {
             proposer,
             peerClient,
             statusReporter,
+            prober,
             executors,
             e -> onFatalError("hashing the store", e));
     applyDispatcher.bind(
@@ -298,6 +328,7 @@ public final class RaftMember implements AutoCloseable {
             readIndexBatcher,
             backgroundTasks,
             statusReporter,
+            prober,
             executors.completion));
   }
 
@@ -377,6 +408,11 @@ public final class RaftMember implements AutoCloseable {
 
   public StatusReporter statusReporter() {
     return statusReporter;
+  }
+
+  /** Returns the ID of this member's timeline, or an empty string until it has one. */
+  public String timeline() {
+    return node.addressBook().timeline();
   }
 
   public LogReader logReader() {
@@ -520,6 +556,7 @@ public final class RaftMember implements AutoCloseable {
           .addKeyValue("feature-level", replica.clusterVersion().level().number())
           .log("published local member to cluster through raft");
       applyLatency.enableLogging();
+      executors.background.execute(this::recordInstance);
       // The first clients of a new cluster should already get the highest feature level.
       Futures.logFailure(
           backgroundTasks
@@ -535,6 +572,9 @@ public final class RaftMember implements AutoCloseable {
     if (replica.store().resumedCompaction()) {
       compactionMetrics.onScheduled(replica.store(), replica.compactRevision());
     }
+    if (config.isInitialMember() && config.initialMembers().size() == 1) {
+      timelineMonitor.check(Map.of()); // it needs no agreement, and campaigns at once
+    }
     watchableStore.start();
     proposer.start();
     StorageOpener.openLog(config, node);
@@ -549,8 +589,7 @@ public final class RaftMember implements AutoCloseable {
         config.heartbeatInterval().toMillis(), node.leadershipTransfers()::checkLogStall);
     executors.schedulePeriodic(
         config.electionTimeout().toMillis() / 2, node::reconnectIfLeaderless);
-    PeerProber prober =
-        new PeerProber(config, membership::peerIds, peerClient, peerMetrics, executors.timer);
+    executors.timer.execute(this::probeWhileBootstrapping);
     executors.schedulePeriodic(PeerProber.INTERVAL.toMillis(), prober::tick);
     executors.schedulePeriodic(
         config.electionTimeout().toMillis() / 2, this::maintainReverseStreams);
@@ -624,6 +663,21 @@ public final class RaftMember implements AutoCloseable {
     proposer.tick();
     readIndexBatcher.tick();
     keepAliveBatcher.tick();
+  }
+
+  private void probeWhileBootstrapping() {
+    if (timelineMonitor.isBootstrapping()) {
+      prober.tick();
+      executors.schedule(config.heartbeatInterval(), this::probeWhileBootstrapping);
+    }
+  }
+
+  private void recordInstance() {
+    try {
+      InstanceFile.update(config);
+    } catch (IOException e) {
+      onFatalError("writing the instance ID", e);
+    }
   }
 
   private boolean isKnownMember(String peerId) {

@@ -129,6 +129,11 @@ public final class StatusReporter {
     return membership.isLearner() && !isReadReplica();
   }
 
+  /** Returns whether this member is known to be a voter or a read replica. */
+  public boolean isVoterOrReadReplica() {
+    return membership.isVoter() || isReadReplica();
+  }
+
   /**
    * Returns the number of committed entries that each read replica has not acknowledged, by
    * hexadecimal member ID, or an empty map if this member is not the leader.

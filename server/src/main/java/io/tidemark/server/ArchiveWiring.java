@@ -66,11 +66,7 @@ final class ArchiveWiring {
 
   /** Starts the continuous backup, if it is configured, and registers its metrics in any case. */
   static void startBackup(
-      MemberConfig config,
-      RaftMember raft,
-      long clusterId,
-      MetricRegistry metrics,
-      ResourceCloser closer)
+      MemberConfig config, RaftMember raft, MetricRegistry metrics, ResourceCloser closer)
       throws IOException {
     BackupConfig settings = config.backup();
     Optional<ContinuousBackup> backup =
@@ -83,8 +79,7 @@ final class ArchiveWiring {
                         config.name(),
                         Archive.open(settings.url(), settings.keyFile()),
                         settings,
-                        raft,
-                        clusterId)));
+                        raft)));
     Supplier<Optional<BackupStatus>> status = () -> backup.map(ContinuousBackup::status);
     raft.statusReporter().setBackupStatus(status);
     metrics.registerGauge("tidemark_backup_enabled", () -> backup.isPresent() ? 1 : 0);

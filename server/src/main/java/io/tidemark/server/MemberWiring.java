@@ -294,7 +294,7 @@ final class MemberWiring {
     if (config.corruption().initialCheck()) {
       runInitialCorruptCheck(raft);
     }
-    ArchiveWiring.startBackup(config, raft, raftConfig.clusterId(), metrics, closer);
+    ArchiveWiring.startBackup(config, raft, metrics, closer);
     LocalStore store = raft.store();
     isLearner = raft.statusReporter()::isOrdinaryLearner;
     AuthenticationManager authManager =

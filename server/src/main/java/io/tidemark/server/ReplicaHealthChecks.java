@@ -42,7 +42,7 @@ record ReplicaHealthChecks(
 
   @Override
   public boolean isOrdinaryLearner() {
-    return statusReporter.isOrdinaryLearner();
+    return !statusReporter.isVoterOrReadReplica();
   }
 
   @Override

@@ -103,6 +103,7 @@ final class StartupLog {
     LOG.atInfo()
         .addKeyValue("local-member-id", Long.toHexString(raftConfig.memberId()))
         .addKeyValue("cluster-id", Long.toHexString(raftConfig.clusterId()))
+        .addKeyValue("timeline", raftConfig.directory().timeline())
         .log("starting local member");
   }
 

@@ -31,7 +31,6 @@ import io.tidemark.statemachine.lease.LeaseTxn;
 import io.tidemark.statemachine.member.InitialCluster;
 import io.tidemark.statemachine.member.MemberApplier;
 import io.tidemark.statemachine.member.MemberTable;
-import io.tidemark.statemachine.member.Timeline;
 import io.tidemark.statemachine.policy.PolicyTable;
 import io.tidemark.statemachine.stamp.StampRecorder;
 import java.util.ArrayList;
@@ -68,7 +67,6 @@ public final class KvStateMachine {
   private volatile PolicyTable policies;
   private final LeaseTable leases;
   private boolean needsBootstrap;
-  private boolean hasTimeline;
 
   /**
    * Creates a state machine. Blocks while loading users, roles, alarms and leases.
@@ -113,7 +111,6 @@ public final class KvStateMachine {
       this.activeAlarms = ActiveAlarms.load(view);
       this.policies = PolicyTable.load(view);
       this.deduplicator = ProposalDeduplicator.load(view);
-      this.hasTimeline = Timeline.startMillis(view) != 0;
     }
     this.leases = LeaseTable.load(store);
     this.needsBootstrap = store.applied().equals(AppliedPosition.INITIAL);
@@ -162,7 +159,7 @@ public final class KvStateMachine {
       }
       bootstrapIfNeeded(txn);
       long timeMillis = EntryCodec.peekTimeMillis(entry);
-      startTimelineIfNeeded(txn, timeMillis);
+
       txn.prefetch(PrefetchKeyCollector.collect(decoded.commands(), leases));
       AuthApplier auth = new AuthApplier(txn, index, authStore.state());
       AlarmApplier alarmApplier = new AlarmApplier(txn, activeAlarms);
@@ -217,13 +214,6 @@ public final class KvStateMachine {
     return results;
   }
 
-  private void startTimelineIfNeeded(WriteTxn txn, long timeMillis) {
-    if (!hasTimeline && timeMillis != 0) {
-      txn.tablePut(SystemTable.META, Timeline.START_KEY, MemberTable.encodeId(timeMillis));
-      hasTimeline = true;
-    }
-  }
-
   private void reloadPolicies() {
     try (ReadView view = store.view()) {
       policies = PolicyTable.load(view);
@@ -267,28 +257,18 @@ public final class KvStateMachine {
   /**
    * Implements {@code --force-new-cluster}: makes {@code self} a voter and removes all other
    * members. Also deletes the list of initial members, because members that join later receive this
-   * store as a snapshot, and ends the {@link Timeline}.
+   * store as a snapshot.
    *
    * <p>This change bypasses the Raft log. It is for a member that has permanently lost quorum, and
    * must be called before the member replicates anything.
    *
-   * @param self the ID and peer URLs of this member
-   * @throws IllegalStateException if this member has been removed from the cluster
+   * @param self the ID and peer URLs of this member, which must not have been removed
    */
   public void forceNewCluster(long term, long index, Member self) {
-    try (ReadView view = store.view()) {
-      if (MemberTable.isRemoved(view, self.getID())) {
-        throw new IllegalStateException(
-            "member "
-                + Long.toHexString(self.getID())
-                + " has been permanently removed from the cluster");
-      }
-    }
     try (WriteTxn txn = store.begin(term, index)) {
       bootstrapIfNeeded(txn);
       txn.tableDelete(SystemTable.META, MemberTable.INITIAL_MEMBERS_KEY);
-      txn.tableDelete(SystemTable.META, Timeline.START_KEY);
-      hasTimeline = false;
+
       MemberApplier members = new MemberApplier(txn);
       members.removeAllExcept(self);
       members.removedIds().forEach(member -> ProposalDeduplicator.deleteMemberRows(txn, member));

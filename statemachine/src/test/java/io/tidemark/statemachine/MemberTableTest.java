@@ -2,7 +2,6 @@ package io.tidemark.statemachine;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
@@ -135,9 +134,6 @@ final class MemberTableTest {
       assertEquals(List.of(), MemberTable.initialMembers(view));
       assertEquals(OptionalLong.of(0xc1), clusterId());
     }
-    Member other = Member.newBuilder().setID(-5).build();
-    assertThrows(
-        IllegalStateException.class, () -> fixture.stateMachine().forceNewCluster(1, 8, other));
   }
 
   @Test

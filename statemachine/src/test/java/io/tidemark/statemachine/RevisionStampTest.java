@@ -9,7 +9,6 @@ import io.tidemark.statemachine.auth.AuthInfo;
 import io.tidemark.statemachine.command.BatchId;
 import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.command.EntryCodec;
-import io.tidemark.statemachine.member.Timeline;
 import io.tidemark.statemachine.stamp.RevisionStamp;
 import io.tidemark.statemachine.stamp.StampTable;
 import io.tidemark.statemachine.testing.TestRequests;
@@ -25,7 +24,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests the time and user of revisions, and the timeline. */
+/** Tests the time and user of revisions. */
 final class RevisionStampTest {
   private static final long MINUTE = 60_000;
   private static final long NOW = 1_000_000 * MINUTE;
@@ -158,24 +157,6 @@ final class RevisionStampTest {
       long expected = 1 + times.stream().takeWhile(stamp -> stamp <= time).count();
       assertEquals(List.of(expected), revisionsAt(time), "seed " + seed);
     }
-  }
-
-  @Test
-  void theFirstEntryWithATimeStartsTheTimeline() {
-    fixture.applyAt(0, PUT);
-    assertEquals(0, read(Timeline::startMillis));
-    fixture.applyAt(10, NO_CHANGE);
-    fixture.reopen();
-    fixture.applyAt(20, PUT);
-    assertEquals(10, read(Timeline::startMillis));
-    fixture
-        .stateMachine()
-        .forceNewCluster(
-            1, fixture.index() + 1, StateMachineFixture.INITIAL_CLUSTER.initialMembers().get(1));
-    fixture.advance();
-    assertEquals(0, read(Timeline::startMillis));
-    fixture.applyAt(30, PUT);
-    assertEquals(30, read(Timeline::startMillis));
   }
 
   @Test

@@ -64,11 +64,6 @@ public record ArchiveObject(
     }
   }
 
-  /** Returns the ID of a timeline. IDs sort by their start. */
-  static String timeline(long startMillis, long clusterId) {
-    return TIME.format(Instant.ofEpochMilli(startMillis)) + "-" + Long.toHexString(clusterId);
-  }
-
   /** Returns the object with a listed name, or empty for a file that is not part of an archive. */
   static Optional<ArchiveObject> parse(ObjectStore.Item item) {
     Matcher name = NAME.matcher(item.name());

@@ -1,7 +1,6 @@
 package io.tidemark.backup.archive;
 
 import io.tidemark.api.concurrent.DaemonThreads;
-import io.tidemark.api.etcdserverpb.AlarmRequest;
 import io.tidemark.api.tidemarkpb.BackupStatus;
 import io.tidemark.backup.BackupThrottle;
 import io.tidemark.backup.SnapshotFileWriter;
@@ -10,9 +9,7 @@ import io.tidemark.clusterconfig.model.BackupConfig;
 import io.tidemark.clusterconfig.types.GoDuration;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.raftcore.RaftMember;
-import io.tidemark.statemachine.command.Command;
-import io.tidemark.statemachine.feature.FeatureLevel;
-import io.tidemark.statemachine.member.Timeline;
+import io.tidemark.statemachine.feature.ClusterVersion;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -60,7 +57,7 @@ public final class ContinuousBackup implements AutoCloseable {
   private final Archive archive;
   private final BackupConfig config;
   private final RaftMember member;
-  private final long clusterId;
+
   private final ScheduledExecutorService segmentThread;
   private final ScheduledExecutorService snapshotThread;
   private final AtomicLong failures = new AtomicLong();
@@ -119,12 +116,11 @@ public final class ContinuousBackup implements AutoCloseable {
    *
    * @param name the member's name, used in thread names
    */
-  public ContinuousBackup(
-      String name, Archive archive, BackupConfig config, RaftMember member, long clusterId) {
+  public ContinuousBackup(String name, Archive archive, BackupConfig config, RaftMember member) {
     this.archive = archive;
     this.config = config;
     this.member = member;
-    this.clusterId = clusterId;
+
     this.segmentThread =
         Executors.newSingleThreadScheduledExecutor(
             DaemonThreads.factory("tidemark-" + name + "-archive-log"));
@@ -228,21 +224,14 @@ public final class ContinuousBackup implements AutoCloseable {
     }
   }
 
-  /** Returns the ID of the timeline, or null if it has not begun yet. */
+  /** Returns the ID of the timeline, or null until the entries carry their time. */
   private @Nullable String timeline() throws IOException {
-    try (ReadView view = member.store().view()) {
-      long startMillis = Timeline.startMillis(view);
-      if (startMillis != 0) {
-        return ArchiveObject.timeline(startMillis, clusterId);
-      }
+    ClusterVersion version = member.store().clusterVersion();
+    if (version.level().stampsEntries()) {
+      return member.timeline();
     }
-    if (member.store().clusterVersion().level().number() < FeatureLevel.LEVEL_2.number()) {
-      if (member.store().clusterVersion().downgrade().getEnabled()) {
-        throw new IOException("the continuous backup needs feature level 2; cancel the downgrade");
-      }
-    } else {
-      // Any entry begins the timeline. This one only lists the alarms.
-      member.proposals().propose(new Command.Alarm(AlarmRequest.getDefaultInstance())).join();
+    if (version.downgrade().getEnabled()) {
+      throw new IOException("the continuous backup needs feature level 2; cancel the downgrade");
     }
     return null;
   }

@@ -28,7 +28,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the format of log segments, and how the catalog joins them. */
 final class ArchiveTest {
-  private static final String TIMELINE = ArchiveObject.timeline(1_800_000_000_000L, 0xabc);
+  private static final String TIMELINE = "20270115T080000.000Z-abc";
 
   @TempDir Path directory;
 
@@ -110,8 +110,7 @@ final class ArchiveTest {
   void unencryptedCopyOfAnotherClustersSegmentIsNamed() throws IOException {
     Archive archive = new Archive(ObjectStore.open(directory.toString()), ArchiveKeys.NONE);
     ArchiveObject foreign =
-        new ArchiveObject(
-            Kind.SEGMENT, ArchiveObject.timeline(1, 0xdef), 1, 1, 2, Instant.EPOCH, "", 0);
+        new ArchiveObject(Kind.SEGMENT, "19700101T000000.001Z-def", 1, 1, 2, Instant.EPOCH, "", 0);
     archive.upload(
         segment(1, 1),
         out -> SegmentCodec.write(foreign, index -> new LogReader.Entry(1, ByteString.EMPTY), out));

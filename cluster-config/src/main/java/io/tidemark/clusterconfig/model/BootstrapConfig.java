@@ -12,12 +12,14 @@ import java.util.stream.Collectors;
  *
  * @param initialCluster peer URLs by member name, in the configured order
  * @param state whether this member bootstraps a new cluster or joins an existing one
+ * @param stateGiven whether {@code state} was set explicitly
  * @param token the cluster token; part of every member ID, so clusters with the same URLs get
  *     different IDs
  * @param strictReconfigCheck whether to reject membership changes that would cause quorum loss
  * @param autoPromoteLearners whether to promote learners once they have caught up
  * @param autopilot whether members with an empty data directory join the cluster by themselves
  * @param readReplica whether this member joins as a read replica; requires {@code autopilot}
+ * @param instanceId identifies the pod that runs this member; empty for none
  * @param forceNewCluster whether to restart as a single-member cluster, keeping the data
  * @param srvDomain the DNS domain whose SRV records list the initial cluster; empty for none
  * @param srvName the suffix of the service name in those records; empty for none
@@ -25,11 +27,13 @@ import java.util.stream.Collectors;
 public record BootstrapConfig(
     Map<String, List<URI>> initialCluster,
     ClusterState state,
+    boolean stateGiven,
     String token,
     boolean strictReconfigCheck,
     boolean autoPromoteLearners,
     boolean autopilot,
     boolean readReplica,
+    String instanceId,
     boolean forceNewCluster,
     String srvDomain,
     String srvName) {

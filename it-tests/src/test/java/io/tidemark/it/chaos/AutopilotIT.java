@@ -8,13 +8,18 @@ import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.it.support.ClustersExtension;
 import io.tidemark.tools.harness.ClusterSpec;
 import io.tidemark.tools.harness.ProcessCluster;
+import io.tidemark.tools.process.Await;
+import io.tidemark.tools.process.Directories;
 import io.tidemark.tools.process.ExternalCommand;
 import io.tidemark.tools.process.MemberProcess;
 import io.tidemark.tools.process.MemberSpec;
 import io.tidemark.tools.process.Product;
+import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
@@ -82,15 +87,126 @@ final class AutopilotIT {
     cluster.kill(0);
     cluster.eraseData(0);
     cluster.awaitLeader(Set.of(1, 2));
-    first.start();
-    awaitLog(first, "members of a cluster call this peer URL");
-    first.kill();
-    assertFalse(Files.exists(first.spec().dataDir().resolve("member/identity")));
+    cluster.kill(1);
+    cluster.kill(2);
 
+    // After a power failure it boots first, and its flags name no other member.
     first.setSpec(
-        first.spec().withFlags("--initial-cluster=m1=" + cluster.member(1).spec().peerUrl()));
-    cluster.restart(0);
+        first.spec().withFlags("--election-timeout=10000")); // it listens for three of them
+    first.start();
+    awaitLog(first, "listening for calls from a cluster");
+    cluster.restartAll(Set.of(1, 2));
+    cluster.awaitServing(0);
     assertEquals(1, cluster.client(0).get("key").orThrow().getCount());
+  }
+
+  @Test
+  void volumeOfAnEarlierClusterIsRefusedBeforeItIsOpened() throws IOException {
+    ProcessCluster cluster = clustersExtension.start(ClusterSpec.of(3).flags("--autopilot"));
+    cluster.client(0).put("old", "value").orThrow();
+    Path data = cluster.member(0).spec().dataDir().resolve("member");
+    Set.of(0, 1, 2).forEach(cluster::kill);
+    Path volume = Files.move(data, cluster.directory().resolve("volume"));
+    Set.of(1, 2).forEach(cluster::eraseData);
+    cluster.restartAll(Set.of(0, 1, 2));
+    cluster.kill(0);
+    cluster.eraseData(0);
+    Files.move(volume, data);
+    String incarnation = Files.readString(data.resolve("incarnation"));
+
+    cluster.member(0).start();
+    awaitLog(cluster.member(0), "but a majority of the members belong to cluster");
+    assertEquals(1, cluster.member(0).awaitExit(TIMEOUT));
+    assertEquals(incarnation, Files.readString(data.resolve("incarnation")));
+    cluster.eraseData(0);
+    cluster.restart(0);
+    assertEquals(0, cluster.client(0).get("old").orThrow().getCount());
+  }
+
+  @Test
+  void nameThatLeadsToAnEmptyMemberDoesNotCountAsItsOwner() {
+    ProcessCluster cluster = clustersExtension.start(ClusterSpec.of(3).flags("--autopilot"));
+    Set.of(0, 1, 2).forEach(cluster::kill);
+    String route =
+        " -Dtidemark.peer.routes="
+            + cluster.member(2).spec().peerUrl().getAuthority()
+            + "="
+            + cluster.member(0).spec().peerUrl().getAuthority();
+    for (int member : List.of(0, 1)) {
+      cluster.eraseData(member);
+      MemberProcess process = cluster.member(member);
+      process.setSpec(
+          process
+              .spec()
+              .withEnvironment(Map.of("TIDEMARK_JVM_FLAGS", MemberProcess.JVM_FLAGS + route)));
+      process.start();
+    }
+    for (int member : List.of(0, 1)) {
+      awaitLog(
+          cluster.member(member),
+          "may have data: {" + cluster.member(2).spec().peerUrl() + "=leads to the member with");
+    }
+  }
+
+  @Test
+  void processWithoutTheRootPasswordCannotJoin() {
+    ProcessCluster cluster =
+        clustersExtension.start(ClusterSpec.of(1).flags("--autopilot", "--root-password=secret"));
+    MemberProcess extra = cluster.member(cluster.allocateMember());
+    extra.setSpec(
+        extra
+            .spec()
+            .withInitialCluster(
+                cluster.member(0).spec().initialCluster(),
+                List.of("--autopilot", "--root-password=guess")));
+    extra.start();
+    awaitLog(extra, "a joining member needs credentials");
+    extra.kill();
+    extra.setSpec(extra.spec().withFlags("--root-password=secret"));
+    extra.start();
+    extra.awaitReadyLine(TIMEOUT);
+  }
+
+  @Test
+  void removedMemberJoinsAgainOnlyAsAnotherInstance() {
+    ProcessCluster cluster =
+        clustersExtension.start(ClusterSpec.of(3).flags("--autopilot", "--instance-id=first"));
+    cluster.client(0).put("key", "value").orThrow();
+    MemberProcess surplus = cluster.member(2);
+    String id =
+        Long.toHexString(cluster.client(2).memberList().orThrow().getHeader().getMemberId());
+    Await.until(
+        "the removal", TIMEOUT, () -> tidemarkctl(cluster, "member", "remove", id).exitCode() == 0);
+    assertEquals(0, surplus.awaitExit(TIMEOUT));
+    surplus.start();
+    assertEquals(0, surplus.awaitExit(TIMEOUT));
+
+    surplus.setSpec(surplus.spec().withFlags("--instance-id=second"));
+    cluster.restart(2);
+    assertEquals(1, cluster.client(2).get("key").orThrow().getCount());
+    assertTrue(
+        Files.exists(surplus.spec().dataDir().resolve("member.removed-" + id + "/identity")));
+  }
+
+  @Test
+  void membersThatWereRestoredFromDifferentBackupsDoNotMix() {
+    ProcessCluster cluster = clustersExtension.start(ClusterSpec.of(3).flags("--autopilot"));
+    List<Path> files =
+        List.of(cluster.directory().resolve("a.db"), cluster.directory().resolve("b.db"));
+    for (Path file : files) {
+      // A lease changes no revision.
+      assertEquals(0, tidemarkctl(cluster, "lease", "grant", "600").exitCode());
+      assertEquals(0, tidemarkctl(cluster, "snapshot", "save", file.toString()).exitCode());
+    }
+    Set.of(0, 1, 2).forEach(cluster::kill);
+    for (int member = 0; member < 3; member++) {
+      Directories.deleteRecursively(cluster.member(member).spec().dataDir());
+      cluster.restoreFrom(member, files.get(member == 0 ? 0 : 1));
+    }
+    cluster.member(0).start();
+    cluster.restartAll(Set.of(1, 2));
+    awaitLog(cluster.member(0), "was restored from a backup for a new cluster");
+    assertEquals(1, cluster.member(0).awaitExit(TIMEOUT));
   }
 
   @Test
@@ -123,22 +239,28 @@ final class AutopilotIT {
     extra.kill();
     extra.setSpec(joining);
     extra.start();
-    awaitLog(extra, "but the members in --initial-cluster belong to cluster");
+    awaitLog(extra, "but a majority of the members belong to cluster");
     assertEquals(1, extra.awaitExit(TIMEOUT));
     assertEquals(members, cluster.client(0).memberList().orThrow().getMembersList());
 
     cluster.eraseData(3);
     cluster.restart(3);
     ExternalCommand.Result mistyped =
-        ExternalCommand.of(
-                Product.script("tidemarkctl").toString(),
-                "--endpoints=" + cluster.endpoint(0),
-                "member",
-                "retain")
-            .withArgs(cluster.member(0).spec().peerUrl().toString(), "http://127.0.0.1:1")
-            .run(TIMEOUT);
+        tidemarkctl(
+            cluster,
+            "member",
+            "retain",
+            cluster.member(0).spec().peerUrl().toString(),
+            "http://127.0.0.1:1");
     assertTrue(mistyped.err().contains("nothing was removed"), mistyped::describe);
     assertEquals(4, cluster.client(3).memberList().orThrow().getMembersCount());
+  }
+
+  private static ExternalCommand.Result tidemarkctl(ProcessCluster cluster, String... words) {
+    return ExternalCommand.of(
+            Product.script("tidemarkctl").toString(), "--endpoints=" + cluster.endpoint(0))
+        .withArgs(words)
+        .run(TIMEOUT);
   }
 
   private static void awaitLog(MemberProcess member, String text) {

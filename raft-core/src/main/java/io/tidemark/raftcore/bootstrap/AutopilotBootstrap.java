@@ -4,53 +4,56 @@ import io.tidemark.api.peerpb.DescribeClusterRequest;
 import io.tidemark.api.peerpb.DescribeClusterResponse;
 import io.tidemark.api.peerpb.JoinRequest;
 import io.tidemark.api.peerpb.JoinResponse;
+import io.tidemark.raftcore.config.AutopilotConfig;
+import io.tidemark.raftcore.config.DirectoryIdentity;
 import io.tidemark.raftcore.config.PeerInfo;
 import io.tidemark.raftcore.config.RaftMemberConfig;
+import io.tidemark.raftcore.datadir.InstanceFile;
+import io.tidemark.raftcore.datadir.TimelineFile;
+import io.tidemark.raftcore.datadir.WrongClusterException;
+import io.tidemark.raftcore.monitor.PeerProber;
+import io.tidemark.raftcore.snapshot.DurableFiles;
+import io.tidemark.raftcore.timeline.PeerView;
+import io.tidemark.raftcore.timeline.TimelineRules;
 import java.io.IOException;
-import java.net.URI;
+import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collection;
-import java.util.Collections;
-import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides how a member with {@code --autopilot} and an empty data directory gets its identity. It
- * cannot know whether it has run before, so it keeps its ID from {@code --initial-cluster} only if
- * every other initial member shows that no election had begun when this process started. It then
- * cannot have forgotten a vote or an acknowledged entry. In every other case it asks the leader to
- * add it under a new ID (see {@code JoinCoordinator}).
+ * Polls the other members and carries out the {@link AutopilotPolicy}, until a member with an empty
+ * data directory has an identity.
  *
  * <p>Used once, by the starting thread. Blocks without a time limit, because a new cluster needs
- * all initial members running at the same time. Writes nothing.
+ * all initial members running at the same time.
  */
 final class AutopilotBootstrap {
   private static final Logger LOG = LoggerFactory.getLogger(AutopilotBootstrap.class);
   private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
-  private static final int IDLE_ELECTION_TIMEOUTS = 3;
+  private static final int MAX_ANNOUNCEMENT_POLLS = 8;
 
   /** Delays a restart while a peer is unreachable, so it is short. */
   private static final Duration CLUSTER_CHECK_TIMEOUT = Duration.ofMillis(1500);
 
+  /**
+   * A member that lists no other has nobody to ask whether it has run before. After a power
+   * failure, the members that have joined it need about this long to boot and call it.
+   */
+  private static final Duration SOLE_MEMBER_DELAY = Duration.ofMinutes(1);
+
   private final RaftMemberConfig configured;
+  private final AutopilotConfig autopilot;
   private final InitialClusterClient client;
   private final SecureRandom random = new SecureRandom();
-
-  /** The peers that this process has seen before their first election. */
-  private final Set<PeerInfo> seenBootstrapping = new HashSet<>();
-
-  private final boolean mustJoin;
-  private final boolean readReplica;
-  private boolean mayBootstrap = true;
+  private final ClusterBootstrap.Mode mode;
   private long newId = random.nextLong();
   private String loggedStatus = "";
 
@@ -62,149 +65,161 @@ final class AutopilotBootstrap {
   AutopilotBootstrap(
       RaftMemberConfig configured, InitialClusterClient client, ClusterBootstrap.Mode mode) {
     this.configured = configured;
+    this.autopilot = Objects.requireNonNull(configured.backgroundTasks().autopilot());
     this.client = client;
-    this.mustJoin = mode.joins();
-    this.readReplica = mode == ClusterBootstrap.Mode.JOIN_AS_READ_REPLICA;
+    this.mode = mode;
   }
 
   /**
-   * Fails if a majority of the listed members belong to another cluster than the data directory.
-   * The member would otherwise wait for a leader forever.
+   * Asks the listed members about a data directory before it is opened. Sets the directory aside if
+   * its member was removed while it ran under another {@code --instance-id}.
+   *
+   * @return whether the directory is still in place
+   * @throws WrongClusterException if a majority of the listed members belong to another cluster
    */
-  static void requireSameCluster(RaftMemberConfig stored, InitialClusterClient client)
+  static boolean checkDirectory(RaftMemberConfig stored, InitialClusterClient client)
       throws IOException {
-    List<Long> clusterIds =
-        client
-            .describe(DescribeClusterRequest.getDefaultInstance(), CLUSTER_CHECK_TIMEOUT)
-            .values()
-            .stream()
-            .filter(response -> !response.getBootstrapping())
-            .map(DescribeClusterResponse::getClusterId)
-            .toList();
-    for (long id : clusterIds) {
-      if (id != stored.clusterId()
-          && 2 * Collections.frequency(clusterIds, id) > client.peers().size() + 1) {
-        throw new IOException(
-            ("data directory %s belongs to cluster %x, but the members in --initial-cluster belong to"
-                    + " cluster %x; nothing was changed. Attach the right volume, or use an empty"
-                    + " directory to join that cluster.")
-                .formatted(stored.dataDirectory(), stored.clusterId(), id));
+    TimelineRules rules =
+        new TimelineRules(stored.clusterId(), stored.memberId(), stored.directory());
+    DescribeClusterRequest request =
+        DescribeClusterRequest.newBuilder().setMemberId(stored.memberId()).build();
+    List<PeerView> views =
+        PeerView.of(client.describe(client.peers(), request, CLUSTER_CHECK_TIMEOUT));
+    boolean removed =
+        views.stream()
+            .map(PeerView::response)
+            .anyMatch(r -> rules.sharesHistory(r) && r.getRemoved() && !r.getInConfiguration());
+    if (!removed) {
+      Optional<String> error = rules.checkMajority(views, client.peers().size() + 1);
+      if (error.isPresent()) {
+        throw new WrongClusterException(error.get());
       }
+    } else if (InstanceFile.isNewInstance(stored)) {
+      Path member = stored.dataDirectory().resolve("member");
+      Path aside = member.resolveSibling("member.removed-" + Long.toHexString(stored.memberId()));
+      DurableFiles.move(member, aside);
+      LOG.atWarn()
+          .addKeyValue("removed-member-id", Long.toHexString(stored.memberId()))
+          .addKeyValue("path", aside)
+          .log(
+              "set the data of a removed member aside; delete it once this member has joined"
+                  + " again");
+      return false;
     }
+    return true;
   }
 
   /** Returns the configuration to start the member with. */
   RaftMemberConfig run() throws IOException {
-    if (client.peers().isEmpty() && mustJoin) {
-      throw new IOException("cannot join a cluster: --initial-cluster lists no other member");
+    DirectoryIdentity directory = mode.joins() ? configured.directory() : durableDirectory();
+    AutopilotPolicy policy =
+        new AutopilotPolicy(
+            new TimelineRules(configured.clusterId(), configured.memberId(), directory),
+            client.peers(),
+            mode.joins());
+    Duration delay = PeerProber.silenceTimeout(configured);
+    if (client.peers().isEmpty() && !autopilot.stateGiven() && !mode.joins()) {
+      delay = SOLE_MEMBER_DELAY;
+      logStatus(
+          "--initial-cluster lists no other member, so this member waits a minute for calls from a"
+              + " cluster that it belonged to; set --initial-cluster-state=new to skip that");
     }
-    try (BootstrapServer server = new BootstrapServer(configured, client.transport())) {
-      RaftMemberConfig resolved;
-      while ((resolved = poll(server)) == null) {
+    try (BootstrapServer server =
+        new BootstrapServer(configured, directory, newId, client.transport())) {
+      while (true) {
+        server.announce(directory, newId);
+        RaftMemberConfig resolved = poll(policy, server, delay);
+        if (resolved != null) {
+          return resolved;
+        }
         client.backOff(POLL_INTERVAL);
       }
-      return resolved;
     }
   }
 
-  private @Nullable RaftMemberConfig poll(BootstrapServer server) throws IOException {
+  /** Stores the directory ID before a peer learns it, so that it survives a restart. */
+  private DirectoryIdentity durableDirectory() throws IOException {
+    Path member = configured.dataDirectory().resolve("member");
+    DirectoryIdentity directory =
+        TimelineFile.read(member)
+            .filter(stored -> !stored.hasTimeline())
+            .filter(stored -> stored.origin() == configured.directory().origin())
+            .orElse(configured.directory());
+    DurableFiles.createDirectories(member);
+    TimelineFile.write(member, directory);
+    return directory;
+  }
+
+  private @Nullable RaftMemberConfig poll(
+      AutopilotPolicy policy, BootstrapServer server, Duration delay) throws IOException {
+    List<PeerInfo> targets = new ArrayList<>(client.peers());
+    targets.addAll(server.callers());
     Map<PeerInfo, DescribeClusterResponse> responses =
-        client.describe(DescribeClusterRequest.newBuilder().setMemberId(newId).build());
-    Map<PeerInfo, DescribeClusterResponse> members = new LinkedHashMap<>();
-    List<String> otherFlags = new ArrayList<>();
-    responses.forEach(
-        (peer, response) -> {
-          boolean sameCluster = response.getClusterId() == configured.clusterId();
-          if (!response.getBootstrapping()) {
-            members.put(peer, response);
-            // The others may hold their first election while this member is still polling.
-            mayBootstrap &=
-                sameCluster
-                    && response.getMemberId() == peer.id()
-                    && seenBootstrapping.contains(peer);
-          } else if (sameCluster) {
-            seenBootstrapping.add(peer);
-          } else {
-            otherFlags.add(peer.name());
-          }
-        });
-    boolean allAgree = otherFlags.isEmpty() && responses.size() == client.peers().size();
-    if (!mustJoin && allAgree && (mayBootstrap || members.isEmpty())) {
-      return isFree(server, responses.values()) ? configured : null;
+        client.describe(targets, DescribeClusterRequest.newBuilder().setMemberId(newId).build());
+    AutopilotPolicy.Step step =
+        policy.next(
+            responses, server.idleTime().compareTo(delay) > 0, DirectoryIdentity::newTimeline);
+    if (step.bootstrap() != null) {
+      server.announce(step.bootstrap(), newId);
+      awaitAnnouncement();
+      return configured.withDirectory(step.bootstrap());
     }
-    if ((mustJoin || !mayBootstrap) && !members.isEmpty()) {
-      return join(members);
+    if (!step.join().isEmpty()) {
+      return join(step.join(), policy.rules().directory());
     }
-    if (responses.size() < client.peers().size()) {
-      logStatus("these members do not respond, and may have data: " + client.failures());
-    } else if (otherFlags.isEmpty()) {
-      logStatus("no listed member has data, but this member must join an existing cluster");
-    } else {
-      logStatus(
-          "these members have another --initial-cluster or --initial-cluster-token: " + otherFlags);
-    }
+    logStatus(step.reason() + (client.failures().isEmpty() ? "" : ": " + client.failures()));
     return null;
   }
 
   /**
-   * Returns whether no cluster counts on this peer URL. The members of a cluster that has grown may
-   * be missing from {@code --initial-cluster}, but they keep calling a member that they lost.
+   * Gives the other members time to learn the timeline. They would otherwise wait while this member
+   * has closed its peer port to restore or open its store.
    */
-  private boolean isFree(BootstrapServer server, Collection<DescribeClusterResponse> responses) {
-    // A listed peer that has an identity made this check, and its own calls would defeat ours.
-    if (responses.stream().anyMatch(response -> response.getMemberId() != 0)
-        || server
-                .idleTime()
-                .compareTo(configured.electionTimeout().multipliedBy(IDLE_ELECTION_TIMEOUTS))
-            > 0) {
-      return true;
+  private void awaitAnnouncement() throws IOException {
+    for (int i = 0; i < MAX_ANNOUNCEMENT_POLLS; i++) {
+      DescribeClusterRequest request = DescribeClusterRequest.getDefaultInstance();
+      if (PeerView.of(client.describe(client.peers(), request, POLL_INTERVAL)).stream()
+          .allMatch(view -> view.directory().hasTimeline())) {
+        return;
+      }
+      client.backOff(POLL_INTERVAL.dividedBy(2));
     }
-    if (server.wasCalledByMember()) {
-      logStatus("members of a cluster call this peer URL; list them in --initial-cluster");
-    }
-    return false;
   }
 
-  private @Nullable RaftMemberConfig join(Map<PeerInfo, DescribeClusterResponse> members)
+  private @Nullable RaftMemberConfig join(List<PeerView> members, DirectoryIdentity directory)
       throws IOException {
-    if (members.values().stream().map(DescribeClusterResponse::getClusterId).distinct().count()
-        > 1) {
-      logStatus("the members in --initial-cluster belong to different clusters");
+    List<DescribeClusterResponse> responses = members.stream().map(PeerView::response).toList();
+    ClusterBootstrap.requireSupportedLevel(responses);
+    if (responses.stream().anyMatch(DescribeClusterResponse::getRemoved)) {
+      newId = random.nextLong();
       return null;
     }
-    ClusterBootstrap.requireSupportedLevel(members.values());
-    if (members.values().stream().anyMatch(DescribeClusterResponse::getRemoved)) {
-      newId = random.nextLong();
+    for (DescribeClusterResponse cluster : responses) {
+      if (cluster.getMembersList().stream().anyMatch(member -> member.getID() == newId)) {
+        return ClusterBootstrap.joined(configured.withDirectory(directory), cluster, newId);
+      }
     }
     String status = "the cluster has no leader; a majority of its members must run with their data";
-    for (JoinResponse response : client.join(members.keySet(), joinRequest())) {
-      if (response.getAdded()) {
-        // A member that has just started may not know the initial members yet.
-        for (DescribeClusterResponse cluster : members.values()) {
-          if (cluster.getMembersList().stream().anyMatch(member -> member.getID() == newId)) {
-            return ClusterBootstrap.joined(configured, cluster, newId);
-          }
-        }
-        return null;
+    List<PeerInfo> targets = members.stream().map(PeerView::peer).toList();
+    for (JoinResponse response : client.join(targets, joinRequest(members.get(0).timeline()))) {
+      if (!response.getStatus().isEmpty()) {
+        status = "member %x: %s".formatted(response.getMemberId(), response.getStatus());
       }
-      status = response.getStatus().isEmpty() ? status : response.getStatus();
     }
     logStatus(status);
     return null;
   }
 
-  private JoinRequest joinRequest() {
-    return JoinRequest.newBuilder()
-        .setMemberId(newId)
-        .setReadReplica(readReplica)
-        .setClusterToken(Objects.requireNonNull(configured.backgroundTasks().joinToken()))
-        .addAllPeerUrls(
-            configured.initialMembers().stream()
-                .filter(member -> member.id() == configured.memberId())
-                .flatMap(member -> member.peerUrls().stream().map(URI::toString))
-                .sorted()
-                .toList())
-        .build();
+  private JoinRequest joinRequest(String timeline) {
+    JoinRequest request =
+        JoinRequest.newBuilder()
+            .setMemberId(newId)
+            .setTimeline(timeline)
+            .setReadReplica(mode == ClusterBootstrap.Mode.JOIN_AS_READ_REPLICA)
+            .setClusterToken(autopilot.token())
+            .addAllPeerUrls(configured.initialPeerUrls())
+            .build();
+    return request.toBuilder().setPasswordProof(autopilot.passwordProof(request)).build();
   }
 
   private void logStatus(String status) {

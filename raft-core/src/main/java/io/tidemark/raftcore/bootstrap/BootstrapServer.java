@@ -1,25 +1,30 @@
 package io.tidemark.raftcore.bootstrap;
 
+import io.tidemark.api.peerpb.DescribeClusterRequest;
 import io.tidemark.api.peerpb.DescribeClusterResponse;
 import io.tidemark.api.peerpb.JoinResponse;
 import io.tidemark.clusterconfig.types.HostPort;
+import io.tidemark.raftcore.config.DirectoryIdentity;
+import io.tidemark.raftcore.config.PeerInfo;
 import io.tidemark.raftcore.config.RaftMemberConfig;
 import io.tidemark.raftcore.peer.PeerService;
+import io.tidemark.raftcore.ratis.transport.PeerAddressBook;
 import io.tidemark.raftcore.ratis.transport.PeerTransport;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import org.apache.ratis.thirdparty.io.grpc.HandlerRegistry;
 import org.apache.ratis.thirdparty.io.grpc.Server;
-import org.apache.ratis.thirdparty.io.grpc.ServerMethodDefinition;
 import org.apache.ratis.thirdparty.io.grpc.ServerServiceDefinition;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Serves the peer URLs while {@link AutopilotBootstrap} runs, so that the other members can tell a
@@ -28,31 +33,30 @@ import org.jspecify.annotations.Nullable;
 final class BootstrapServer implements AutoCloseable {
   private static final int MAX_MESSAGE_BYTES = 16 << 10;
   private static final int MAX_CALLS_PER_CONNECTION = 16;
+  private static final int MAX_CALLERS = 16;
   private static final long CLOSE_TIMEOUT_SECONDS = 5;
 
   private final List<Server> servers = new ArrayList<>();
-  private final long startNanos = System.nanoTime();
-  private volatile long lastMemberCallNanos = startNanos;
+  private final RaftMemberConfig config;
 
-  BootstrapServer(RaftMemberConfig config, PeerTransport transport) throws IOException {
-    DescribeClusterResponse description =
-        DescribeClusterResponse.newBuilder()
-            .setClusterId(config.clusterId())
-            .setBootstrapping(true)
-            .build();
+  /**
+   * The members that have called this one, by ID. Further ones are not recorded when it is full.
+   */
+  private final Map<Long, PeerInfo> callers = new ConcurrentHashMap<>();
+
+  private volatile long lastMemberCallNanos = System.nanoTime();
+  private volatile DescribeClusterResponse description =
+      DescribeClusterResponse.getDefaultInstance();
+
+  BootstrapServer(
+      RaftMemberConfig config, DirectoryIdentity directory, long joiningId, PeerTransport transport)
+      throws IOException {
+    this.config = config;
+    announce(directory, joiningId);
     ServerServiceDefinition service =
         PeerService.defineDiscovery(
-            request -> CompletableFuture.completedFuture(description),
+            this::describe,
             request -> CompletableFuture.completedFuture(JoinResponse.getDefaultInstance()));
-    HandlerRegistry memberCalls =
-        new HandlerRegistry() {
-          @Override
-          public @Nullable ServerMethodDefinition<?, ?> lookupMethod(
-              String method, @Nullable String authority) {
-            lastMemberCallNanos = System.nanoTime();
-            return null;
-          }
-        };
     try {
       for (URI url : config.listenPeerUrls()) {
         HostPort address = HostPort.of(url);
@@ -63,7 +67,6 @@ final class BootstrapServer implements AutoCloseable {
                 .maxInboundMessageSize(MAX_MESSAGE_BYTES)
                 .maxConcurrentCallsPerConnection(MAX_CALLS_PER_CONNECTION)
                 .addService(service)
-                .fallbackHandlerRegistry(memberCalls)
                 .build()
                 .start());
       }
@@ -73,9 +76,35 @@ final class BootstrapServer implements AutoCloseable {
     }
   }
 
-  /** Returns whether a running member has called this peer URL, for example with a Raft message. */
-  boolean wasCalledByMember() {
-    return lastMemberCallNanos != startNanos;
+  /** Sets the identity that this process reports. */
+  void announce(DirectoryIdentity directory, long joiningId) {
+    description =
+        DescribeClusterResponse.newBuilder()
+            .setClusterId(config.clusterId())
+            .setBootstrapping(true)
+            .setDirectory(directory.toProto())
+            .addAllPeerUrls(config.initialPeerUrls())
+            .setJoiningId(joiningId)
+            .build();
+  }
+
+  private CompletableFuture<DescribeClusterResponse> describe(DescribeClusterRequest request) {
+    DescribeClusterRequest.Caller caller = request.getCaller();
+    // A stale name also leads calls here that are meant for another member.
+    if (!Collections.disjoint(caller.getRecipientUrlsList(), config.initialPeerUrls())) {
+      lastMemberCallNanos = System.nanoTime();
+      List<URI> urls = PeerAddressBook.dialableUrls(caller.getPeerUrlsList());
+      long id = caller.getMemberId();
+      if (!urls.isEmpty() && callers.size() < MAX_CALLERS) {
+        callers.put(id, new PeerInfo(id, Long.toHexString(id), urls));
+      }
+    }
+    return CompletableFuture.completedFuture(description);
+  }
+
+  /** Returns the members that have called this peer URL as one of their cluster. */
+  Collection<PeerInfo> callers() {
+    return callers.values();
   }
 
   /** Returns the time since the last such call, or since this server started. */

@@ -4,12 +4,16 @@ import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.api.peerpb.DescribeClusterRequest;
 import io.tidemark.api.peerpb.DescribeClusterResponse;
 import io.tidemark.clusterconfig.types.PeerUrlMatcher;
+import io.tidemark.raftcore.config.DirectoryIdentity;
 import io.tidemark.raftcore.config.PeerAddressMapper;
 import io.tidemark.raftcore.config.PeerInfo;
 import io.tidemark.raftcore.config.RaftMemberConfig;
 import io.tidemark.raftcore.datadir.FeatureLevelFile;
 import io.tidemark.raftcore.datadir.MemberIdentityFile;
 import io.tidemark.raftcore.datadir.MembersFile;
+import io.tidemark.raftcore.datadir.WrongClusterException;
+import io.tidemark.raftcore.timeline.PeerView;
+import io.tidemark.raftcore.timeline.TimelineRules;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
@@ -84,7 +88,7 @@ public final class ClusterBootstrap {
       RaftMemberConfig configured, Mode mode, PeerAddressMapper addressMapper) throws IOException {
     Path directory = configured.dataDirectory().resolve("member");
     Optional<MemberIdentityFile.Ids> storedIds = MemberIdentityFile.read(directory);
-    boolean autopilot = configured.backgroundTasks().joinToken() != null;
+    boolean autopilot = configured.backgroundTasks().autopilot() != null;
     if (storedIds.isEmpty()) {
       try (InitialClusterClient client = new InitialClusterClient(configured, addressMapper)) {
         if (autopilot) {
@@ -98,7 +102,9 @@ public final class ClusterBootstrap {
         MemberIdentityFile.storedConfig(directory, storedIds.get(), configured);
     if (autopilot) {
       try (InitialClusterClient client = new InitialClusterClient(configured, addressMapper)) {
-        AutopilotBootstrap.requireSameCluster(stored, client);
+        if (!AutopilotBootstrap.checkDirectory(stored, client)) {
+          return new AutopilotBootstrap(configured, client, mode.joins() ? mode : Mode.JOIN).run();
+        }
       }
     } else {
       List<PeerInfo> members = MembersFile.open(directory, stored.initialMembers()).members();
@@ -155,23 +161,18 @@ public final class ClusterBootstrap {
    * removed or has started before: its log and its votes would then be lost.
    */
   private RaftMemberConfig bootstrapNewCluster() throws IOException {
-    for (DescribeClusterResponse response :
-        describeFromPeers(
-            DescribeClusterRequest.newBuilder().setMemberId(configured.memberId()).build())) {
-      if (response.getClusterId() != configured.clusterId()) {
-        continue;
-      }
-      if (response.getRemoved()) {
-        throw new IOException(
-            "member "
-                + Long.toHexString(configured.memberId())
-                + " has been permanently removed from the cluster");
-      }
-      for (Member member : response.getMembersList()) {
-        if (member.getID() == configured.memberId()) {
-          failIfAlreadyBootstrapped(member);
-        }
-      }
+    DescribeClusterRequest request =
+        DescribeClusterRequest.newBuilder().setMemberId(configured.memberId()).build();
+    // The running member agrees on the timeline, because its peers cannot see it before.
+    TimelineRules.Decision decision =
+        new TimelineRules(configured.clusterId(), configured.memberId(), configured.directory())
+            .agree(
+                PeerView.of(client.describe(client.peers(), request)),
+                configured.initialMembers().size(),
+                false,
+                DirectoryIdentity::newTimeline);
+    if (decision.fatal()) {
+      throw new WrongClusterException(decision.reason());
     }
     return configured;
   }
@@ -217,7 +218,9 @@ public final class ClusterBootstrap {
               Long.toHexString(initialMember.getID()),
               initialMember.getPeerURLsList().stream().map(URI::create).toList()));
     }
-    return configured.withIdentity(cluster.getClusterId(), memberId, initialMembers);
+    return configured
+        .withIdentity(cluster.getClusterId(), memberId, initialMembers)
+        .withDirectory(configured.directory().onTimelineOf(DirectoryIdentity.of(cluster)));
   }
 
   /**
@@ -313,18 +316,15 @@ public final class ClusterBootstrap {
 
   private static void failIfAlreadyBootstrapped(Member member) throws IOException {
     if (!member.getName().isEmpty()) {
-      throw new IOException(
-          "member "
-              + Long.toHexString(member.getID())
-              + " has already been bootstrapped; its data directory is empty, so remove the member"
-              + " and add it again");
+      throw new IOException(TimelineRules.alreadyBootstrapped(member.getID()));
     }
   }
 
   /** Returns the responses of the peers that are members of a cluster. */
   private List<DescribeClusterResponse> describeFromPeers(DescribeClusterRequest request) {
-    return client.describe(request).values().stream()
+    return client.describe(client.peers(), request).values().stream()
         .filter(response -> response.getMemberId() != 0)
+        .filter(response -> DirectoryIdentity.of(response).hasTimeline())
         .toList();
   }
 }

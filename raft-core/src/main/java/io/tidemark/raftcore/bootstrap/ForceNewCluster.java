@@ -4,10 +4,12 @@ import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.model.AppliedPosition;
 import io.tidemark.raftcore.apply.LocalReplica;
+import io.tidemark.raftcore.config.DirectoryIdentity;
 import io.tidemark.raftcore.config.PeerInfo;
 import io.tidemark.raftcore.config.RaftMemberConfig;
 import io.tidemark.raftcore.datadir.MemberIdentityFile;
 import io.tidemark.raftcore.datadir.StorageOpener;
+import io.tidemark.raftcore.datadir.TimelineFile;
 import io.tidemark.raftcore.datadir.WalDirectory;
 import io.tidemark.raftcore.ratis.OfflineLog;
 import io.tidemark.raftcore.ratis.transport.PeerTransport;
@@ -24,7 +26,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Implements {@code --force-new-cluster}: turns a member of a cluster that has lost its quorum into
  * a single-member cluster. The member keeps its data, its member ID and the cluster ID; all other
- * members are marked as removed.
+ * members are marked as removed, and the cluster begins a new timeline.
  *
  * <p>The whole Raft log is applied, including entries that this member never saw committed, because
  * the lost quorum may have acknowledged them. No data is deleted from the store, and the log is
@@ -50,10 +52,13 @@ public final class ForceNewCluster {
     if (storedIds.isEmpty()) {
       return Optional.empty();
     }
-    RaftMemberConfig config = singleMemberConfig(configured, storedIds.get());
+    RaftMemberConfig stored =
+        MemberIdentityFile.storedConfig(directory, storedIds.get(), configured);
+    RaftMemberConfig config =
+        singleMemberConfig(configured, storedIds.get())
+            .withDirectory(stored.directory().forked(DirectoryIdentity.newTimeline()));
     // The store may not have applied the first log entry yet, which needs the initial cluster.
-    InitialCluster initialCluster =
-        MemberIdentityFile.storedConfig(directory, storedIds.get(), configured).initialCluster();
+    InitialCluster initialCluster = stored.initialCluster();
     Path raft = directory.resolve("raft");
     long cluster = config.clusterId();
     try (WalDirectory wal = WalDirectory.lock(config)) {
@@ -103,6 +108,15 @@ public final class ForceNewCluster {
               .addAllPeerURLs(
                   config.initialMembers().get(0).peerUrls().stream().map(URI::toString).toList())
               .build();
+      try (ReadView view = replica.view()) {
+        if (MemberTable.isRemoved(view, config.memberId())) {
+          throw new IOException(
+              "member %x has been permanently removed from the cluster"
+                  .formatted(config.memberId()));
+        }
+      }
+      // Leave the timeline first, so that a changed store can never meet the old members.
+      TimelineFile.write(config.dataDirectory().resolve("member"), config.directory());
       // Use at least term 1 and index 1, so that the position differs from that of a new store.
       replica.forceNewCluster(Math.max(1, last.term()), Math.max(1, last.index() + 1), self);
       LOG.warn(

@@ -10,6 +10,7 @@ import io.tidemark.raftcore.config.RaftMemberConfig;
 import io.tidemark.raftcore.datadir.RecoveryAdvice;
 import io.tidemark.raftcore.peer.PeerClient;
 import io.tidemark.raftcore.ratis.transport.PeerTransport;
+import io.tidemark.raftcore.timeline.PeerView;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.net.URI;
@@ -68,14 +69,25 @@ final class InitialClusterClient implements AutoCloseable {
     return new LinkedHashMap<>(failures);
   }
 
-  /** Returns the response of each peer that responded, in the order of the initial cluster. */
-  Map<PeerInfo, DescribeClusterResponse> describe(DescribeClusterRequest request) {
-    return describe(request, Duration.ofNanos(RPC_TIMEOUT_NANOS));
+  /** Returns the response of each target that responded, in the order of the targets. */
+  Map<PeerInfo, DescribeClusterResponse> describe(
+      Collection<PeerInfo> targets, DescribeClusterRequest request) {
+    return describe(targets, request, Duration.ofNanos(RPC_TIMEOUT_NANOS));
   }
 
   Map<PeerInfo, DescribeClusterResponse> describe(
-      DescribeClusterRequest request, Duration timeout) {
-    return callAll(peers, channel -> PeerClient.describe(channel, request, timeout.toNanos()));
+      Collection<PeerInfo> targets, DescribeClusterRequest request, Duration timeout) {
+    Map<PeerInfo, DescribeClusterResponse> responses =
+        callAll(targets, channel -> PeerClient.describe(channel, request, timeout.toNanos()));
+    responses.forEach(
+        (peer, response) -> {
+          if (!PeerView.isFrom(peer, response)) {
+            failures.put(
+                peer.peerUrls().get(0),
+                "leads to the member with peer URLs " + response.getPeerUrlsList());
+          }
+        });
+    return responses;
   }
 
   Collection<JoinResponse> join(Collection<PeerInfo> targets, JoinRequest request) {
@@ -91,7 +103,8 @@ final class InitialClusterClient implements AutoCloseable {
     Map<PeerInfo, R> responses = new LinkedHashMap<>();
     failures.clear();
     try {
-      for (URI url : targets.stream().flatMap(peer -> peer.peerUrls().stream()).toList()) {
+      for (URI url :
+          targets.stream().flatMap(peer -> peer.peerUrls().stream()).distinct().toList()) {
         ManagedChannel channel = transport.openChannel(url, addressMapper);
         channels.add(channel);
         inFlight.put(url, call.apply(channel));

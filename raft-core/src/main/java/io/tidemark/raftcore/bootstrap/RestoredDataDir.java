@@ -5,8 +5,10 @@ import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.mvcc.BulkLoader;
 import io.tidemark.mvcc.model.AppliedPosition;
 import io.tidemark.mvcc.model.SystemTable;
+import io.tidemark.raftcore.config.DirectoryIdentity;
 import io.tidemark.raftcore.config.RaftMemberConfig;
 import io.tidemark.raftcore.datadir.MemberIdentityFile;
+import io.tidemark.raftcore.datadir.TimelineFile;
 import io.tidemark.raftcore.snapshot.DurableFiles;
 import io.tidemark.raftcore.snapshot.StoreDirectory;
 import io.tidemark.statemachine.lease.LeaseSchema;
@@ -15,7 +17,8 @@ import io.tidemark.statemachine.member.MemberTable;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
+import java.util.zip.CRC32C;
+import java.util.zip.Checksum;
 
 /**
  * Creates the data directory of an initial member from a backup, with a populated store and an
@@ -49,9 +52,11 @@ public final class RestoredDataDir {
      * Creates a complete, fsynced store that includes the initial cluster.
      *
      * @param store the store's directory, which does not exist yet
+     * @param contents receives the restored data, so that the members can tell whether they were
+     *     restored from the same backup
      * @throws IOException if the store cannot be created
      */
-    T load(Path store, InitialCluster initialCluster) throws IOException;
+    T load(Path store, InitialCluster initialCluster, Checksum contents) throws IOException;
   }
 
   /**
@@ -63,15 +68,23 @@ public final class RestoredDataDir {
   public static <T> T create(RaftMemberConfig config, StoreLoader<T> loader) throws IOException {
     Path data = config.dataDirectory();
     Path member = data.resolve("member");
-    if (Files.exists(member)) {
+    if (MemberIdentityFile.read(member).isPresent()) {
       throw new IOException(member + " already exists");
     }
-    Path staging = data.resolve(STAGING_DIRECTORY);
+    Path staging = DurableFiles.createDirectories(data.resolve(STAGING_DIRECTORY));
+    MemberIdentityFile.restrictPermissions(staging);
     Path store = StoreDirectory.initialize(staging.resolve("kv"));
-    MemberIdentityFile.write(staging, config); // also restricts the directory's permissions
-    T result = loader.load(store, config.initialCluster());
-    Files.move(staging, member, StandardCopyOption.ATOMIC_MOVE);
-    DurableFiles.fsyncDirectory(data);
+    Checksum contents = new CRC32C();
+    T result = loader.load(store, config.initialCluster(), contents);
+    DirectoryIdentity directory = config.directory();
+    MemberIdentityFile.write(
+        staging,
+        directory.origin() != 0
+            ? config
+            : config.withDirectory(directory.restoredFrom(contents.getValue())));
+    // With --autopilot, the directory ID was stored before the restore began.
+    Files.deleteIfExists(member.resolve(TimelineFile.FILE_NAME));
+    DurableFiles.move(staging, member);
     return result;
   }
 

@@ -15,8 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param corruptCheckInterval how often the leader compares the members' KV hashes unconditionally;
  *     zero disables the check
  * @param autoPromoteLearners whether learners are promoted once they have caught up
- * @param joinToken with {@code --autopilot}, the cluster token that a member must present to be
- *     added; otherwise null
+ * @param autopilot the settings of {@code --autopilot}, or null without that flag
  */
 public record BackgroundTasksConfig(
     Duration retentionPeriod,
@@ -24,7 +23,7 @@ public record BackgroundTasksConfig(
     Duration compactHashCheckInterval,
     Duration corruptCheckInterval,
     boolean autoPromoteLearners,
-    @Nullable String joinToken) {
+    @Nullable AutopilotConfig autopilot) {
   /** Disables all tasks. */
   public static final BackgroundTasksConfig NONE =
       new BackgroundTasksConfig(Duration.ZERO, 0, Duration.ZERO, Duration.ZERO, false, null);
@@ -45,7 +44,7 @@ public record BackgroundTasksConfig(
   /** Returns a copy with periodic auto-compaction that retains {@code time} of history. */
   public BackgroundTasksConfig withRetention(Duration time) {
     return new BackgroundTasksConfig(
-        time, 0, compactHashCheckInterval, corruptCheckInterval, autoPromoteLearners, joinToken);
+        time, 0, compactHashCheckInterval, corruptCheckInterval, autoPromoteLearners, autopilot);
   }
 
   /** Returns a copy with auto-compaction that retains the given number of revisions. */
@@ -56,7 +55,7 @@ public record BackgroundTasksConfig(
         compactHashCheckInterval,
         corruptCheckInterval,
         autoPromoteLearners,
-        joinToken);
+        autopilot);
   }
 
   /**
@@ -70,7 +69,7 @@ public record BackgroundTasksConfig(
         afterCompaction,
         period,
         autoPromoteLearners,
-        joinToken);
+        autopilot);
   }
 
   /** Returns a copy with automatic learner promotion enabled. */
@@ -81,6 +80,6 @@ public record BackgroundTasksConfig(
         compactHashCheckInterval,
         corruptCheckInterval,
         true,
-        joinToken);
+        autopilot);
   }
 }

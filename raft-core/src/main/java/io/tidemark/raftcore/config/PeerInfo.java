@@ -17,4 +17,9 @@ public record PeerInfo(long id, String name, List<URI> peerUrls) {
       throw new IllegalArgumentException("member " + name + " has no peer URL");
     }
   }
+
+  /** Returns the peer URLs as text, as in the member table. */
+  public List<String> urlStrings() {
+    return peerUrls.stream().map(URI::toString).toList();
+  }
 }

@@ -3,12 +3,16 @@ package io.tidemark.raftcore.config;
 import io.tidemark.api.memory.MemoryBudget;
 import io.tidemark.clusterconfig.MemberConfig;
 import io.tidemark.clusterconfig.model.MemberLimits;
+import io.tidemark.clusterconfig.model.RestoreConfig;
+import io.tidemark.clusterconfig.model.TlsInfo;
 import io.tidemark.clusterconfig.tls.TlsConfig;
 import io.tidemark.clusterconfig.types.MemberIds;
 import io.tidemark.clusterconfig.types.PeerUrlMatcher;
+import io.tidemark.clusterconfig.types.Urls;
 import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.watch.model.WatchLimits;
 import java.net.URI;
+import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -70,6 +74,7 @@ public final class RaftConfigMapper {
     return new RaftMemberConfig(
         MemberIds.clusterId(initialMembers.stream().map(PeerInfo::id).toList()),
         self.id(),
+        newDirectory(config.restore()),
         config.name(),
         initialMembers,
         config.urls().advertiseClient().stream().map(URI::toString).toList(),
@@ -97,6 +102,27 @@ public final class RaftConfigMapper {
             config.corruption().compactHashCheckInterval(),
             config.corruption().checkInterval(),
             config.bootstrap().autoPromoteLearners(),
-            config.bootstrap().autopilot() ? token : null));
+            config.bootstrap().autopilot() ? autopilot(config) : null));
+  }
+
+  /**
+   * With {@code --restore-url}, the members agree on a timeline before they have read the backup.
+   */
+  private static DirectoryIdentity newDirectory(@Nullable RestoreConfig restore) {
+    DirectoryIdentity directory = DirectoryIdentity.create(new SecureRandom());
+    return restore == null
+        ? directory
+        : directory.restoredFrom(
+            ((long) restore.timeline().hashCode() << 32) ^ (restore.revision() << 1));
+  }
+
+  private static AutopilotConfig autopilot(MemberConfig config) {
+    TlsInfo peer = config.security().peer();
+    return new AutopilotConfig(
+        config.bootstrap().token(),
+        config.security().rootPassword(),
+        peer.trustedCaFile() != null && config.urls().listenPeer().stream().allMatch(Urls::isTls),
+        config.bootstrap().stateGiven(),
+        config.bootstrap().instanceId());
   }
 }

@@ -17,6 +17,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param clusterId the cluster ID
  * @param memberId the ID of this member
+ * @param directory the identity of the data directory at the start; a running member has the
+ *     current one in its {@code TimelineFile}
  * @param name the name of this member
  * @param initialMembers the initial cluster; a member that is not listed joins an existing cluster
  * @param clientUrls the advertised client URLs
@@ -37,6 +39,7 @@ import org.jspecify.annotations.Nullable;
 public record RaftMemberConfig(
     long clusterId,
     long memberId,
+    DirectoryIdentity directory,
     String name,
     List<PeerInfo> initialMembers,
     List<String> clientUrls,
@@ -62,6 +65,15 @@ public record RaftMemberConfig(
     return initialMembers.stream().anyMatch(initialMember -> initialMember.id() == memberId);
   }
 
+  /** Returns the peer URLs of this member in the initial cluster, sorted. */
+  public List<String> initialPeerUrls() {
+    return initialMembers.stream()
+        .filter(member -> member.id() == memberId)
+        .flatMap(member -> member.urlStrings().stream())
+        .sorted()
+        .toList();
+  }
+
   /** Returns whether this member listens for peers on Unix domain sockets instead of TCP. */
   public boolean listensOnUnixSockets() {
     return Urls.isUnix(listenPeerUrls.get(0));
@@ -70,9 +82,23 @@ public record RaftMemberConfig(
   /** Returns a copy with another cluster ID, member ID and initial cluster. */
   public RaftMemberConfig withIdentity(
       long newClusterId, long newMemberId, List<PeerInfo> newInitialMembers) {
+    return copy(newClusterId, newMemberId, directory, newInitialMembers);
+  }
+
+  /** Returns a copy with another identity of the data directory. */
+  public RaftMemberConfig withDirectory(DirectoryIdentity newDirectory) {
+    return copy(clusterId, memberId, newDirectory, initialMembers);
+  }
+
+  private RaftMemberConfig copy(
+      long newClusterId,
+      long newMemberId,
+      DirectoryIdentity newDirectory,
+      List<PeerInfo> newInitialMembers) {
     return new RaftMemberConfig(
         newClusterId,
         newMemberId,
+        newDirectory,
         name,
         newInitialMembers,
         clientUrls,
@@ -108,8 +134,7 @@ public record RaftMemberConfig(
                 initialMember ->
                     Member.newBuilder()
                         .setID(initialMember.id())
-                        .addAllPeerURLs(
-                            initialMember.peerUrls().stream().map(URI::toString).toList())
+                        .addAllPeerURLs(initialMember.urlStrings())
                         .build())
             .toList());
   }

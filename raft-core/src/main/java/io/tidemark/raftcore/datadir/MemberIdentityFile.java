@@ -39,6 +39,7 @@ public final class MemberIdentityFile {
     Path file = directory.resolve(FILE);
     if (!Files.exists(file)) {
       write(directory, config);
+      InstanceFile.update(config);
       return;
     }
     Ids stored = parse(file);
@@ -59,9 +60,9 @@ public final class MemberIdentityFile {
   /** Writes the member's identity and initial cluster, replacing any previous ones. */
   public static void write(Path directory, RaftMemberConfig config) throws IOException {
     restrictPermissions(directory);
-    InitialClusterFile.write(
-        // The identity file is written last, because it marks the directory as initialized.
-        directory, config.initialMembers());
+    TimelineFile.write(directory, config.directory());
+    InitialClusterFile.write(directory, config.initialMembers());
+    // The identity file is written last, because it marks the directory as initialized.
     DurableFiles.writeAtomically(
         directory.resolve(FILE), format(config.memberId(), config.clusterId()));
   }
@@ -70,7 +71,7 @@ public final class MemberIdentityFile {
    * Sets mode 0700 unless the mode is 0770, which Kubernetes' {@code fsGroup} uses to share a
    * volume between user IDs. As in etcd, a failure does not prevent the start.
    */
-  static void restrictPermissions(Path directory) {
+  public static void restrictPermissions(Path directory) {
     try {
       String mode = PosixFilePermissions.toString(Files.getPosixFilePermissions(directory));
       if (!mode.equals("rwx------") && !mode.equals("rwxrwx---")) {
@@ -99,14 +100,12 @@ public final class MemberIdentityFile {
     return Files.exists(file) ? Optional.of(parse(file)) : Optional.empty();
   }
 
-  /**
-   * Returns {@code configured} with the stored IDs and initial members in place of those from the
-   * flags.
-   */
+  /** Returns {@code configured} with the stored identity in place of that from the flags. */
   public static RaftMemberConfig storedConfig(Path directory, Ids ids, RaftMemberConfig configured)
       throws IOException {
-    return configured.withIdentity(
-        ids.clusterId(), ids.memberId(), InitialClusterFile.read(directory));
+    return configured
+        .withIdentity(ids.clusterId(), ids.memberId(), InitialClusterFile.read(directory))
+        .withDirectory(TimelineFile.open(directory, ids.clusterId()).identity());
   }
 
   private static Ids parse(Path file) throws IOException {

@@ -36,6 +36,9 @@ public final class RecoveryAdvice {
    * @param cause the error that was passed to the {@link FatalErrorHandler}
    */
   public static String forFailure(Throwable cause) {
+    if (cause instanceof WrongClusterException) {
+      return rootCauseMessage(cause);
+    }
     return rootCauseMessage(cause)
         + "; "
         + (isCorruption(cause)

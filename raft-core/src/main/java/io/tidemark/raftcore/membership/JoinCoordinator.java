@@ -5,14 +5,14 @@ import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.api.peerpb.JoinRequest;
 import io.tidemark.api.peerpb.JoinResponse;
 import io.tidemark.clusterconfig.types.PeerUrls;
+import io.tidemark.raftcore.config.AutopilotConfig;
 import io.tidemark.statemachine.member.MemberChange;
-import java.util.Collections;
+import java.security.MessageDigest;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -38,76 +38,152 @@ public final class JoinCoordinator {
   private static final String BUSY = "another membership change is in progress";
 
   private final long self;
-  private final @Nullable String token;
+  private final @Nullable AutopilotConfig autopilot;
   private final ReplicationGroup group;
-  private final Supplier<List<Member>> memberTable;
-  private final Supplier<Set<Long>> readReplicas;
-  private final Function<MemberChange, CompletableFuture<Optional<EtcdError>>> propose;
+  private final Cluster cluster;
   private final AtomicBoolean changing = new AtomicBoolean();
+
+  /** The leader's view of the cluster. No future completes exceptionally. */
+  public interface Cluster {
+    String timeline();
+
+    boolean isAuthEnabled();
+
+    /** Returns the last applied member table. */
+    List<Member> members();
+
+    /** Returns the IDs of the read replicas in that table. */
+    Set<Long> readReplicas();
+
+    /** Returns the joining ID of the process to which a peer URL leads, or 0 if there is none. */
+    CompletableFuture<Long> joiningIdAt(String peerUrl);
+
+    /** Returns whether any member may have had contact with the given one in the last seconds. */
+    CompletableFuture<Boolean> isActive(long memberId);
+
+    /** Validates and proposes a change, and completes with the error, if any. */
+    CompletableFuture<Optional<EtcdError>> propose(MemberChange change);
+  }
 
   /**
    * Creates the coordinator.
    *
-   * @param token the cluster token that a joining member must present; null to add no members
-   * @param memberTable supplies the last applied member table
-   * @param readReplicas supplies the IDs of the read replicas in that table
-   * @param propose validates and proposes a change, and completes with the error, if any
+   * @param autopilot null to add no members
    */
   public JoinCoordinator(
-      long self,
-      @Nullable String token,
-      ReplicationGroup group,
-      Supplier<List<Member>> memberTable,
-      Supplier<Set<Long>> readReplicas,
-      Function<MemberChange, CompletableFuture<Optional<EtcdError>>> propose) {
+      long self, @Nullable AutopilotConfig autopilot, ReplicationGroup group, Cluster cluster) {
     this.self = self;
-    this.token = token;
+    this.autopilot = autopilot;
     this.group = group;
-    this.memberTable = memberTable;
-    this.readReplicas = readReplicas;
-    this.propose = propose;
+    this.cluster = cluster;
   }
 
   /** Takes the next step towards adding the member, if this member is the leader. */
   public CompletableFuture<JoinResponse> join(JoinRequest request) {
-    if (!group.isLeaderReady()) {
+    return step(request)
+        .thenApply(status -> JoinResponse.newBuilder().setMemberId(self).setStatus(status).build());
+  }
+
+  private CompletableFuture<String> step(JoinRequest request) {
+    if (!group.isLeaderReady() || !request.getTimeline().equals(cluster.timeline())) {
       return status("");
     }
-    if (token == null) {
-      return status("the leader runs without --autopilot; set the flag on every member");
-    }
-    if (!token.equals(request.getClusterToken())) {
-      return status(
-          "the leader has another --initial-cluster-token; check that flag and --initial-cluster");
+    String rejection = authorize(request);
+    if (rejection != null) {
+      return status(rejection);
     }
     if (request.getMemberId() == 0 || PeerUrls.parse(request.getPeerUrlsList()).isEmpty()) {
       return status(EtcdError.MEMBER_BAD_URLS.message());
     }
-    List<Member> members = memberTable.get();
+    List<Member> members = cluster.members();
     for (Member member : members) {
-      if (!Collections.disjoint(member.getPeerURLsList(), request.getPeerUrlsList())) {
-        if (readReplicas.get().contains(member.getID()) && !request.getReadReplica()) {
-          return status(
-              "a read replica has this peer URL; set --read-replica, or remove that member to join as a voter");
-        }
-        return member.getID() == request.getMemberId()
-            ? CompletableFuture.completedFuture(JoinResponse.newBuilder().setAdded(true).build())
-            : remove(member.getID());
+      List<String> shared =
+          request.getPeerUrlsList().stream().filter(member.getPeerURLsList()::contains).toList();
+      if (shared.isEmpty()) {
+        continue;
       }
+      if (cluster.readReplicas().contains(member.getID()) && !request.getReadReplica()) {
+        return status(
+            "a read replica has this peer URL; set --read-replica, or remove that member to join as a voter");
+      }
+      return member.getID() == request.getMemberId()
+          ? status("this member has been added")
+          : remove(member.getID(), shared.get(0), request);
     }
-    return isReconciled(members) ? add(request) : status(BUSY);
+    return isReconciled(members)
+        ? ifReached(request.getPeerUrls(0), request, () -> add(request))
+        : status(BUSY);
   }
 
-  private CompletableFuture<JoinResponse> remove(long id) {
+  /** Returns the reason to reject a request, or null. A member receives all keys, as root does. */
+  private @Nullable String authorize(JoinRequest request) {
+    if (autopilot == null) {
+      return "the leader runs without --autopilot; set the flag on every member";
+    }
+    if (!autopilot.token().equals(request.getClusterToken())) {
+      return "the leader has another --initial-cluster-token; check that flag and --initial-cluster";
+    }
+    boolean hasPassword = autopilot.rootPassword() != null;
+    boolean allowed =
+        autopilot.peersAuthenticated()
+            || (hasPassword
+                ? MessageDigest.isEqual(
+                    autopilot.passwordProof(request).toByteArray(),
+                    request.getPasswordProof().toByteArray())
+                : !cluster.isAuthEnabled());
+    return allowed
+        ? null
+        : "the cluster uses authentication, so a joining member needs credentials; give all members peer certificates (--peer-trusted-ca-file), or the same --root-password-file";
+  }
+
+  /**
+   * A process that was started twice by mistake, or that a stale name leads to, must not evict the
+   * one that has the data.
+   */
+  private CompletableFuture<String> remove(long id, String peerUrl, JoinRequest request) {
     String member = "member " + Long.toHexString(id);
-    // A process that was started twice by mistake must not evict the one that has the data.
-    if (id == self || (group.isConnected(id) && group.isRecentlyActive(id))) {
-      return status(member + " is running with this peer URL; check --initial-advertise-peer-urls");
-    }
-    return change(new MemberChange.Remove(id, true), "remove " + member + ", which lost its data");
+    CompletableFuture<Boolean> running =
+        id == self || (group.isConnected(id) && group.isRecentlyActive(id))
+            ? CompletableFuture.completedFuture(true)
+            : cluster.isActive(id);
+    return running.thenCompose(
+        active ->
+            active
+                ? status(
+                    member
+                        + " is running with this peer URL, or was a moment ago; if that persists, check --initial-advertise-peer-urls")
+                : ifReached(
+                    peerUrl,
+                    request,
+                    () ->
+                        change(
+                            new MemberChange.Remove(id, true),
+                            "remove " + member + ", which lost its data")));
   }
 
-  private CompletableFuture<JoinResponse> add(JoinRequest request) {
+  /**
+   * Takes a step only if the leader reaches the sender of the request, and no other process, at the
+   * URL.
+   */
+  private CompletableFuture<String> ifReached(
+      String peerUrl, JoinRequest request, Supplier<CompletableFuture<String>> step) {
+    if (!changing.compareAndSet(false, true)) {
+      return status(BUSY);
+    }
+    return CompletableFuture.completedFuture(peerUrl)
+        .thenCompose(cluster::joiningIdAt)
+        .thenCompose(
+            id ->
+                id == request.getMemberId()
+                    ? step.get()
+                    : status(
+                        "the leader does not reach this process at "
+                            + peerUrl
+                            + "; check --initial-advertise-peer-urls and what it resolves to"))
+        .whenComplete((status, failure) -> changing.set(false));
+  }
+
+  private CompletableFuture<String> add(JoinRequest request) {
     Member learner =
         Member.newBuilder()
             .setID(request.getMemberId())
@@ -127,13 +203,9 @@ public final class JoinCoordinator {
     return conf.isStable() && ids.containsAll(conf.voters()) && ids.containsAll(conf.learners());
   }
 
-  private CompletableFuture<JoinResponse> change(MemberChange change, String description) {
-    if (!changing.compareAndSet(false, true)) {
-      return status(BUSY);
-    }
-    return propose
-        .apply(change)
-        .whenComplete((error, failure) -> changing.set(false))
+  private CompletableFuture<String> change(MemberChange change, String description) {
+    return cluster
+        .propose(change)
         .thenCompose(
             error -> {
               if (error.isPresent()) {
@@ -148,7 +220,7 @@ public final class JoinCoordinator {
             });
   }
 
-  private static CompletableFuture<JoinResponse> status(String text) {
-    return CompletableFuture.completedFuture(JoinResponse.newBuilder().setStatus(text).build());
+  private static CompletableFuture<String> status(String text) {
+    return CompletableFuture.completedFuture(text);
   }
 }

@@ -39,6 +39,11 @@ public final class PeerService {
 
   private PeerService() {}
 
+  /** Returns whether a method belongs to the {@code Discovery} service. */
+  public static boolean isDiscovery(MethodDescriptor<?, ?> method) {
+    return PeerRpcMethods.DISCOVERY_SERVICE.equals(method.getServiceName());
+  }
+
   /** Returns the {@code Peer} service of a Raft group, to be added to the peer port. */
   public static ServerServiceDefinition define(UUID group, PeerHandler handler) {
     PeerRpcMethods methods = new PeerRpcMethods(group);

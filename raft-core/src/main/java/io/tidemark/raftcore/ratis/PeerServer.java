@@ -2,6 +2,7 @@ package io.tidemark.raftcore.ratis;
 
 import io.tidemark.clusterconfig.types.HostPort;
 import io.tidemark.clusterconfig.types.Urls;
+import io.tidemark.raftcore.config.DirectoryIdentity;
 import io.tidemark.raftcore.config.RaftMemberConfig;
 import io.tidemark.raftcore.metrics.PeerMetrics;
 import io.tidemark.raftcore.ratis.config.RatisProperties;
@@ -20,6 +21,7 @@ import io.tidemark.raftcore.ratis.transport.InlineCallExecutorSupplier;
 import io.tidemark.raftcore.ratis.transport.PeerAddressBook;
 import io.tidemark.raftcore.ratis.transport.PeerConnectionLimiter;
 import io.tidemark.raftcore.ratis.transport.PeerTransport;
+import io.tidemark.raftcore.ratis.transport.TimelineInterceptor;
 import io.tidemark.raftcore.ratis.workaround.CommitNotificationInterceptor;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -71,6 +73,7 @@ final class PeerServer implements GrpcServices.Customizer, AutoCloseable {
   private final PeerMetrics peerMetrics;
   private final RemovedMemberInterceptor removedMembers;
   private final RaftHeaderInterceptor headerValidator;
+  private final TimelineInterceptor timelineValidator;
   private final PreVoteThrottle preVoteThrottle;
   private final SnapshotReceiver snapshotReceiver;
   private final VoteFsyncInterceptor voteFsync;
@@ -103,6 +106,9 @@ final class PeerServer implements GrpcServices.Customizer, AutoCloseable {
     this.peerMetrics = peerMetrics;
     this.removedMembers = new RemovedMemberInterceptor(id, removedMembers);
     this.headerValidator = new RaftHeaderInterceptor(group, id, addressBook::contains);
+    this.timelineValidator =
+        new TimelineInterceptor(
+            addressBook::timeline, DirectoryIdentity.ofFirstRelease(config.clusterId()).timeline());
     this.preVoteThrottle = new PreVoteThrottle(config.electionTimeout());
     this.snapshotReceiver = snapshotReceiver;
     this.voteFsync = voteFsync;
@@ -180,6 +186,7 @@ final class PeerServer implements GrpcServices.Customizer, AutoCloseable {
             .intercept(new SnapshotMetricsInterceptor(peerMetrics))
             .intercept(removedMembers)
             .intercept(leaderContact)
+            .intercept(timelineValidator)
             .intercept(new PeerTrafficInterceptor(peerMetrics))
             .intercept(headerValidator),
         unix);

@@ -1,15 +1,17 @@
 package io.tidemark.raftcore.ratis;
 
 import com.google.protobuf.ByteString;
+import io.tidemark.api.peerpb.DescribeClusterRequest;
+import io.tidemark.api.peerpb.DescribeClusterResponse;
 import io.tidemark.raftcore.apply.ApplyListener;
 import io.tidemark.raftcore.apply.LocalReplica;
-import io.tidemark.raftcore.config.PeerAddressMapper;
 import io.tidemark.raftcore.config.PeerInfo;
 import io.tidemark.raftcore.config.RaftMemberConfig;
 import io.tidemark.raftcore.lease.LeaderLog;
 import io.tidemark.raftcore.membership.ReplicationGroup;
 import io.tidemark.raftcore.metrics.PeerMetrics;
 import io.tidemark.raftcore.metrics.SnapshotMetrics;
+import io.tidemark.raftcore.peer.PeerClient;
 import io.tidemark.raftcore.peer.PeerHandler;
 import io.tidemark.raftcore.peer.PeerService;
 import io.tidemark.raftcore.peer.ReverseStreamRegistry;
@@ -40,6 +42,7 @@ import io.tidemark.raftcore.readindex.ReadIndexCoordinator;
 import io.tidemark.raftcore.snapshot.SnapshotPins;
 import io.tidemark.raftcore.snapshot.SnapshotStorage;
 import java.io.IOException;
+import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
@@ -113,7 +116,7 @@ public final class RatisNode implements LeaderLog {
    */
   public RatisNode(
       RaftMemberConfig config,
-      PeerAddressMapper addressMapper,
+      PeerAddressBook addressBook,
       Path storageDir,
       Path stagingDir,
       LocalReplica replica,
@@ -159,7 +162,7 @@ public final class RatisNode implements LeaderLog {
         new VoteFsyncInterceptor(
             groupDirectory.resolve(RaftStorageDirectory.CURRENT_DIR_NAME), events);
     stateMachine.beforeEachLeaderChange(voteFsync::fsync);
-    this.addressBook = new PeerAddressBook(id, addressMapper);
+    this.addressBook = addressBook;
     this.peerServer =
         new PeerServer(
             id,
@@ -266,7 +269,14 @@ public final class RatisNode implements LeaderLog {
 
   /** Opens a channel to a member's peer port. */
   public ManagedChannel openChannel(String peerId) {
-    return transport.openChannel(addressBook.target(peerId));
+    return transport.openChannel(addressBook, peerId);
+  }
+
+  /** Asks the process to which a peer URL now leads who it is, on a new connection. */
+  public CompletableFuture<DescribeClusterResponse> describe(URI peerUrl, long timeoutNanos) {
+    ManagedChannel channel = transport.openChannel(peerUrl, addressBook.addressMapper());
+    return PeerClient.describe(channel, DescribeClusterRequest.getDefaultInstance(), timeoutNanos)
+        .whenComplete((response, failure) -> channel.shutdownNow());
   }
 
   /** Binds the peer port, opens the log and joins the group. */

@@ -15,6 +15,7 @@ import io.tidemark.raftcore.RaftMember;
 import io.tidemark.raftcore.config.PeerInfo;
 import io.tidemark.raftcore.config.RaftLimits;
 import io.tidemark.raftcore.config.RaftMemberConfig;
+import io.tidemark.raftcore.datadir.TimelineFile;
 import io.tidemark.raftcore.datadir.TornWriteTest;
 import io.tidemark.raftcore.metrics.PeerMetrics;
 import io.tidemark.raftcore.snapshot.ClusterSnapshotTest;
@@ -215,6 +216,27 @@ final class ForceNewClusterTest {
       assertNull(cluster.read(0, "last"));
       assertEquals(revision + 1, cluster.putSync(0, "k", "alone"));
       assertEquals(List.of(), List.copyOf(cluster.fatalErrors));
+    }
+  }
+
+  @Test
+  void removedMemberCannotForceANewCluster() throws Exception {
+    try (TestCluster cluster = new TestCluster(directory, 3).startAll()) {
+      RaftMemberConfig flags = cluster.initialMemberConfig(2);
+      var unused =
+          cluster
+              .member(0)
+              .proposals()
+              .propose(new Command.ChangeMembers(new MemberChange.Remove(flags.memberId(), false)));
+      TestCluster.await(
+          "the removal", () -> TestCluster.memberTable(cluster.member(2)).size() == 2);
+      cluster.stop(2);
+      assertEquals(
+          "member %x has been permanently removed from the cluster".formatted(flags.memberId()),
+          assertThrows(IOException.class, () -> ForceNewCluster.apply(flags)).getMessage());
+      assertEquals(
+          Optional.of(flags.directory()),
+          TimelineFile.read(flags.dataDirectory().resolve("member")));
     }
   }
 

@@ -18,6 +18,7 @@ import io.tidemark.raftcore.bootstrap.ClusterBootstrap;
 import io.tidemark.raftcore.bootstrap.OfflineBackup;
 import io.tidemark.raftcore.bootstrap.RestoredDataDir;
 import io.tidemark.raftcore.config.BackgroundTasksConfig;
+import io.tidemark.raftcore.config.DirectoryIdentity;
 import io.tidemark.raftcore.config.MemberEnvironment;
 import io.tidemark.raftcore.config.PeerAddressMapper;
 import io.tidemark.raftcore.config.PeerInfo;
@@ -41,6 +42,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
+import java.util.SplittableRandom;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
@@ -180,7 +182,9 @@ final class DamagedFileTest {
       OfflineBackup.write(
           source.resolve("data"),
           directory,
-          view -> RestoredDataDir.create(config, (store, cluster) -> load(view, store, cluster)));
+          view ->
+              RestoredDataDir.create(
+                  config, (store, cluster, contents) -> load(view, store, cluster)));
       return writes;
     }
     int writes = 0;
@@ -257,6 +261,7 @@ final class DamagedFileTest {
     return new RaftMemberConfig(
         0xDA7A,
         self.id(),
+        DirectoryIdentity.create(new SplittableRandom(1)),
         self.name(),
         List.of(self),
         List.of("http://127.0.0.1:1"),

@@ -9,6 +9,7 @@ import com.codahale.metrics.MetricRegistry;
 import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.raftcore.RaftMember;
 import io.tidemark.raftcore.config.BackgroundTasksConfig;
+import io.tidemark.raftcore.config.DirectoryIdentity;
 import io.tidemark.raftcore.config.MemberEnvironment;
 import io.tidemark.raftcore.config.PeerInfo;
 import io.tidemark.raftcore.config.RaftLimits;
@@ -39,6 +40,7 @@ class MemberIdentityFileTest {
     return new RaftMemberConfig(
         clusterId,
         memberId,
+        DirectoryIdentity.ofFirstRelease(clusterId),
         "a",
         List.of(self),
         List.of("http://127.0.0.1:1"),

@@ -8,7 +8,7 @@ import java.util.concurrent.CompletableFuture;
  * Base for fake {@link ReplicationGroup}s that report peer state and do not support configuration
  * changes.
  */
-interface ReadOnlyReplicationGroup extends ReplicationGroup {
+public interface ReadOnlyReplicationGroup extends ReplicationGroup {
   @Override
   default boolean isConnected(long id) {
     return true;

@@ -19,6 +19,7 @@ import io.tidemark.raftcore.RaftStatus;
 import io.tidemark.raftcore.bootstrap.ClusterBootstrap;
 import io.tidemark.raftcore.bootstrap.ForceNewCluster;
 import io.tidemark.raftcore.config.BackgroundTasksConfig;
+import io.tidemark.raftcore.config.DirectoryIdentity;
 import io.tidemark.raftcore.config.MemberEnvironment;
 import io.tidemark.raftcore.config.PeerAddressMapper;
 import io.tidemark.raftcore.config.PeerInfo;
@@ -35,6 +36,7 @@ import io.tidemark.watch.model.WatchLimits;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
+import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -72,6 +74,7 @@ public final class TestCluster implements AutoCloseable {
   private final Set<String> blockedLinks = ConcurrentHashMap.newKeySet();
   private final AtomicInteger droppedMessages = new AtomicInteger();
   private final long clusterId;
+  private boolean timelines;
 
   public TestCluster(Path directory, int size) {
     this(directory, size, RaftLimits.defaults(1 << 20));
@@ -124,6 +127,15 @@ public final class TestCluster implements AutoCloseable {
     CodeInjectionForTesting.put("RaftServerImpl.installSnapshot", partition);
   }
 
+  /**
+   * Lets new members agree on a random timeline. By default they have the fixed one of release
+   * 0.1.0, so that a {@link FakeRaftPeer} can stand in for members that are not running.
+   */
+  public TestCluster withTimelines() {
+    timelines = true;
+    return this;
+  }
+
   public TestCluster startAll() throws InterruptedException {
     for (int i = 0; i < initialMembers.size(); i++) {
       start(i);
@@ -161,6 +173,9 @@ public final class TestCluster implements AutoCloseable {
     return new RaftMemberConfig(
         clusterId,
         self.id(),
+        timelines
+            ? DirectoryIdentity.create(new SecureRandom())
+            : DirectoryIdentity.ofFirstRelease(clusterId),
         self.name(),
         initialCluster,
         List.of("http://127.0.0.1:1"),

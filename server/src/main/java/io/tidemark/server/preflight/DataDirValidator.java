@@ -37,7 +37,13 @@ public final class DataDirValidator {
    * writes the file {@code identity}. They do not prevent another first start.
    */
   private static final Set<String> FILES_BEFORE_IDENTITY =
-      Set.of("initial-cluster", "initial-cluster.new", "identity.new", "lost+found");
+      Set.of(
+          "timeline",
+          "timeline.new",
+          "initial-cluster",
+          "initial-cluster.new",
+          "identity.new",
+          "lost+found");
 
   private DataDirValidator() {}
 

@@ -24,7 +24,7 @@ public final class RaftRpcHeaders {
   }
 
   /** Returns the header, or null if the message is not a Ratis server-to-server request. */
-  static @Nullable RaftRpcRequestProto header(@Nullable Object message) {
+  public static @Nullable RaftRpcRequestProto header(@Nullable Object message) {
     if (message instanceof AppendEntriesRequestProto append) {
       return append.getServerRequest();
     }
@@ -40,5 +40,23 @@ public final class RaftRpcHeaders {
     return message instanceof InstallSnapshotRequestProto install
         ? install.getServerRequest()
         : null;
+  }
+
+  /** Returns a copy of a request for which {@link #header} is not null, with another header. */
+  @SuppressWarnings("unchecked") // each branch builds a message of the same class
+  public static <T> T withHeader(T message, RaftRpcRequestProto header) {
+    if (message instanceof AppendEntriesRequestProto append) {
+      return (T) append.toBuilder().setServerRequest(header).build();
+    }
+    if (message instanceof RequestVoteRequestProto vote) {
+      return (T) vote.toBuilder().setServerRequest(header).build();
+    }
+    if (message instanceof ReadIndexRequestProto readIndex) {
+      return (T) readIndex.toBuilder().setServerRequest(header).build();
+    }
+    if (message instanceof StartLeaderElectionRequestProto start) {
+      return (T) start.toBuilder().setServerRequest(header).build();
+    }
+    return (T) ((InstallSnapshotRequestProto) message).toBuilder().setServerRequest(header).build();
   }
 }

@@ -31,7 +31,8 @@ final class InlineResponseInterceptor implements ClientInterceptor, Executor {
     InlineResponseInterceptor interceptor = new InlineResponseInterceptor();
     GrpcChannelConfigurator.install(
         builder -> {
-          builder.intercept(interceptor, new VoteLogInterceptor());
+          builder.intercept(
+              interceptor, new VoteLogInterceptor(), TimelineInterceptor.forRaftCalls());
           TcpUserTimeout.configure(builder);
           SchemeRedirectInterceptor.install(builder);
         });

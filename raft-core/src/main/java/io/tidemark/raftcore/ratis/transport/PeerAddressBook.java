@@ -8,6 +8,7 @@ import java.net.URISyntaxException;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -24,11 +25,18 @@ public final class PeerAddressBook implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(PeerAddressBook.class);
 
   private final String localMemberId;
+  private final Supplier<String> timeline;
   private final PeerAddressMapper addressMapper;
   private final Map<String, List<URI>> urls = new ConcurrentHashMap<>();
 
-  /** Creates an empty address book. Channels use it only after {@link #register}. */
-  public PeerAddressBook(String localMemberId, PeerAddressMapper addressMapper) {
+  /**
+   * Creates an empty address book. Channels use it only after {@link #register}.
+   *
+   * @param timeline supplies the timeline that the local member names in its calls
+   */
+  public PeerAddressBook(
+      String localMemberId, Supplier<String> timeline, PeerAddressMapper addressMapper) {
+    this.timeline = timeline;
     this.localMemberId = localMemberId;
     this.addressMapper = addressMapper;
   }
@@ -44,6 +52,14 @@ public final class PeerAddressBook implements AutoCloseable {
     if (!peerUrls.equals(previous)) {
       PeerNameResolverProvider.notifyChanged(this, memberId);
     }
+  }
+
+  public String timeline() {
+    return timeline.get();
+  }
+
+  public PeerAddressMapper addressMapper() {
+    return addressMapper;
   }
 
   String localMemberId() {

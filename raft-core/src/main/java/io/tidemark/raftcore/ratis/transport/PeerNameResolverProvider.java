@@ -70,6 +70,12 @@ public final class PeerNameResolverProvider extends NameResolverProvider {
     INSTANCE.addressBooks.remove(addressBook.localMemberId(), addressBook);
   }
 
+  /** Returns the timeline of a member that runs in this JVM, or null for any other member. */
+  static @Nullable String timelineOf(String memberId) {
+    PeerAddressBook addressBook = INSTANCE.addressBooks.get(memberId);
+    return addressBook == null ? null : addressBook.timeline();
+  }
+
   /** Notifies open channels that a member's peer URLs have changed. */
   static void notifyChanged(PeerAddressBook addressBook, String memberId) {
     for (Resolver resolver : INSTANCE.resolvers) {

@@ -79,9 +79,11 @@ public final class PeerTransport implements AutoCloseable {
     }
   }
 
-  /** Opens a channel to a {@link PeerAddressBook#target}. */
-  public ManagedChannel openChannel(String target) {
-    return buildChannel(NettyChannelBuilder.forTarget(target));
+  /** Opens a channel from the member of an address book to one of its peers. */
+  public ManagedChannel openChannel(PeerAddressBook addressBook, String peerId) {
+    return buildChannel(
+        NettyChannelBuilder.forTarget(addressBook.target(peerId))
+            .intercept(TimelineInterceptor.forPeerCalls(addressBook::timeline)));
   }
 
   /** Opens a channel to a fixed peer URL. May block on disk I/O, but not on DNS. */

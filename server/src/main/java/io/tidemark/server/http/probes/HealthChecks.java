@@ -14,7 +14,7 @@ public interface HealthChecks {
   /** Returns the types of the active alarms, by their etcd names. */
   List<String> alarms();
 
-  /** Returns whether this member is a learner other than a read replica. */
+  /** Returns true unless this member is known to be a voter or a read replica. */
   boolean isOrdinaryLearner();
 
   /** Performs a serializable read of the local store. */
