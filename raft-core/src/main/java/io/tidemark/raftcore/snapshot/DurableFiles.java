@@ -34,7 +34,7 @@ public final class DurableFiles {
 
   /**
    * Creates a directory and its missing parents, and makes the path to it durable. Parents that
-   * exist are fsynced too, because whoever created them may not have done so.
+   * exist are fsynced too, because their creator may not have done so.
    *
    * @return {@code directory}
    */

@@ -62,7 +62,7 @@ final class AuthBootstrapTest {
 
   @Test
   void theLeaderAddsAndPromotesAMemberWhileAuthenticationIsEnabled() throws Exception {
-    String[] flags = {"--autopilot", "--root-password=r"};
+    String[] flags = {"--autopilot", "--root-password=r", "--initial-cluster-state=new"};
     String a = "http://127.0.0.1:" + TestPortAllocator.take();
     String b = "http://127.0.0.1:" + TestPortAllocator.take();
     try (SingleMemberCluster first =
