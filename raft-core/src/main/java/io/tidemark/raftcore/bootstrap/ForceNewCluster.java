@@ -12,11 +12,13 @@ import io.tidemark.raftcore.datadir.StorageOpener;
 import io.tidemark.raftcore.datadir.TimelineFile;
 import io.tidemark.raftcore.datadir.WalDirectory;
 import io.tidemark.raftcore.ratis.OfflineLog;
+import io.tidemark.raftcore.ratis.replication.LeaderHistory;
 import io.tidemark.raftcore.ratis.transport.PeerTransport;
 import io.tidemark.statemachine.member.InitialCluster;
 import io.tidemark.statemachine.member.MemberTable;
 import java.io.IOException;
 import java.net.URI;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -115,8 +117,11 @@ public final class ForceNewCluster {
                   .formatted(config.memberId()));
         }
       }
+      Path directory = config.dataDirectory().resolve("member");
       // Leave the timeline first, so that a changed store can never meet the old members.
-      TimelineFile.write(config.dataDirectory().resolve("member"), config.directory());
+      TimelineFile.write(directory, config.directory());
+      // The new timeline may reuse terms.
+      Files.deleteIfExists(directory.resolve(LeaderHistory.FILE_NAME));
       // Use at least term 1 and index 1, so that the position differs from that of a new store.
       replica.forceNewCluster(Math.max(1, last.term()), Math.max(1, last.index() + 1), self);
       LOG.warn(

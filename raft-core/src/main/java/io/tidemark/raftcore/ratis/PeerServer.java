@@ -9,6 +9,7 @@ import io.tidemark.raftcore.ratis.config.RatisProperties;
 import io.tidemark.raftcore.ratis.election.PreVoteThrottle;
 import io.tidemark.raftcore.ratis.election.VoteFsyncInterceptor;
 import io.tidemark.raftcore.ratis.election.VoteLogInterceptor;
+import io.tidemark.raftcore.ratis.replication.DivergenceInterceptor;
 import io.tidemark.raftcore.ratis.replication.DurableMatchIndexInterceptor;
 import io.tidemark.raftcore.ratis.replication.LeaderContactInterceptor;
 import io.tidemark.raftcore.ratis.rpc.PeerCompression;
@@ -77,6 +78,7 @@ final class PeerServer implements GrpcServices.Customizer, AutoCloseable {
   private final PreVoteThrottle preVoteThrottle;
   private final SnapshotReceiver snapshotReceiver;
   private final VoteFsyncInterceptor voteFsync;
+  private final DivergenceInterceptor divergence;
   private final CommitNotificationInterceptor commitNotifications =
       new CommitNotificationInterceptor();
   private final DurableMatchIndexInterceptor durableMatchIndex = new DurableMatchIndexInterceptor();
@@ -93,6 +95,7 @@ final class PeerServer implements GrpcServices.Customizer, AutoCloseable {
       RaftMemberConfig config,
       SnapshotReceiver snapshotReceiver,
       VoteFsyncInterceptor voteFsync,
+      DivergenceInterceptor divergence,
       PeerTransport transport,
       PeerAddressBook addressBook,
       PeerMetrics peerMetrics,
@@ -112,6 +115,7 @@ final class PeerServer implements GrpcServices.Customizer, AutoCloseable {
     this.preVoteThrottle = new PreVoteThrottle(config.electionTimeout());
     this.snapshotReceiver = snapshotReceiver;
     this.voteFsync = voteFsync;
+    this.divergence = divergence;
     this.eventLoop =
         NettyUtils.newEventLoopGroup("tidemark-" + id + "-peer-io", 1, Epoll.isAvailable());
     this.blockingExecutor = InlineCallExecutorSupplier.newCachedPool("tidemark-" + id + "-peer");
@@ -184,6 +188,7 @@ final class PeerServer implements GrpcServices.Customizer, AutoCloseable {
             .intercept(voteFsync)
             .intercept(new VoteLogInterceptor())
             .intercept(new SnapshotMetricsInterceptor(peerMetrics))
+            .intercept(divergence)
             .intercept(removedMembers)
             .intercept(leaderContact)
             .intercept(timelineValidator)

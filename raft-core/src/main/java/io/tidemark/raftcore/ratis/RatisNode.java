@@ -7,6 +7,7 @@ import io.tidemark.raftcore.apply.ApplyListener;
 import io.tidemark.raftcore.apply.LocalReplica;
 import io.tidemark.raftcore.config.PeerInfo;
 import io.tidemark.raftcore.config.RaftMemberConfig;
+import io.tidemark.raftcore.datadir.WrongClusterException;
 import io.tidemark.raftcore.lease.LeaderLog;
 import io.tidemark.raftcore.membership.ReplicationGroup;
 import io.tidemark.raftcore.metrics.PeerMetrics;
@@ -25,8 +26,10 @@ import io.tidemark.raftcore.ratis.log.DurableIndexFile;
 import io.tidemark.raftcore.ratis.log.LogFlushTracker;
 import io.tidemark.raftcore.ratis.log.LogPurger;
 import io.tidemark.raftcore.ratis.log.RaftEventListener;
+import io.tidemark.raftcore.ratis.replication.DivergenceInterceptor;
 import io.tidemark.raftcore.ratis.replication.DivisionLeadership;
 import io.tidemark.raftcore.ratis.replication.LeaderCommitTracker;
+import io.tidemark.raftcore.ratis.replication.LeaderHistory;
 import io.tidemark.raftcore.ratis.replication.LogAppenderRegistry;
 import io.tidemark.raftcore.ratis.replication.PeerReconnector;
 import io.tidemark.raftcore.ratis.rpc.LocalRequestFactory;
@@ -145,7 +148,13 @@ public final class RatisNode implements LeaderLog {
     this.transport = transport;
     this.fsync = config.wal().fsync();
     this.maxReplicaSilenceNanos = 2 * config.electionTimeout().toNanos();
-    this.appenders = new LogAppenderRegistry(peerMetrics);
+    LeaderHistory leaderHistory = new LeaderHistory(storageDir.resolveSibling("."));
+    DivergenceInterceptor divergence =
+        new DivergenceInterceptor(
+            leaderHistory,
+            replica::applied,
+            error -> events.onFatalError("replicating", new WrongClusterException(error)));
+    this.appenders = new LogAppenderRegistry(peerMetrics, leaderHistory);
     this.snapshotFsyncExecutor =
         InlineCallExecutorSupplier.newCachedPool("tidemark-" + id + "-snapshot-sync");
     SnapshotReceiver snapshotReceiver =
@@ -169,6 +178,7 @@ public final class RatisNode implements LeaderLog {
             config,
             snapshotReceiver,
             voteFsync,
+            divergence,
             transport,
             addressBook,
             peerMetrics,
@@ -202,6 +212,7 @@ public final class RatisNode implements LeaderLog {
             .setOption(RaftStorage.StartupOption.RECOVER);
     this.server = buildServer(builder);
     this.division = division(groupId);
+    divergence.attach(division);
     this.durableIndexFile =
         new DurableIndexFile(groupDirectory.resolve(RaftStorageDirectory.CURRENT_DIR_NAME));
     this.truncationGuard =

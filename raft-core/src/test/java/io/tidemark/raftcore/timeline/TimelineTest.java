@@ -26,9 +26,13 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests that real members of two clusters with the same flags never exchange entries. */
 @Timeout(120)
@@ -167,6 +171,74 @@ final class TimelineTest {
       TestCluster.await("the removal", () -> cluster.removed.contains(removed));
       assertEquals(2, cluster.putSync(0, "k", "1"));
       assertEquals(List.of(), List.copyOf(cluster.fatalErrors));
+    }
+  }
+
+  /**
+   * Two members return to older copies of their directories, and elect a leader.
+   *
+   * @param termsBefore the elections that the copies have missed; with one, both histories have
+   *     entries of the same term
+   */
+  @ParameterizedTest
+  @CsvSource({"0, 9", "1, 1"})
+  void memberStopsBeforeRolledBackPeersOverwriteItsHistory(int termsBefore, int writesAfter)
+      throws Exception {
+    try (TestCluster cluster = newCluster(3).startAll()) {
+      int witness = cluster.awaitLeader(-1);
+      List<Integer> others = List.of((witness + 1) % 3, (witness + 2) % 3);
+      for (int member : others) {
+        cluster.stop(member);
+        copy(cluster.directoryOf(member), directory.resolve("copy" + member));
+        assertTrue(cluster.start(member).awaitReady(READY));
+      }
+      if (termsBefore > 0) {
+        cluster.stop(witness);
+        cluster.awaitLeader(witness);
+        assertTrue(cluster.start(witness).awaitReady(READY));
+      }
+      long revision = 0;
+      for (int i = 0; i < 4; i++) {
+        revision = cluster.putSync(witness, "k", "acknowledged");
+      }
+      long term = cluster.member(witness).status().term();
+      cluster.abort(others.get(0));
+      cluster.abort(others.get(1));
+      cluster.stop(witness);
+      for (int member : others) {
+        detach(cluster, member, "current");
+        Files.move(directory.resolve("copy" + member), cluster.directoryOf(member));
+        cluster.start(member);
+      }
+      while (cluster.member(cluster.awaitLeader(witness)).status().term() < term) {
+        int leader = cluster.awaitLeader(witness);
+        cluster.stop(leader);
+        cluster.start(leader);
+      }
+      for (int i = 0; i < writesAfter; i++) {
+        cluster.putSync(cluster.awaitLeader(witness), "k", "other");
+      }
+
+      cluster.start(witness);
+      String error = awaitFatalError(cluster);
+      assertTrue(error.contains("the history of this member differs from the leader's"), error);
+      assertEquals(revision, cluster.member(witness).store().revision());
+      assertEquals("acknowledged", cluster.readSerializable(witness, "k"));
+    }
+  }
+
+  @Tag("long")
+  @ParameterizedTest
+  @CsvSource({"0, 1", "1, 9"})
+  void memberStopsWhicheverLogIsLonger(int termsBefore, int writesAfter) throws Exception {
+    memberStopsBeforeRolledBackPeersOverwriteItsHistory(termsBefore, writesAfter);
+  }
+
+  private static void copy(Path from, Path to) throws IOException {
+    try (Stream<Path> paths = Files.walk(from)) {
+      for (Path path : paths.toList()) {
+        Files.copy(path, to.resolve(from.relativize(path)));
+      }
     }
   }
 

@@ -1,5 +1,6 @@
 package io.tidemark.raftcore.ratis.replication;
 
+import io.tidemark.raftcore.ratis.rpc.RaftRpcHeaders;
 import io.tidemark.raftcore.ratis.workaround.FollowerProgressFix;
 import java.util.ArrayList;
 import java.util.List;
@@ -31,10 +32,12 @@ final class AppendEntriesRequestFactory {
   private final RaftLog log;
   private final FollowerProgressFix progressFix;
   private final RaftRpcRequestProto header;
+  private final RaftRpcRequestProto headerWithHistory;
   private final RaftPeerProto self;
   private final long term;
 
-  AppendEntriesRequestFactory(LogAppender appender, FollowerProgressFix progressFix) {
+  AppendEntriesRequestFactory(
+      LogAppender appender, FollowerProgressFix progressFix, LeaderHistory history) {
     AppendEntriesRequestProto template =
         appender
             .getLeaderState()
@@ -45,6 +48,9 @@ final class AppendEntriesRequestFactory {
     this.header = template.getServerRequest();
     this.self = RaftPeerProto.newBuilder().setId(header.getRequestorId()).build();
     this.term = template.getLeaderTerm();
+    this.headerWithHistory =
+        RaftRpcHeaders.withExtension(
+            header, RaftRpcHeaders.LEADER_HISTORY, history.recordLeadership(term));
   }
 
   /**
@@ -85,6 +91,14 @@ final class AppendEntriesRequestFactory {
   AppendEntriesRequestProto buildWithCallId(
       AppendEntriesRequestProto.Builder request, long callId) {
     return request.setServerRequest(header.toBuilder().setCallId(callId)).build();
+  }
+
+  /**
+   * Builds a request for a follower that has not yet compared the leader's history with its own.
+   */
+  AppendEntriesRequestProto buildWithHistory(
+      AppendEntriesRequestProto.Builder request, long callId) {
+    return request.setServerRequest(headerWithHistory.toBuilder().setCallId(callId)).build();
   }
 
   private AppendEntriesRequestProto.Builder newRequest(

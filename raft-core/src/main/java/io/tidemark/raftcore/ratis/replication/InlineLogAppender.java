@@ -92,7 +92,8 @@ public final class InlineLogAppender extends GrpcLogAppender {
 
   @Override
   public void run() throws IOException {
-    AppendEntriesRequestFactory requests = new AppendEntriesRequestFactory(this, progressFix);
+    AppendEntriesRequestFactory requests =
+        new AppendEntriesRequestFactory(this, progressFix, appenders.leaderHistory());
     AppendEntriesMetrics metrics = AppendEntriesMetrics.of(this, appenders.peerMetrics());
     ReplicationStream current = new ReplicationStream(this, requests, metrics);
     try {

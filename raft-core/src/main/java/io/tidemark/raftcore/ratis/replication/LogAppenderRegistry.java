@@ -27,11 +27,17 @@ import org.jspecify.annotations.Nullable;
 public final class LogAppenderRegistry {
   private final Map<String, TrackedAppender> byFollower = new ConcurrentHashMap<>();
   private final PeerMetrics peerMetrics;
+  private final LeaderHistory leaderHistory;
   private volatile @Nullable ReadIndexCoordinator readIndexCoordinator;
   private volatile Set<String> readReplicas = Set.of();
 
-  public LogAppenderRegistry(PeerMetrics peerMetrics) {
+  public LogAppenderRegistry(PeerMetrics peerMetrics, LeaderHistory leaderHistory) {
     this.peerMetrics = peerMetrics;
+    this.leaderHistory = leaderHistory;
+  }
+
+  LeaderHistory leaderHistory() {
+    return leaderHistory;
   }
 
   /**

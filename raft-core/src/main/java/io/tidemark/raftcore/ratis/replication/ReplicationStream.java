@@ -217,9 +217,13 @@ final class ReplicationStream implements StreamObserver<AppendEntriesReplyProto>
   @GuardedBy("this")
   private void sendHeartbeat(Streams openStreams, @Nullable TermIndex previous) {
     heartbeats.add(metrics.heartbeats().time());
+    AppendEntriesRequestProto.Builder heartbeat = requests.newHeartbeat(previous);
+    long callId = appender.allocateCallId();
     send(
         openStreams.heartbeats(),
-        requests.buildWithCallId(requests.newHeartbeat(previous), appender.allocateCallId()));
+        responded
+            ? requests.buildWithCallId(heartbeat, callId)
+            : requests.buildWithHistory(heartbeat, callId));
   }
 
   @GuardedBy("this")

@@ -1,11 +1,14 @@
 package io.tidemark.raftcore.ratis.rpc;
 
+import java.util.List;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.ReadIndexRequestProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.apache.ratis.thirdparty.com.google.protobuf.UnknownFieldSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -13,7 +16,30 @@ import org.jspecify.annotations.Nullable;
  * have the same sender.
  */
 public final class RaftRpcHeaders {
+  /**
+   * The number of the additional header field with the sender's timeline; see {@code peer.proto}.
+   */
+  public static final int TIMELINE = 1000;
+
+  /** The number of the additional header field with a leader's {@code LeaderHistory}. */
+  public static final int LEADER_HISTORY = 1001;
+
   private RaftRpcHeaders() {}
+
+  /** Returns an additional field of a header, or null if it is absent. */
+  public static @Nullable ByteString extension(RaftRpcRequestProto header, int field) {
+    List<ByteString> values = header.getUnknownFields().getField(field).getLengthDelimitedList();
+    return values.isEmpty() ? null : values.get(0);
+  }
+
+  /** Returns a copy of a header with an additional field, which Ratis ignores. */
+  public static RaftRpcRequestProto withExtension(
+      RaftRpcRequestProto header, int field, ByteString value) {
+    return header.toBuilder()
+        .mergeUnknownFields(
+            UnknownFieldSet.newBuilder().mergeLengthDelimitedField(field, value).build())
+        .build();
+  }
 
   /**
    * Returns the sender's peer ID, or null if the message is not a Ratis server-to-server request.

@@ -3,12 +3,10 @@ package io.tidemark.raftcore.ratis.transport;
 import io.tidemark.raftcore.peer.PeerService;
 import io.tidemark.raftcore.ratis.rpc.AbortableServerCall;
 import io.tidemark.raftcore.ratis.rpc.RaftRpcHeaders;
-import java.util.List;
 import java.util.Objects;
 import java.util.function.Supplier;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
-import org.apache.ratis.thirdparty.com.google.protobuf.UnknownFieldSet;
 import org.apache.ratis.thirdparty.io.grpc.CallOptions;
 import org.apache.ratis.thirdparty.io.grpc.Channel;
 import org.apache.ratis.thirdparty.io.grpc.ClientCall;
@@ -33,9 +31,6 @@ import org.jspecify.annotations.Nullable;
 public final class TimelineInterceptor implements ServerInterceptor {
   private static final Metadata.Key<String> METADATA_KEY =
       Metadata.Key.of("tidemark-timeline", Metadata.ASCII_STRING_MARSHALLER);
-
-  /** Far above the numbers of Ratis's own fields. */
-  private static final int HEADER_FIELD = 1000;
 
   private final Supplier<String> timeline;
   private final String timelineOfFirstRelease;
@@ -88,9 +83,8 @@ public final class TimelineInterceptor implements ServerInterceptor {
   }
 
   private static @Nullable String timelineOf(RaftRpcRequestProto header) {
-    List<ByteString> values =
-        header.getUnknownFields().getField(HEADER_FIELD).getLengthDelimitedList();
-    return values.isEmpty() ? null : values.get(0).toStringUtf8();
+    ByteString timeline = RaftRpcHeaders.extension(header, RaftRpcHeaders.TIMELINE);
+    return timeline == null ? null : timeline.toStringUtf8();
   }
 
   /** Returns the interceptor for a member's own channels. */
@@ -138,10 +132,9 @@ public final class TimelineInterceptor implements ServerInterceptor {
     if (header == null || timeline == null) {
       return message;
     }
-    UnknownFieldSet field =
-        UnknownFieldSet.newBuilder()
-            .mergeLengthDelimitedField(HEADER_FIELD, ByteString.copyFromUtf8(timeline))
-            .build();
-    return RaftRpcHeaders.withHeader(message, header.toBuilder().setUnknownFields(field).build());
+    return RaftRpcHeaders.withHeader(
+        message,
+        RaftRpcHeaders.withExtension(
+            header, RaftRpcHeaders.TIMELINE, ByteString.copyFromUtf8(timeline)));
   }
 }

@@ -1,0 +1,113 @@
+package io.tidemark.raftcore.ratis.replication;
+
+import io.tidemark.mvcc.model.AppliedPosition;
+import io.tidemark.raftcore.ratis.rpc.AbortableServerCall;
+import io.tidemark.raftcore.ratis.rpc.RaftRpcHeaders;
+import java.util.Objects;
+import java.util.OptionalLong;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.apache.ratis.thirdparty.io.grpc.Metadata;
+import org.apache.ratis.thirdparty.io.grpc.ServerCall;
+import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
+import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
+import org.apache.ratis.thirdparty.io.grpc.Status;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Stops a follower whose history contradicts the leader's, before Ratis sees the request.
+ *
+ * <p>Members that start from older copies of their directories keep their timeline, but have
+ * forgotten votes and entries. If they elect a leader, it can violate Election Safety or Leader
+ * Completeness (Raft paper, figure 3). Ratis checks neither, and a follower with the forgotten
+ * entries would keep them in its store beside the leader's. Thread-safe.
+ */
+public final class DivergenceInterceptor implements ServerInterceptor {
+  private final LeaderHistory history;
+  private final Supplier<AppliedPosition> applied;
+  private final Consumer<String> stop;
+  private volatile RaftServer.@Nullable Division division;
+
+  /**
+   * Creates the interceptor of one member.
+   *
+   * @param applied supplies the last entry that the store has applied
+   * @param stop stops the member with an error that includes the remedy
+   */
+  public DivergenceInterceptor(
+      LeaderHistory history, Supplier<AppliedPosition> applied, Consumer<String> stop) {
+    this.history = history;
+    this.applied = applied;
+    this.stop = stop;
+  }
+
+  /** Sets the division. Must be called before the peer port is bound. */
+  public void attach(RaftServer.Division division) {
+    this.division = division;
+  }
+
+  @Override
+  public <ReqT, RespT> ServerCall.Listener<ReqT> interceptCall(
+      ServerCall<ReqT, RespT> call, Metadata headers, ServerCallHandler<ReqT, RespT> next) {
+    return new AbortableServerCall<ReqT, RespT>(call).new AbortableListener(next, headers) {
+      @Override
+      public void onMessage(ReqT message) {
+        String conflict =
+            message instanceof AppendEntriesRequestProto request ? findConflict(request) : null;
+        if (conflict != null) {
+          abort(Status.FAILED_PRECONDITION.withDescription("the logs have diverged: " + conflict));
+          stop.accept(
+              "the history of this member differs from the leader's ("
+                  + conflict
+                  + "), because members were started from older copies of their data directories;"
+                  + " nothing was changed. To keep the leader's data, remove this member and add it"
+                  + " again with an empty data directory. To keep this member's, stop the other"
+                  + " members and recover from it with --force-new-cluster");
+        }
+        super.onMessage(message);
+      }
+    };
+  }
+
+  private @Nullable String findConflict(AppendEntriesRequestProto request) {
+    RaftServer.Division local = Objects.requireNonNull(division);
+    // Read the position first: the term is then at least that in which the entry was committed.
+    AppliedPosition last = applied.get();
+    if (request.getLeaderTerm() < local.getInfo().getCurrentTerm()) {
+      return null; // a deposed leader may lack committed entries, and Ratis rejects it
+    }
+    ByteString leaders =
+        RaftRpcHeaders.extension(request.getServerRequest(), RaftRpcHeaders.LEADER_HISTORY);
+    OptionalLong term = leaders == null ? OptionalLong.empty() : history.merge(leaders);
+    if (term.isPresent()) {
+      return "term " + term.getAsLong() + " had two leaders";
+    }
+    // By Log Matching, it is enough to compare the last position that both sides have.
+    long index = request.hasPreviousLog() ? request.getPreviousLog().getIndex() : Long.MAX_VALUE;
+    long entryTerm = request.getPreviousLog().getTerm();
+    for (int i = 0; i < request.getEntriesCount(); i++) {
+      LogEntryProto entry = request.getEntries(i);
+      if (entry.getIndex() <= last.index()) {
+        index = entry.getIndex();
+        entryTerm = entry.getTerm();
+      }
+    }
+    return index <= last.index() && differs(local, index, entryTerm, last)
+        ? "the leader has replaced the applied entry " + index
+        : null;
+  }
+
+  private static boolean differs(
+      RaftServer.Division local, long index, long term, AppliedPosition last) {
+    if (index == last.index() || term > last.term()) {
+      return term != last.term();
+    }
+    TermIndex own = local.getRaftLog().getTermIndex(index);
+    return own != null && own.getTerm() != term;
+  }
+}
