@@ -73,11 +73,11 @@
 {{- end }}
 {{- end }}
 
-{{- if and $creates .Values.import.volume }}
+{{- if and $creates (or .Values.import.volume .Values.restore.url) }}
 {{- range until 5 }}
 {{- $claim := printf "data-%s-%d" $name . }}
 {{- if lookup "v1" "PersistentVolumeClaim" $.Release.Namespace $claim }}
-{{- fail (printf "an import needs a release without volumes, but the claim %s exists; delete it, or remove the import settings" $claim) }}
+{{- fail (printf "an import or a restore needs a release without volumes, but the claim %s exists; delete it, or remove those settings" $claim) }}
 {{- end }}
 {{- end }}
 {{- end }}

@@ -8,6 +8,7 @@ import io.tidemark.api.peerpb.DescribeClusterResponse;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.raftcore.apply.LocalReplica;
 import io.tidemark.raftcore.concurrent.Futures;
+import io.tidemark.raftcore.config.DirectoryIdentity;
 import io.tidemark.raftcore.config.PeerInfo;
 import io.tidemark.raftcore.config.RaftMemberConfig;
 import io.tidemark.raftcore.datadir.FeatureLevelFile;
@@ -26,7 +27,6 @@ import io.tidemark.raftcore.ratis.election.LeadershipTransferResult;
 import io.tidemark.raftcore.ratis.transport.PeerAddressBook;
 import io.tidemark.raftcore.readindex.AppliedIndexTracker;
 import io.tidemark.raftcore.readindex.NotLeaderException;
-import io.tidemark.raftcore.timeline.TimelineRules;
 import io.tidemark.statemachine.command.BatchId;
 import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.command.EntryCodec;
@@ -351,6 +351,7 @@ final class MembershipManager implements ClusterAdmin {
                   .flatMap(peer -> peer.urlStrings().stream())
                   .toList())
           .setMemberActive(active)
+          .setHasLeader(node.leader() != null)
           .setRemoved(MemberTable.isRemoved(view, id))
           .setInConfiguration(group.confState().contains(id))
           .addAllMembers(MemberTable.members(view))
@@ -418,9 +419,9 @@ final class MembershipManager implements ClusterAdmin {
         && group.confState().voters().contains(config.memberId());
   }
 
-  private boolean sharesHistory(DescribeClusterResponse response) {
-    return new TimelineRules(config.clusterId(), config.memberId(), timelineFile.identity())
-        .sharesHistory(response);
+  /** Another cluster with the same flags has the same member IDs, but for other directories. */
+  private boolean isOnSameTimeline(DescribeClusterResponse response) {
+    return DirectoryIdentity.of(response).timeline().equals(timelineFile.timeline());
   }
 
   private CompletableFuture<Boolean> isRunning(long id) {
@@ -429,7 +430,7 @@ final class MembershipManager implements ClusterAdmin {
             RatisNode.peerId(id), DescribeClusterRequest.getDefaultInstance(), RPC_TIMEOUT_NANOS)
         .handle(
             (response, failure) ->
-                failure == null && response.getMemberId() == id && sharesHistory(response));
+                failure == null && response.getMemberId() == id && isOnSameTimeline(response));
   }
 
   private CompletableFuture<SelfRemovalMonitor.RemovalStatus> fetchRemovalStatus(long peerId) {
@@ -440,7 +441,7 @@ final class MembershipManager implements ClusterAdmin {
             RPC_TIMEOUT_NANOS)
         .handle(
             (response, failure) -> {
-              if (failure != null || !sharesHistory(response) || !response.getRemoved()) {
+              if (failure != null || !isOnSameTimeline(response) || !response.getRemoved()) {
                 return SelfRemovalMonitor.RemovalStatus.MEMBER;
               }
               return response.getInConfiguration()

@@ -286,7 +286,8 @@ public final class RaftMember implements AutoCloseable {
                 membership::voters,
                 node::term,
                 hasLeader,
-                e -> onFatalError("joining the cluster", e)));
+                e -> onFatalError("joining the cluster", e),
+                this::terminateAfterRemoval));
     this.prober =
         new PeerProber(
             config,

@@ -115,7 +115,7 @@ final class AutopilotIT {
     String incarnation = Files.readString(data.resolve("incarnation"));
 
     cluster.member(0).start();
-    awaitLog(cluster.member(0), "but a majority of the members belong to cluster");
+    awaitLog(cluster.member(0), "but the other members belong to cluster");
     assertEquals(1, cluster.member(0).awaitExit(TIMEOUT));
     assertEquals(incarnation, Files.readString(data.resolve("incarnation")));
     cluster.eraseData(0);
@@ -210,6 +210,33 @@ final class AutopilotIT {
   }
 
   @Test
+  void neitherAMisplacedVolumeNorAForgottenForceFlagDisturbsTheCluster() {
+    ProcessCluster cluster = clustersExtension.start(ClusterSpec.of(3).flags("--autopilot"));
+    cluster.kill(2);
+    cluster.awaitLeader(Set.of(0, 1));
+    MemberProcess owner = cluster.member(2);
+    MemberProcess other = cluster.member(cluster.allocateMember());
+    other.setSpec(
+        other
+            .spec()
+            .withInitialCluster(
+                other.spec().name() + "=" + other.spec().peerUrl(),
+                List.of("--autopilot", "--data-dir=" + owner.spec().dataDir())));
+    other.start();
+    awaitLog(other, "belongs to the member with the peer URLs [" + owner.spec().peerUrl());
+    assertEquals(1, other.awaitExit(TIMEOUT));
+
+    MemberSpec spec = owner.spec();
+    owner.setSpec(spec.withFlags("--force-new-cluster"));
+    owner.start();
+    awaitLog(owner, "--force-new-cluster is refused");
+    assertEquals(1, owner.awaitExit(TIMEOUT));
+    owner.setSpec(spec);
+    cluster.restart(2);
+    assertEquals(3, cluster.client(2).memberList().orThrow().getMembersCount());
+  }
+
+  @Test
   void wrongSettingsAndVolumesChangeNothing() {
     ProcessCluster cluster = clustersExtension.start(ClusterSpec.of(3).flags("--autopilot"));
     List<Member> members = cluster.client(0).memberList().orThrow().getMembersList();
@@ -239,7 +266,7 @@ final class AutopilotIT {
     extra.kill();
     extra.setSpec(joining);
     extra.start();
-    awaitLog(extra, "but a majority of the members belong to cluster");
+    awaitLog(extra, "but the other members belong to cluster");
     assertEquals(1, extra.awaitExit(TIMEOUT));
     assertEquals(members, cluster.client(0).memberList().orThrow().getMembersList());
 

@@ -8,9 +8,7 @@ import io.tidemark.raftcore.config.AutopilotConfig;
 import io.tidemark.raftcore.config.DirectoryIdentity;
 import io.tidemark.raftcore.config.PeerInfo;
 import io.tidemark.raftcore.config.RaftMemberConfig;
-import io.tidemark.raftcore.datadir.InstanceFile;
 import io.tidemark.raftcore.datadir.TimelineFile;
-import io.tidemark.raftcore.datadir.WrongClusterException;
 import io.tidemark.raftcore.monitor.PeerProber;
 import io.tidemark.raftcore.snapshot.DurableFiles;
 import io.tidemark.raftcore.timeline.PeerView;
@@ -23,7 +21,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -39,9 +36,6 @@ final class AutopilotBootstrap {
   private static final Logger LOG = LoggerFactory.getLogger(AutopilotBootstrap.class);
   private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
   private static final int MAX_ANNOUNCEMENT_POLLS = 8;
-
-  /** Delays a restart while a peer is unreachable, so it is short. */
-  private static final Duration CLUSTER_CHECK_TIMEOUT = Duration.ofMillis(1500);
 
   /**
    * A member that lists no other has nobody to ask whether it has run before. After a power
@@ -68,45 +62,6 @@ final class AutopilotBootstrap {
     this.autopilot = Objects.requireNonNull(configured.backgroundTasks().autopilot());
     this.client = client;
     this.mode = mode;
-  }
-
-  /**
-   * Asks the listed members about a data directory before it is opened. Sets the directory aside if
-   * its member was removed while it ran under another {@code --instance-id}.
-   *
-   * @return whether the directory is still in place
-   * @throws WrongClusterException if a majority of the listed members belong to another cluster
-   */
-  static boolean checkDirectory(RaftMemberConfig stored, InitialClusterClient client)
-      throws IOException {
-    TimelineRules rules =
-        new TimelineRules(stored.clusterId(), stored.memberId(), stored.directory());
-    DescribeClusterRequest request =
-        DescribeClusterRequest.newBuilder().setMemberId(stored.memberId()).build();
-    List<PeerView> views =
-        PeerView.of(client.describe(client.peers(), request, CLUSTER_CHECK_TIMEOUT));
-    boolean removed =
-        views.stream()
-            .map(PeerView::response)
-            .anyMatch(r -> rules.sharesHistory(r) && r.getRemoved() && !r.getInConfiguration());
-    if (!removed) {
-      Optional<String> error = rules.checkMajority(views, client.peers().size() + 1);
-      if (error.isPresent()) {
-        throw new WrongClusterException(error.get());
-      }
-    } else if (InstanceFile.isNewInstance(stored)) {
-      Path member = stored.dataDirectory().resolve("member");
-      Path aside = member.resolveSibling("member.removed-" + Long.toHexString(stored.memberId()));
-      DurableFiles.move(member, aside);
-      LOG.atWarn()
-          .addKeyValue("removed-member-id", Long.toHexString(stored.memberId()))
-          .addKeyValue("path", aside)
-          .log(
-              "set the data of a removed member aside; delete it once this member has joined"
-                  + " again");
-      return false;
-    }
-    return true;
   }
 
   /** Returns the configuration to start the member with. */

@@ -8,10 +8,10 @@ import io.tidemark.raftcore.config.DirectoryIdentity;
 import io.tidemark.raftcore.config.PeerAddressMapper;
 import io.tidemark.raftcore.config.PeerInfo;
 import io.tidemark.raftcore.config.RaftMemberConfig;
+import io.tidemark.raftcore.config.WrongClusterException;
 import io.tidemark.raftcore.datadir.FeatureLevelFile;
 import io.tidemark.raftcore.datadir.MemberIdentityFile;
 import io.tidemark.raftcore.datadir.MembersFile;
-import io.tidemark.raftcore.datadir.WrongClusterException;
 import io.tidemark.raftcore.timeline.PeerView;
 import io.tidemark.raftcore.timeline.TimelineRules;
 import java.io.IOException;
@@ -102,7 +102,7 @@ public final class ClusterBootstrap {
         MemberIdentityFile.storedConfig(directory, storedIds.get(), configured);
     if (autopilot) {
       try (InitialClusterClient client = new InitialClusterClient(configured, addressMapper)) {
-        if (!AutopilotBootstrap.checkDirectory(stored, client)) {
+        if (!AutopilotRestart.checkDirectory(configured, stored, client)) {
           return new AutopilotBootstrap(configured, client, mode.joins() ? mode : Mode.JOIN).run();
         }
       }

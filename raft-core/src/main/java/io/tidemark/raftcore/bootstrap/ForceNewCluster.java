@@ -5,6 +5,7 @@ import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.model.AppliedPosition;
 import io.tidemark.raftcore.apply.LocalReplica;
 import io.tidemark.raftcore.config.DirectoryIdentity;
+import io.tidemark.raftcore.config.PeerAddressMapper;
 import io.tidemark.raftcore.config.PeerInfo;
 import io.tidemark.raftcore.config.RaftMemberConfig;
 import io.tidemark.raftcore.datadir.MemberIdentityFile;
@@ -46,7 +47,8 @@ public final class ForceNewCluster {
    *
    * @param configured the configuration from the flags
    * @return the configuration to start with, or empty if the data directory holds no member
-   * @throws IOException if the member is running or was removed, or its files are unusable
+   * @throws IOException if the member is running or was removed, if its files are unusable, or with
+   *     {@code --autopilot}, if a listed member has a leader
    */
   public static Optional<RaftMemberConfig> apply(RaftMemberConfig configured) throws IOException {
     Path directory = configured.dataDirectory().resolve("member");
@@ -56,6 +58,12 @@ public final class ForceNewCluster {
     }
     RaftMemberConfig stored =
         MemberIdentityFile.storedConfig(directory, storedIds.get(), configured);
+    if (configured.backgroundTasks().autopilot() != null) {
+      try (InitialClusterClient client =
+          new InitialClusterClient(configured, PeerAddressMapper.fromSystemProperty())) {
+        AutopilotRestart.requireNoLeader(stored, client);
+      }
+    }
     RaftMemberConfig config =
         singleMemberConfig(configured, storedIds.get())
             .withDirectory(stored.directory().forked(DirectoryIdentity.newTimeline()));

@@ -2,6 +2,7 @@ package io.tidemark.raftcore.datadir;
 
 import io.tidemark.mvcc.model.StorageException;
 import io.tidemark.raftcore.FatalErrorHandler;
+import io.tidemark.raftcore.config.WrongClusterException;
 import io.tidemark.raftcore.snapshot.CorruptDataException;
 import java.io.IOException;
 import java.nio.file.FileSystemException;

@@ -7,7 +7,7 @@ import io.tidemark.raftcore.apply.ApplyListener;
 import io.tidemark.raftcore.apply.LocalReplica;
 import io.tidemark.raftcore.config.PeerInfo;
 import io.tidemark.raftcore.config.RaftMemberConfig;
-import io.tidemark.raftcore.datadir.WrongClusterException;
+import io.tidemark.raftcore.config.WrongClusterException;
 import io.tidemark.raftcore.lease.LeaderLog;
 import io.tidemark.raftcore.membership.ReplicationGroup;
 import io.tidemark.raftcore.metrics.PeerMetrics;

@@ -6,8 +6,8 @@ import io.tidemark.api.peerpb.DescribeClusterResponse;
 import io.tidemark.raftcore.config.DirectoryIdentity;
 import io.tidemark.raftcore.config.PeerInfo;
 import io.tidemark.raftcore.config.RaftMemberConfig;
+import io.tidemark.raftcore.config.WrongClusterException;
 import io.tidemark.raftcore.datadir.TimelineFile;
-import io.tidemark.raftcore.datadir.WrongClusterException;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -37,17 +37,22 @@ public final class TimelineMonitor {
   @GuardedBy("this")
   private String loggedReason = "";
 
+  @GuardedBy("this")
+  private boolean superseded;
+
   /**
    * The state of the local member.
    *
    * @param voters supplies the voting members, which may include the local one
    * @param stop stops the member with an error
+   * @param onRemoved stops the member because it has been removed
    */
   public record Dependencies(
       Supplier<List<PeerInfo>> voters,
       LongSupplier term,
       BooleanSupplier hasLeader,
-      Consumer<IOException> stop) {}
+      Consumer<IOException> stop,
+      Runnable onRemoved) {}
 
   public TimelineMonitor(RaftMemberConfig config, TimelineFile file, Dependencies member) {
     this.config = config;
@@ -71,12 +76,14 @@ public final class TimelineMonitor {
    * @param responses only after every peer has responded or failed once
    */
   public synchronized void check(Map<PeerInfo, DescribeClusterResponse> responses) {
-    if (member.hasLeader().getAsBoolean()) {
+    List<PeerView> peers = PeerView.of(responses);
+    // This also applies with a leader, or the recovered cluster and the old one would both serve.
+    peers.stream().filter(rules()::isSupersededBy).findFirst().ifPresent(this::onSuperseded);
+    if (superseded || member.hasLeader().getAsBoolean()) {
       return;
     }
     List<PeerInfo> voters = member.voters().get();
-    List<PeerView> views =
-        PeerView.of(responses).stream().filter(view -> voters.contains(view.peer())).toList();
+    List<PeerView> views = peers.stream().filter(view -> voters.contains(view.peer())).toList();
     boolean autopilot = config.backgroundTasks().autopilot() != null;
     try {
       apply(
@@ -108,6 +115,21 @@ public final class TimelineMonitor {
           .addKeyValue("local-member-id", Long.toHexString(config.memberId()))
           .addKeyValue("reason", loggedReason)
           .log("waiting to agree on the timeline of the new cluster");
+    }
+  }
+
+  private synchronized void onSuperseded(PeerView survivor) {
+    if (!superseded) {
+      superseded = true;
+      LOG.atWarn()
+          .addKeyValue("local-member-id", Long.toHexString(config.memberId()))
+          .addKeyValue("timeline", file.timeline())
+          .addKeyValue("peer-id", Long.toHexString(survivor.peer().id()))
+          .addKeyValue("peer-timeline", survivor.timeline())
+          .log(
+              "a peer has forced a new cluster, which removed this member; keep this data directory until you know that"
+                  + " the peer has all acknowledged writes");
+      member.onRemoved().run();
     }
   }
 

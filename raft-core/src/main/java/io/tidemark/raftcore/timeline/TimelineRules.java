@@ -227,13 +227,16 @@ public record TimelineRules(long clusterId, long memberId, DirectoryIdentity dir
    */
   public Optional<String> checkMajority(List<PeerView> views, int size) {
     List<PeerView> others = largestOtherTimeline(views);
-    if (2 * others.size() <= size || (!directory.hasTimeline() && directory.origin() == 0)) {
+    // Half of the members are enough if their cluster works without this one.
+    int votes =
+        2 * others.size()
+            + (others.stream().anyMatch(view -> view.response().getHasLeader()) ? 1 : 0);
+    if (votes <= size || (!directory.hasTimeline() && directory.origin() == 0)) {
       return Optional.empty();
     }
     PeerView other = others.get(0);
     return Optional.of(
-        mismatch(
-            "a majority of the members belong", other.response().getClusterId(), other.timeline()));
+        mismatch("the other members belong", other.response().getClusterId(), other.timeline()));
   }
 
   /**
@@ -256,16 +259,14 @@ public record TimelineRules(long clusterId, long memberId, DirectoryIdentity dir
         : Optional.empty();
   }
 
-  /**
-   * Returns whether a responder's member table is authoritative for the local member. That of
-   * another cluster with the same flags has the same IDs, but is about other directories.
-   */
-  public boolean sharesHistory(DescribeClusterResponse response) {
-    DirectoryIdentity other = DirectoryIdentity.of(response);
-    return directory.hasTimeline()
-        && response.getClusterId() == clusterId
-        && (other.timeline().equals(directory.timeline())
-            || other.parent().equals(directory.timeline()));
+  /** Returns whether a peer is on the same timeline. */
+  public boolean isOnSameTimeline(PeerView view) {
+    return directory.hasTimeline() && view.timeline().equals(directory.timeline());
+  }
+
+  /** Returns whether {@code --force-new-cluster} has taken a peer from the local timeline. */
+  public boolean isSupersededBy(PeerView view) {
+    return directory.hasTimeline() && view.directory().parent().equals(directory.timeline());
   }
 
   private String mismatch(String others, long otherClusterId, String otherTimeline) {

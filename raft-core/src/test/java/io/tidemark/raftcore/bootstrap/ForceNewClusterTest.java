@@ -17,7 +17,6 @@ import io.tidemark.raftcore.config.RaftLimits;
 import io.tidemark.raftcore.config.RaftMemberConfig;
 import io.tidemark.raftcore.datadir.TimelineFile;
 import io.tidemark.raftcore.datadir.TornWriteTest;
-import io.tidemark.raftcore.metrics.PeerMetrics;
 import io.tidemark.raftcore.snapshot.ClusterSnapshotTest;
 import io.tidemark.raftcore.testing.TestCluster;
 import io.tidemark.statemachine.command.Command;
@@ -87,7 +86,7 @@ final class ForceNewClusterTest {
     }
   }
 
-  /** The removed members elect a leader with a higher term, unaware of the new cluster. */
+  /** The removed members elect a leader with a higher term while the survivor is down. */
   @Test
   void oldClusterCannotReclaimSurvivor() throws Exception {
     try (TestCluster cluster = new TestCluster(directory, 3).startAll()) {
@@ -101,26 +100,24 @@ final class ForceNewClusterTest {
       assertTrue(cluster.forceNewCluster(0).awaitReady(READY));
       assertEquals(revision + 1, cluster.putSync(0, "k", "alone"));
       long term = cluster.member(0).status().term();
+      cluster.stop(0);
 
       cluster.start(1);
       cluster.start(2);
-      while (cluster.member(cluster.awaitLeader(0)).status().term() <= term) {
+      while (cluster.member(cluster.awaitLeader(0)).status().term() <= term + 1) {
         int leader = cluster.awaitLeader(0);
         cluster.stop(leader);
         cluster.start(leader);
       }
       int leader = cluster.awaitLeader(0);
       assertEquals(revision + 1, cluster.putSync(leader, "k", "among themselves"));
-      // Wait for more traffic than vote requests, which Ratis rejects by itself.
-      String sender = Long.toHexString(cluster.initialMembers().get(leader).id());
-      PeerMetrics.Peer traffic = cluster.member(0).peerMetrics().peer(sender);
-      long before = traffic.receivedBytes();
+      assertTrue(cluster.start(0).awaitReady(READY));
       TestCluster.await(
-          "messages from the old cluster's leader", () -> traffic.receivedBytes() - before > 1_000);
+          "the old members to stop in spite of their quorum", () -> cluster.removed.size() == 2);
 
       assertEquals(revision + 2, cluster.putSync(0, "k", "still alone"));
       assertEquals("still alone", cluster.read(0, "k"));
-      assertEquals(term, cluster.member(0).status().term());
+      assertEquals(term + 1, cluster.member(0).status().term());
       assertEquals(List.of(cluster.initialMembers().get(0).id()), ids(cluster.member(0)));
       assertEquals(List.of(), List.copyOf(cluster.fatalErrors));
     }

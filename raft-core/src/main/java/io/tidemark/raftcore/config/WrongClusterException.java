@@ -1,4 +1,4 @@
-package io.tidemark.raftcore.datadir;
+package io.tidemark.raftcore.config;
 
 import java.io.IOException;
 
