@@ -150,8 +150,12 @@ final class AutopilotIT {
 
   @Test
   void processWithoutTheRootPasswordCannotJoin() {
-    ProcessCluster cluster =
-        clustersExtension.start(ClusterSpec.of(1).flags("--autopilot", "--root-password=secret"));
+    ProcessCluster cluster = clustersExtension.start(ClusterSpec.of(1).flags("--autopilot"));
+    MemberProcess first = cluster.member(0);
+    first.kill();
+    first.setSpec(first.spec().withFlags("--root-password=secret"));
+    first.start();
+    first.awaitReadyLine(TIMEOUT);
     MemberProcess extra = cluster.member(cluster.allocateMember());
     extra.setSpec(
         extra
