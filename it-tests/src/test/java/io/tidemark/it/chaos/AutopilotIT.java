@@ -211,6 +211,10 @@ final class AutopilotIT {
     cluster.restartAll(Set.of(1, 2));
     awaitLog(cluster.member(0), "was restored from a backup for a new cluster");
     assertEquals(1, cluster.member(0).awaitExit(TIMEOUT));
+
+    Directories.deleteRecursively(cluster.member(0).spec().dataDir());
+    cluster.restoreFrom(0, files.get(1));
+    cluster.restart(0);
   }
 
   @Test

@@ -44,6 +44,9 @@ final class AutopilotRestart {
   static boolean checkDirectory(
       RaftMemberConfig configured, RaftMemberConfig stored, InitialClusterClient client)
       throws IOException {
+    if (!stored.directory().hasTimeline()) {
+      return true; // it was just restored, and agrees on a timeline once it runs
+    }
     TimelineRules rules = rules(stored);
     List<PeerView> views = askAbout(stored, client);
     boolean removed =

@@ -191,9 +191,12 @@ public record TimelineRules(long clusterId, long memberId, DirectoryIdentity dir
   public Optional<DirectoryIdentity> admit(
       DescribeClusterRequest request, List<PeerInfo> initialMembers) {
     long member = request.getMemberId();
+    // A member that was restored from the wrong backup may try again with the right one.
+    long origin = request.getAdmission().getOrigin();
     return directory.hasTimeline()
             && directory.id() != 0
             && request.getAdmission().getClusterId() == clusterId
+            && (origin == 0 || origin == directory.origin())
             && directory.directoryOf(member) == 0
             && initialMembers.stream().anyMatch(initial -> initial.id() == member)
         ? Optional.of(directory.admitting(member, request.getAdmission().getDirectoryId()))
@@ -208,7 +211,8 @@ public record TimelineRules(long clusterId, long memberId, DirectoryIdentity dir
         ? request.setAdmission(
             DescribeClusterRequest.Admission.newBuilder()
                 .setClusterId(clusterId)
-                .setDirectoryId(directory.id()))
+                .setDirectoryId(directory.id())
+                .setOrigin(directory.origin()))
         : request;
   }
 
