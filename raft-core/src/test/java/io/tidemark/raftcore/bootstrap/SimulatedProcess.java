@@ -97,6 +97,7 @@ final class SimulatedProcess {
                 .setMemberId(volume.memberId)
                 .setBootstrapping(volume.term == 0)
                 .setRemoved(volume.knowsRemoved(subject))
+                .setHasLeader(hasLeader)
                 .addAllMembers(volume.table())
             : response
                 .setClusterId(flagsClusterId())
