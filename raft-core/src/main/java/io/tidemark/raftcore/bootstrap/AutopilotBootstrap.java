@@ -38,8 +38,8 @@ final class AutopilotBootstrap {
   private static final int MAX_ANNOUNCEMENT_POLLS = 8;
 
   /**
-   * A member that lists no other has nobody to ask whether it has run before. After a power
-   * failure, the members that have joined it need about this long to boot and call it.
+   * A member that lists no other cannot ask whether it has run before. After a power failure, the
+   * members that have joined it need about this long to boot and call it.
    */
   private static final Duration SOLE_MEMBER_DELAY = Duration.ofMinutes(1);
 

@@ -92,11 +92,10 @@ public record TimelineRules(long clusterId, long memberId, DirectoryIdentity dir
     List<PeerView> own =
         largestOtherTimeline(compatible.stream().filter(this::beganWithThisDirectory).toList());
     List<PeerView> largest = largestOtherTimeline(compatible);
-    if (!own.isEmpty() && 2 * largest.size() <= size) {
-      return Decision.adopt(directory.onTimelineOf(own.get(0).directory()));
-    }
     if (!largest.isEmpty()) {
-      return enter(largest, size, strict);
+      // Unless a timeline has a majority already, help one that began with this directory to get
+      // it.
+      return enter(own.isEmpty() || 2 * largest.size() > size ? largest : own, size, strict);
     }
     Optional<String> error = checkMajority(views, size);
     if (error.isPresent()) {
@@ -157,29 +156,24 @@ public record TimelineRules(long clusterId, long memberId, DirectoryIdentity dir
     if (strict || published || admitted.stream().anyMatch(id -> id != 0 && id != directory.id())) {
       return Decision.reject(alreadyBootstrapped(memberId));
     }
-    // Each member admits one directory, so no two get a majority. Release 0.1.0 admits none, so on
-    // its
-    // timeline a member counts if it can tell that this one has not been published.
+    // Each member admits one directory, so no two get a majority. Release 0.1.0 admits none, so
+    // on its timeline a member counts if it can tell that this one has not been published.
     long admissions =
         cluster.timeline().equals(DirectoryIdentity.ofFirstRelease(clusterId).timeline())
             ? responses.stream()
                 .filter(r -> r.getBootstrapping() || r.getMembersCount() > 0)
                 .count()
             : Collections.frequency(admitted, directory.id());
-    long voters =
-        responses.stream()
-            .mapToLong(
-                response ->
-                    response.getMembersList().stream()
-                        .filter(member -> !member.getIsLearner())
-                        .count())
-            .max()
-            .orElse(0);
+    long voters = responses.stream().mapToLong(TimelineRules::countVoters).max().orElse(0);
     return 2 * admissions > (voters == 0 ? size : voters)
         ? Decision.adopt(directory.onTimelineOf(cluster))
         : Decision.await(
             "only a majority of the other members can tell whether this member has run before;"
                 + " start them, or recover from the loss of quorum");
+  }
+
+  private static long countVoters(DescribeClusterResponse response) {
+    return response.getMembersList().stream().filter(member -> !member.getIsLearner()).count();
   }
 
   /**
