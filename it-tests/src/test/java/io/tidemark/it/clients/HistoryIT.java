@@ -24,11 +24,18 @@ import io.tidemark.tools.process.ExternalCommand;
 import io.tidemark.tools.process.ExternalCommand.Result;
 import io.tidemark.tools.process.Product;
 import java.io.ByteArrayOutputStream;
+import java.io.File;
+import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintStream;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 import java.util.function.Supplier;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
@@ -59,7 +66,13 @@ final class HistoryIT {
   }
 
   private Result run(String arguments) {
-    return TidemarkctlRunner.of("--endpoints=" + endpoint).with(arguments.split(" ", -1)).run();
+    return TidemarkctlRunner.of(commandLine(arguments)).run();
+  }
+
+  private String[] commandLine(String arguments) {
+    String plans =
+        arguments.startsWith("revert") ? " --plan-dir=" + directory.resolve("plans") : "";
+    return ("--endpoints=" + endpoint + " " + arguments + plans).split(" ", -1);
   }
 
   private String ctl(String arguments) {
@@ -179,6 +192,76 @@ final class HistoryIT {
   }
 
   @Test
+  void revertNeedsNoHistoryOnceItWrites() throws IOException {
+    try (TidemarkCluster cluster = TidemarkCluster.builder().start()) {
+      MemberClient client = use(cluster.member(0));
+      long target = 0;
+      for (int i = 100; i < 400; i++) {
+        target = client.put("/a/" + i, "old").orThrow().getHeader().getRevision();
+      }
+      String before = ctl("get --prefix /a/");
+      String revert = "revert /a/ --to-time " + mark();
+      ctl("del /a/100 /a/390");
+      List.of("/a/0", "/a/101", "/a/399", "/a/new").forEach(key -> ctl("put " + key + " new"));
+
+      Path plans = Files.createFile(directory.resolve("plans"));
+      String damaged = ctl("get --prefix /a/");
+      assertTrue(
+          error(revert).endsWith("set --plan-dir to a writable directory with enough space"));
+      assertEquals(damaged, ctl("get --prefix /a/"));
+      Files.delete(plans);
+
+      // The history is compacted before the first write. The conflict on /a/100 is printed after
+      // the first transaction, and enabling authentication then fails the second.
+      List.of("user add root:p", "user grant-role root root").forEach(this::ctl);
+      Result interrupted =
+          runWithConcurrentWrites(
+              revert,
+              Map.of(
+                  "From revision",
+                  () ->
+                      client
+                          .compact(
+                              client.put("/a/100", "other").orThrow().getHeader().getRevision())
+                          .orThrow(),
+                  "not reverted",
+                  () -> ctl("auth enable")));
+      assertEquals(
+          "Error: etcdserver: user name is empty; at least 126 of 293 keys were reverted; to continue, run the command again with --to-revision "
+              + target
+              + " instead of --to-time\n",
+          interrupted.err());
+      ctl("--user=root:p auth disable");
+
+      File plan = Objects.requireNonNull(plans.toFile().listFiles())[0];
+      assertEquals(
+          "1 A revert of this prefix is unfinished. Finish it with --to-revision "
+              + target
+              + ", or delete "
+              + plan
+              + " to abandon it.\nError: etcdserver: mvcc: required revision has been compacted",
+          error("revert /a/ --to-revision 2"));
+      assertTrue(
+          ctl(revert + " --dry-run")
+              .endsWith(" to " + target + ": 293 keys to change, 0 skipped\n"));
+      Result resumed = run("revert /a/ --to-revision " + target);
+      assertEquals(1, resumed.exitCode());
+      assertTrue(
+          resumed
+              .out()
+              .endsWith(
+                  " 0 skipped\nnot reverted \"/a/100\": changed by another client\nReverted 292 keys\n"),
+          resumed::describe);
+      assertEquals(before.replace("/a/100\nold", "/a/100\nother"), ctl("get --prefix /a/"));
+
+      assertEquals(
+          "1 Error: etcdserver: mvcc: required revision has been compacted",
+          error("revert /a/ --to-revision " + target));
+      assertEquals(0, Objects.requireNonNull(plans.toFile().list()).length);
+    }
+  }
+
+  @Test
   @Tag("long")
   void revertsMoreThanAPageOrATransactionHolds() {
     try (TidemarkCluster cluster = TidemarkCluster.builder().start()) {
@@ -272,10 +355,12 @@ final class HistoryIT {
       Result result =
           runWithConcurrentWrites(
               revert,
-              () -> {
-                ctl("put /a/raced other");
-                ctl("lease revoke 3");
-              });
+              Map.of(
+                  "From revision",
+                  () -> {
+                    ctl("put /a/raced other");
+                    ctl("lease revoke 3");
+                  }));
       assertEquals(
           new Result(
               1,
@@ -315,24 +400,26 @@ final class HistoryIT {
         + kv.getLease();
   }
 
-  /** Runs {@code writes} when the command has printed the difference, and before it writes. */
-  private Result runWithConcurrentWrites(String arguments, Runnable writes) {
+  /** Runs each of the writes as soon as the command has printed its text. */
+  private Result runWithConcurrentWrites(String arguments, Map<String, Runnable> writes) {
     ByteArrayOutputStream err = new ByteArrayOutputStream();
     ByteArrayOutputStream out =
         new ByteArrayOutputStream() {
-          private boolean written;
+          private final Set<String> seen = new HashSet<>();
 
           @Override
           public void flush() {
-            if (!written && toString(UTF_8).contains("From revision")) {
-              written = true;
-              writes.run();
-            }
+            writes.forEach(
+                (text, write) -> {
+                  if (toString(UTF_8).contains(text) && seen.add(text)) {
+                    write.run();
+                  }
+                });
           }
         };
     int exitCode =
         CtlMain.run(
-            ("--endpoints=" + endpoint + " " + arguments).split(" ", -1),
+            commandLine(arguments),
             ExternalCommand.TIDEMARKCTL_TIMEOUTS,
             InputStream.nullInputStream(),
             new PrintStream(out, true, UTF_8),

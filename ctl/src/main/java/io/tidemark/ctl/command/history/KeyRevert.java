@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.tidemark.api.etcdserverpb.Compare;
 import io.tidemark.api.etcdserverpb.RequestOp;
 import io.tidemark.api.etcdserverpb.TxnRequest;
+import io.tidemark.api.mvccpb.Event;
 import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.ctl.cli.GoFormat;
 import io.tidemark.mvcc.model.KeyComparator;
@@ -33,14 +34,38 @@ record KeyRevert(ByteString key, @Nullable KeyValue current, @Nullable KeyValue 
         visitor.accept(new KeyRevert(target.getKey(), null, target));
         target = targetKeys.next();
       } else if (current != null && target != null) {
-        if (!current.getValue().equals(target.getValue())
-            || current.getLease() != target.getLease()) {
+        if (!isSame(current, target)) {
           visitor.accept(new KeyRevert(current.getKey(), current, target));
         }
         current = currentKeys.next();
         target = targetKeys.next();
       }
     }
+  }
+
+  /**
+   * Returns whether two states of a key, each null if it does not exist, differ only in revisions.
+   */
+  static boolean isSame(@Nullable KeyValue a, @Nullable KeyValue b) {
+    return a == null || b == null
+        ? a == null && b == null
+        : a.getValue().equals(b.getValue()) && a.getLease() == b.getLease();
+  }
+
+  /** The inverse of {@link #toEvent}. */
+  static KeyRevert of(Event event) {
+    return new KeyRevert(
+        (event.hasKv() ? event.getKv() : event.getPrevKv()).getKey(),
+        event.hasPrevKv() ? event.getPrevKv() : null,
+        event.hasKv() ? event.getKv() : null);
+  }
+
+  Event toEvent() {
+    Event.Builder event = Event.newBuilder();
+    if (current != null) {
+      event.setPrevKv(current);
+    }
+    return (target == null ? event : event.setKv(target)).build();
   }
 
   /** Returns the lease to attach the key to, or 0 for none. */
@@ -55,7 +80,7 @@ record KeyRevert(ByteString key, @Nullable KeyValue current, @Nullable KeyValue 
 
   /**
    * Returns a nested transaction that makes the change unless the key has changed since {@link
-   * #current}.
+   * #current}. Otherwise it reads the key, which an earlier attempt may have reverted.
    */
   RequestOp toGuardedOp() {
     TxnRequest.Builder txn = TxnRequest.newBuilder();
@@ -64,6 +89,7 @@ record KeyRevert(ByteString key, @Nullable KeyValue current, @Nullable KeyValue 
         .setTarget(Compare.CompareTarget.MOD)
         .setResult(Compare.CompareResult.EQUAL)
         .setModRevision(current == null ? 0 : current.getModRevision());
+    txn.addFailureBuilder().getRequestRangeBuilder().setKey(key);
     if (target == null) {
       txn.addSuccessBuilder().getRequestDeleteRangeBuilder().setKey(key);
     } else {

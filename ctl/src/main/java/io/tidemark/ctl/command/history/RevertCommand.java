@@ -1,10 +1,12 @@
 package io.tidemark.ctl.command.history;
 
 import io.grpc.StatusRuntimeException;
+import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.KVGrpc;
 import io.tidemark.api.etcdserverpb.LeaseGrpc;
 import io.tidemark.api.etcdserverpb.LeaseTimeToLiveRequest;
 import io.tidemark.api.etcdserverpb.RangeRequest;
+import io.tidemark.api.etcdserverpb.ResponseHeader;
 import io.tidemark.ctl.cli.CommandException;
 import io.tidemark.ctl.cli.KeyRangeArgument;
 import io.tidemark.ctl.cli.RpcErrorFormatter;
@@ -12,20 +14,23 @@ import io.tidemark.ctl.cli.TimeArgument;
 import io.tidemark.ctl.client.ClusterConnection;
 import io.tidemark.ctl.command.CliContext;
 import io.tidemark.mvcc.model.KeyRange;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
 import java.time.Instant;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /**
- * The {@code revert PREFIX} command. It compares the target revision with the revision at its start
- * twice, first to print the difference and then to write it, so its memory does not grow with the
- * number of keys.
+ * The {@code revert PREFIX} command. It saves the difference between the target revision and the
+ * revision at its start as a {@link RevertPlan}, and then prints and writes it from there. It thus
+ * needs no history after its first write, and its memory does not grow with the number of keys.
  */
 @Command(
     name = "revert",
@@ -56,6 +61,13 @@ public final class RevertCommand implements Callable<Integer> {
   @Option(names = "--dry-run", description = "Only show the difference.")
   boolean dryRun;
 
+  @Option(
+      names = "--plan-dir",
+      paramLabel = "DIRECTORY",
+      description =
+          "Where to keep the changes until all are written. The default is ~/.local/state/tidemark.")
+  @Nullable Path planDir;
+
   public RevertCommand(CliContext context) {
     this.context = context;
   }
@@ -72,46 +84,96 @@ public final class RevertCommand implements Callable<Integer> {
     }
     Instant time = toTime == null ? null : TimeArgument.parse(toTime);
     KeyRange range = KeyRangeArgument.of(prefix, "", true, false);
+    Path directory =
+        planDir != null
+            ? planDir
+            : Path.of(
+                System.getenv().getOrDefault("HOME", System.getProperty("user.home")),
+                ".local/state/tidemark");
     try (ClusterConnection connection = context.connect()) {
-      long target = time == null ? toRevision : HistoryClient.revisionAt(connection, time, true);
-      // The header has the current revision. The read also fails if the target is not readable.
-      RangeRequest probe =
-          RangeRequest.newBuilder()
-              .setKey(range.key())
-              .setRevision(target)
-              .setCountOnly(true)
-              .build();
-      long current =
-          connection
-              .withCommandTimeout(KVGrpc.newBlockingStub(connection.channel()))
-              .range(probe)
-              .getHeader()
-              .getRevision();
-      Consumer<Consumer<KeyRevert>> difference =
-          visitor ->
-              KeyRevert.forEach(
-                  new RangePager(connection, range, current),
-                  new RangePager(connection, range, target),
-                  visitor);
-      difference.accept(change -> print(connection, change));
-      context
-          .out()
-          .print(
-              "From revision "
-                  + current
-                  + " to "
-                  + target
-                  + ": "
-                  + keys(changes)
-                  + " to change, "
-                  + skipped
-                  + " skipped\n");
-      context.out().flush();
-      if (!dryRun && changes > 0) {
-        write(connection, difference, target);
-      }
+      revert(connection, range, time, directory.toAbsolutePath());
+    } catch (IOException | UncheckedIOException e) {
+      throw new CommandException(
+          CommandException.ERROR,
+          "cannot keep the changes in "
+              + directory
+              + " ("
+              + e
+              + "); set --plan-dir to a writable directory with enough space");
     }
     return 0;
+  }
+
+  private void revert(
+      ClusterConnection connection, KeyRange range, @Nullable Instant time, Path directory)
+      throws IOException {
+    RangeRequest probe = RangeRequest.newBuilder().setKey(range.key()).setCountOnly(true).build();
+    ResponseHeader header =
+        connection
+            .withCommandTimeout(KVGrpc.newBlockingStub(connection.channel()))
+            .range(probe)
+            .getHeader();
+    Path stem = RevertPlan.stem(directory, header.getClusterId(), range.key());
+    long timeMillis = time == null ? 0 : time.toEpochMilli();
+    long target = toRevision;
+    List<RevertPlan> unfinished = RevertPlan.list(stem);
+    for (RevertPlan saved : unfinished) {
+      if (time != null && saved.timeMillis() == timeMillis) {
+        target = saved.target();
+      } else if (saved.target() != toRevision) {
+        context
+            .err()
+            .print(
+                "A revert of this prefix is unfinished. Finish it with --to-revision %d, or delete %s to abandon it.\n"
+                    .formatted(saved.target(), saved.file()));
+      }
+    }
+    if (time != null && target == 0) {
+      target = HistoryClient.revisionAt(connection, time, true);
+    }
+    RevertPlan plan =
+        new RevertPlan(
+            Path.of(stem.toString() + target + ".plan"), header.getRevision(), target, timeMillis);
+    RangePager currentKeys = new RangePager(connection, range, plan.from());
+    RangePager targetKeys = new RangePager(connection, range, target);
+    try {
+      if (dryRun) {
+        KeyRevert.forEach(currentKeys, targetKeys, change -> print(connection, change));
+        printSummary(plan);
+        return;
+      }
+      // The history is preferred to a saved plan, which does not know about later changes.
+      plan.save(visitor -> KeyRevert.forEach(currentKeys, targetKeys, visitor));
+    } catch (StatusRuntimeException e) {
+      Path file = plan.file();
+      if (!EtcdError.COMPACTED.message().equals(e.getStatus().getDescription())
+          || changes + skipped > 0) {
+        throw e;
+      }
+      plan =
+          unfinished.stream()
+              .filter(saved -> saved.file().equals(file))
+              .findAny()
+              .orElseThrow(() -> e);
+      context.err().print("Revision " + target + " has been compacted; using " + file + "\n");
+    }
+    execute(connection, plan);
+  }
+
+  private void printSummary(RevertPlan plan) {
+    context
+        .out()
+        .print(
+            "From revision "
+                + plan.from()
+                + " to "
+                + plan.target()
+                + ": "
+                + keys(changes)
+                + " to change, "
+                + skipped
+                + " skipped\n");
+    context.out().flush();
   }
 
   private void print(ClusterConnection connection, KeyRevert change) {
@@ -124,11 +186,19 @@ public final class RevertCommand implements Callable<Integer> {
     }
   }
 
-  private void write(
-      ClusterConnection connection, Consumer<Consumer<KeyRevert>> difference, long target) {
+  private void execute(ClusterConnection connection, RevertPlan plan) throws IOException {
     RevertWriter writer = new RevertWriter(connection, context.out());
+    String rerun =
+        "run the command again with --to-revision "
+            + plan.target()
+            + (toTime == null ? "" : " instead of --to-time");
     try {
-      difference.accept(
+      plan.forEach(change -> print(connection, change));
+      printSummary(plan);
+      if (dryRun) {
+        return;
+      }
+      plan.forEach(
           change -> {
             if (isPossible(connection, change)) {
               writer.add(change);
@@ -143,15 +213,24 @@ public final class RevertCommand implements Callable<Integer> {
               + writer.reverted()
               + " of "
               + keys(changes)
-              + " were reverted; to continue, run the command again with --to-revision "
-              + target);
+              + " were reverted; to continue, "
+              + rerun);
     }
-    context.out().print("Reverted " + keys(writer.reverted()) + "\n");
+    if (!writer.anyTooLarge()) {
+      plan.delete();
+    }
+    if (changes > 0) {
+      context.out().print("Reverted " + keys(writer.reverted()) + "\n");
+    }
     if (writer.failed() > 0) {
       throw new CommandException(
           CommandException.ERROR,
           keys(writer.failed())
-              + " could not be reverted; see the lines that start with \"not reverted\"");
+              + " could not be reverted; see the lines that start with \"not reverted\""
+              + (writer.anyTooLarge()
+                  ? "; for those that are too large, raise --max-request-bytes on the members, and "
+                      + rerun
+                  : ""));
     }
   }
 

@@ -4,8 +4,10 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.KVGrpc;
+import io.tidemark.api.etcdserverpb.KVGrpc.KVBlockingStub;
 import io.tidemark.api.etcdserverpb.TxnRequest;
 import io.tidemark.api.etcdserverpb.TxnResponse;
+import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.ctl.cli.GoFormat;
 import io.tidemark.ctl.cli.RpcErrorFormatter;
 import io.tidemark.ctl.client.ClusterConnection;
@@ -16,7 +18,7 @@ import java.util.List;
 /**
  * Writes {@link KeyRevert}s in transactions of bounded size, and prints the keys that it cannot
  * revert. Each key has its own guard, so a concurrent change of one key does not hold up the
- * others. Blocks.
+ * others. A change may be written again: it then counts as reverted. Blocks.
  */
 final class RevertWriter {
   /** The default of {@code --max-txn-ops} is 128, and a nested transaction counts once more. */
@@ -25,12 +27,16 @@ final class RevertWriter {
   /** Below the default of {@code --max-request-bytes}. */
   private static final long MAX_BYTES = 1 << 20;
 
+  /** A larger response, which has values of other clients, is rejected unread. */
+  private static final int MAX_RESPONSE_BYTES = 8 << 20;
+
   private final ClusterConnection connection;
   private final PrintStream out;
   private final List<KeyRevert> batch = new ArrayList<>();
   private long batchBytes;
   private long reverted;
   private long failed;
+  private boolean anyTooLarge;
 
   RevertWriter(ClusterConnection connection, PrintStream out) {
     this.connection = connection;
@@ -45,6 +51,11 @@ final class RevertWriter {
   /** Returns the number of keys that were changed concurrently or are too large. */
   long failed() {
     return failed;
+  }
+
+  /** Returns whether a key failed because of the server's limit on the size of a request. */
+  boolean anyTooLarge() {
+    return anyTooLarge;
   }
 
   void add(KeyRevert change) {
@@ -69,25 +80,32 @@ final class RevertWriter {
         TxnRequest.newBuilder()
             .addAllSuccess(changes.stream().map(KeyRevert::toGuardedOp).toList())
             .build();
+    KVBlockingStub unlimited = KVGrpc.newBlockingStub(connection.channel());
+    KVBlockingStub kv =
+        changes.size() == 1 ? unlimited : unlimited.withMaxInboundMessageSize(MAX_RESPONSE_BYTES);
     TxnResponse response;
     try {
       response =
-          connection.callWithTokenRefresh(
-              () ->
-                  connection
-                      .withCommandTimeout(KVGrpc.newBlockingStub(connection.channel()))
-                      .txn(request));
+          connection.callWithTokenRefresh(() -> connection.withCommandTimeout(kv).txn(request));
     } catch (StatusRuntimeException e) {
       handleFailure(changes, e);
       return;
     }
     for (int i = 0; i < changes.size(); i++) {
-      if (response.getResponses(i).getResponseTxn().getSucceeded()) {
+      if (isReverted(changes.get(i), response.getResponses(i).getResponseTxn())) {
         reverted++;
       } else {
         fail(changes.get(i), "changed by another client");
       }
     }
+  }
+
+  private static boolean isReverted(KeyRevert change, TxnResponse response) {
+    if (response.getSucceeded()) {
+      return true;
+    }
+    List<KeyValue> found = response.getResponses(0).getResponseRange().getKvsList();
+    return KeyRevert.isSame(found.isEmpty() ? null : found.get(0), change.target());
   }
 
   /**
@@ -100,7 +118,7 @@ final class RevertWriter {
     // gRPC rejects a request that is far too large. etcd's own errors with this code are not about
     // size.
     boolean tooLarge =
-        EtcdError.REQUEST_TOO_LARGE.message().equals(message)
+        String.valueOf(message).startsWith(EtcdError.REQUEST_TOO_LARGE.message())
             || (failure.getStatus().getCode() == Status.Code.RESOURCE_EXHAUSTED
                 && !String.valueOf(message).startsWith("etcdserver: "));
     boolean tooManyOps = EtcdError.TOO_MANY_OPS.message().equals(message);
@@ -110,6 +128,7 @@ final class RevertWriter {
     } else if (leaseEnded) {
       out.print(changes.get(0).describeSkipped() + "\n");
     } else if (tooLarge) {
+      anyTooLarge = true;
       fail(changes.get(0), RpcErrorFormatter.message(failure));
     } else {
       throw failure;

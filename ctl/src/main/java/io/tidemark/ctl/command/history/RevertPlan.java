@@ -1,0 +1,115 @@
+package io.tidemark.ctl.command.history;
+
+import com.google.common.hash.Hashing;
+import com.google.protobuf.ByteString;
+import io.tidemark.api.mvccpb.Event;
+import java.io.BufferedInputStream;
+import java.io.BufferedOutputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.FileOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+
+/**
+ * The changes of a revert in a local file, from which it can be finished after the history has been
+ * compacted. The file has the three numbers below, and then one length-delimited {@link Event} per
+ * key. Methods block.
+ *
+ * @param from the revision that was current when the changes were read
+ * @param target the revision to return to
+ * @param timeMillis the time that selected {@code target}, since the epoch; 0 if there was none
+ */
+record RevertPlan(Path file, long from, long target, long timeMillis) {
+  private static final int HEADER_BYTES = 3 * Long.BYTES;
+
+  /** Returns the path with which the files of all plans for a cluster and a prefix start. */
+  static Path stem(Path directory, long clusterId, ByteString prefix) {
+    String hash = Hashing.sha256().hashBytes(prefix.toByteArray()).toString();
+    return directory.resolve("revert-%x-%.32s-".formatted(clusterId, hash));
+  }
+
+  /** Returns the saved plans that start with a {@link #stem}. */
+  static List<RevertPlan> list(Path stem) throws IOException {
+    List<RevertPlan> plans = new ArrayList<>();
+    for (Path file : find(stem, "*.plan")) {
+      try (DataInputStream in = new DataInputStream(Files.newInputStream(file))) {
+        plans.add(new RevertPlan(file, in.readLong(), in.readLong(), in.readLong()));
+      }
+    }
+    return plans;
+  }
+
+  private static List<Path> find(Path start, String glob) throws IOException {
+    List<Path> found = new ArrayList<>();
+    Path directory = start.resolveSibling("");
+    if (Files.isDirectory(directory)) {
+      try (DirectoryStream<Path> files =
+          Files.newDirectoryStream(directory, start.getFileName() + glob)) {
+        files.forEach(found::add);
+      }
+    }
+    return found;
+  }
+
+  /**
+   * Creates or replaces the file atomically and durably, so that a saved plan is always complete.
+   * Only its owner can read it.
+   *
+   * @param changes passes every change to its argument
+   */
+  void save(Consumer<Consumer<KeyRevert>> changes) throws IOException {
+    Path directory = file.resolveSibling("");
+    if (!Files.isDirectory(directory)) {
+      Files.createDirectories(directory);
+    }
+    Path temporary = Files.createTempFile(directory, file.getFileName().toString(), ".tmp");
+    try (FileOutputStream stream = new FileOutputStream(temporary.toFile())) {
+      DataOutputStream out = new DataOutputStream(new BufferedOutputStream(stream));
+      out.writeLong(from);
+      out.writeLong(target);
+      out.writeLong(timeMillis);
+      changes.accept(
+          change -> {
+            try {
+              change.toEvent().writeDelimitedTo(out);
+            } catch (IOException e) {
+              throw new UncheckedIOException(e);
+            }
+          });
+      out.flush();
+      stream.getFD().sync();
+      Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
+    } finally {
+      Files.deleteIfExists(temporary);
+    }
+    try (FileChannel channel = FileChannel.open(directory)) {
+      channel.force(true);
+    }
+  }
+
+  /** Visits the saved changes, and holds one of them at a time. */
+  void forEach(Consumer<KeyRevert> visitor) throws IOException {
+    try (BufferedInputStream in = new BufferedInputStream(Files.newInputStream(file))) {
+      in.skipNBytes(HEADER_BYTES);
+      for (Event event; (event = Event.parseDelimitedFrom(in)) != null; ) {
+        visitor.accept(KeyRevert.of(event));
+      }
+    }
+  }
+
+  /** Deletes the file, and the temporary files of runs that were killed while they saved it. */
+  void delete() throws IOException {
+    for (Path path : find(file, "*")) {
+      Files.deleteIfExists(path);
+    }
+  }
+}
