@@ -1,5 +1,6 @@
 package io.tidemark.server.audit;
 
+import com.google.common.hash.Hashing;
 import com.google.gson.stream.JsonWriter;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
@@ -7,12 +8,10 @@ import com.google.protobuf.Descriptors.EnumValueDescriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import com.google.protobuf.WireFormat;
-import io.tidemark.api.etcdserverpb.Compare;
 import io.tidemark.api.etcdserverpb.DeleteRangeRequest;
 import io.tidemark.api.etcdserverpb.LeaseGrantRequest;
 import io.tidemark.api.etcdserverpb.MemberAddRequest;
 import io.tidemark.api.etcdserverpb.MemberAddResponse;
-import io.tidemark.api.etcdserverpb.RequestOp;
 import io.tidemark.api.etcdserverpb.ResponseHeader;
 import io.tidemark.api.etcdserverpb.TxnRequest;
 import io.tidemark.api.json.JsonText;
@@ -28,6 +27,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 
 /**
@@ -41,11 +41,6 @@ final class AuditLine {
           .withZone(ZoneOffset.UTC);
   private static final HexFormat HEX = HexFormat.of().withUpperCase();
   private static final int MAX_TEXT_BYTES = 512;
-  private static final int MAX_KEYS_CHARS = 32 << 10;
-  private static final int MAX_URLS = 8;
-
-  /** Exceeds the field names and the punctuation of one element of {@code keys}. */
-  private static final int KEY_OVERHEAD_CHARS = 64;
 
   /**
    * The fields that hold a key, if their type is bytes. A lock's or election's name is a prefix.
@@ -93,14 +88,15 @@ final class AuditLine {
   /** Writes a field, unless the text is empty. */
   static void writeText(JsonWriter json, String name, String text) throws IOException {
     if (!text.isEmpty()) {
-      json.name(name).value(escape(ByteString.copyFromUtf8(text)));
+      writeBytes(json, name, ByteString.copyFromUtf8(text));
     }
   }
 
   /**
-   * Percent-encodes the bytes that are not plain in JSON. A truncated text ends in {@code %...}.
+   * Writes a field, and percent-encodes the bytes that are not plain in JSON. A truncated text ends
+   * in {@code %...}, and is followed by a field with the hash of all its bytes.
    */
-  private static String escape(ByteString bytes) {
+  static void writeBytes(JsonWriter json, String name, ByteString bytes) throws IOException {
     StringBuilder text = new StringBuilder();
     for (int i = 0; i < Math.min(bytes.size(), MAX_TEXT_BYTES); i++) {
       byte b = bytes.byteAt(i);
@@ -110,40 +106,58 @@ final class AuditLine {
         text.append((char) b);
       }
     }
-    return bytes.size() > MAX_TEXT_BYTES ? text + "%..." : text.toString();
+    if (bytes.size() <= MAX_TEXT_BYTES) {
+      json.name(name).value(text.toString());
+    } else {
+      json.name(name).value(text + "%...");
+      json.name(name + "_sha256")
+          .value(Hashing.sha256().hashBytes(bytes.asReadOnlyByteBuffer()).toString());
+    }
   }
 
-  /** Writes the fields {@code keys}, {@code omitted_keys} and {@code request}, unless empty. */
+  /** Writes the fields {@code keys} and {@code request} of any request but a transaction. */
   static void writeRequest(JsonWriter json, Message request) throws IOException {
-    Keys keys = new Keys(json);
     Map<String, Object> fields = new LinkedHashMap<>();
-    if (request instanceof TxnRequest txn) {
-      // Writes come first, so that a client cannot hide them behind many reads.
-      keys.addTxn(txn, "", true);
-      keys.addTxn(txn, "", false);
-    } else {
-      collect(request, keys, fields);
+    Map<String, ByteString> bytes = new HashMap<>();
+    collect(request, bytes, fields);
+    ByteString rangeEnd = bytes.getOrDefault("range_end", ByteString.EMPTY);
+    ByteString key =
+        KEY_FIELDS.stream()
+            .map(bytes::get)
+            .filter(Objects::nonNull)
+            .findFirst()
+            .orElse(ByteString.EMPTY);
+    if (!key.isEmpty() || !rangeEnd.isEmpty()) {
+      json.name("keys").beginArray().beginObject();
+      writeRange(json, key, rangeEnd);
+      json.endObject().endArray();
     }
-    keys.end();
     if (fields.isEmpty()) {
       return;
     }
     json.name("request").beginObject();
     for (Map.Entry<String, Object> field : fields.entrySet()) {
-      json.name(field.getKey());
       if (field.getValue() instanceof String text) {
-        json.value(escape(ByteString.copyFromUtf8(text)));
+        writeBytes(json, field.getKey(), ByteString.copyFromUtf8(text));
       } else {
-        json.jsonValue(field.getValue().toString());
+        json.name(field.getKey()).jsonValue(field.getValue().toString());
       }
     }
     json.endObject();
   }
 
-  /** Adds the key of a message, and its listed fields as strings or as the text of JSON values. */
-  private static void collect(Message message, Keys keys, Map<String, Object> fields)
-      throws IOException {
-    Map<String, ByteString> bytes = new HashMap<>();
+  static void writeRange(JsonWriter json, ByteString key, ByteString rangeEnd) throws IOException {
+    writeBytes(json, "key", key);
+    if (!rangeEnd.isEmpty()) {
+      writeBytes(json, "range_end", rangeEnd);
+    }
+  }
+
+  /**
+   * Adds the bytes of a message, and its listed fields as strings or as the text of JSON values.
+   */
+  private static void collect(
+      Message message, Map<String, ByteString> bytes, Map<String, Object> fields) {
     for (FieldDescriptor field : message.getDescriptorForType().getFields()) {
       String name = field.getName();
       Object value = message.getField(field);
@@ -151,7 +165,6 @@ final class AuditLine {
         // The part before an @ may be a password.
         List<String> hosts =
             urls.stream()
-                .limit(MAX_URLS)
                 .map(String::valueOf)
                 .map(url -> url.substring(url.lastIndexOf('@') + 1))
                 .toList();
@@ -165,7 +178,7 @@ final class AuditLine {
           bytes.put(name, key);
         } else if (value instanceof Message nested) {
           if (NESTED_FIELDS.contains(name)) {
-            collect(nested, keys, fields);
+            collect(nested, bytes, fields);
           }
         } else if (ID_FIELDS.contains(name) && value instanceof Long id) {
           fields.put(name, Long.toHexString(id));
@@ -173,16 +186,6 @@ final class AuditLine {
           fields.put(name, value);
         }
       }
-    }
-    ByteString rangeEnd = bytes.getOrDefault("range_end", ByteString.EMPTY);
-    ByteString key =
-        KEY_FIELDS.stream()
-            .filter(bytes::containsKey)
-            .findFirst()
-            .map(name -> bytes.getOrDefault(name, ByteString.EMPTY))
-            .orElse(ByteString.EMPTY);
-    if (!key.isEmpty() || !rangeEnd.isEmpty()) {
-      keys.add("", "", key, rangeEnd);
     }
   }
 
@@ -210,75 +213,6 @@ final class AuditLine {
     } else if (request instanceof MemberAddRequest) {
       long id = MemberAddResponse.parseFrom(response.toByteString()).getMember().getID();
       json.name("member").value(Long.toHexString(id));
-    }
-  }
-
-  /** Writes the array {@code keys} up to its size limit, and counts the keys beyond it. */
-  private static final class Keys {
-    private final JsonWriter json;
-    private int chars;
-    private int omitted;
-
-    Keys(JsonWriter json) {
-      this.json = json;
-    }
-
-    /** Adds either the writes of a transaction, or its compares and reads. */
-    void addTxn(TxnRequest txn, String branch, boolean writes) throws IOException {
-      if (!writes) {
-        for (Compare compare : txn.getCompareList()) {
-          add("compare", branch, compare.getKey(), compare.getRangeEnd());
-        }
-      }
-      String parent = branch.isEmpty() ? "" : branch + ".";
-      addBranch(txn.getSuccessList(), parent + "success", writes);
-      addBranch(txn.getFailureList(), parent + "failure", writes);
-    }
-
-    private void addBranch(List<RequestOp> operations, String branch, boolean writes)
-        throws IOException {
-      for (RequestOp op : operations) {
-        if (op.hasRequestTxn()) {
-          addTxn(op.getRequestTxn(), branch, writes);
-        } else if (writes && op.hasRequestPut()) {
-          add("put", branch, op.getRequestPut().getKey(), ByteString.EMPTY);
-        } else if (writes && op.hasRequestDeleteRange()) {
-          DeleteRangeRequest delete = op.getRequestDeleteRange();
-          add("delete", branch, delete.getKey(), delete.getRangeEnd());
-        } else if (!writes && op.hasRequestRange()) {
-          add("range", branch, op.getRequestRange().getKey(), op.getRequestRange().getRangeEnd());
-        }
-      }
-    }
-
-    void add(String op, String branch, ByteString key, ByteString rangeEnd) throws IOException {
-      if (chars >= MAX_KEYS_CHARS) {
-        omitted++;
-        return;
-      }
-      if (chars == 0) {
-        json.name("keys").beginArray();
-      }
-      String start = escape(key);
-      String end = escape(rangeEnd);
-      chars += KEY_OVERHEAD_CHARS + branch.length() + start.length() + end.length();
-      json.beginObject();
-      writeText(json, "op", op);
-      writeText(json, "branch", branch);
-      json.name("key").value(start);
-      if (!end.isEmpty()) {
-        json.name("range_end").value(end);
-      }
-      json.endObject();
-    }
-
-    void end() throws IOException {
-      if (chars > 0) {
-        json.endArray();
-      }
-      if (omitted > 0) {
-        json.name("omitted_keys").value(omitted);
-      }
     }
   }
 }

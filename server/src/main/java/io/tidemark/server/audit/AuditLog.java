@@ -8,6 +8,7 @@ import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.AlarmRequest;
 import io.tidemark.api.etcdserverpb.AuthenticateRequest;
 import io.tidemark.api.etcdserverpb.TxnRequest;
+import io.tidemark.api.json.JsonText;
 import io.tidemark.clusterconfig.AuditLogConfig;
 import io.tidemark.server.request.Authorizer;
 import io.tidemark.server.request.RequiredPermission;
@@ -79,28 +80,35 @@ public final class AuditLog implements CallAuditor {
         status.isOk() ? "ok" : denied ? "denied" : isUnknown(status, error) ? "unknown" : "failed";
     SocketAddress remote = call.attributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
     InetSocketAddress inet = remote instanceof InetSocketAddress address ? address : null;
-    byte[] line =
-        AuditLine.of(
-            json -> {
-              AuditLine.writeText(json, "user", user);
-              AuditLine.writeText(
-                  json, "certificate", CallAttributes.commonName(call.attributes()).orElse(""));
-              json.name("address")
-                  .value(inet == null ? "unix" : NetUtil.toSocketAddressString(inet));
-              json.name("operation")
-                  .value(call.method().substring(call.method().lastIndexOf('.') + 1));
-              AuditLine.writeRequest(json, withoutUnknownLogin(call.request()));
-              json.name("result").value(result);
-              if (!status.isOk()) {
-                // Other descriptions may quote the request.
-                json.name("error").value(error == null ? status.getCode().name() : error.message());
-              } else if (!read && response != null) {
-                AuditLine.writeResponse(json, call.request(), response);
-              }
-            });
     // A client without a user is its host, so that more connections give it no larger share.
     String host = inet == null ? "" : inet.getHostString();
-    writer.add(user.isEmpty() ? host : "user:" + user, line);
+    List<JsonText.Content> parts =
+        call.request() instanceof TxnRequest txn
+            ? TxnKeys.parts(txn, read ? null : response, result.equals("unknown"))
+            : List.of(json -> AuditLine.writeRequest(json, withoutUnknownLogin(call.request())));
+    for (JsonText.Content part : parts) {
+      byte[] line =
+          AuditLine.of(
+              json -> {
+                AuditLine.writeText(json, "user", user);
+                AuditLine.writeText(
+                    json, "certificate", CallAttributes.commonName(call.attributes()).orElse(""));
+                json.name("address")
+                    .value(inet == null ? "unix" : NetUtil.toSocketAddressString(inet));
+                json.name("operation")
+                    .value(call.method().substring(call.method().lastIndexOf('.') + 1));
+                part.writeTo(json);
+                json.name("result").value(result);
+                if (!status.isOk()) {
+                  // Other descriptions may quote the request.
+                  json.name("error")
+                      .value(error == null ? status.getCode().name() : error.message());
+                } else if (!read && response != null) {
+                  AuditLine.writeResponse(json, call.request(), response);
+                }
+              });
+      writer.add(user.isEmpty() ? host : "user:" + user, line);
+    }
   }
 
   private static boolean isRead(Call call) {

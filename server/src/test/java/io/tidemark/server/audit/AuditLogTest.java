@@ -5,7 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.common.collect.Streams;
+import com.google.common.hash.Hashing;
 import com.google.common.util.concurrent.ListenableFuture;
+import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import com.google.protobuf.ByteString;
@@ -28,6 +31,7 @@ import io.tidemark.api.etcdserverpb.AuthGrpc;
 import io.tidemark.api.etcdserverpb.AuthenticateRequest;
 import io.tidemark.api.etcdserverpb.ClusterGrpc;
 import io.tidemark.api.etcdserverpb.Compare;
+import io.tidemark.api.etcdserverpb.DeleteRangeRequest;
 import io.tidemark.api.etcdserverpb.KVGrpc;
 import io.tidemark.api.etcdserverpb.MemberAddRequest;
 import io.tidemark.api.etcdserverpb.PutRequest;
@@ -56,6 +60,7 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -384,13 +389,120 @@ final class AuditLogTest {
       txn.addCompare(Compare.newBuilder().setKey(key).setRangeEnd(key));
     }
     txn.addFailure(RequestOp.newBuilder().setRequestPut(PutRequest.newBuilder().setKey(key)));
-    byte[] line = AuditLine.of(json -> AuditLine.writeRequest(json, txn.build()));
-    JsonObject parsed =
-        JsonParser.parseString(new String(line, StandardCharsets.UTF_8)).getAsJsonObject();
+    List<JsonObject> lines = lines(txn, false);
+    assertEquals(1, lines.size());
+    JsonObject parsed = lines.get(0);
     assertEquals(
-        "{\"op\":\"put\",\"branch\":\"failure\",\"key\":\"" + "%00".repeat(512) + "%...\"}",
+        "{\"op\":\"put\",\"branch\":\"failure\",\"key\":\""
+            + "%00".repeat(512)
+            + "%...\",\"key_sha256\":\""
+            + sha256(key)
+            + "\"}",
         parsed.getAsJsonArray("keys").get(0).toString());
     assertEquals(11, parsed.getAsJsonArray("keys").size());
     assertEquals(90, parsed.get("omitted_keys").getAsInt());
+  }
+
+  private static List<JsonObject> lines(TxnRequest.Builder txn, boolean unknown) {
+    return TxnKeys.parts(txn.build(), null, unknown).stream()
+        .map(part -> parse(new String(AuditLine.of(part), StandardCharsets.UTF_8)))
+        .toList();
+  }
+
+  private static JsonObject parse(String line) {
+    assertTrue(line.length() < 64 << 10, "the line is too long");
+    return JsonParser.parseString(line).getAsJsonObject();
+  }
+
+  private static List<JsonObject> keys(List<JsonObject> lines) {
+    return lines.stream()
+        .flatMap(line -> Streams.stream(line.getAsJsonArray("keys")))
+        .map(JsonElement::getAsJsonObject)
+        .toList();
+  }
+
+  private static String sha256(ByteString key) {
+    return Hashing.sha256().hashBytes(key.toByteArray()).toString();
+  }
+
+  /**
+   * Returns a key that takes the most space, and differs from others only where it is truncated.
+   */
+  private static ByteString longKey(int number) {
+    return ByteString.copyFromUtf8("\1".repeat(512) + number);
+  }
+
+  private static RequestOp put(ByteString key) {
+    return RequestOp.newBuilder()
+        .setRequestPut(PutRequest.newBuilder().setKey(key).setPrevKv(true))
+        .build();
+  }
+
+  private static RequestOp delete(ByteString key) {
+    return RequestOp.newBuilder()
+        .setRequestDeleteRange(DeleteRangeRequest.newBuilder().setKey(key).setPrevKv(true))
+        .build();
+  }
+
+  @Test
+  void listsEveryChangeBeforeAnyDecoy() throws Exception {
+    TxnRequest.Builder inner = TxnRequest.newBuilder();
+    TxnRequest.Builder txn = TxnRequest.newBuilder();
+    List<String> changes = new ArrayList<>();
+    for (int i = 0; i < 25; i++) {
+      txn.addCompareBuilder().setKey(longKey(i));
+      txn.addFailure(put(longKey(100 + i)));
+      txn.addSuccess(delete(longKey(200 + i)));
+      txn.addSuccessBuilder().getRequestRangeBuilder().setKey(longKey(1000));
+      inner.addCompareBuilder().setKey(longKey(i)).setVersion(1);
+      inner.addSuccess(put(longKey(300 + i)));
+      inner.addFailure(put(longKey(400 + i))).addFailure(put(longKey(500 + i)));
+      changes.addAll(List.of(sha256(longKey(400 + i)), sha256(longKey(500 + i))));
+    }
+    txn.addSuccessBuilder().setRequestTxn(TxnRequest.getDefaultInstance());
+    txn.addSuccessBuilder().setRequestTxn(inner);
+    txn.addSuccess(delete(longKey(1000))).addSuccess(delete(longKey(1000)));
+    changes.add(sha256(longKey(1000)));
+    try (SingleMemberCluster server = start()) {
+      KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(server.channel);
+      assertEquals(2, kv.put(put(longKey(1000)).getRequestPut()).getHeader().getRevision());
+      assertTrue(kv.txn(txn.build()).getSucceeded());
+    }
+    List<JsonObject> lines =
+        Files.readAllLines(directory.resolve("audit.log")).stream()
+            .skip(1)
+            .map(AuditLogTest::parse)
+            .toList();
+    List<JsonObject> keys = keys(lines);
+    assertEquals(
+        changes, keys.stream().limit(51).map(key -> key.get("key_sha256").getAsString()).toList());
+    assertEquals(keys.subList(0, 51), keys.stream().filter(key -> key.has("changed")).toList());
+    assertEquals(3, lines.size());
+    for (int i = 0; i < 3; i++) {
+      JsonObject line = lines.get(i);
+      assertEquals(
+          List.of(i + 1, 3, 3, 8 * 25 + 2 - keys.size()),
+          Stream.of("part", "parts", "revision", "omitted_keys")
+              .map(name -> line.get(name).getAsInt())
+              .toList());
+      assertFalse(line.has("omitted_changes"));
+    }
+  }
+
+  @Test
+  void everyWriteOfAnUnknownOutcomeIsListedOrCounted() {
+    TxnRequest.Builder txn = TxnRequest.newBuilder();
+    for (int i = 0; i < 128; i++) {
+      txn.addSuccess(put(longKey(i))).addFailure(delete(longKey(i)));
+    }
+    assertEquals(256, keys(lines(txn, true)).size());
+    assertFalse(keys(lines(txn, true)).stream().anyMatch(key -> key.has("changed")));
+
+    for (int i = 256; i < 2000; i++) {
+      txn.addSuccess(put(longKey(i)));
+    }
+    List<JsonObject> lines = lines(txn, true);
+    assertEquals(64, lines.size());
+    assertEquals(2000 - keys(lines).size(), lines.get(0).get("omitted_changes").getAsInt());
   }
 }
