@@ -299,10 +299,7 @@ final class MemberWiring {
     isLearner = raft.statusReporter()::isOrdinaryLearner;
     AuthenticationManager authManager =
         AuthenticationManager.open(
-            config.name(),
-            MemberConfigMapper.authConfig(config),
-            store.authStore(),
-            raft.statusReporter());
+            config.name(), MemberConfigMapper.authConfig(config), store, raft.statusReporter());
     closer.add("authentication manager", authManager);
     hasLeader = raft.statusReporter()::hasLeaderOrTransferInProgress;
     Authorizer authorizer =

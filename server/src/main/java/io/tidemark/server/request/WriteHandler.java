@@ -131,14 +131,18 @@ public final class WriteHandler {
   /**
    * Proposes a command that requires no permission, and sends its response.
    *
+   * @param mapResponse converts the response before it is sent
    * @param onRejected called if the state machine rejects the command
    */
   public void proposeWithoutAuthorization(
-      Command command, Responder responder, Consumer<EtcdError> onRejected) {
+      Command command,
+      Responder responder,
+      UnaryOperator<ByteString> mapResponse,
+      Consumer<EtcdError> onRejected) {
     submit(
         command,
         responder,
-        response -> responder.sendAndClose(responseHeaders.withHeader(response)),
+        response -> responder.sendAndClose(responseHeaders.withHeader(mapResponse.apply(response))),
         onRejected);
   }
 

@@ -8,7 +8,7 @@ package io.tidemark.statemachine.auth;
  * of and expires them by its own clock.
  */
 public interface TokenListener {
-  /** Called when a user has authenticated. */
+  /** Called when a user has authenticated, with the token as the log has it. */
   void onTokenIssued(String token, String user);
 
   /** Called when all tokens of a user become invalid. */

@@ -1,16 +1,21 @@
 package io.tidemark.server.service.auth;
 
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
 import io.tidemark.api.errors.EtcdError;
+import io.tidemark.api.etcdserverpb.AuthenticateResponse;
 import io.tidemark.raftcore.StatusReporter;
+import io.tidemark.raftcore.apply.LocalStore;
 import io.tidemark.server.request.Authenticator;
 import io.tidemark.server.request.ResponseHeaders;
 import io.tidemark.server.request.WriteHandler;
 import io.tidemark.statemachine.auth.AuthChange;
-import io.tidemark.statemachine.auth.AuthStore;
 import io.tidemark.statemachine.command.Command;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,6 +31,7 @@ public final class AuthenticationManager implements AutoCloseable {
   private final Authenticator authenticator;
   private final @Nullable JwtTokenProvider jwt;
   private final StatusReporter statusReporter;
+  private final BooleanSupplier isLevel1;
   private final SecureRandom random = new SecureRandom();
 
   /**
@@ -42,11 +48,13 @@ public final class AuthenticationManager implements AutoCloseable {
       PasswordHasher passwordHasher,
       Authenticator authenticator,
       @Nullable JwtTokenProvider jwt,
-      StatusReporter statusReporter) {
+      StatusReporter statusReporter,
+      BooleanSupplier isLevel1) {
     this.passwordHasher = passwordHasher;
     this.authenticator = authenticator;
     this.jwt = jwt;
     this.statusReporter = statusReporter;
+    this.isLevel1 = isLevel1;
   }
 
   /**
@@ -66,16 +74,20 @@ public final class AuthenticationManager implements AutoCloseable {
    * @throws IllegalArgumentException if the token options are invalid
    */
   public static AuthenticationManager open(
-      String member, Config config, AuthStore authStore, StatusReporter statusReporter)
+      String member, Config config, LocalStore store, StatusReporter statusReporter)
       throws IOException {
     JwtTokenProvider jwt =
         JwtTokenProvider.isSelected(config.token()) ? JwtTokenProvider.open(config.token()) : null;
+    BooleanSupplier isLevel1 = () -> store.clusterVersion().level().number() == 1;
     TokenProvider tokenProvider;
     if (jwt == null) {
       SimpleTokenProvider simple =
           new SimpleTokenProvider(
-              config.tokenTtl(), System::nanoTime, () -> statusReporter.status().appliedIndex());
-      authStore.setTokenListener(simple);
+              config.tokenTtl(),
+              System::nanoTime,
+              () -> statusReporter.status().appliedIndex(),
+              isLevel1);
+      store.authStore().setTokenListener(simple);
       tokenProvider = simple;
     } else {
       tokenProvider = jwt;
@@ -84,7 +96,8 @@ public final class AuthenticationManager implements AutoCloseable {
         new PasswordHasher(member, config.bcryptCost()),
         new CredentialsAuthenticator(tokenProvider, config.clientCertAuth()),
         jwt,
-        statusReporter);
+        statusReporter,
+        isLevel1);
   }
 
   public Authenticator authenticator() {
@@ -101,16 +114,49 @@ public final class AuthenticationManager implements AutoCloseable {
       return jwt.issuer(() -> responseHeaders.build(statusReporter.status().appliedRevision()));
     }
     return (user, authRevision, responder, onStaleRevision) ->
-        writeHandler.proposeWithoutAuthorization(
-            new Command.Auth(new AuthChange.IssueToken(user, randomTokenPrefix(), authRevision)),
-            responder,
-            error -> {
-              if (error == EtcdError.AUTH_OLD_REVISION) {
-                onStaleRevision.run();
-              } else {
-                responder.fail(error);
-              }
-            });
+        responder.failOnException(
+            needsPlaintextTokens()
+                .thenAccept(
+                    plaintext -> {
+                      String secret = randomTokenPrefix();
+                      String logged = plaintext ? secret : SimpleTokenProvider.hash(secret);
+                      writeHandler.proposeWithoutAuthorization(
+                          new Command.Auth(new AuthChange.IssueToken(user, logged, authRevision)),
+                          responder,
+                          response -> replaceInToken(response, logged, secret),
+                          error -> {
+                            if (error == EtcdError.AUTH_OLD_REVISION) {
+                              onStaleRevision.run();
+                            } else {
+                              responder.fail(error);
+                            }
+                          });
+                    }));
+  }
+
+  /**
+   * Finds out whether a member runs Tidemark 0.1, which would reject a hashed token. The level does
+   * not tell, because it can be held at 1 for any time after the last such member has stopped.
+   */
+  private CompletableFuture<Boolean> needsPlaintextTokens() {
+    if (!isLevel1.getAsBoolean()) {
+      return CompletableFuture.completedFuture(false);
+    }
+    return statusReporter
+        .clusterStatus()
+        .thenApply(
+            members ->
+                members.stream()
+                    .anyMatch(member -> member.getStatus().getVersion().startsWith("0.1.")));
+  }
+
+  private static ByteString replaceInToken(ByteString response, String logged, String secret) {
+    try {
+      AuthenticateResponse.Builder builder = AuthenticateResponse.newBuilder().mergeFrom(response);
+      return builder.setToken(builder.getToken().replace(logged, secret)).build().toByteString();
+    } catch (InvalidProtocolBufferException e) {
+      throw new IllegalStateException("failed to parse a locally generated response", e);
+    }
   }
 
   private String randomTokenPrefix() {

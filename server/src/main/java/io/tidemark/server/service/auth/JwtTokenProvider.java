@@ -1,7 +1,7 @@
 package io.tidemark.server.service.auth;
 
-import com.google.protobuf.ByteString;
-import com.google.protobuf.UnsafeByteOperations;
+import com.google.common.hash.HashCode;
+import com.google.common.hash.Hashing;
 import com.nimbusds.jose.JOSEException;
 import com.nimbusds.jose.JWSHeader;
 import com.nimbusds.jose.JWSSigner;
@@ -17,8 +17,6 @@ import io.tidemark.statemachine.auth.AuthInfo;
 import io.tidemark.statemachine.auth.AuthState;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.text.ParseException;
 import java.time.Clock;
 import java.time.Instant;
@@ -48,7 +46,7 @@ final class JwtTokenProvider implements TokenProvider {
   private final JwtOptions options;
   private final JwtKeys keys;
   private final Clock clock;
-  private final ConcurrentHashMap<ByteString, VerifiedToken> verifiedTokens =
+  private final ConcurrentHashMap<HashCode, VerifiedToken> verifiedTokens =
       new ConcurrentHashMap<>();
 
   /**
@@ -96,7 +94,7 @@ final class JwtTokenProvider implements TokenProvider {
 
   @Override
   public AuthenticationResult authenticate(String token, AuthState state) {
-    ByteString tokenHash = sha256(token);
+    HashCode tokenHash = Hashing.sha256().hashString(token, StandardCharsets.UTF_8);
     VerifiedToken verified = verifiedTokens.get(tokenHash);
     if (verified == null) {
       verified = verify(token);
@@ -186,14 +184,5 @@ final class JwtTokenProvider implements TokenProvider {
   private static String tokenType(String flag) {
     int comma = flag.indexOf(',');
     return comma < 0 ? flag : flag.substring(0, comma);
-  }
-
-  private static ByteString sha256(String token) {
-    try {
-      return UnsafeByteOperations.unsafeWrap(
-          MessageDigest.getInstance("SHA-256").digest(token.getBytes(StandardCharsets.UTF_8)));
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("SHA-256 is not available", e);
-    }
   }
 }

@@ -1,18 +1,17 @@
 package io.tidemark.server.service.auth;
 
-import com.google.protobuf.ByteString;
-import com.google.protobuf.UnsafeByteOperations;
+import com.google.common.hash.Hashing;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.server.request.AuthenticationResult;
 import io.tidemark.statemachine.auth.AuthInfo;
 import io.tidemark.statemachine.auth.AuthState;
 import io.tidemark.statemachine.auth.TokenListener;
 import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
+import java.util.Base64;
 import java.util.Iterator;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
 /**
@@ -21,30 +20,46 @@ import java.util.function.LongSupplier;
  * invalidated when it has been unused for its TTL, when its user is deleted or changes password,
  * and when authentication is disabled.
  *
- * <p>Tokens are stored as SHA-256 hashes, so that neither lookup timing nor a memory dump reveals
- * them. Holds at most {@value #MAX_TOKENS} tokens; when full, it evicts expired tokens first and
- * then arbitrary ones. Thread-safe.
+ * <p>The Raft log and this class hold only the {@linkplain #hash hash} of the letters. The
+ * exception is a <em>plaintext</em> token, which is the only kind that Tidemark 0.1 issues and
+ * accepts. Any reader of the log knows it, so using it does not extend its TTL, and it is invalid
+ * once a hashed token or the feature level shows that no member runs that release.
+ *
+ * <p>Holds at most {@value #MAX_TOKENS} tokens; when full, it evicts expired tokens first and then
+ * arbitrary ones. Thread-safe.
  */
 final class SimpleTokenProvider implements TokenProvider, TokenListener {
   private static final int MAX_TOKENS = 200_000;
   private static final int EVICTION_INTERVAL_TOKENS = 256;
 
+  /**
+   * Starts a hash. Tidemark 0.1 takes the hash for a token, but no client can present it, because
+   * headers are decoded as ASCII.
+   */
+  private static final String HASH_MARKER = "\u00a7";
+
   private final long ttlNanos;
   private final LongSupplier clockNanos;
   private final LongSupplier appliedIndex;
-  private final ConcurrentHashMap<ByteString, Session> sessions = new ConcurrentHashMap<>();
+  private final BooleanSupplier isLevel1;
+  private final ConcurrentHashMap<String, Session> sessions = new ConcurrentHashMap<>();
 
   /**
    * The number of tokens issued since expired ones were last evicted. Confined to the apply thread.
    */
   private int issuedSinceEviction;
 
+  /** Whether the last issued token was plaintext. Confined to the apply thread. */
+  private boolean hasPlaintext;
+
   private static final class Session {
     final String user;
+    final boolean plaintext;
     volatile long lastUsedNanos;
 
-    Session(String user, long lastUsedNanos) {
+    Session(String user, boolean plaintext, long lastUsedNanos) {
       this.user = user;
+      this.plaintext = plaintext;
       this.lastUsedNanos = lastUsedNanos;
     }
   }
@@ -54,33 +69,39 @@ final class SimpleTokenProvider implements TokenProvider, TokenListener {
    *
    * @param clockNanos a monotonic clock such as {@link System#nanoTime}
    * @param appliedIndex supplies this member's applied index
+   * @param isLevel1 tells whether the cluster is at feature level 1
    */
-  SimpleTokenProvider(Duration ttl, LongSupplier clockNanos, LongSupplier appliedIndex) {
+  SimpleTokenProvider(
+      Duration ttl, LongSupplier clockNanos, LongSupplier appliedIndex, BooleanSupplier isLevel1) {
     this.ttlNanos = ttl.toNanos();
     this.clockNanos = clockNanos;
     this.appliedIndex = appliedIndex;
+    this.isLevel1 = isLevel1;
   }
 
   @Override
   public AuthenticationResult authenticate(String token, AuthState state) {
-    ByteString tokenHash = sha256(token);
+    String tokenHash = hash(token);
     Session session = sessions.get(tokenHash);
     if (session == null) {
       return AuthenticationResult.rejected(EtcdError.INVALID_AUTH_TOKEN);
     }
     long now = clockNanos.getAsLong();
-    if (now - session.lastUsedNanos >= ttlNanos) {
+    if (now - session.lastUsedNanos >= ttlNanos
+        || (session.plaintext && !isLevel1.getAsBoolean())) {
       sessions.remove(tokenHash, session);
       return AuthenticationResult.rejected(EtcdError.INVALID_AUTH_TOKEN);
     }
-    session.lastUsedNanos = now;
+    if (!session.plaintext) {
+      session.lastUsedNanos = now;
+    }
     return AuthenticationResult.of(new AuthInfo(session.user, state.revision()));
   }
 
   @Override
   public boolean isAheadOfAppliedIndex(String token) {
     int dot = token.indexOf('.');
-    if (dot < 0 || sessions.containsKey(sha256(token))) {
+    if (dot < 0 || sessions.containsKey(hash(token))) {
       return false;
     }
     try {
@@ -96,7 +117,13 @@ final class SimpleTokenProvider implements TokenProvider, TokenListener {
     if (issuedSinceEviction >= EVICTION_INTERVAL_TOKENS || sessions.size() >= MAX_TOKENS) {
       evict();
     }
-    sessions.put(sha256(token), new Session(user, clockNanos.getAsLong()));
+    boolean plaintext = !token.startsWith(HASH_MARKER);
+    if (hasPlaintext && !plaintext) {
+      sessions.values().removeIf(session -> session.plaintext);
+    }
+    hasPlaintext = plaintext;
+    sessions.put(
+        plaintext ? hash(token) : token, new Session(user, plaintext, clockNanos.getAsLong()));
   }
 
   @Override
@@ -118,19 +145,20 @@ final class SimpleTokenProvider implements TokenProvider, TokenListener {
     issuedSinceEviction = 0;
     long now = clockNanos.getAsLong();
     sessions.values().removeIf(session -> now - session.lastUsedNanos >= ttlNanos);
-    Iterator<ByteString> iterator = sessions.keySet().iterator();
+    Iterator<String> iterator = sessions.keySet().iterator();
     while (sessions.size() >= MAX_TOKENS && iterator.hasNext()) {
       iterator.next();
       iterator.remove();
     }
   }
 
-  private static ByteString sha256(String token) {
-    try {
-      return UnsafeByteOperations.unsafeWrap(
-          MessageDigest.getInstance("SHA-256").digest(token.getBytes(StandardCharsets.UTF_8)));
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("SHA-256 is not available", e);
-    }
+  /** Replaces the text before the first dot, or all of it if there is none, with its SHA-256. */
+  static String hash(String token) {
+    int dot = token.indexOf('.');
+    String secret = dot < 0 ? token : token.substring(0, dot);
+    byte[] hash = Hashing.sha256().hashString(secret, StandardCharsets.UTF_8).asBytes();
+    return HASH_MARKER
+        + Base64.getEncoder().encodeToString(hash)
+        + token.substring(secret.length());
   }
 }

@@ -9,6 +9,7 @@ import io.tidemark.server.request.AuthenticationResult;
 import io.tidemark.statemachine.auth.AuthInfo;
 import io.tidemark.statemachine.auth.AuthStore;
 import java.time.Duration;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
@@ -19,8 +20,13 @@ final class SimpleTokenProviderTest {
 
   private final AtomicLong nanos = new AtomicLong(Long.MAX_VALUE - 5_000_000_000L);
   private final AtomicLong applied = new AtomicLong(7);
+  private final AtomicBoolean level1 = new AtomicBoolean(true);
   private final SimpleTokenProvider tokens =
-      new SimpleTokenProvider(Duration.ofSeconds(300), nanos::get, applied::get);
+      new SimpleTokenProvider(Duration.ofSeconds(300), nanos::get, applied::get, level1::get);
+
+  private void issue(String token, String user) {
+    tokens.onTokenIssued(SimpleTokenProvider.hash(token), user);
+  }
 
   private AuthenticationResult authenticate(String token) {
     return tokens.authenticate(token, new AuthStore().state());
@@ -32,7 +38,7 @@ final class SimpleTokenProviderTest {
 
   @Test
   void tokenResolvesToUserAtCurrentAuthRevision() {
-    tokens.onTokenIssued("abc.7", "ann");
+    issue("abc.7", "ann");
     assertEquals(ANN, authenticate("abc.7"));
     assertEquals(INVALID, authenticate("abc.8"));
     assertEquals(INVALID, authenticate("abc"));
@@ -40,8 +46,41 @@ final class SimpleTokenProviderTest {
   }
 
   @Test
+  void loggedHashIsNotAToken() {
+    issue("abc.7", "ann");
+    assertEquals(INVALID, authenticate(SimpleTokenProvider.hash("abc.7")));
+    assertEquals(INVALID, authenticate(SimpleTokenProvider.hash("abc.7").substring(1)));
+  }
+
+  @Test
+  void plaintextTokenIsInvalidAtLevel2() {
+    issue("hashed.6", "ann");
+    tokens.onTokenIssued("plain.7", "ann");
+    assertEquals(ANN, authenticate("plain.7"));
+    level1.set(false);
+    assertEquals(INVALID, authenticate("plain.7"));
+    assertEquals(ANN, authenticate("hashed.6"));
+  }
+
+  @Test
+  void plaintextTokenIsInvalidAfterAHashedLogin() {
+    tokens.onTokenIssued("plain.6", "ann");
+    issue("hashed.7", "bob");
+    assertEquals(INVALID, authenticate("plain.6"));
+  }
+
+  @Test
+  void plaintextTokenCannotBeKeptAlive() {
+    tokens.onTokenIssued("plain.7", "ann");
+    advanceSeconds(299);
+    assertEquals(ANN, authenticate("plain.7"));
+    advanceSeconds(1);
+    assertEquals(INVALID, authenticate("plain.7"));
+  }
+
+  @Test
   void usingTokenResetsItsTtl() {
-    tokens.onTokenIssued("abc.7", "ann");
+    issue("abc.7", "ann");
     for (int i = 0; i < 5; i++) {
       advanceSeconds(299);
       assertEquals(ANN, authenticate("abc.7"));
@@ -54,9 +93,9 @@ final class SimpleTokenProviderTest {
 
   @Test
   void invalidatesAllTokensOfUser() {
-    tokens.onTokenIssued("a.1", "ann");
-    tokens.onTokenIssued("b.2", "ann");
-    tokens.onTokenIssued("c.3", "bob");
+    issue("a.1", "ann");
+    issue("b.2", "ann");
+    issue("c.3", "bob");
     tokens.onUserTokensInvalidated("ann");
     assertEquals(INVALID, authenticate("a.1"));
     assertEquals(INVALID, authenticate("b.2"));
@@ -67,7 +106,7 @@ final class SimpleTokenProviderTest {
 
   @Test
   void onlyUnknownTokenWithHigherIndexIsAheadOfAppliedIndex() {
-    tokens.onTokenIssued("a.9", "ann");
+    issue("a.9", "ann");
     assertFalse(tokens.isAheadOfAppliedIndex("a.9"));
     assertTrue(tokens.isAheadOfAppliedIndex("b.9"));
     assertFalse(tokens.isAheadOfAppliedIndex("b.7"));
@@ -81,11 +120,11 @@ final class SimpleTokenProviderTest {
   @Test
   void expiredTokensAreEvictedWhenNewOnesAreIssued() {
     for (int i = 0; i < 200; i++) {
-      tokens.onTokenIssued("old." + i, "ann");
+      issue("old." + i, "ann");
     }
     advanceSeconds(301);
     for (int i = 0; i < 256; i++) {
-      tokens.onTokenIssued("new." + i, "ann");
+      issue("new." + i, "ann");
     }
     assertEquals(256, tokens.size());
     assertEquals(ANN, authenticate("new.0"));

@@ -136,7 +136,7 @@ final class PolicyServiceTest {
         AuthenticationManager.open(
             "test",
             new AuthenticationManager.Config(tokenOptions, Duration.ofMinutes(5), 4, false),
-            raft.store().authStore(),
+            raft.store(),
             raft.statusReporter())) {
       CallClassifier classifier =
           new PolicyClassifier(
