@@ -34,9 +34,6 @@ final class HashFloodingRulesTest {
     "io.tidemark.mvcc..", "io.tidemark.statemachine..", "io.tidemark.watch.."
   };
 
-  /**
-   * The token providers are exempt because their keys are SHA-256 hashes of member-issued tokens.
-   */
   @ArchTest
   static final ArchRule MAPS_KEYED_BY_BYTES_ARE_SORTED =
       noFields()
@@ -44,9 +41,6 @@ final class HashFloodingRulesTest {
           .areDeclaredInClassesThat()
           .resideOutsideOfPackages(
               "io.tidemark.ctl..", "io.tidemark.tools..", "io.tidemark.checker..")
-          .and()
-          .areDeclaredInClassesThat()
-          .haveNameNotMatching(".*\\.(SimpleTokenProvider|JwtTokenProvider)")
           .should(
               ArchConditions.be(
                   describe(

@@ -20,6 +20,7 @@ import java.util.IdentityHashMap;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,7 +35,7 @@ final class TxnKeys {
   /** The lines of one transaction then fit in a client's share of the writer's queue. */
   private static final int MAX_PARTS = 64;
 
-  private final Set<RequestOp> changed = Collections.newSetFromMap(new IdentityHashMap<>());
+  private final Predicate<RequestOp> isChange;
   private final boolean unknown;
   private final List<List<String>> parts = new ArrayList<>();
   private int partChars;
@@ -47,7 +48,8 @@ final class TxnKeys {
     READ
   }
 
-  private TxnKeys(boolean unknown) {
+  private TxnKeys(Predicate<RequestOp> isChange, boolean unknown) {
+    this.isChange = isChange;
     this.unknown = unknown;
     parts.add(new ArrayList<>());
   }
@@ -60,14 +62,16 @@ final class TxnKeys {
    */
   static List<JsonText.Content> parts(
       TxnRequest txn, @Nullable CompositeMessage response, boolean unknown) {
-    TxnKeys keys = new TxnKeys(unknown);
+    // By identity, because equal operations can have different effects.
+    Set<RequestOp> changed = Collections.newSetFromMap(new IdentityHashMap<>());
     if (response != null) {
       try {
-        keys.findChanges(txn, response.toByteString().newCodedInput());
+        findChanges(txn, response.toByteString().newCodedInput(), changed);
       } catch (IOException e) {
         throw new IllegalStateException("failed to parse a locally generated response", e);
       }
     }
+    TxnKeys keys = new TxnKeys(op -> unknown || changed.contains(op), unknown);
     for (Kind kind : Kind.values()) {
       keys.addTxn(txn, "", kind);
     }
@@ -80,7 +84,8 @@ final class TxnKeys {
   }
 
   /** Follows a TxnResponse along the branches that ran. Skips its values, which may be large. */
-  private void findChanges(TxnRequest txn, CodedInputStream in) throws IOException {
+  private static void findChanges(TxnRequest txn, CodedInputStream in, Set<RequestOp> changed)
+      throws IOException {
     Iterator<RequestOp> branch = txn.getFailureList().iterator();
     for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
       int field = WireFormat.getTagFieldNumber(tag);
@@ -94,7 +99,7 @@ final class TxnKeys {
           in.readRawVarint32();
         }
         if (op.hasRequestTxn()) {
-          findChanges(op.getRequestTxn(), in);
+          findChanges(op.getRequestTxn(), in, changed);
         } else if (op.hasRequestPut() || (op.hasRequestDeleteRange() && hasDeleted(in))) {
           changed.add(op);
         }
@@ -129,7 +134,7 @@ final class TxnKeys {
 
   private void addBranch(List<RequestOp> operations, String branch, Kind kind) {
     for (RequestOp op : operations) {
-      Kind ifWrite = unknown || changed.contains(op) ? Kind.CHANGE : Kind.OTHER_WRITE;
+      Kind ifWrite = isChange.test(op) ? Kind.CHANGE : Kind.OTHER_WRITE;
       if (op.hasRequestTxn()) {
         addTxn(op.getRequestTxn(), branch, kind);
       } else if (kind == ifWrite && op.hasRequestPut()) {
