@@ -9,7 +9,6 @@ import com.google.protobuf.WireFormat;
 import io.tidemark.backup.bbolt.CorruptFileException;
 import io.tidemark.mvcc.BulkLoader;
 import io.tidemark.mvcc.ReadView;
-import io.tidemark.mvcc.model.LeaseAttachments;
 import io.tidemark.mvcc.model.SystemTable;
 import io.tidemark.statemachine.lease.Lease;
 import io.tidemark.statemachine.lease.LeaseReader;
@@ -84,18 +83,5 @@ final class LeaseBucket implements BucketCodec {
       throw new IllegalStateException("unexpected I/O error while reading from memory", e);
     }
     return new LeaseRecord(id, ttl);
-  }
-
-  /**
-   * Updates the index of attached keys by lease (the LEASE_KEY table) when a key moves from one
-   * lease to another. A lease ID of 0 means no lease.
-   */
-  static void reattachKey(BulkLoader loader, ByteString key, long from, long to) {
-    if (from != 0) {
-      loader.tableDelete(SystemTable.LEASE_KEY, LeaseAttachments.encode(from, key));
-    }
-    if (to != 0) {
-      loader.tablePut(SystemTable.LEASE_KEY, LeaseAttachments.encode(to, key), ByteString.EMPTY);
-    }
   }
 }

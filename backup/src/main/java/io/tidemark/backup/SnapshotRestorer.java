@@ -67,8 +67,7 @@ final class SnapshotRestorer {
     long compacted = MetaBucket.compactRevision(bbolt);
     long revision = Math.addExact(lastRevision(bbolt, compacted), options.bumpRevision());
     long compactRevision = options.markCompacted() ? revision : compacted;
-    try (BulkLoader loader =
-        BulkLoader.create(store, limits, compactRevision, LeaseBucket::reattachKey)) {
+    try (BulkLoader loader = BulkLoader.create(store, limits, compactRevision)) {
       contents.update(
           ByteBuffer.allocate(2 * Long.BYTES).putLong(revision).putLong(compactRevision).flip());
       load(
@@ -93,8 +92,7 @@ final class SnapshotRestorer {
     BboltReader bbolt = file.bbolt();
     AppliedPosition position = state.position(bbolt);
     long compacted = MetaBucket.compactRevision(bbolt);
-    try (BulkLoader loader =
-        BulkLoader.create(store, limits, compacted, LeaseBucket::reattachKey)) {
+    try (BulkLoader loader = BulkLoader.create(store, limits, compacted)) {
       // The state follows the lease bucket in the file, so its rows replace those of that bucket.
       load(bbolt, loader, List.of(state), (codec, key, value) -> {});
       loader.finish(lastRevision(bbolt, compacted), position);

@@ -118,7 +118,10 @@ public final class FootprintBench {
     RocksDbBackend backend = filled.store.backend();
     CompactionBatchRunner batchRunner =
         new CompactionBatchRunner(
-            backend, MvccLimits.defaults().compactionBatchRows(), CompactionListener.NONE);
+            backend,
+            MvccLimits.defaults().compactionBatchRows(),
+            CompactionListener.NONE,
+            bytes -> {});
     CompactionState state = CompactionState.INITIAL.begin(filled.store.revision());
     long[] times = new long[1 << 20];
     int count = 0;

@@ -1,72 +1,60 @@
 package io.tidemark.mvcc;
 
 import com.google.protobuf.ByteString;
-import io.tidemark.api.mvccpb.KeyValue;
-import io.tidemark.mvcc.count.CountBucketWriter;
 import io.tidemark.mvcc.history.BackupCursor;
 import io.tidemark.mvcc.model.AppliedPosition;
 import io.tidemark.mvcc.model.MvccLimits;
+import io.tidemark.mvcc.model.StorageException;
 import io.tidemark.mvcc.model.StoredRecord;
 import io.tidemark.mvcc.model.SystemTable;
-import io.tidemark.mvcc.read.StoreReader;
-import io.tidemark.mvcc.rocksdb.RocksDbBackend;
-import io.tidemark.mvcc.rocksdb.SerializedWriteBatch;
-import io.tidemark.mvcc.schema.CompactionState;
 import io.tidemark.mvcc.schema.CountIndexConfig;
-import io.tidemark.mvcc.schema.KeyCodec;
-import io.tidemark.mvcc.schema.StoreState;
-import io.tidemark.mvcc.schema.VersionChain;
-import io.tidemark.mvcc.schema.VersionedValue;
-import io.tidemark.mvcc.txn.KeyOverlay;
-import io.tidemark.mvcc.txn.RecentWriteCache;
-import io.tidemark.mvcc.txn.TxnBatchWriter;
-import io.tidemark.mvcc.txn.WriteEvent;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
-import org.rocksdb.ReadOptions;
+import java.util.concurrent.CompletionException;
 
 /**
- * Builds a new store from the records of a backup.
+ * Builds a new store from the records of a backup. It writes them through {@link WriteTxn}s of
+ * bounded size, however large a revision is, and then compacts the store as a member would.
  *
- * <p>Records must be added in ascending revision order, as {@link BackupCursor} returns them.
- * Records that the compact revision makes unreadable are accepted and dropped. The store is
- * complete and durable only after {@link #finish}; without that call the directory is unusable.
+ * <p>Records must be added in ascending revision order, as {@link BackupCursor} returns them. The
+ * store is complete and durable only after {@link #finish}; without that call the directory is
+ * unusable.
  *
- * <p>Not thread-safe. Blocks on disk I/O.
+ * <p>Not thread-safe. Blocks on disk I/O, and throws {@link StorageException} if it fails.
  */
 public final class BulkLoader implements AutoCloseable {
-  private static final int CHUNK_ROWS = 1_000;
-  private static final long CHUNK_BYTES = 4L * 1024 * 1024;
+  /** From this estimated size on, a transaction ends with the current revision. */
+  private static final long TXN_BYTES = 1 << 20;
 
-  /** Receives changes of a key's lease, so that the caller can maintain its lease index. */
-  @FunctionalInterface
-  public interface LeaseListener {
-    /** Called when a key moves from one lease to another; 0 means no lease. */
-    void onLeaseChanged(BulkLoader loader, ByteString key, long from, long to);
-  }
+  /** From this multiple of {@link #TXN_BYTES} on, it ends within the revision. */
+  private static final int SPLIT_FACTOR = 4;
 
-  private record SystemTableRow(byte[] key, @Nullable ByteString value) {}
+  private static final int ROW_OVERHEAD_BYTES = 512;
 
-  private final RocksDbBackend backend;
-  private final CountBucketWriter bucketWriter;
-  private final RecentWriteCache recentWrites = new RecentWriteCache();
-  private final SerializedWriteBatch batch = new SerializedWriteBatch(4096);
-  private final LeaseListener leaseListener;
-  private final List<SystemTableRow> tableRows = new ArrayList<>();
-  private final ReadOptions options = new ReadOptions();
-  private final List<StoredRecord> chunk = new ArrayList<>();
-  private long chunkBytes;
-  private StoreState state;
+  /** The number of rows that contain the key of a change. */
+  private static final int KEY_COPIES = 5;
+
+  private final MvccStore store;
+  private final long compactRevision;
+  private final long txnBytes;
+  private final List<StoredRecord> records = new ArrayList<>();
+  private WriteTxn txn;
+  private long bytes;
+  private long lastMain;
   private int lastSub = -1;
-  private boolean closed;
 
-  private BulkLoader(RocksDbBackend backend, long compactRevision, LeaseListener leaseListener) {
-    this.backend = backend;
-    this.bucketWriter = new CountBucketWriter(backend);
-    this.leaseListener = leaseListener;
-    this.state = new StoreState(0, -1, 0, compactRevision, 0);
+  /** Visible for testing. */
+  BulkLoader(
+      Path directory,
+      MvccLimits limits,
+      long compactRevision,
+      CountIndexConfig indexConfig,
+      long txnBytes) {
+    this.store = MvccStore.openForLoad(directory, limits, indexConfig);
+    this.compactRevision = compactRevision;
+    this.txnBytes = txnBytes;
+    this.txn = store.beginLoad();
   }
 
   /**
@@ -74,215 +62,88 @@ public final class BulkLoader implements AutoCloseable {
    *
    * @param compactRevision the oldest readable revision of the new store, or -1 if it is not
    *     compacted
-   * @param leaseListener called on the loading thread, from {@link #add} and {@link #finish}
    */
-  public static BulkLoader create(
-      Path directory, MvccLimits limits, long compactRevision, LeaseListener leaseListener) {
-    return create(directory, limits, compactRevision, leaseListener, CountIndexConfig.DEFAULT);
-  }
-
-  /** Visible for testing. */
-  static BulkLoader create(
-      Path directory,
-      MvccLimits limits,
-      long compactRevision,
-      LeaseListener leaseListener,
-      CountIndexConfig indexConfig) {
-    RocksDbBackend backend = RocksDbBackend.open(directory, limits, indexConfig);
-    try {
-      return new BulkLoader(backend, compactRevision, leaseListener);
-    } catch (RuntimeException e) {
-      backend.release();
-      throw e;
-    }
+  public static BulkLoader create(Path directory, MvccLimits limits, long compactRevision) {
+    return new BulkLoader(directory, limits, compactRevision, CountIndexConfig.DEFAULT, TXN_BYTES);
   }
 
   /**
-   * Adds a record.
+   * Adds a record, and attaches its key to its lease.
    *
    * @throws IllegalArgumentException if its revision is not greater than that of the previous
    *     record
    */
   public void add(StoredRecord record) {
-    long newest = chunk.isEmpty() ? state.revision() : chunk.get(chunk.size() - 1).main();
-    boolean next = record.main() > newest || (record.main() == newest && record.sub() > lastSub);
+    boolean sameRevision = record.main() == lastMain;
+    boolean next = record.main() > lastMain || (sameRevision && record.sub() > lastSub);
     if (!next || record.main() <= 0 || record.sub() < 0) {
       throw new IllegalArgumentException(
           "record %d/%d is out of order: the previous record is %d/%d"
-              .formatted(record.main(), record.sub(), newest, lastSub));
+              .formatted(record.main(), record.sub(), lastMain, lastSub));
     }
-    // Write the buffered records only between revisions: a key can change twice in one revision,
-    // and both changes must be in the same write batch.
-    if (record.main() > newest && (chunk.size() >= CHUNK_ROWS || chunkBytes >= CHUNK_BYTES)) {
-      writeChunk();
+    if (bytes >= (sameRevision ? SPLIT_FACTOR * txnBytes : txnBytes)) {
+      commit(sameRevision);
     }
-    chunk.add(record);
-    chunkBytes += record.kv().getKey().size() + record.kv().getValue().size();
+    records.add(record);
+    bytes += estimateBytes(record.kv().getKey(), record.kv().getValue());
+    lastMain = record.main();
     lastSub = record.sub();
   }
 
   /** Returns the oldest readable revision of the new store, or -1 if it is not compacted. */
   public long compactRevision() {
-    return state.compactRevision();
+    return compactRevision;
   }
 
+  /** Adds a row of a system table. Must not be called between two records of one revision. */
   public void tablePut(SystemTable table, ByteString key, ByteString value) {
-    addTableRow(new SystemTableRow(KeyCodec.tableKey(table, key), value));
-  }
-
-  public void tableDelete(SystemTable table, ByteString key) {
-    addTableRow(new SystemTableRow(KeyCodec.tableKey(table, key), null));
-  }
-
-  private void addTableRow(SystemTableRow row) {
-    tableRows.add(row);
-    if (tableRows.size() >= CHUNK_ROWS) {
-      TxnBatchWriter writer = new TxnBatchWriter(backend, batch);
-      writeTables(writer);
-      writer.write(state);
+    txn.tablePut(table, key, value);
+    bytes += estimateBytes(key, value);
+    if (bytes >= txnBytes) {
+      commit(false);
     }
-  }
-
-  private void writeTables(TxnBatchWriter writer) {
-    for (SystemTableRow row : tableRows) {
-      if (row.value() == null) {
-        writer.tableDelete(row.key());
-      } else {
-        writer.tablePut(row.key(), row.value());
-      }
-    }
-    tableRows.clear();
   }
 
   /**
-   * Writes the remaining records and the store's state, and flushes them to disk.
+   * Writes the remaining records, compacts the store and flushes it to disk.
    *
    * @param revision the store's current revision, at least that of every record
    * @param applied the Raft term and index to record as applied
    */
   public void finish(long revision, AppliedPosition applied) {
-    writeChunk();
-    if (revision < state.revision() || revision < state.compactRevision()) {
+    if (revision < lastMain || revision < compactRevision) {
       throw new IllegalArgumentException(
           "revision " + revision + " is below the last record or the compact revision");
     }
-    state =
-        new StoreState(
-            applied.term(),
-            applied.index(),
-            revision,
-            state.compactRevision(),
-            state.writtenBytes());
-    TxnBatchWriter writer = new TxnBatchWriter(backend, batch);
-    writeTables(writer);
-    if (state.compactRevision() > 0) {
-      writer.putCompactionState(CompactionState.forBulkLoad(state.compactRevision()));
+    commit(false);
+    txn.skipTo(revision);
+    if (compactRevision >= 0) {
+      txn.compact(compactRevision);
     }
-    writer.write(state);
-    backend.flush();
+    txn.commit();
+    try {
+      store.defragment().join();
+    } catch (CompletionException e) {
+      throw new StorageException("failed to compact the restored store: " + e.getMessage(), e);
+    }
+    store.advance(applied.term(), applied.index());
+    store.close();
   }
 
-  private void writeChunk() {
-    if (chunk.isEmpty()) {
-      return;
-    }
-    KeyOverlay keys = new KeyOverlay(new StoreReader(backend, null, options, state), recentWrites);
-    keys.prefetch(chunk.stream().map(record -> record.kv().getKey()).toList());
-    List<WriteEvent> events = new ArrayList<>(chunk.size());
-    for (StoredRecord record : chunk) {
-      apply(record, keys, events);
-    }
-    keys.changed().forEach(this::notifyLeaseListener);
-    TxnBatchWriter writer = new TxnBatchWriter(backend, batch);
-    writer.writeEvents(events, keys.changed());
-    writer.writeLatestVersions(keys.changed().entrySet());
-    writer.writeCounts(bucketWriter, keys.changed().entrySet());
-    keys.changed().forEach((key, chain) -> updateRetained(key, chain, writer));
-    writeTables(writer);
-    state =
-        new StoreState(
-            0,
-            -1,
-            chunk.get(chunk.size() - 1).main(),
-            state.compactRevision(),
-            state.writtenBytes() + writer.addedBytes());
-    writer.write(state);
-    recentWrites.update(keys.changed());
-    chunk.clear();
-    chunkBytes = 0;
+  private void commit(boolean withinRevision) {
+    txn.load(records, withinRevision);
+    txn.commit();
+    txn = store.beginLoad();
+    records.clear();
+    bytes = 0;
   }
 
-  private void updateRetained(ByteString key, VersionChain chain, TxnBatchWriter writer) {
-    long before = retainedRevision(chain.base());
-    long after = retainedRevision(chain.visibleAt(state.compactRevision()));
-    if (before == after) {
-      return;
-    }
-    if (before > 0) {
-      writer.deleteRetained(key, before);
-    }
-    if (after > 0) {
-      writer.putRetained(key, after);
-    }
-  }
-
-  /**
-   * Returns the revision under which the {@code retained} column family must list this version: its
-   * mod revision if that is below the compact revision, and otherwise 0 for not listed.
-   */
-  private long retainedRevision(@Nullable VersionedValue version) {
-    return version == null || version.modRevision() >= state.compactRevision()
-        ? 0
-        : version.modRevision();
-  }
-
-  private void notifyLeaseListener(ByteString key, VersionChain chain) {
-    long from = lease(chain.base());
-    long to = lease(chain.newest());
-    if (from != to) {
-      leaseListener.onLeaseChanged(this, key, from, to);
-    }
-  }
-
-  private static long lease(@Nullable VersionedValue version) {
-    return version == null ? 0 : version.lease();
-  }
-
-  private void apply(StoredRecord record, KeyOverlay keys, List<WriteEvent> events) {
-    ByteString key = record.kv().getKey();
-    VersionChain chain = keys.chain(key);
-    VersionedValue version = toVersion(record);
-    long compacted = state.compactRevision();
-    if (version.modRevision() >= compacted) {
-      // A version that was superseded at the compact revision is no longer readable.
-      VersionedValue old =
-          version.modRevision() > compacted ? chain.visibleAt(version.modRevision() - 1) : null;
-      boolean supersedes = old != null && !chain.isChangedAt(version.modRevision());
-      events.add(new WriteEvent(key, version, old, supersedes));
-    }
-    keys.add(key, chain, version);
-  }
-
-  private static VersionedValue toVersion(StoredRecord record) {
-    KeyValue kv = record.kv();
-    return record.tombstone()
-        ? VersionedValue.newTombstone(record.main(), record.sub())
-        : new VersionedValue(
-            record.main(),
-            record.sub(),
-            kv.getCreateRevision(),
-            kv.getVersion(),
-            kv.getLease(),
-            kv.getValue(),
-            false);
+  private static long estimateBytes(ByteString key, ByteString value) {
+    return ROW_OVERHEAD_BYTES + (long) KEY_COPIES * key.size() + value.size();
   }
 
   @Override
   public void close() {
-    if (!closed) {
-      closed = true;
-      options.close();
-      backend.release();
-    }
+    store.closeWithoutFlush();
   }
 }

@@ -105,6 +105,7 @@ public final class MvccStore implements AutoCloseable {
             this::logicalBytes,
             memberName,
             listener,
+            this::onBatchWritten,
             this::onBackgroundFailure);
     this.resumedCompaction = compactor.state().finishedRevision() < state.compactRevision();
     this.applyReadOptions = new ReadOptions();
@@ -160,6 +161,19 @@ public final class MvccStore implements AutoCloseable {
         limits,
         memberName,
         CompactionListener.NONE);
+  }
+
+  /**
+   * Creates a store for a {@link BulkLoader}. It builds no rollups, because its current revision
+   * may be incomplete, and has no rate limit, because no Raft log competes for the disk.
+   */
+  static MvccStore openForLoad(Path directory, MvccLimits limits, CountIndexConfig indexConfig) {
+    RocksDbBackend backend = RocksDbBackend.open(directory, limits, indexConfig);
+    backend.disableRateLimit();
+    MvccStore store = new MvccStore(directory, backend, limits, "load", CompactionListener.NONE);
+    store.compactor.start(store.state.compactRevision());
+    store.flushScheduler.start();
+    return store;
   }
 
   private static MvccStore create(
@@ -247,6 +261,15 @@ public final class MvccStore implements AutoCloseable {
   /** Like {@link #begin(long, long)}, with the threshold of {@link WriteTxn#isFull()} in bytes. */
   public WriteTxn begin(long term, long index, long maxSupersededBytes) {
     checkNextIndex(index);
+    return newTxn(term, index, maxSupersededBytes);
+  }
+
+  /** Starts a transaction of a {@link BulkLoader}, which keeps the applied position. */
+  WriteTxn beginLoad() {
+    return newTxn(state.term(), state.index(), Long.MAX_VALUE);
+  }
+
+  private WriteTxn newTxn(long term, long index, long maxSupersededBytes) {
     WriteTxn txn =
         new WriteTxn(
             this,
@@ -499,6 +522,13 @@ public final class MvccStore implements AutoCloseable {
       rollupBuilder.onRevisionAdvanced(next.revision());
     }
     backend.tombstones().afterWrite();
+    flushScheduler.awaitCapacity();
+  }
+
+  /** Accounts for a batch that is not an entry's own, and blocks while the memtables are full. */
+  void onBatchWritten(long bytes) {
+    flushScheduler.recordWrite(bytes, 0);
+    flushScheduler.awaitCapacity();
   }
 
   private StoreState runDeferredDeletions(StoreState committed) {
@@ -506,8 +536,7 @@ public final class MvccStore implements AutoCloseable {
         .run(
             committed,
             bytes -> {
-              flushScheduler.recordWrite(bytes, 0);
-              flushScheduler.flushIfBehind();
+              onBatchWritten(bytes);
               onDeletionBatch.run();
             });
   }

@@ -10,6 +10,7 @@ import io.tidemark.mvcc.model.RangeResult;
 import io.tidemark.mvcc.model.ResponseTooLargeException;
 import io.tidemark.mvcc.model.RevisionBatch;
 import io.tidemark.mvcc.model.RevisionException;
+import io.tidemark.mvcc.model.StoredRecord;
 import io.tidemark.mvcc.model.SystemTable;
 import io.tidemark.mvcc.read.KeyValueCursor;
 import io.tidemark.mvcc.read.RangeExecutor;
@@ -36,9 +37,9 @@ import org.jspecify.annotations.Nullable;
  * holds any number of commands (requests such as a put or a txn), and all changes of one command
  * share one new revision. Reads see the transaction's own writes.
  *
- * <p>Memory use does not grow with the number of deleted keys. Once the transaction {@linkplain
- * #isFull() is full}, further deletions are recorded as {@link DeferredDeletion}s, and the current
- * command must be its last.
+ * <p>Memory use grows neither with the size of the replaced values nor with the number of deleted
+ * keys. Once the transaction {@linkplain #isFull() is full}, further deletions are recorded as
+ * {@link DeferredDeletion}s, and the current command must be its last.
  *
  * <p>No change is visible or stored before {@link #commit()}; closing without a commit discards
  * them all. Confined to the apply thread.
@@ -46,6 +47,7 @@ import org.jspecify.annotations.Nullable;
 public final class WriteTxn implements AutoCloseable {
   private final MvccStore store;
   private final long maxSupersededBytes;
+  private final StoreReader base;
   private final StoreState baseState;
   private final long term;
   private final long index;
@@ -66,11 +68,13 @@ public final class WriteTxn implements AutoCloseable {
   private int nextSub;
   private int commands;
   private boolean separatesValues;
+  private boolean splitsRevision;
   private boolean done;
 
   WriteTxn(MvccStore store, StoreReader base, long term, long index, long maxSupersededBytes) {
     this.store = store;
     this.maxSupersededBytes = maxSupersededBytes;
+    this.base = base;
     this.baseState = base.state();
     this.term = term;
     this.index = index;
@@ -162,16 +166,57 @@ public final class WriteTxn implements AutoCloseable {
     long main = keys.revision() + 1;
     long createRevision = old == null ? main : old.createRevision();
     long version = old == null ? 1 : old.version() + 1;
+    recordWrite(key, chain, newVersion(main, createRevision, version, lease, value));
+    return old == null ? null : keys.withValue(key, old).toKeyValue(key);
+  }
+
+  private VersionedValue newVersion(
+      long main, long createRevision, long version, long lease, ByteString value) {
     boolean separated =
         separatesValues
             && value.size() >= VersionedValue.MIN_SEPARATED_BYTES
             && store.backend().tryUpgradeFormat();
-    recordWrite(
-        key,
-        chain,
-        new VersionedValue(
-            main, nextSub, createRevision, version, lease, value, value.size(), separated, false));
-    return old == null ? null : keys.withValue(key, old).toKeyValue(key);
+    return new VersionedValue(
+        main, nextSub, createRevision, version, lease, value, value.size(), separated, false);
+  }
+
+  /**
+   * Writes the records of a backup with their own revisions and versions. The first record may
+   * continue the store's current revision.
+   *
+   * @param withinRevision whether the next transaction continues the revision of the last record
+   */
+  void load(List<StoredRecord> records, boolean withinRevision) {
+    splitsRevision =
+        withinRevision || (!records.isEmpty() && records.get(0).main() == baseState.revision());
+    // Compaction would not find a separated value that another part of its revision replaces.
+    separatesValues = !splitsRevision;
+    prefetch(records.stream().map(record -> record.kv().getKey()).toList());
+    for (StoredRecord record : records) {
+      if (record.main() != keys.revision() + 1) {
+        skipTo(record.main() - 1);
+      }
+      nextSub = record.sub();
+      KeyValue kv = record.kv();
+      recordWrite(
+          kv.getKey(),
+          keys.chain(kv.getKey()),
+          record.tombstone()
+              ? VersionedValue.newTombstone(record.main(), nextSub)
+              : newVersion(
+                  record.main(),
+                  kv.getCreateRevision(),
+                  kv.getVersion(),
+                  kv.getLease(),
+                  kv.getValue()));
+    }
+    finishCommand();
+  }
+
+  /** Ends the current command and sets the revision, for a backup whose history has gaps. */
+  void skipTo(long revision) {
+    finishCommand();
+    keys.setRevision(revision);
   }
 
   /**
@@ -267,7 +312,7 @@ public final class WriteTxn implements AutoCloseable {
     ensureOpen();
     commands++;
     if (hasChanges()) {
-      keys.incrementRevision();
+      keys.setRevision(keys.revision() + 1);
       batches.add(RevisionBatchFactory.create(keys.revision(), commandEvents, deferredSpan));
       deferredSpan = null;
       nextSub = 0;
@@ -332,7 +377,8 @@ public final class WriteTxn implements AutoCloseable {
       throw new IllegalStateException("the current command is not finished");
     }
     TxnBatchWriter writer = store.newBatchWriter();
-    writer.writeEvents(finishedEvents, keys.changed());
+    writer.writeHistoryAhead(finishedEvents, baseState.revision(), store::onBatchWritten);
+    writer.writeEvents(finishedEvents, keys.changed(), splitsRevision);
     writer.writeLatestVersions(keys.changed().entrySet());
     writer.writeCounts(store.bucketWriter(), keys.changed().entrySet());
     tables.writeTo(writer);
@@ -363,7 +409,6 @@ public final class WriteTxn implements AutoCloseable {
   }
 
   private void recordWrite(ByteString key, VersionChain chain, VersionedValue version) {
-
     VersionedValue newest = chain.newest();
     long oldLease = newest == null ? 0 : newest.lease();
     if (oldLease != 0 && oldLease != version.lease()) {
@@ -373,13 +418,24 @@ public final class WriteTxn implements AutoCloseable {
       tables.put(
           SystemTable.LEASE_KEY, LeaseAttachments.encode(version.lease(), key), ByteString.EMPTY);
     }
-    VersionedValue old = chain.visibleAt(version.modRevision() - 1);
-    boolean supersedes = old != null && !chain.isChangedAt(version.modRevision());
+    long main = version.modRevision();
+    // In a revision that spans transactions, an earlier one may have changed the key already.
+    VersionedValue stored = chain.base();
+    boolean changedEarlier =
+        main == baseState.revision() && (stored == null || stored.modRevision() == main);
+    VersionedValue old =
+        changedEarlier ? findWithoutValue(key, main - 1) : chain.visibleAt(main - 1);
+    boolean supersedes = old != null && !changedEarlier && !chain.isChangedAt(main);
     WriteEvent event = new WriteEvent(key, version, old, supersedes);
     supersededBytes += event.supersededBytes();
     commandEvents.add(event);
     nextSub++;
     keys.add(key, chain, version);
+  }
+
+  private @Nullable VersionedValue findWithoutValue(ByteString key, long revision) {
+    VersionedValue found = base.findRow(key, revision);
+    return found == null ? null : found.withoutValue();
   }
 
   /**

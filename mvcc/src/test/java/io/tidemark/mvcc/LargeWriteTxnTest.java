@@ -9,6 +9,8 @@ import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.mvcc.model.RevisionBatch;
+import io.tidemark.mvcc.rocksdb.SerializedWriteBatch;
+import io.tidemark.mvcc.schema.ColumnFamily;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -98,6 +100,58 @@ class LargeWriteTxnTest {
       assertEquals(committed.get(2).changes(), replayed.get(2).changes());
     }
     assertEquals(StoreInspector.accountedBytes(store), store.logicalBytes() - 16 * 1024);
+  }
+
+  /** The store is put into the state of a crash between the history rows and their entry. */
+  @Test
+  void historyRowsThatAreWrittenAheadHaveNoEffectUntilTheirEntry(@TempDir Path other) {
+    long last = store.revision();
+    int hash = hash(store);
+    List<KeyValue> earlier = kvsAt(last - 1);
+    store.checkpoint(other.resolve("copy"));
+    try (MvccStore crashed = MvccStore.open(other.resolve("copy"), MvccLimits.defaults())) {
+      long writes = store.backend().writeCount();
+      overwriteAll(store);
+      assertEquals(KEYS + 1, store.backend().writeCount() - writes);
+      StoreInspector.forEachRow(
+          store,
+          ColumnFamily.HISTORY,
+          (key, row) -> {
+            SerializedWriteBatch batch = new SerializedWriteBatch(0);
+            batch.put(crashed.backend().columnFamilyId(ColumnFamily.HISTORY), key, row);
+            crashed.backend().write(batch.toBytes());
+          });
+      assertEquals(hash, hash(crashed));
+      try (ReadView view = crashed.view()) {
+        List<KeyValue> kvs = new ArrayList<>();
+        view.forEach(KeyRange.ALL, last - 1, kvs::add);
+        assertEquals(earlier, kvs);
+      }
+
+      writes = crashed.backend().writeCount();
+      overwriteAll(crashed);
+      assertEquals(1, crashed.backend().writeCount() - writes);
+      assertEquals(hash(store), hash(crashed));
+      assertEquals(store.logicalBytes(), crashed.logicalBytes());
+    }
+    assertEquals(before, kvsAt(last));
+    assertEquals(StoreInspector.accountedBytes(store), store.logicalBytes() - 16 * 1024);
+  }
+
+  private static void overwriteAll(MvccStore target) {
+    try (WriteTxn txn = target.begin(1, KEYS + 1)) {
+      for (int i = 0; i < KEYS; i++) {
+        txn.put(key(i), utf8("new"), 0);
+      }
+      txn.finishCommand();
+      txn.commit();
+    }
+  }
+
+  private static int hash(MvccStore target) {
+    try (ReadView view = target.view()) {
+      return view.hash(0).hash();
+    }
   }
 
   /** A put returns the previous key-value whether or not its value is still cached. */

@@ -26,10 +26,8 @@ import io.tidemark.mvcc.schema.RevisionRow;
 import io.tidemark.mvcc.schema.VersionedValue;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
@@ -221,34 +219,23 @@ public final class ModelRunner implements ModelStep.Visitor<Void>, AutoCloseable
   void checkBulkLoad() {
     Path copy = directory.resolve("loaded" + loads++);
     AppliedPosition position = new AppliedPosition(7, 9);
-    Map<ByteString, Long> leases = new HashMap<>();
+    // Alternate between transactions of one record, of a few, and of the whole store.
+    long txnBytes = new long[] {1, 400, 1 << 20}[(int) (store.revision() % 3)];
     try (ReadView view = store.view();
         BackupCursor records = view.backupCursor(() -> {});
         BulkLoader loader =
-            BulkLoader.create(
-                copy,
-                limits,
-                view.compactRevision(),
-                (unused, key, from, to) -> {
-                  Long before = leases.put(key, to);
-                  assertEquals(from, before == null ? 0 : before);
-                },
-                INDEX_CONFIG)) {
+            new BulkLoader(copy, limits, view.compactRevision(), INDEX_CONFIG, txnBytes)) {
       view.close();
       for (StoredRecord next = records.next(); next != null; next = records.next()) {
         loader.add(next);
       }
       loader.finish(view.revision(), position);
     }
-    Map<ByteString, Long> visible = new HashMap<>();
-    reference
-        .visible(KeyRange.ALL, reference.revision())
-        .forEach(kv -> visible.put(kv.getKey(), kv.getLease()));
-    leases.values().removeIf(lease -> lease == 0);
-    visible.values().removeIf(lease -> lease == 0);
-    assertEquals(visible, leases);
     try (MvccStore loaded = open(copy)) {
       assertEquals(position, loaded.applied());
+      assertEquals(
+          StoreInspector.hexRows(store, ColumnFamily.SYSTEM),
+          StoreInspector.hexRows(loaded, ColumnFamily.SYSTEM));
       check(loaded, reference);
       awaitCompaction(loaded);
       checkRetainedVersions(loaded);

@@ -1,8 +1,11 @@
 package io.tidemark.statemachine;
 
 import static io.tidemark.api.errors.EtcdError.EMPTY_KEY;
-import static io.tidemark.api.errors.EtcdError.REQUEST_TOO_LARGE;
 import static io.tidemark.api.errors.EtcdError.TOO_MANY_REQUESTS;
+import static io.tidemark.api.errors.EtcdError.TXN_KEEPS_TOO_MUCH;
+import static io.tidemark.api.errors.EtcdError.TXN_REPLACES_TOO_MUCH;
+import static io.tidemark.api.errors.EtcdError.TXN_SCANS_TOO_MUCH;
+import static io.tidemark.api.errors.EtcdError.WRITE_RESPONSE_TOO_LARGE;
 import static io.tidemark.statemachine.ApplyCorpusCommands.attach;
 import static io.tidemark.statemachine.ApplyCorpusCommands.expire;
 import static io.tidemark.statemachine.ApplyCorpusCommands.grantLease;
@@ -43,31 +46,23 @@ import java.util.stream.IntStream;
 
 /**
  * The scenarios from which {@link ApplyCorpusGenerator} records each limit, exactly at its bound
- * and one unit beyond it. They assume that the limits on bytes are multiples of 8 MiB.
+ * and one unit beyond it. They assume that the limits on bytes are multiples of 4 MiB.
  */
 final class ApplyCorpusLimits {
   static final Map<String, Consumer<ApplyCorpusSection>> SECTIONS =
-      Map.of(
-          "max-response-bytes",
-          ApplyCorpusLimits::responseBytes,
-          "max-range-bytes",
-          ApplyCorpusLimits::rangeBytes,
-          "max-superseded-bytes",
-          ApplyCorpusLimits::supersededBytes,
-          ApplyCorpus.REPLACED_BYTES,
-          ApplyCorpusLimits::replacedBytes,
-          "max-kept-value-bytes",
-          ApplyCorpusLimits::keptValueBytes,
-          "max-scanned-keys",
-          ApplyCorpusLimits::scannedKeys,
-          "max-expired-keys",
-          ApplyCorpusLimits::expiredKeys,
-          "max-stored-result-bytes",
-          ApplyCorpusLimits::storedResultBytes,
-          "max-message-depth",
-          ApplyCorpusLimits::messageDepth,
-          "deduplication",
-          ApplyCorpusLimits::deduplication);
+      Map.ofEntries(
+          Map.entry("max-response-bytes", ApplyCorpusLimits::responseBytes),
+          Map.entry("max-range-bytes", ApplyCorpusLimits::rangeBytes),
+          Map.entry("ranges-after-writes", ApplyCorpusLimits::rangesAfterWrites),
+          Map.entry("max-superseded-bytes", ApplyCorpusLimits::supersededBytes),
+          Map.entry(ApplyCorpus.REPLACED_BYTES, ApplyCorpusLimits::replacedBytes),
+          Map.entry("max-kept-value-bytes", ApplyCorpusLimits::keptValueBytes),
+          Map.entry("max-scanned-keys", ApplyCorpusLimits::scannedKeys),
+          Map.entry("max-expired-keys", ApplyCorpusLimits::expiredKeys),
+          Map.entry("max-operations", ApplyCorpusLimits::operations),
+          Map.entry("max-stored-result-bytes", ApplyCorpusLimits::storedResultBytes),
+          Map.entry("max-message-depth", ApplyCorpusLimits::messageDepth),
+          Map.entry("deduplication", ApplyCorpusLimits::deduplication));
 
   private static final int MIB = 1 << 20;
 
@@ -87,7 +82,7 @@ final class ApplyCorpusLimits {
         write("c", "1"));
     log.reject(
         "a transaction over the limit",
-        REQUEST_TOO_LARGE,
+        WRITE_RESPONSE_TOO_LARGE,
         transaction(repeat(exact, mebibytes - 1, larger)));
     log.entry(
         "a transaction at the limit leaves no byte for prev_kv",
@@ -98,7 +93,7 @@ final class ApplyCorpusLimits {
         write("c", "2"));
     log.entry(
         "an entry over the limit, a transaction over it, and the entry at it",
-        List.of(OK, TOO_MANY_REQUESTS, REQUEST_TOO_LARGE, OK),
+        List.of(OK, TOO_MANY_REQUESTS, WRITE_RESPONSE_TOO_LARGE, OK),
         transaction(repeat(exact, mebibytes - 1)),
         transaction(larger),
         transaction(repeat(larger, mebibytes)),
@@ -110,7 +105,7 @@ final class ApplyCorpusLimits {
           read.getRangeEnd().isEmpty() ? "reads of an own put" : "ranges after an own put";
       List<RequestOp> reads = repeat(op(read.toBuilder().setCountOnly(true).build()), mebibytes);
       reads.add(0, op(sized("p", MIB - 200).build()));
-      log.reject(name + ", over the limit", REQUEST_TOO_LARGE, transaction(reads));
+      log.reject(name + ", over the limit", WRITE_RESPONSE_TOO_LARGE, transaction(reads));
       reads.set(0, op(sized("p", MIB - 201).build()));
       log.accept(name + ", at the limit", transaction(reads));
     }
@@ -126,7 +121,9 @@ final class ApplyCorpusLimits {
     log.accept(
         "the ends of the sorted ranges", write(sized("l", sorted)), write(sized("n", sorted + 1)));
     log.reject(
-        "a sorted range over half the limit", REQUEST_TOO_LARGE, transaction(descending("m", "o")));
+        "a sorted range over half the limit",
+        WRITE_RESPONSE_TOO_LARGE,
+        transaction(descending("m", "o")));
     log.accept("a sorted range at half the limit", transaction(descending("l", "n")));
 
     fill(log, "o", half - 2, value, 0);
@@ -136,10 +133,51 @@ final class ApplyCorpusLimits {
         "the ends of the unsorted ranges", write(sized("k", last)), write(sized("p", last + 1)));
     log.reject(
         "one range over the limit",
-        REQUEST_TOO_LARGE,
+        WRITE_RESPONSE_TOO_LARGE,
         transaction(op(range("l", "q"))),
         remove(delete("l", "q").toBuilder().setPrevKv(true).build()));
     log.accept("one range at the limit", transaction(op(range("k", "p"))));
+  }
+
+  /** Each range alone returns little before the transaction, and 1 MiB after its first step. */
+  private static void rangesAfterWrites(ApplyCorpusSection log) {
+    int over = (int) (log.limits().maxResponseBytes() / MIB) + 1;
+    log.accept("a small key before a large one", write("a", "1"), write(sized("b", MIB)));
+    RangeRequest first = range("a", "c").toBuilder().setLimit(1).build();
+    RangeRequest oldest = first.toBuilder().setSortTarget(RangeRequest.SortTarget.MOD).build();
+    RangeRequest changed = range("a", "c").toBuilder().setMinModRevision(1_000).build();
+    log.accept("writes outside the range", transaction(after(op(delete("c", "d")), first, over)));
+    log.reject(
+        "a deletion moves the large key into the limit",
+        WRITE_RESPONSE_TOO_LARGE,
+        transaction(after(op(delete("a")), first, over)));
+    log.reject(
+        "a put changes the order",
+        WRITE_RESPONSE_TOO_LARGE,
+        transaction(after(op(put("a", "2")), oldest, over)));
+    log.reject(
+        "a kept value may pass the filter",
+        WRITE_RESPONSE_TOO_LARGE,
+        transaction(after(op(key("b").setIgnoreValue(true).build()), changed, over)));
+    log.accept("below the limit", transaction(after(op(delete("a")), first, over - 2)));
+  }
+
+  private static List<RequestOp> after(RequestOp write, RangeRequest read, int reads) {
+    List<RequestOp> operations = repeat(op(read), reads);
+    operations.add(0, write);
+    return operations;
+  }
+
+  /** The branch that does not run counts too. */
+  private static void operations(ApplyCorpusSection log) {
+    List<RequestOp> unused = repeat(op(range("a")), log.limits().maxOperations() - 2);
+    log.entry(
+        "a transaction reaches the limit; the next must wait, but a put need not",
+        List.of(OK, OK, TOO_MANY_REQUESTS, OK),
+        new Command.Txn(txn(List.of(), List.of(op(put("a", "1"))), unused)),
+        transaction(op(put("a", "2"))),
+        transaction(op(put("a", "3"))),
+        write("a", "4"));
   }
 
   private static void supersededBytes(ApplyCorpusSection log) {
@@ -184,7 +222,7 @@ final class ApplyCorpusLimits {
     }
     log.accept("one more byte", write("b", "1"));
     puts.add(op(put("b", "")));
-    log.reject("over the limit", REQUEST_TOO_LARGE, transaction(puts));
+    log.reject("over the limit", TXN_REPLACES_TOO_MUCH, transaction(puts));
     log.accept("at the limit", transaction(puts.subList(0, puts.size() - 1)));
   }
 
@@ -197,7 +235,7 @@ final class ApplyCorpusLimits {
     log.accept("two keys of one byte", write("b", "1"), write("c", "1"));
     puts.add(op(key("b").setIgnoreValue(true).build()));
     puts.add(op(key("c").setIgnoreValue(true).build()));
-    log.reject("a put over the limit", REQUEST_TOO_LARGE, transaction(puts));
+    log.reject("a put over the limit", TXN_KEEPS_TOO_MUCH, transaction(puts));
     log.accept("a put at the limit", transaction(puts.subList(0, puts.size() - 1)));
   }
 
@@ -211,7 +249,7 @@ final class ApplyCorpusLimits {
     log.accept("a key to scan", write("a", "1"));
     log.accept("at the limit", transaction(operations));
     operations.add(descending("a", ""));
-    log.reject("over the limit", REQUEST_TOO_LARGE, transaction(operations));
+    log.reject("over the limit", TXN_SCANS_TOO_MUCH, transaction(operations));
   }
 
   private static void expiredKeys(ApplyCorpusSection log) {

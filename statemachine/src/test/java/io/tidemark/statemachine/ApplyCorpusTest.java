@@ -42,7 +42,8 @@ final class ApplyCorpusTest {
           "max-scanned-keys",
           "max-expired-keys",
           "max-stored-result-bytes",
-          "leases");
+          "leases",
+          "max-operations");
 
   /** The sections that write tens of megabytes or more. */
   private static final Set<String> LARGE =
@@ -183,7 +184,8 @@ final class ApplyCorpusTest {
               limits.maxScannedKeys() + deltas[4],
               limits.maxExpiredKeys() + deltas[5],
               limits.maxStoredResultBytes() + deltas[6],
-              limits.maxLeaseTtlSeconds() + deltas[7]);
+              limits.maxLeaseTtlSeconds() + deltas[7],
+              limits.maxOperations() + deltas[8]);
       List<FeatureLevel> levels = new ArrayList<>(BUILD.levels());
       levels.set(
           levels.size() - 1,

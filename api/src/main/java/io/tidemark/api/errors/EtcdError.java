@@ -107,7 +107,23 @@ public enum EtcdError {
   READ_REPLICA_NOT_SUPPORTED(
       67,
       Code.FAILED_PRECONDITION,
-      "etcdserver: read replicas need feature level 2; finish the upgrade of all members first");
+      "etcdserver: read replicas need feature level 2; finish the upgrade of all members first"),
+  WRITE_RESPONSE_TOO_LARGE(
+      68,
+      Code.INVALID_ARGUMENT,
+      "etcdserver: request is too large: it would return too much data; omit prev_kv, or read the ranges separately"),
+  TXN_KEEPS_TOO_MUCH(
+      69,
+      Code.INVALID_ARGUMENT,
+      "etcdserver: request is too large: it keeps too much data with ignore_value; split the transaction"),
+  TXN_REPLACES_TOO_MUCH(
+      70,
+      Code.INVALID_ARGUMENT,
+      "etcdserver: request is too large: it overwrites too much data; split the transaction"),
+  TXN_SCANS_TOO_MUCH(
+      71,
+      Code.INVALID_ARGUMENT,
+      "etcdserver: request is too large: its ranges scan too many keys; read them separately");
 
   private static final EtcdError[] BY_ID = index();
 

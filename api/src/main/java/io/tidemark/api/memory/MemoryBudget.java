@@ -158,6 +158,18 @@ public record MemoryBudget(long totalBytes, Heap heap, long networkBytes, long s
       return Long.highestOneBit(Math.min(bytes / 32, 16 * MIB));
     }
 
+    /**
+     * Returns the size of an entry's cache of stored values, and of its write batch on the heap.
+     */
+    public long applyBufferBytes() {
+      return Math.min(bytes / 32, 8 * MIB);
+    }
+
+    /** Returns the number of values that may be read together before their sizes are known. */
+    public int multiGetKeys() {
+      return (int) Math.max(2, Math.min(bytes / 16 / (2 * MIB), 16));
+    }
+
     /** Returns the size of the cache of the keys that are attached to leases. */
     public long leaseCacheBytes() {
       return Math.min(bytes / 64, 32 * MIB);

@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongConsumer;
 
 /**
  * Runs one batch of physical compaction: scans a bounded number of {@code events} rows and deletes
@@ -34,15 +35,26 @@ public final class CompactionBatchRunner {
   private static final int RANGE_DELETE_THRESHOLD = 64;
 
   /** Bounds the keys that a batch holds in memory; one key can be as large as a request. */
-  private static final long MAX_KEY_BYTES = 4L * 1024 * 1024;
+  private static final long MAX_KEY_BYTES = 1024 * 1024;
 
   private final RocksDbBackend backend;
   private final int maxRows;
   private final CompactionListener listener;
+  private final LongConsumer onBatchWritten;
   private long freedBytes;
   private final AtomicLong removedVersions = new AtomicLong();
 
-  public CompactionBatchRunner(RocksDbBackend backend, int maxRows, CompactionListener listener) {
+  /**
+   * Creates a runner.
+   *
+   * @param onBatchWritten receives the size in bytes of each batch; may block to apply backpressure
+   */
+  public CompactionBatchRunner(
+      RocksDbBackend backend,
+      int maxRows,
+      CompactionListener listener,
+      LongConsumer onBatchWritten) {
+    this.onBatchWritten = onBatchWritten;
     this.backend = backend;
     this.maxRows = maxRows;
     this.listener = listener;
@@ -115,6 +127,7 @@ public final class CompactionBatchRunner {
     listener.beforeBatch(!next.isInProgress());
     backend.write(batch.toBytes());
     listener.afterBatch(!next.isInProgress());
+    onBatchWritten.accept(batch.size());
     return next;
   }
 

@@ -15,6 +15,7 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -54,12 +55,14 @@ public final class HistoryCompactor implements AutoCloseable {
       LongSupplier logicalBytes,
       String memberName,
       CompactionListener listener,
+      LongConsumer onBatchWritten,
       Consumer<Throwable> failureHandler) {
     this.manualCompactions =
         new ManualCompactionScheduler(
             backend, limits.reclaimThresholdBytes(), logicalBytes, memberName, failureHandler);
     this.limits = limits;
-    this.batchRunner = new CompactionBatchRunner(backend, limits.compactionBatchRows(), listener);
+    this.batchRunner =
+        new CompactionBatchRunner(backend, limits.compactionBatchRows(), listener, onBatchWritten);
     this.state = state;
     this.failureHandler = failureHandler;
     this.thread = DaemonThreads.create("tidemark-" + memberName + "-compaction", this::run);

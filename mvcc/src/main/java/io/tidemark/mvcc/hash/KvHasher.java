@@ -130,7 +130,11 @@ public final class KvHasher implements AutoCloseable {
     byte[] key = iterator.key();
     byte[] row = iterator.value();
     long main = KeyCodec.historyRevision(key);
-    if (main <= revision && VersionedValue.supersededAt(row) > oldestRevision()) {
+    long supersededAt = VersionedValue.supersededAt(row);
+    // A row that was written ahead of its entry repeats a version that is still in latest.
+    if (main <= revision
+        && supersededAt > oldestRevision()
+        && supersededAt <= reader.state().revision()) {
       add(VERSION_ROW, KeyCodec.historyUserKey(key), VersionedValue.decodeHistoryRow(main, row));
     }
     return true;

@@ -4,7 +4,6 @@ import com.google.protobuf.ByteString;
 import io.tidemark.mvcc.model.KeyComparator;
 import io.tidemark.mvcc.model.StoredRecord;
 import io.tidemark.mvcc.read.StoreReader;
-import io.tidemark.mvcc.read.ValueScanner;
 import io.tidemark.mvcc.rocksdb.RowIterator;
 import io.tidemark.mvcc.schema.BigEndian;
 import io.tidemark.mvcc.schema.ColumnFamily;
@@ -14,7 +13,6 @@ import io.tidemark.mvcc.schema.RevisionRow;
 import io.tidemark.mvcc.schema.VersionedValue;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
@@ -28,20 +26,14 @@ import org.rocksdb.ReadOptions;
  *
  * <p>Candidates come from {@code retained} for the revisions that physical compaction has
  * processed, and from {@code events} for the rest. Some candidates are no longer visible, which
- * only their {@code latest} or {@code history} rows show. Those rows are fetched in small batches,
- * so that the caller's rate-limiting callback runs often.
+ * only their {@code latest} or {@code history} rows show. Those rows are fetched one revision at a
+ * time, because the order of its sub-revisions is known only once they are read.
  */
 final class RetainedVersionsCursor implements AutoCloseable {
   private static final int SCAN_BATCH_ROWS = 64;
 
-  /**
-   * The rows read per MultiGet; few enough to fit in memory even if every value has the maximum
-   * size.
-   */
-  private static final int FETCH_BATCH_ROWS = 8;
-
-  private static final Comparator<StoredRecord> BY_REVISION =
-      Comparator.comparingLong(StoredRecord::main).thenComparingInt(StoredRecord::sub);
+  private static final int SCAN_BATCH_KEY_BYTES = 1024 * 1024;
+  private static final int FETCHES_PER_THROTTLE = 8;
 
   private static final Comparator<VersionRef> REF_ORDER =
       Comparator.comparingLong(VersionRef::main)
@@ -50,7 +42,6 @@ final class RetainedVersionsCursor implements AutoCloseable {
   private record VersionRef(long main, ByteString key) {}
 
   private final StoreReader reader;
-  private final ValueScanner values;
   private final ReadOptions options;
   private final long end;
 
@@ -70,13 +61,14 @@ final class RetainedVersionsCursor implements AutoCloseable {
   /** The next revision to scan. */
   private long from;
 
+  private long fetches;
+
   RetainedVersionsCursor(StoreReader reader, Runnable throttle) {
-    this.reader = reader;
-    this.values = new ValueScanner(reader);
     this.options = new ReadOptions().setFillCache(false);
     if (reader.snapshot() != null) {
       options.setSnapshot(reader.snapshot());
     }
+    this.reader = new StoreReader(reader.backend(), reader.snapshot(), options, reader.state());
     this.end = Math.max(0, reader.state().compactRevision());
     this.firstUncompactedRevision = Math.min(end, readCompactionPosition(reader, options));
     this.throttle = throttle;
@@ -94,13 +86,13 @@ final class RetainedVersionsCursor implements AutoCloseable {
 
   @Nullable StoredRecord next() {
     while (ready.isEmpty() && (!pendingRefs.isEmpty() || from < end)) {
-      throttle.run();
+      if (fetches++ % FETCHES_PER_THROTTLE == 0) {
+        throttle.run();
+      }
       if (pendingRefs.isEmpty()) {
         pendingRefs.addAll(scanRefs());
       }
-      try (values) {
-        fetch(takeBatch());
-      }
+      fetchNextRevision();
     }
     return ready.poll();
   }
@@ -114,22 +106,25 @@ final class RetainedVersionsCursor implements AutoCloseable {
     long stop = compacted ? firstUncompactedRevision : end;
     Set<VersionRef> found = new TreeSet<>(REF_ORDER);
     int rows = 0;
+    long keyBytes = 0;
     try (RowIterator iterator =
         openIterator(compacted ? ColumnFamily.RETAINED : ColumnFamily.EVENTS, stop)) {
       for (; iterator.isValid(); iterator.next()) {
         byte[] row = iterator.key();
         long main = KeyCodec.mainRevision(row);
-        if (rows >= SCAN_BATCH_ROWS && main >= from) {
+        if ((rows >= SCAN_BATCH_ROWS || keyBytes >= SCAN_BATCH_KEY_BYTES) && main >= from) {
           return found;
         }
         if (compacted) {
           found.add(new VersionRef(main, KeyCodec.retainedUserKey(row)));
+          keyBytes += row.length;
         } else {
           // Skip tombstones: a deleted key is not visible, and one revision may hold millions of
           // them.
           byte[] value = iterator.value();
           if (!RevisionRow.isTombstone(value)) {
             found.add(new VersionRef(main, RevisionRow.copyOfKey(value)));
+            keyBytes += RevisionRow.keyEnd(value);
           }
         }
         rows++;
@@ -140,22 +135,6 @@ final class RetainedVersionsCursor implements AutoCloseable {
     return found;
   }
 
-  /**
-   * Dequeues the next versions to read. Takes whole revisions, because their sub-revision order is
-   * known only once they are read.
-   */
-  private List<VersionRef> takeBatch() {
-    List<VersionRef> taken = new ArrayList<>(FETCH_BATCH_ROWS);
-    long last = 0;
-    while (!pendingRefs.isEmpty()
-        && (taken.size() < FETCH_BATCH_ROWS || pendingRefs.element().main() == last)) {
-      VersionRef ref = pendingRefs.remove();
-      taken.add(ref);
-      last = ref.main();
-    }
-    return taken;
-  }
-
   private RowIterator openIterator(ColumnFamily family, long stop) {
     byte[] start = KeyCodec.revisionLowerBound(from);
     return reader
@@ -163,50 +142,32 @@ final class RetainedVersionsCursor implements AutoCloseable {
         .newIterator(family, reader.snapshot(), start, KeyCodec.revisionLowerBound(stop), false);
   }
 
-  private void fetch(List<VersionRef> taken) {
-    if (taken.isEmpty()) {
-      return;
-    }
-    List<StoredRecord> records = new ArrayList<>(taken.size());
-    List<VersionRef> superseded = new ArrayList<>();
-    List<byte[]> keys = taken.stream().map(ref -> ref.key().toByteArray()).toList();
-    List<byte @Nullable []> newest = reader.backend().multiGet(ColumnFamily.LATEST, keys, options);
-    int at = 0;
-    for (VersionRef ref : taken) {
-      byte[] row = newest.get(at++);
-      if (row == null || BigEndian.getLong(row, 0) != ref.main()) {
-        superseded.add(ref);
-      } else {
-        records.add(toRecord(ref, VersionedValue.decodeLatestRow(row)));
+  private void fetchNextRevision() {
+    List<StoredRecord> records = new ArrayList<>();
+    long main = pendingRefs.isEmpty() ? 0 : pendingRefs.element().main();
+    while (!pendingRefs.isEmpty() && pendingRefs.element().main() == main) {
+      ByteString key = pendingRefs.remove().key();
+      VersionedValue version = findVisible(key, main);
+      if (version != null) {
+        records.add(
+            new StoredRecord(
+                main, version.sub(), false, reader.withValue(version).toKeyValue(key)));
       }
     }
-    fetchSuperseded(superseded, records);
-    records.sort(BY_REVISION);
+    records.sort(Comparator.comparingInt(StoredRecord::sub));
     ready.addAll(records);
   }
 
-  private void fetchSuperseded(List<VersionRef> superseded, Collection<StoredRecord> records) {
-    if (superseded.isEmpty()) {
-      return;
+  /** Returns the version with that mod revision, or null if the compact revision hides it. */
+  private @Nullable VersionedValue findVisible(ByteString key, long main) {
+    byte[] row = reader.backend().get(ColumnFamily.LATEST, key.toByteArray(), options);
+    if (row != null && BigEndian.getLong(row, 0) == main) {
+      return VersionedValue.decodeLatestRow(row);
     }
-    List<byte[]> keys =
-        superseded.stream().map(ref -> KeyCodec.historyKey(ref.key(), ref.main())).toList();
-    List<byte @Nullable []> rows = reader.backend().multiGet(ColumnFamily.HISTORY, keys, options);
-    for (int i = 0; i < rows.size(); i++) {
-      byte[] row = rows.get(i);
-      if (row != null && VersionedValue.supersededAt(row) > end) {
-        VersionRef ref = superseded.get(i);
-        records.add(toRecord(ref, VersionedValue.decodeHistoryRow(ref.main(), row)));
-      }
-    }
-  }
-
-  private StoredRecord toRecord(VersionRef ref, VersionedValue version) {
-    return new StoredRecord(
-        version.modRevision(),
-        version.sub(),
-        false,
-        values.withValue(version).toKeyValue(ref.key()));
+    row = reader.backend().get(ColumnFamily.HISTORY, KeyCodec.historyKey(key, main), options);
+    return row != null && VersionedValue.supersededAt(row) > end
+        ? VersionedValue.decodeHistoryRow(main, row)
+        : null;
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.tidemark.mvcc.model;
 
+import io.tidemark.api.memory.MemoryBudget;
 import java.time.Duration;
 
 /**
@@ -65,6 +66,12 @@ public record MvccLimits(
         128 * MIB,
         256 * MIB,
         MAX_OPEN_FILES);
+  }
+
+  /** Returns the limits for a tool that opens a store, within the memory of its process. */
+  public static MvccLimits offline() {
+    long share = Math.min(MemoryBudget.availableBytes() / 32, 64 * MIB);
+    return defaults().withMemoryBytes(share, share);
   }
 
   /**

@@ -8,8 +8,8 @@ import java.util.Arrays;
 
 /**
  * Iterates over the keys visible at a past revision. It merges the {@code latest} rows that are
- * unchanged since then with the {@code history} rows that were superseded since then. No key is in
- * both sets.
+ * unchanged since then with the {@code history} rows that were superseded since then. A version is
+ * in both sets while the entry that supersedes it is being written, and is returned once.
  */
 final class HistoricalCursor extends KeyValueCursor {
   private final StoreReader reader;
@@ -43,6 +43,9 @@ final class HistoricalCursor extends KeyValueCursor {
     }
     if (!hasCurrent && !hasSuperseded) {
       return false;
+    }
+    if (hasCurrent && hasSuperseded && Arrays.equals(latestKey, supersededKey)) {
+      advanceSuperseded();
     }
     if (hasCurrent && (!hasSuperseded || Arrays.compareUnsigned(latestKey, supersededKey) < 0)) {
       set(latestKey, VersionedValue.decodeLatestRow(latestRow), reader);

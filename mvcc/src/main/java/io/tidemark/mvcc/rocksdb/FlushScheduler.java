@@ -76,7 +76,7 @@ public final class FlushScheduler implements AutoCloseable {
     thread.start();
   }
 
-  /** Records a written entry. Called on the apply thread; never blocks. */
+  /** Records a written batch. Never blocks. */
   public void recordWrite(long entryBytes, int entryCommands) {
     synchronized (lock) {
       boolean wasBehind = isBehind();
@@ -112,21 +112,24 @@ public final class FlushScheduler implements AutoCloseable {
     }
   }
 
-  /** Applies backpressure to a bulk writer by blocking while the flushes are behind. */
-  public void flushIfBehind() {
+  /**
+   * Blocks while the unflushed writes exceed the memory of the memtables, including the half on top
+   * for those that are being flushed. RocksDB alone would accept several times as much.
+   */
+  public void awaitCapacity() {
     synchronized (lock) {
       try {
-        while (isBehind() && flushingBytes > 0) {
+        while (isFull() && flushingBytes > 0) {
           lock.wait();
         }
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
       }
-      if (!isBehind()) {
+      if (!isFull()) {
         return;
       }
     }
-    // No flush is running, because the background thread has not started or has failed.
+    // No flush is running, because the background thread has not woken up yet or has failed.
     flush();
   }
 
@@ -156,6 +159,11 @@ public final class FlushScheduler implements AutoCloseable {
   @GuardedBy("lock")
   private boolean isBehind() {
     return (flushingBytes + unflushedBytes) / BURST_THRESHOLD_FLUSHES >= limits.flushBytes();
+  }
+
+  @GuardedBy("lock")
+  private boolean isFull() {
+    return (flushingBytes + unflushedBytes) * 2 / 3 >= limits.memtablesTotalBytes();
   }
 
   @GuardedBy("lock")

@@ -61,15 +61,6 @@ public record CompactionState(
     return row;
   }
 
-  /**
-   * Returns the state of a bulk-loaded store, which has no {@code events} rows below its compact
-   * revision.
-   */
-  public static CompactionState forBulkLoad(long compactRevision) {
-    long finishedRevision = compactRevision - 1;
-    return new CompactionState(finishedRevision, finishedRevision, compactRevision, 0, 0, 0, 0);
-  }
-
   public boolean isInProgress() {
     return targetRevision > finishedRevision;
   }

@@ -1,6 +1,7 @@
 package io.tidemark.mvcc.txn;
 
 import com.google.protobuf.ByteString;
+import io.tidemark.api.memory.MemoryBudget;
 import io.tidemark.mvcc.model.CompactedException;
 import io.tidemark.mvcc.model.FutureRevisionException;
 import io.tidemark.mvcc.model.KeyComparator;
@@ -36,17 +37,14 @@ public final class KeyOverlay implements RevisionReader {
    */
   public static final long LATEST = Long.MAX_VALUE;
 
-  /**
-   * The keys per MultiGet. Small, because all its values are on the heap together and each may take
-   * 1/128 of the heap.
-   */
-  private static final int PREFETCH_BATCH_SIZE = 16;
+  /** The keys per MultiGet, whose values are in memory together. */
+  private static final int PREFETCH_BATCH_SIZE = MemoryBudget.Heap.current().multiGetKeys();
 
   /**
    * Bounds the committed values that a transaction caches; further values are read again when
    * needed.
    */
-  private static final long MAX_CACHED_VALUE_BYTES = 8L * 1024 * 1024;
+  private static final long MAX_CACHED_VALUE_BYTES = MemoryBudget.Heap.current().applyBufferBytes();
 
   private final StoreReader base;
   private final RecentWriteCache recentWrites;
@@ -199,8 +197,8 @@ public final class KeyOverlay implements RevisionReader {
     return revision;
   }
 
-  public void incrementRevision() {
-    revision++;
+  public void setRevision(long newRevision) {
+    revision = newRevision;
   }
 
   public long compactRevision() {

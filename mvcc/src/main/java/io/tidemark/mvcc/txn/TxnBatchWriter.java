@@ -1,7 +1,9 @@
 package io.tidemark.mvcc.txn;
 
 import com.google.protobuf.ByteString;
+import io.tidemark.api.memory.MemoryBudget;
 import io.tidemark.mvcc.count.CountBucketWriter;
+import io.tidemark.mvcc.count.CountKeyCodec;
 import io.tidemark.mvcc.count.CountRollupRowWriter;
 import io.tidemark.mvcc.count.KeyCountDeltas;
 import io.tidemark.mvcc.model.StorageException;
@@ -9,7 +11,6 @@ import io.tidemark.mvcc.rocksdb.OffHeapWriteBatch;
 import io.tidemark.mvcc.rocksdb.RocksDbBackend;
 import io.tidemark.mvcc.rocksdb.SerializedWriteBatch;
 import io.tidemark.mvcc.schema.ColumnFamily;
-import io.tidemark.mvcc.schema.CompactionState;
 import io.tidemark.mvcc.schema.KeyCodec;
 import io.tidemark.mvcc.schema.RevisionRow;
 import io.tidemark.mvcc.schema.StoreState;
@@ -18,12 +19,16 @@ import io.tidemark.mvcc.schema.VersionedValue;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** Encodes the changes of a transaction as the rows of one write batch, and tracks their size. */
 public final class TxnBatchWriter {
   /** A larger batch spills to native memory. */
-  private static final int MAX_HEAP_BYTES = 8 * 1024 * 1024;
+  private static final long MAX_HEAP_BYTES = MemoryBudget.Heap.current().applyBufferBytes();
+
+  /** The size of the values that one batch copies to {@code history}. */
+  private static final int MAX_COPIED_BYTES = 2 * 1024 * 1024;
 
   private final RocksDbBackend backend;
   private final SerializedWriteBatch batch;
@@ -31,11 +36,13 @@ public final class TxnBatchWriter {
   private final int historyId;
   private final int eventsId;
   private final int keysId;
-  private final int retainedId;
   private final int countId;
   private @Nullable OffHeapWriteBatch offHeapBatch;
   private long addedBytes;
   private boolean keySetChanged;
+
+  /** The superseded versions up to this mod revision have their {@code history} rows already. */
+  private long historyWrittenUpTo;
 
   /**
    * Creates a writer.
@@ -50,7 +57,6 @@ public final class TxnBatchWriter {
     this.historyId = backend.columnFamilyId(ColumnFamily.HISTORY);
     this.eventsId = backend.columnFamilyId(ColumnFamily.EVENTS);
     this.keysId = backend.columnFamilyId(ColumnFamily.KEYS);
-    this.retainedId = backend.columnFamilyId(ColumnFamily.RETAINED);
     this.countId = backend.columnFamilyId(ColumnFamily.COUNT);
   }
 
@@ -68,11 +74,56 @@ public final class TxnBatchWriter {
   }
 
   /**
+   * If the events supersede more stored values than one batch should copy, writes the {@code
+   * history} rows of the committed versions now, in small batches. Such a row has no effect while
+   * its version is still in {@code latest}, so the transaction remains atomic. Must be called
+   * first.
+   *
+   * @param committedRevision the revision before the transaction
+   * @param onBatchWritten receives the size in bytes of each batch; may block to apply backpressure
+   */
+  public void writeHistoryAhead(
+      List<WriteEvent> events, long committedRevision, LongConsumer onBatchWritten) {
+    long copiedBytes = 0;
+    for (WriteEvent event : events) {
+      VersionedValue previous = event.previous();
+      if (previous != null && event.supersedes() && !previous.separated()) {
+        copiedBytes += previous.valueBytes();
+      }
+    }
+    if (copiedBytes <= MAX_COPIED_BYTES) {
+      return;
+    }
+    historyWrittenUpTo = committedRevision;
+    for (WriteEvent event : events) {
+      VersionedValue previous = event.previous();
+      if (previous == null || !event.supersedes() || previous.modRevision() > committedRevision) {
+        continue;
+      }
+      // The row may exist after a crash, and SingleDelete requires that it is written only once.
+      long supersededAt = event.version().modRevision();
+      byte[] row =
+          backend.get(
+              ColumnFamily.HISTORY, KeyCodec.historyKey(event.key(), previous.modRevision()));
+      if (row == null || VersionedValue.supersededAt(row) != supersededAt) {
+        putHistoryRow(event.key(), previous, supersededAt);
+      }
+      if (batch.size() >= MAX_COPIED_BYTES / 2) {
+        backend.write(batch.toBytes());
+        onBatchWritten.accept(batch.size());
+        batch.clear();
+      }
+    }
+  }
+
+  /**
    * Writes the events, their separated values and the versions that they supersede.
    *
    * @param changed the versions of the keys in {@code events}
+   * @param splitsRevision whether another batch has events of one of these revisions
    */
-  public void writeEvents(List<WriteEvent> events, Map<ByteString, VersionChain> changed) {
+  public void writeEvents(
+      List<WriteEvent> events, Map<ByteString, VersionChain> changed, boolean splitsRevision) {
     KeyCountDeltas deltas =
         new KeyCountDeltas(
             (key, value) -> {
@@ -85,8 +136,17 @@ public final class TxnBatchWriter {
       deltas.record(
           version.modRevision(), event.key(), event.previous() != null, !version.tombstone());
       VersionedValue previous = event.previous();
-      if (previous != null && event.supersedes()) {
-        putHistoryRow(event.key(), previous, event.version().modRevision());
+      if (splitsRevision) {
+        // Give each key its own row, which a later change of the key in this revision replaces.
+        if ((previous == null) == version.tombstone()) {
+          batch.delete(
+              countId,
+              CountKeyCodec.rollupKey(0, version.modRevision(), event.key().toByteArray()));
+        }
+        deltas.finish();
+      }
+      if (previous != null && event.supersedes() && previous.modRevision() > historyWrittenUpTo) {
+        putHistoryRow(event.key(), previous, version.modRevision());
       }
       // A version that is replaced within its revision is never superseded, so compaction would not
       // find its row in values. Its value stays in the event.
@@ -155,18 +215,6 @@ public final class TxnBatchWriter {
   }
 
   /**
-   * Lists the version of {@code key} at revision {@code main} in the {@code retained} column
-   * family, so that a backup finds it although it is below the compact revision.
-   */
-  public void putRetained(ByteString key, long main) {
-    batch.beginPut(retainedId, KeyCodec.retainedKey(main, key), 0);
-  }
-
-  public void deleteRetained(ByteString key, long main) {
-    batch.delete(retainedId, KeyCodec.retainedKey(main, key));
-  }
-
-  /**
    * Stores which keys of a large deletion remain to be deleted, or removes that record if none are
    * left.
    */
@@ -179,13 +227,10 @@ public final class TxnBatchWriter {
     }
   }
 
-  public void putCompactionState(CompactionState state) {
-    batch.put(backend.columnFamilyId(ColumnFamily.META), CompactionState.key(), state.encode());
-  }
-
   public void tablePut(byte[] tableKey, ByteString value) {
     batch.beginPut(backend.columnFamilyId(ColumnFamily.SYSTEM), tableKey, value.size());
     batch.append(value);
+    spillIfFull();
   }
 
   public void tableDelete(byte[] tableKey) {
@@ -244,7 +289,6 @@ public final class TxnBatchWriter {
     } else {
       batch.append(previous.isValueLoaded() ? previous.value() : readStoredValue(key));
     }
-    addedBytes += previous.historyRowBytes(key);
   }
 
   /** Reads the value of the key's committed version. */
@@ -289,6 +333,9 @@ public final class TxnBatchWriter {
       batch.append(version.value());
     }
     addedBytes += RevisionRow.accountedBytes(event.key().size());
+    if (previous != null && event.supersedes()) {
+      addedBytes += previous.historyRowBytes(event.key());
+    }
   }
 
   private static long latestVersionBytes(ByteString key, VersionedValue version) {

@@ -88,7 +88,7 @@ public final class OfflineBackup {
       Path member, InitialCluster initialCluster, ViewWriter writer) throws IOException {
     try (OfflineLog log = OfflineLog.open(member.resolve("raft"), initialCluster.clusterId());
         LocalReplica replica =
-            LogReplayer.openStore(member, initialCluster, MvccLimits.defaults(), "backup")) {
+            LogReplayer.openStore(member, initialCluster, MvccLimits.offline(), "backup")) {
       LogReplayer.replay(log, replica);
       try (ReadView view = replica.view()) {
         writer.write(view);

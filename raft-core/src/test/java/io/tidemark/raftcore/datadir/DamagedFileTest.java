@@ -203,8 +203,7 @@ final class DamagedFileTest {
 
   /** Creates a store as a restore does. The module {@code backup} depends on this one. */
   private static Path load(ReadView view, Path store, InitialCluster cluster) {
-    try (BulkLoader loader =
-            BulkLoader.create(store, MvccLimits.defaults(), -1, (l, key, from, to) -> {});
+    try (BulkLoader loader = BulkLoader.create(store, MvccLimits.defaults(), -1);
         BackupCursor records = view.backupCursor(() -> {})) {
       for (StoredRecord next = records.next(); next != null; next = records.next()) {
         loader.add(next);

@@ -70,7 +70,7 @@ public final class CommandApplier implements Command.Visitor<CommandResult> {
       KvCounters counters) {
     ApplyLimits limits = clusterVersion.version().level().limits();
     this.clusterVersion = clusterVersion;
-    this.budget = new ApplyBudget(limits);
+    this.budget = new ApplyBudget(clusterVersion.version().level());
     this.counters = counters;
     this.txn = txn;
     this.kvView = new WriteTxnKvView(txn, Long.MAX_VALUE);
@@ -158,6 +158,9 @@ public final class CommandApplier implements Command.Visitor<CommandResult> {
 
   @Override
   public CommandResult txn(Command.Txn command) {
+    if (!budget.tryReserveOperations(RequestValidator.countOperations(command.request()))) {
+      return rejected(EtcdError.TOO_MANY_REQUESTS);
+    }
     EtcdError validationError = RequestValidator.validateTxn(command.request());
     if (validationError != null) {
       return rejected(validationError);

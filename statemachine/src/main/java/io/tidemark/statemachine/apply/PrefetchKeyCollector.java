@@ -18,6 +18,9 @@ import java.util.TreeSet;
  * evaluated yet.
  */
 public final class PrefetchKeyCollector implements Command.Visitor<PrefetchKeyCollector> {
+  /** An entry may name many more keys than its limits let it use. */
+  private static final int MAX_KEYS = 8_192;
+
   private final NavigableSet<ByteString> keys = new TreeSet<>(KeyComparator::compare);
 
   private final LeaseTable leases;
@@ -33,7 +36,9 @@ public final class PrefetchKeyCollector implements Command.Visitor<PrefetchKeyCo
   public static Collection<ByteString> collect(List<Command> commands, LeaseTable leases) {
     PrefetchKeyCollector collector = new PrefetchKeyCollector(leases);
     for (Command command : commands) {
-      command.accept(collector);
+      if (collector.keys.size() < MAX_KEYS) {
+        command.accept(collector);
+      }
     }
     return collector.keys;
   }

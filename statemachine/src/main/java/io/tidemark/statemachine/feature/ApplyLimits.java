@@ -4,12 +4,12 @@ package io.tidemark.statemachine.feature;
  * The limits that decide the outcome of a command when it is applied. They belong to a {@link
  * FeatureLevel} and ignore a member's flags and memory, so that all members reach the same outcome.
  *
- * @param maxResponseBytes the total size of an entry's responses. The minimum heap of 192 MiB must
- *     also hold the Raft log cache and the batch.
+ * @param maxResponseBytes the total size of an entry's responses. They are on the heap until the
+ *     entry is committed.
  * @param maxSupersededBytes once an entry has replaced or deleted this many bytes, its remaining
  *     commands must be proposed again
- * @param maxReplacedBytes the total size of the values that one transaction overwrites. They are
- *     moved to the history in the same write, which needs twice their size in memory.
+ * @param maxReplacedBytes the total size of the values that one transaction overwrites. Moving them
+ *     to the history blocks all other writes.
  * @param maxKeptValueBytes the total size of the values that one transaction keeps with {@code
  *     ignore_value}, which it holds on the heap
  * @param maxScannedKeys the number of keys that the ranges of one transaction may scan. A scan
@@ -18,6 +18,8 @@ package io.tidemark.statemachine.feature;
  *     expiries must be proposed again
  * @param maxStoredResultBytes the size up to which an entry's results are stored for deduplication
  * @param maxLeaseTtlSeconds the largest TTL of a lease
+ * @param maxOperations the operations and compares of an entry's transactions, including nested
+ *     ones. A transaction that exceeds it must be proposed again, unless it is the entry's first.
  */
 public record ApplyLimits(
     long maxResponseBytes,
@@ -27,7 +29,8 @@ public record ApplyLimits(
     long maxScannedKeys,
     int maxExpiredKeys,
     int maxStoredResultBytes,
-    long maxLeaseTtlSeconds) {
+    long maxLeaseTtlSeconds,
+    int maxOperations) {
 
   ApplyLimits withMaxLeaseTtlSeconds(long seconds) {
     return new ApplyLimits(
@@ -38,6 +41,7 @@ public record ApplyLimits(
         maxScannedKeys,
         maxExpiredKeys,
         maxStoredResultBytes,
-        seconds);
+        seconds,
+        maxOperations);
   }
 }

@@ -1,6 +1,7 @@
 package io.tidemark.statemachine.feature;
 
 import com.google.protobuf.ByteString;
+import io.tidemark.api.errors.EtcdError;
 import io.tidemark.statemachine.command.EntryCodec;
 import java.util.Collections;
 import java.util.HashSet;
@@ -41,18 +42,29 @@ public record FeatureLevel(
               /* maxScannedKeys= */ 4_000_000,
               /* maxExpiredKeys= */ 2048,
               /* maxStoredResultBytes= */ 64 << 10,
-              /* maxLeaseTtlSeconds= */ 9_000_000_000L),
+              /* maxLeaseTtlSeconds= */ 9_000_000_000L,
+              /* maxOperations= */ Integer.MAX_VALUE),
           /* separatesLargeValues= */ false);
 
   /**
    * Adds read replicas, policies and the time of entries, and changes how large values are stored.
+   * Its limits let every entry fit into a member with 256 MiB.
    */
   public static final FeatureLevel LEVEL_2 =
       new FeatureLevel(
           2,
           "0.2",
           LEVEL_1.commandKindsWith(15, 20),
-          LEVEL_1.limits,
+          new ApplyLimits(
+              /* maxResponseBytes= */ 16L << 20,
+              /* maxSupersededBytes= */ 4L << 20,
+              /* maxReplacedBytes= */ 512L << 20,
+              /* maxKeptValueBytes= */ 8L << 20,
+              /* maxScannedKeys= */ 4_000_000,
+              /* maxExpiredKeys= */ 2048,
+              /* maxStoredResultBytes= */ 64 << 10,
+              /* maxLeaseTtlSeconds= */ 9_000_000_000L,
+              /* maxOperations= */ 32_768),
           /* separatesLargeValues= */ true);
 
   public FeatureLevel {
@@ -68,6 +80,19 @@ public record FeatureLevel(
   /** Returns whether a new entry carries the time at which it is proposed. */
   public boolean stampsEntries() {
     return number >= LEVEL_2.number;
+  }
+
+  /**
+   * Returns whether the response limit counts what a transaction's earlier steps add to its ranges:
+   * values kept with {@code ignore_value}, and keys that move up into a range's limit.
+   */
+  public boolean boundsRangesAfterWrites() {
+    return number >= LEVEL_2.number;
+  }
+
+  /** Returns the error for a write that exceeds a limit. Level 1 does not name the cause. */
+  public EtcdError tooLarge(EtcdError cause) {
+    return number >= LEVEL_2.number ? cause : EtcdError.REQUEST_TOO_LARGE;
   }
 
   /**

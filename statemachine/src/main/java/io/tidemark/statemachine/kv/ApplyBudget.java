@@ -2,6 +2,7 @@ package io.tidemark.statemachine.kv;
 
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.statemachine.feature.ApplyLimits;
+import io.tidemark.statemachine.feature.FeatureLevel;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,16 +17,27 @@ import org.jspecify.annotations.Nullable;
  * command again.
  */
 public final class ApplyBudget {
-
+  private final FeatureLevel level;
   private final ApplyLimits limits;
   private long responseBytes;
+  private long operations;
 
-  public ApplyBudget(ApplyLimits limits) {
-    this.limits = limits;
+  public ApplyBudget(FeatureLevel level) {
+    this.level = level;
+    this.limits = level.limits();
   }
 
-  ApplyLimits limits() {
-    return limits;
+  FeatureLevel level() {
+    return level;
+  }
+
+  /** Reserves the operations of a transaction, or returns false if it must be proposed again. */
+  public boolean tryReserveOperations(int count) {
+    if (operations > 0 && operations + count > limits.maxOperations()) {
+      return false;
+    }
+    operations += count;
+    return true;
   }
 
   /**
@@ -34,7 +46,7 @@ public final class ApplyBudget {
    */
   public @Nullable EtcdError tryReserve(long bytes) {
     if (bytes > limits.maxResponseBytes()) {
-      return EtcdError.REQUEST_TOO_LARGE;
+      return level.tooLarge(EtcdError.WRITE_RESPONSE_TOO_LARGE);
     }
     if (responseBytes + bytes > limits.maxResponseBytes()) {
       return EtcdError.TOO_MANY_REQUESTS;

@@ -7,10 +7,14 @@ import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.mvcc.model.KeyComparator;
 import io.tidemark.mvcc.model.KeyRange;
+import io.tidemark.mvcc.model.KeyRangeSet;
 import io.tidemark.mvcc.model.RangeQuery;
 import io.tidemark.mvcc.model.ResponseTooLargeException;
 import io.tidemark.mvcc.model.RevisionException;
+import io.tidemark.mvcc.model.SortOrder;
+import io.tidemark.mvcc.model.SortTarget;
 import io.tidemark.statemachine.feature.ApplyLimits;
+import io.tidemark.statemachine.feature.FeatureLevel;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.function.LongPredicate;
@@ -39,6 +43,7 @@ public final class TxnValidator implements TxnPlan.Step.Visitor<Boolean> {
   /** The cost of counting the keys between two deleted ranges, in scanned keys. */
   private static final long GAP_SCAN_COST = 16;
 
+  private final FeatureLevel level;
   private final ApplyLimits limits;
   private final KvView before;
   private final LongPredicate leaseExists;
@@ -46,6 +51,7 @@ public final class TxnValidator implements TxnPlan.Step.Visitor<Boolean> {
   /** The widest open-ended delete so far. */
   private @Nullable KeyRange widestOpenEndedDelete;
 
+  private final KeyRangeSet deletedRanges = new KeyRangeSet();
   private long scannedKeys;
   private long keptValueBytes;
   private long deletes;
@@ -61,8 +67,9 @@ public final class TxnValidator implements TxnPlan.Step.Visitor<Boolean> {
 
   private @Nullable EtcdError error;
 
-  private TxnValidator(ApplyLimits limits, KvView before, LongPredicate leaseExists) {
-    this.limits = limits;
+  private TxnValidator(FeatureLevel level, KvView before, LongPredicate leaseExists) {
+    this.level = level;
+    this.limits = level.limits();
     this.before = before;
     this.leaseExists = leaseExists;
   }
@@ -77,7 +84,7 @@ public final class TxnValidator implements TxnPlan.Step.Visitor<Boolean> {
    */
   public static @Nullable EtcdError validate(
       TxnPlan plan, KvView before, LongPredicate leaseExists, ApplyBudget budget) {
-    TxnValidator validator = new TxnValidator(budget.limits(), before, leaseExists);
+    TxnValidator validator = new TxnValidator(budget.level(), before, leaseExists);
     if (validator.nested(plan)) {
       validator.checkReplacedBytes();
     }
@@ -91,7 +98,7 @@ public final class TxnValidator implements TxnPlan.Step.Visitor<Boolean> {
     RevisionException revisionError = RangeEvaluator.checkRevisionInTxn(request, before);
     error = revisionError == null ? null : RangeEvaluator.toEtcdError(revisionError);
     RangeQuery query = RangeEvaluator.toQuery(request);
-    return error == null && checkScanLimit(query) && checkResponseSize(query);
+    return error == null && checkScanLimit(query) && checkResponseSize(widen(query));
   }
 
   @Override
@@ -102,16 +109,21 @@ public final class TxnValidator implements TxnPlan.Step.Visitor<Boolean> {
         && !keyExists(request.getKey())) {
       error = EtcdError.KEY_NOT_FOUND;
     }
+    long bytes = KV_OVERHEAD_BYTES + request.getKey().size() + request.getValue().size();
     if (error == null && request.getIgnoreValue()) {
       // Check before adding, so that a single value of any size is allowed.
-      error = keptValueBytes > limits.maxKeptValueBytes() ? EtcdError.REQUEST_TOO_LARGE : null;
-      keptValueBytes += before.valueBytes(request.getKey());
+      error =
+          keptValueBytes > limits.maxKeptValueBytes()
+              ? level.tooLarge(EtcdError.TXN_KEEPS_TOO_MUCH)
+              : null;
+      long kept = before.valueBytes(request.getKey());
+      keptValueBytes += kept;
+      bytes += level.boundsRangesAfterWrites() ? kept : 0;
     }
     boolean fits =
         error == null
             && (!request.getPrevKv()
                 || checkResponseSize(RangeQuery.of(KeyRange.single(request.getKey()), 0)));
-    long bytes = KV_OVERHEAD_BYTES + request.getKey().size() + request.getValue().size();
     putBytes += bytes;
     putBytesByKey.put(request.getKey(), bytes);
     return fits;
@@ -124,17 +136,60 @@ public final class TxnValidator implements TxnPlan.Step.Visitor<Boolean> {
       widestOpenEndedDelete = range;
     }
     deletes++;
+    deletedRanges.add(range);
     return (!request.getPrevKv() || checkResponseSize(RangeQuery.of(range, 0)));
+  }
+
+  /**
+   * Returns a query whose result before the transaction includes every stored key that {@code
+   * query} can return after the earlier steps. Each key that they put or delete can make room for
+   * another one, of any size, within the query's limit.
+   */
+  private RangeQuery widen(RangeQuery query) {
+    KeyRange range = query.range();
+    if (!level.boundsRangesAfterWrites()
+        || query.limit() == 0
+        || query.revision() > 0
+        || range.isSingle()
+        || range.isEmpty()) {
+      return query;
+    }
+    long displaced = putBytesByKey.keySet().stream().filter(range::contains).count();
+    if (deletes > 0) {
+      displaced += count(range);
+      for (KeyRange remaining : deletedRanges.complementIn(range)) {
+        displaced -= count(remaining);
+      }
+    }
+    if (displaced == 0) {
+      return query;
+    }
+    // Without an order or filters, any of the first limit + 1 keys may be returned.
+    boolean byKey = query.order() == SortOrder.NONE && query.bounds().isUnset();
+    return new RangeQuery(
+        range,
+        0,
+        Math.min(query.limit(), Integer.MAX_VALUE) + displaced + 1,
+        query.order(),
+        byKey ? SortTarget.KEY : query.target(),
+        query.keysOnly() && query.target() != SortTarget.VALUE,
+        query.countOnly(),
+        query.bounds());
+  }
+
+  private long count(KeyRange range) {
+    return before.range(RangeQuery.count(range)).count();
   }
 
   private boolean checkScanLimit(RangeQuery query) {
     if (query.requiresFullScan()) {
-      scannedKeys += before.range(RangeQuery.count(query.range())).count();
+      scannedKeys += count(query.range());
     }
     if (!query.range().isSingle()) {
       scannedKeys += deletes * GAP_SCAN_COST;
     }
-    error = scannedKeys > limits.maxScannedKeys() ? EtcdError.REQUEST_TOO_LARGE : null;
+    error =
+        scannedKeys > limits.maxScannedKeys() ? level.tooLarge(EtcdError.TXN_SCANS_TOO_MUCH) : null;
     return error == null;
   }
 
@@ -147,7 +202,7 @@ public final class TxnValidator implements TxnPlan.Step.Visitor<Boolean> {
     for (ByteString key : putBytesByKey.keySet()) {
       remaining -= before.valueBytes(key);
       if (remaining < 0) {
-        error = EtcdError.REQUEST_TOO_LARGE;
+        error = level.tooLarge(EtcdError.TXN_REPLACES_TOO_MUCH);
         return;
       }
     }
@@ -170,7 +225,7 @@ public final class TxnValidator implements TxnPlan.Step.Visitor<Boolean> {
     }
     error =
         responseBytes + rangeReads * putBytes > limits.maxResponseBytes()
-            ? EtcdError.REQUEST_TOO_LARGE
+            ? level.tooLarge(EtcdError.WRITE_RESPONSE_TOO_LARGE)
             : null;
     return error == null;
   }

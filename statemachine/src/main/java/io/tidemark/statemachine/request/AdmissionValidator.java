@@ -8,6 +8,7 @@ import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.api.etcdserverpb.RequestOp;
 import io.tidemark.api.etcdserverpb.TxnRequest;
+import io.tidemark.statemachine.feature.FeatureLevel;
 import java.util.List;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -44,6 +45,12 @@ public final class AdmissionValidator {
    * to the log.
    */
   public @Nullable EtcdError validateTxn(TxnRequest request) {
+    // Nesting multiplies --max-txn-ops, and an operation takes a hundred times its encoded size on
+    // the heap. Check this first, because the search for duplicate keys needs memory too.
+    if (RequestValidator.countOperations(request) > FeatureLevel.LEVEL_2.limits().maxOperations()
+        && !isReadOnly(request)) {
+      return EtcdError.TOO_MANY_OPS;
+    }
     EtcdError error = RequestValidator.validateTxn(request, limits.maxTxnOps());
     if (error != null) {
       return error;

@@ -54,6 +54,21 @@ public final class RequestValidator {
     return validateTxn(request, Integer.MAX_VALUE);
   }
 
+  /** Counts the compares and the operations of both branches, including nested ones. */
+  public static int countOperations(TxnRequest request) {
+    return request.getCompareCount()
+        + countOperations(request.getSuccessList())
+        + countOperations(request.getFailureList());
+  }
+
+  private static int countOperations(List<RequestOp> branch) {
+    int count = branch.size();
+    for (RequestOp operation : branch) {
+      count += operation.hasRequestTxn() ? countOperations(operation.getRequestTxn()) : 0;
+    }
+    return count;
+  }
+
   static @Nullable EtcdError validateTxn(TxnRequest request, int maxOps) {
     EtcdError error = validateOperations(request, maxOps);
     if (error != null) {

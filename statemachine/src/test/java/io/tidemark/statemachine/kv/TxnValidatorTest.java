@@ -105,10 +105,7 @@ final class TxnValidatorTest {
 
   private static @Nullable EtcdError validate(KvView before, List<TxnPlan.Step> steps) {
     return TxnValidator.validate(
-        new TxnPlan(true, steps),
-        before,
-        lease -> true,
-        new ApplyBudget(FeatureLevel.LEVEL_1.limits()));
+        new TxnPlan(true, steps), before, lease -> true, new ApplyBudget(FeatureLevel.LEVEL_1));
   }
 
   /** Each new key may appear in every range response, with its revisions and protobuf tags. */
@@ -125,9 +122,6 @@ final class TxnValidatorTest {
     assertEquals(
         EtcdError.REQUEST_TOO_LARGE,
         TxnValidator.validate(
-            plan,
-            new FakeKvView(0),
-            lease -> true,
-            new ApplyBudget(FeatureLevel.LEVEL_1.limits())));
+            plan, new FakeKvView(0), lease -> true, new ApplyBudget(FeatureLevel.LEVEL_1)));
   }
 }

@@ -168,6 +168,21 @@ final class AdmissionValidatorTest {
   }
 
   @Test
+  void limitsTheOperationsOfAllNestedTransactions() {
+    TxnRequest nested = txn();
+    // 31 + 31^2 + 31^3 = 30,783 operations, and then 33,824 with 32 per level.
+    for (int width : List.of(31, 32)) {
+      RequestOp operation = op(delete("k"));
+      for (int depth = 0; depth < 3; depth++) {
+        nested = txn(List.of(), Collections.nCopies(width, operation), List.of());
+        operation = op(nested);
+      }
+      assertEquals(
+          width == 31 ? null : EtcdError.TOO_MANY_OPS, lenientValidator.validateTxn(nested));
+    }
+  }
+
+  @Test
   void detectsReadOnlyTransactions() {
     assertTrue(validator.isReadOnly(txn()));
     assertTrue(validator.isReadOnly(txn(List.of(absent("k")), List.of(), List.of(op(range("k"))))));
