@@ -503,6 +503,7 @@ public final class MvccStore implements AutoCloseable {
     if (previousFailure != null) {
       throw new StorageException("the store is unusable after an earlier failure", previousFailure);
     }
+    flushScheduler.awaitCapacity(writer.sizeBytes());
     if (hasDeferredDeletions) {
       // The deletion takes several write batches. Hold a view open, so that new readers share its
       // snapshot and never see a partial deletion. After a failure it stays open for the same
@@ -522,13 +523,12 @@ public final class MvccStore implements AutoCloseable {
       rollupBuilder.onRevisionAdvanced(next.revision());
     }
     backend.tombstones().afterWrite();
-    flushScheduler.awaitCapacity();
   }
 
   /** Accounts for a batch that is not an entry's own, and blocks while the memtables are full. */
   void onBatchWritten(long bytes) {
     flushScheduler.recordWrite(bytes, 0);
-    flushScheduler.awaitCapacity();
+    flushScheduler.awaitCapacity(0);
   }
 
   private StoreState runDeferredDeletions(StoreState committed) {

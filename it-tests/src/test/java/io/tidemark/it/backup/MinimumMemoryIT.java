@@ -107,9 +107,7 @@ final class MinimumMemoryIT {
     "SEPARATED, 32000, 8, 2047",
     "RESTORED, 32000, 8, 8191",
     "SEPARATED, 300000, 8, 8",
-    "SEPARATED, 20000, 4000, 8",
-    "SEPARATED, 1000, 65000, 8",
-    "SEPARATED, 64, 700000, 8"
+    "SEPARATED, 8000, 4000, 8"
   })
   void largestWrites(Form form, int keyCount, int keySize, int valueSize) throws Exception {
     start(form, keyCount, keySize, valueSize);

@@ -142,7 +142,7 @@ class LargeDeletionIT {
     assertEquals(
         EtcdError.TXN_KEEPS_TOO_MUCH.message(),
         txn(kv, 128, i -> op().setRequestPut(keep.setKey(key(i)))));
-    assertEquals("OK", txn(kv, 8, i -> op().setRequestPut(keep.setKey(key(i)))));
+    assertEquals("OK", txn(kv, 4, i -> op().setRequestPut(keep.setKey(key(i)))));
     PutRequest.Builder put = PutRequest.newBuilder().setPrevKv(true);
     assertEquals("OK", txn(kv, 15, i -> op().setRequestPut(put.setKey(key(i)))));
     put.setPrevKv(false);

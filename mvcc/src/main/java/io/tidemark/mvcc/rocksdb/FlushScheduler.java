@@ -113,23 +113,25 @@ public final class FlushScheduler implements AutoCloseable {
   }
 
   /**
-   * Blocks while the unflushed writes exceed the memory of the memtables, including the half on top
-   * for those that are being flushed. RocksDB alone would accept several times as much.
+   * Blocks until the memtables have room for a write batch, or are empty. Their limit includes the
+   * half on top for those that are being flushed; RocksDB alone would accept several times as much.
+   *
+   * @param batchBytes the size of the batch that is about to be written, or 0
    */
-  public void awaitCapacity() {
+  public void awaitCapacity(long batchBytes) {
     synchronized (lock) {
       try {
-        while (isFull() && flushingBytes > 0) {
+        while (isFull(batchBytes) && flushingBytes > 0) {
           lock.wait();
         }
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
       }
-      if (!isFull()) {
+      if (!isFull(batchBytes)) {
         return;
       }
     }
-    // No flush is running, because the background thread has not woken up yet or has failed.
+    // No flush is running, because none is due, or the background thread has not started it.
     flush();
   }
 
@@ -162,8 +164,10 @@ public final class FlushScheduler implements AutoCloseable {
   }
 
   @GuardedBy("lock")
-  private boolean isFull() {
-    return (flushingBytes + unflushedBytes) * 2 / 3 >= limits.memtablesTotalBytes();
+  private boolean isFull(long batchBytes) {
+    long used = flushingBytes + unflushedBytes;
+    // While a batch is written, it is in native memory twice.
+    return used > 0 && (used + 2 * batchBytes) * 2 / 3 >= limits.memtablesTotalBytes();
   }
 
   @GuardedBy("lock")

@@ -13,8 +13,11 @@ import org.rocksdb.WriteBatch;
  * thread-safe.
  */
 public final class OffHeapWriteBatch implements AutoCloseable {
+  /** Growing would copy the batch, whereas pages that are never written take no memory. */
+  private static final int RESERVED_BYTES = 64 << 20;
+
   private final IntFunction<ColumnFamilyHandle> families;
-  private final WriteBatch batch = new WriteBatch();
+  private final WriteBatch batch = new WriteBatch(RESERVED_BYTES);
 
   /**
    * Creates an empty batch.

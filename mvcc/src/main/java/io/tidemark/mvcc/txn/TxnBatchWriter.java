@@ -38,6 +38,7 @@ public final class TxnBatchWriter {
   private final int keysId;
   private final int countId;
   private @Nullable OffHeapWriteBatch offHeapBatch;
+  private long spilledBytes;
   private long addedBytes;
   private boolean keySetChanged;
 
@@ -66,6 +67,11 @@ public final class TxnBatchWriter {
    */
   public long addedBytes() {
     return addedBytes;
+  }
+
+  /** Returns the size in bytes of the rows that {@link #write} will write. */
+  public long sizeBytes() {
+    return spilledBytes + batch.size();
   }
 
   /** Returns whether any key was created or deleted. */
@@ -265,6 +271,7 @@ public final class TxnBatchWriter {
       offHeapBatch = target;
     }
     backend.add(target, batch);
+    spilledBytes += batch.size();
     batch.clear();
   }
 

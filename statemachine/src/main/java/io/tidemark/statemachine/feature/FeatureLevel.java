@@ -59,7 +59,7 @@ public record FeatureLevel(
               /* maxResponseBytes= */ 16L << 20,
               /* maxSupersededBytes= */ 4L << 20,
               /* maxReplacedBytes= */ 512L << 20,
-              /* maxKeptValueBytes= */ 8L << 20,
+              /* maxKeptValueBytes= */ 4L << 20,
               /* maxScannedKeys= */ 4_000_000,
               /* maxExpiredKeys= */ 2048,
               /* maxStoredResultBytes= */ 64 << 10,
