@@ -376,6 +376,20 @@ tests:
 
   - interval: 1m
     input_series:
+      - {series: 'tidemark_backup_gaps_total{job="a", instance="1"}', values: '1x90'}
+      - {series: 'process_start_time_seconds{job="a", instance="1"}', values: '0x90'}
+    alert_rule_test:
+      - alertname: TidemarkBackupGap
+        eval_time: 1m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: a}
+            exp_annotations:
+              summary: The archive of a has a gap; some revisions cannot be restored.
+              runbook: docs/operations/monitoring.md#tidemarkbackupgap
+      - {alertname: TidemarkBackupGap, eval_time: 61m, exp_alerts: []}
+
+  - interval: 1m
+    input_series:
       - {series: 'tidemark_backup_gaps_total{job="a", instance="1"}', values: '0x4 1x30'}
       - {series: 'tidemark_backup_gaps_total{job="a", namespace="b", instance="1"}', values: '3x30'}
     alert_rule_test:

@@ -216,7 +216,10 @@ groups:
           runbook: docs/operations/monitoring.md#tidemarkbackupfailing
 
       - alert: TidemarkBackupGap
-        expr: sum by (cluster, namespace, job) (increase(tidemark_backup_gaps_total[1h])) > 0
+        # A member that starts from a rolled-back volume counts the gap before it is first scraped.
+        expr: |
+          sum by (cluster, namespace, job) (increase(tidemark_backup_gaps_total[1h])) > 0
+          or sum by (cluster, namespace, job) (tidemark_backup_gaps_total and time() - process_start_time_seconds < 3600) > 0
         labels: {severity: warning}
         annotations:
           summary: The archive of {{ $labels.job }} has a gap; some revisions cannot be restored.

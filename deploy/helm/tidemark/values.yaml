@@ -88,10 +88,13 @@ import:
 # Starts a new cluster from an archive.
 restore:
   url: ""
-  # The ID that `tidemarkctl backup list` prints. Quote it, or use --set-string.
+  # The ID that `tidemarkctl backup list` prints; required if there are several. Quote it, or use --set-string.
   timeline: ""
-  # The last revision to restore, which that command prints too.
+  # The revision to restore, or 0 for the latest state.
   toRevision: 0
+  # The new cluster starts at least this far above every revision in the archive, with all earlier ones compacted, so
+  # that watchers notice the restore. 0 keeps the revision and the history.
+  bumpRevision: 1000000000
   keySecret: ""
 
 # Recovers from quorum loss: starts one pod once with --force-new-cluster. Follow docs/operations/containers.md.

@@ -7,9 +7,6 @@
 {{- if and $v.tls.enabled (not (or $v.tls.issuerRef $v.tls.serverSecret)) }}
 {{- fail "tls.enabled needs either tls.issuerRef or tls.serverSecret" }}
 {{- end }}
-{{- if and $v.restore.url (not (and $v.restore.timeline $v.restore.toRevision)) }}
-{{- fail "restore.url needs restore.timeline and restore.toRevision, which `tidemarkctl backup list` prints" }}
-{{- end }}
 {{- if and (not $v.restore.url) (or $v.restore.timeline $v.restore.toRevision $v.restore.keySecret) }}
 {{- fail "the restore settings have no effect without restore.url" }}
 {{- end }}

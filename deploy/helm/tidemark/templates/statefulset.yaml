@@ -134,6 +134,7 @@ spec:
             - {{ print "--restore-url=" $restore.url | quote }}
             - --restore-timeline={{ $restore.timeline }}
             - --restore-to-revision={{ int64 $restore.toRevision }}
+            - --restore-bump-revision={{ int64 (dig "bumpRevision" 1000000000 $restore) }}
             {{- end }}
             {{- range $kind, $archive := $archives }}
             {{- if $archive.keySecret }}

@@ -60,7 +60,11 @@ final class S3ObjectStore implements ObjectStore {
       ListObjectsV2Response page = connection.call("list", prefix, s3 -> s3.listObjectsV2(request));
       for (S3Object object : page.contents()) {
         if (!object.key().endsWith("/")) { // consoles create such keys as folders
-          items.add(new Item(object.key().substring(location.prefix().length()), object.size()));
+          items.add(
+              new Item(
+                  object.key().substring(location.prefix().length()),
+                  object.size(),
+                  String.valueOf(object.eTag())));
         }
       }
       if (!Boolean.TRUE.equals(page.isTruncated())) {

@@ -4,13 +4,14 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 
 /** The SHA-256 checksum at the end of a snapshot file. */
-final class SnapshotChecksum {
+public final class SnapshotChecksum {
   /** The length of the checksum. */
   static final int BYTES = 32;
 
   private SnapshotChecksum() {}
 
-  static MessageDigest sha256() {
+  /** Returns a new digest. */
+  public static MessageDigest sha256() {
     try {
       return MessageDigest.getInstance("SHA-256");
     } catch (NoSuchAlgorithmException e) {

@@ -42,12 +42,10 @@ public final class SnapshotFileWriter {
   /**
    * Like {@link #measure(ReadView, Runnable)}, for a file from which the Raft log can be replayed;
    * see {@link SnapshotRestore#loadForReplay}.
-   *
-   * @param label identifies the file
    */
-  public static SnapshotFileWriter measureForReplay(ReadView view, Runnable throttle, String label)
+  public static SnapshotFileWriter measureForReplay(ReadView view, Runnable throttle)
       throws IOException {
-    return measure(view, throttle, List.of(new StateBucket(label)));
+    return measure(view, throttle, List.of(new StateBucket()));
   }
 
   private static SnapshotFileWriter measure(

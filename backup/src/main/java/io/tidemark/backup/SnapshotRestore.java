@@ -117,9 +117,15 @@ public final class SnapshotRestore {
     return restore(options, newMemberConfig(options.flags()));
   }
 
-  /** Restores a snapshot file for a starting member whose data directory has no member yet. */
-  public static RestoreResult restore(Path file, RaftMemberConfig member) throws IOException {
-    return restore(new RestoreOptions(file, List.of(), true, 0, false), member);
+  /**
+   * Restores a snapshot file for a starting member whose data directory has no member yet.
+   *
+   * @param bumpRevision unless 0, is added to the revision, which is then marked as compacted
+   */
+  public static RestoreResult restore(Path file, RaftMemberConfig member, long bumpRevision)
+      throws IOException {
+    return restore(
+        new RestoreOptions(file, List.of(), true, bumpRevision, bumpRevision != 0), member);
   }
 
   private static RestoreResult restore(RestoreOptions options, RaftMemberConfig raftConfig)
@@ -157,26 +163,13 @@ public final class SnapshotRestore {
   }
 
   /**
-   * Verifies a file from {@link SnapshotFileWriter#measureForReplay}.
-   *
-   * @throws IOException if the file is corrupt or has another label
+   * Recreates the store from which {@link SnapshotFileWriter#measureForReplay} wrote a file, so
+   * that the following log entries apply as they did in its cluster.
    */
-  public static void verifyForReplay(Path file, String label) throws IOException {
+  public static void loadForReplay(Path file, Path store, MvccLimits limits) throws IOException {
     try (SnapshotFileReader snapshot =
         SnapshotFileReader.open(file, SnapshotFileReader.HashCheck.REQUIRED)) {
-      new StateBucket(label).position(snapshot.bbolt());
-    }
-  }
-
-  /**
-   * Recreates the store from which a file that passed {@link #verifyForReplay} was written, so that
-   * the following log entries apply as they did in its cluster.
-   */
-  public static void loadForReplay(Path file, String label, Path store, MvccLimits limits)
-      throws IOException {
-    try (SnapshotFileReader snapshot =
-        SnapshotFileReader.open(file, SnapshotFileReader.HashCheck.IGNORED)) {
-      SnapshotRestorer.restoreForReplay(snapshot, store, limits, new StateBucket(label));
+      SnapshotRestorer.restoreForReplay(snapshot, store, limits, new StateBucket());
     }
   }
 

@@ -18,15 +18,13 @@ import java.util.List;
  * cluster does not inherit, but that decide how the log after the snapshot is applied: members,
  * alarms, lease renewals, the feature level and the deduplication state. etcd and an ordinary
  * restore ignore it.
- *
- * @param label identifies the snapshot within its archive
  */
-record StateBucket(String label) implements BucketCodec {
+final class StateBucket implements BucketCodec {
   static final String NAME = "tidemark_state";
 
   /**
-   * The key of the term (8 bytes), the index (8 bytes) and the label. Other keys are a table code
-   * and the key of a row.
+   * The key of the term (8 bytes) and the index (8 bytes). Other keys are a table code and the key
+   * of a row.
    */
   private static final ByteString POSITION_KEY = ByteString.copyFrom(new byte[1]);
 
@@ -53,8 +51,7 @@ record StateBucket(String label) implements BucketCodec {
         ByteBuffer.allocate(POSITION_BYTES)
             .putLong(view.applied().term())
             .putLong(view.applied().index());
-    entrySink.put(
-        POSITION_KEY, ByteString.copyFrom(position.array()).concat(ByteString.copyFromUtf8(label)));
+    entrySink.put(POSITION_KEY, ByteString.copyFrom(position.array()));
     try {
       for (SystemTable table : TABLES) {
         ByteString code = ByteString.copyFrom(new byte[] {table.code()});
@@ -88,7 +85,7 @@ record StateBucket(String label) implements BucketCodec {
   /**
    * Returns the log position of a file.
    *
-   * @throws CorruptFileException if the file does not have this label
+   * @throws CorruptFileException if the file does not have this bucket
    */
   AppliedPosition position(BboltReader file) throws IOException {
     List<ByteString> found = new ArrayList<>();
@@ -102,10 +99,7 @@ record StateBucket(String label) implements BucketCodec {
     if (found.isEmpty()) {
       throw new CorruptFileException("it was not written by a continuous backup");
     }
-    String actual = found.get(0).substring(POSITION_BYTES).toStringUtf8();
-    if (!actual.equals(label)) {
-      throw new CorruptFileException("it is a copy of " + actual);
-    }
+
     ByteBuffer position = found.get(0).asReadOnlyByteBuffer();
     return new AppliedPosition(position.getLong(), position.getLong());
   }

@@ -8,6 +8,9 @@ import org.jspecify.annotations.Nullable;
  * Reads the {@code --backup-*} and {@code --restore-*} flags. Records errors in the flag values.
  */
 final class ArchiveConfigReader {
+  /** Leaves room for many restores within the 18 digits of a revision in an archive. */
+  private static final long MAX_BUMP_REVISION = 1_000_000_000_000_000L;
+
   private ArchiveConfigReader() {}
 
   /** Returns null if the continuous backup is disabled. */
@@ -32,23 +35,23 @@ final class ArchiveConfigReader {
 
   /** Returns null if a new cluster starts empty. */
   static @Nullable RestoreConfig restore(FlagValues flags) {
+    String timeline = flags.string("restore-timeline");
     RestoreConfig config =
         new RestoreConfig(
             flags.string("restore-url"),
             flags.path("restore-key-file"),
-            flags.string("restore-timeline"),
-            flags.longInRange("restore-to-revision", 0, Long.MAX_VALUE));
-    if (!isEnabled(
-        flags, "restore-url", "restore-key-file", "restore-timeline", "restore-to-revision")) {
-      return null;
-    }
-    if (config.timeline().isEmpty() || config.revision() == 0) {
-      // Each member restores by itself, and Raft would not notice if "the latest" meant different
-      // data to them.
-      flags.addError(
-          "--restore-url requires --restore-timeline and --restore-to-revision; `tidemarkctl backup list` prints both");
-    }
-    return config;
+            timeline.isEmpty() ? null : timeline,
+            flags.longInRange("restore-to-revision", 0, Long.MAX_VALUE),
+            flags.longInRange("restore-bump-revision", 0, MAX_BUMP_REVISION));
+    return isEnabled(
+            flags,
+            "restore-url",
+            "restore-key-file",
+            "restore-timeline",
+            "restore-to-revision",
+            "restore-bump-revision")
+        ? config
+        : null;
   }
 
   private static boolean isEnabled(FlagValues flags, String urlFlag, String... dependentFlags) {

@@ -630,12 +630,17 @@ final class FlagRegistry {
         "restore-timeline",
         Kind.STRING,
         "",
-        "Timeline in --restore-url to restore. Not an etcd flag.");
+        "Timeline in --restore-url to restore; required if there are several. Not an etcd flag.");
     supported(
         "restore-to-revision",
         Kind.INT,
         "0",
-        "Last revision to restore from --restore-url. Not an etcd flag.");
+        "Revision to restore from --restore-url, or 0 for the latest state. Not an etcd flag.");
+    supported(
+        "restore-bump-revision",
+        Kind.INT,
+        "1000000000",
+        "Start at least this far above every revision in --restore-url, and mark the earlier revisions as compacted. 0 keeps the revision and the history. Not an etcd flag.");
     supported(
         "restore-key-file",
         Kind.STRING,

@@ -3,6 +3,7 @@ package io.tidemark.server;
 import com.codahale.metrics.Counter;
 import com.codahale.metrics.MetricRegistry;
 import io.tidemark.api.flow.ClientRegistry;
+import io.tidemark.backup.archive.MemberRestore;
 import io.tidemark.clusterconfig.AuditLogConfig;
 import io.tidemark.clusterconfig.DiscoveryConfig;
 import io.tidemark.clusterconfig.LoggingConfig;
@@ -279,15 +280,20 @@ final class MemberWiring {
     TransportServer metricsServer = listenForMetrics(probeRouter);
     metricsTransport = metricsServer;
 
-    RaftMemberConfig raftConfig = resolveRaftConfig(configured);
+    // A member that finds a running cluster gets its data from the leader.
+    MemberRestore restore =
+        config.restore() == null
+                || config.isInitialized()
+                || bootstrapMode().joins()
+                || ClusterBootstrap.isClusterRunning(configured, environment.addressMapper())
+            ? null
+            : MemberRestore.plan(config.restore());
+    RaftMemberConfig raftConfig =
+        resolveRaftConfig(restore == null ? configured : restore.withOrigin(configured));
     StartupLog.logIdentity(raftConfig);
-    // A member that joins a cluster has another ID than the flags give it, and gets its data from
-    // the leader.
-    if (config.restore() != null
-        && !config.isInitialized()
-        && raftConfig.memberId() == configured.memberId()
-        && config.bootstrap().state() != BootstrapConfig.ClusterState.EXISTING) {
-      ArchiveWiring.restore(config.restore(), raftConfig);
+    // A member that has joined a cluster meanwhile has another ID than the flags give it.
+    if (restore != null && raftConfig.memberId() == configured.memberId()) {
+      restore.run(raftConfig);
     }
     RaftMember raft = RaftMember.start(raftConfig, environment, termination, metrics);
     closer.add("replica", () -> raft.stop(SHUTDOWN_TIMEOUT));

@@ -26,12 +26,14 @@ import io.tidemark.statemachine.feature.ClusterVersion;
 import io.tidemark.statemachine.feature.ClusterVersionApplier;
 import io.tidemark.statemachine.feature.SupportedLevels;
 import io.tidemark.statemachine.kv.KvCounters;
+import io.tidemark.statemachine.lease.LeaseChanges;
 import io.tidemark.statemachine.lease.LeaseTable;
 import io.tidemark.statemachine.lease.LeaseTxn;
 import io.tidemark.statemachine.member.InitialCluster;
 import io.tidemark.statemachine.member.MemberApplier;
 import io.tidemark.statemachine.member.MemberTable;
 import io.tidemark.statemachine.policy.PolicyTable;
+import io.tidemark.statemachine.stamp.LogDigest;
 import io.tidemark.statemachine.stamp.StampRecorder;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -66,6 +68,7 @@ public final class KvStateMachine {
   private volatile ClusterVersion clusterVersion;
   private volatile PolicyTable policies;
   private final LeaseTable leases;
+  private LogDigest digest;
   private boolean needsBootstrap;
 
   /**
@@ -111,6 +114,7 @@ public final class KvStateMachine {
       this.activeAlarms = ActiveAlarms.load(view);
       this.policies = PolicyTable.load(view);
       this.deduplicator = ProposalDeduplicator.load(view);
+      this.digest = LogDigest.load(view);
     }
     this.leases = LeaseTable.load(store);
     this.needsBootstrap = store.applied().equals(AppliedPosition.INITIAL);
@@ -131,22 +135,47 @@ public final class KvStateMachine {
    * @throws IllegalStateException if the entry raises the feature level beyond the supported range
    */
   public AppliedEntry apply(long term, long index, ByteString entry) {
-    return applyUpTo(term, index, entry, Long.MAX_VALUE);
+    return tryApply(term, index, entry, Long.MAX_VALUE);
   }
 
   /**
-   * Applies an entry like {@link #apply}, but omits the commands that follow the one that creates
-   * {@code revision}. Only for offline restores: the store then differs from that of every member
-   * at this index.
+   * Applies an entry like {@link #apply}, but stops before a command that would create a revision
+   * after {@code revision}. Only for offline restores: the store then differs from that of every
+   * member at this index.
+   *
+   * @return whether all commands were applied
    */
-  public AppliedEntry applyUpTo(long term, long index, ByteString entry, long revision) {
+  public boolean applyUpTo(long term, long index, ByteString entry, long revision) {
+    AppliedEntry attempt = tryApply(term, index, entry, revision);
+    if (store.applied().index() >= index) {
+      return true;
+    }
+    List<ByteString> commands =
+        EntryCodec.decode(entry).commands().stream()
+            .limit(attempt.results().size() - 1L)
+            .map(Command::encode)
+            .toList();
+    apply(term, index, EntryCodec.encode(attempt.id(), EntryCodec.peekTimeMillis(entry), commands));
+    return false;
+  }
+
+  /**
+   * Changes nothing if a command exceeds {@code revision}; the results then end with that command.
+   */
+  private AppliedEntry tryApply(long term, long index, ByteString entry, long revision) {
     BatchId id = EntryCodec.peekId(entry);
     if (index <= store.applied().index()) {
       return AppliedEntry.skipped(id);
     }
+    LogDigest nextDigest = digest.next(index, entry, store.revision());
     ProposalDeduplicator.Status status = deduplicator.status(id);
     if (status != ProposalDeduplicator.Status.NEW) {
-      advance(term, index);
+      try (WriteTxn txn = store.begin(term, index)) {
+        bootstrapIfNeeded(txn);
+        storeDigest(txn, nextDigest, clusterVersion);
+        txn.commit();
+        needsBootstrap = false;
+      }
       return status == ProposalDeduplicator.Status.APPLIED
           ? duplicate(id)
           : AppliedEntry.skipped(id);
@@ -158,7 +187,7 @@ public final class KvStateMachine {
         txn.separateLargeValues();
       }
       bootstrapIfNeeded(txn);
-      long timeMillis = EntryCodec.peekTimeMillis(entry);
+      long timeMillis = EntryCodec.peekTimeMillis(entry) == 0 ? 0 : nextDigest.timeMillis();
 
       txn.prefetch(PrefetchKeyCollector.collect(decoded.commands(), leases));
       AuthApplier auth = new AuthApplier(txn, index, authStore.state());
@@ -170,9 +199,13 @@ public final class KvStateMachine {
           new CommandApplier(term, txn, leaseTxn, auth, alarmApplier, versionApplier, counters);
       List<CommandResult> results =
           applyCommands(txn, applier, decoded.commands(), timeMillis, revision);
+      if (txn.revision() > revision) {
+        return new AppliedEntry(id, results, List.of(), 0, LeaseChanges.NONE, false);
+      }
       Set<Long> removed = applier.members().removedIds();
       ProposalDeduplicator.persist(txn, id, results, limits);
       removed.forEach(member -> ProposalDeduplicator.deleteMemberRows(txn, member));
+      storeDigest(txn, nextDigest, versionApplier.version());
       auth.publish(authStore);
       boolean membersChanged =
           needsBootstrap
@@ -192,6 +225,13 @@ public final class KvStateMachine {
     }
   }
 
+  private void storeDigest(WriteTxn txn, LogDigest next, ClusterVersion version) {
+    if (version.level().stampsEntries()) {
+      next.store(txn);
+      digest = next;
+    }
+  }
+
   private List<CommandResult> applyCommands(
       WriteTxn txn,
       CommandApplier applier,
@@ -202,7 +242,7 @@ public final class KvStateMachine {
     StampRecorder stamps = new StampRecorder(txn, timeMillis);
     observer.entryStarted();
     for (Command command : commands) {
-      if (txn.revision() >= lastRevision) {
+      if (txn.revision() > lastRevision) {
         break;
       }
       CommandResult result = applier.apply(command);

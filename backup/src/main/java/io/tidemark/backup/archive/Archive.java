@@ -1,34 +1,38 @@
 package io.tidemark.backup.archive;
 
 import io.tidemark.api.io.FastGzipOutputStream;
-import io.tidemark.backup.SnapshotRestore;
 import io.tidemark.backup.archive.ArchiveObject.Kind;
 import io.tidemark.backup.bbolt.CorruptFileException;
 import io.tidemark.backup.storage.ObjectStore;
-import io.tidemark.mvcc.ReadView;
+import io.tidemark.statemachine.command.EntryFormatException;
+import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.Closeable;
-import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
-import java.nio.file.Files;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.time.Instant;
-import java.time.temporal.ChronoUnit;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.HexFormat;
 import java.util.List;
+import java.util.Set;
 import java.util.function.LongConsumer;
 import java.util.zip.GZIPInputStream;
-import java.util.zip.ZipException;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The snapshots and log segments in an object store. Each object is compressed with gzip, whose
- * CRC-32 and length detect damage, and is then optionally encrypted. Thread-safe; all methods block
- * on I/O.
+ * CRC-32 and length detect damage, begins with its own name, and is then optionally encrypted.
+ * Thread-safe; all methods block on I/O.
  */
 public final class Archive implements Closeable {
+  /** The error for an archive without a timeline. */
+  public static final String NO_SNAPSHOT = "the archive has no snapshot; check its URL";
+
   private static final int BUFFER_BYTES = 64 * 1024;
 
   private final ObjectStore store;
@@ -56,30 +60,51 @@ public final class Archive implements Closeable {
     }
   }
 
-  /** Returns the IDs of the timelines that have a snapshot, oldest first. */
+  /**
+   * Returns the IDs of the timelines that have a snapshot. Those of one cluster are in the order of
+   * their creation, and the clusters are in the order of the times in their IDs.
+   */
   public List<String> timelines() throws IOException {
     return list(Kind.SNAPSHOT.prefix, "", Integer.MAX_VALUE).stream()
         .map(ArchiveObject::timeline)
         .distinct()
+        .sorted(Comparator.comparing(Archive::clusterOf).thenComparing(Archive::numberOf))
         .toList();
+  }
+
+  /** Returns the ID of one of a cluster's timelines in the archive, which are numbered from 1. */
+  static String timeline(String clusterTimeline, int number) {
+    return number == 1 ? clusterTimeline : clusterTimeline + "." + number;
+  }
+
+  static String clusterOf(String timeline) {
+    return timeline.replaceFirst("\\.\\d+$", "");
+  }
+
+  static int numberOf(String timeline) {
+    String suffix = timeline.substring(clusterOf(timeline).length());
+    return suffix.isEmpty() ? 1 : Integer.parseInt(suffix.substring(1));
   }
 
   /**
    * Lists the objects of a timeline.
    *
    * @param timeline may be null if the archive has only one
+   * @param flag the flag with which the user gives the timeline
    * @throws IOException with a user-facing message, if there is no such timeline
    */
-  public Catalog catalog(@Nullable String timeline) throws IOException {
+  public Catalog catalog(@Nullable String timeline, String flag) throws IOException {
     List<String> all = timelines();
     if (all.isEmpty()) {
-      throw new IOException("the archive has no snapshot; check its URL");
+      throw new IOException(NO_SNAPSHOT);
     }
-    // The newest is no safe default: it may be that of a cluster that lost its data and started
-    // empty.
+    // The newest is no safe default: it may be that of a cluster that lost its data, and started
+    // empty or from a copy of its volumes.
     if (timeline == null && all.size() > 1) {
       throw new IOException(
-          "the archive has several timelines; give --timeline with one of "
+          "the archive has several timelines; give "
+              + flag
+              + " with one of "
               + String.join(", ", all));
     }
     String id = timeline == null ? all.get(0) : timeline;
@@ -90,10 +115,11 @@ public final class Archive implements Closeable {
               + ", and may be another cluster's; it has "
               + String.join(", ", all));
     }
-    return new Catalog(
-        id,
-        list(Kind.SNAPSHOT, id, 0, Integer.MAX_VALUE),
-        list(Kind.SEGMENT, id, 0, Integer.MAX_VALUE));
+    return new Catalog(id, list(Kind.SNAPSHOT, id, 0), list(Kind.SEGMENT, id, 0), Set.of());
+  }
+
+  List<ArchiveObject> list(Kind kind, String timeline, long fromIndex) throws IOException {
+    return list(kind, timeline, fromIndex, Integer.MAX_VALUE);
   }
 
   /** Lists at most {@code limit} objects that end at or after an index, by their last index. */
@@ -108,87 +134,108 @@ public final class Archive implements Closeable {
         .toList();
   }
 
-  /** Describes a new object that ends with the last entry that a view has applied. */
-  ArchiveObject newObject(Kind kind, String timeline, long firstIndex, ReadView view) {
-    return new ArchiveObject(
-        kind,
-        timeline,
-        firstIndex,
-        view.applied().index(),
-        view.revision(),
-        Instant.now().truncatedTo(ChronoUnit.MILLIS),
-        keys.currentId(),
-        0);
+  /** Returns the ID of the key for new objects, or the empty string if there is none. */
+  String currentKeyId() {
+    return keys.currentId();
   }
 
-  boolean hasCurrentKey(ArchiveObject object) {
-    return object.keyId().equals(keys.currentId());
+  /** Returns whether an object is encrypted, and no key file was given. */
+  public boolean needsKeyFile(ArchiveObject object) {
+    return !object.keyId().isEmpty() && currentKeyId().isEmpty();
   }
 
   void upload(ArchiveObject object, ObjectStore.Content content) throws IOException {
     store.put(
         object.name(),
         target -> {
+          OutputStream encrypted = keys.encrypt(object, target);
+          encrypted.write(label(object));
           // The buffer keeps small writes from each crossing into the native compressor.
           try (OutputStream out =
               new BufferedOutputStream(
-                  new FastGzipOutputStream(keys.encrypt(object, target), BUFFER_BYTES),
-                  BUFFER_BYTES)) {
+                  new FastGzipOutputStream(encrypted, BUFFER_BYTES), BUFFER_BYTES)) {
             content.writeTo(out);
           }
         });
   }
 
-  /**
-   * Downloads an object, and verifies all of it.
-   *
-   * @param file receives the decrypted and decompressed contents
-   * @param progress receives the number of stored bytes of each read
-   * @throws DamagedArchiveException if the object is corrupt, is a copy of another one, or needs
-   *     another key
-   */
-  void download(ArchiveObject object, Path file, LongConsumer progress) throws IOException {
-    keys.requireKey(object);
-    try (InputStream stored = store.get(object.name());
-        OutputStream out = Files.newOutputStream(file)) {
-      decode(object, new StoreInputStream(stored, progress), out);
-    } catch (UncheckedIOException e) {
-      throw new IOException("cannot download " + object.name() + ": " + e.getCause(), e);
-    }
-    try {
-      if (object.kind() == Kind.SNAPSHOT) {
-        SnapshotRestore.verifyForReplay(file, object.name());
-      } else {
-        SegmentCodec.read(object, file, (index, entry) -> true);
-      }
-    } catch (CorruptFileException e) {
-      throw new DamagedArchiveException(object.name() + " is damaged: " + e.getMessage());
-    }
+  /** Returns an empty gzip member with the object's name as its file name (RFC 1952). */
+  private static byte[] label(ArchiveObject object) {
+    HexFormat hex = HexFormat.of();
+    String name = hex.formatHex(object.name().getBytes(StandardCharsets.US_ASCII));
+    return hex.parseHex("1f8b08080000000000ff" + name + "00" + "0300" + "0000000000000000");
   }
 
   /**
-   * Errors of the store and of the file are thrown as {@link UncheckedIOException}, so that they
-   * are not taken for damage.
+   * Downloads an object.
+   *
+   * @param out receives the decrypted and decompressed contents
+   * @param progress receives the number of stored bytes of each read
+   * @throws DamagedArchiveException if the object is corrupt, has been deleted, is a copy of
+   *     another one, or needs another key
    */
-  private void decode(ArchiveObject object, InputStream stored, OutputStream out)
-      throws DamagedArchiveException {
-    byte[] buffer = new byte[BUFFER_BYTES];
-    try (InputStream in = new GZIPInputStream(keys.decrypt(object, stored), BUFFER_BYTES)) {
-      for (int length = in.read(buffer); length >= 0; length = in.read(buffer)) {
-        try {
-          out.write(buffer, 0, length);
-        } catch (IOException e) {
-          throw new UncheckedIOException(e);
+  void download(ArchiveObject object, OutputStream out, LongConsumer progress) throws IOException {
+    read(
+        object,
+        progress,
+        in -> {
+          byte[] buffer = new byte[BUFFER_BYTES];
+          for (int length = in.read(buffer); length >= 0; length = in.read(buffer)) {
+            try {
+              out.write(buffer, 0, length);
+            } catch (IOException e) {
+              throw new UncheckedIOException(e);
+            }
+          }
+        });
+  }
+
+  /** Reads all of an object, and throws as {@link #download} does. */
+  void verify(ArchiveObject object) throws IOException {
+    read(object, bytes -> {}, in -> {});
+  }
+
+  /**
+   * Visits the entries of a segment, and throws as {@link #download} does. Damage may be found only
+   * after the last entry.
+   */
+  void readSegment(ArchiveObject segment, SegmentCodec.Visitor visitor) throws IOException {
+    read(
+        segment,
+        bytes -> {},
+        in -> SegmentCodec.read(segment, new BufferedInputStream(in), visitor));
+  }
+
+  private interface Reader {
+    void readFrom(InputStream in) throws IOException;
+  }
+
+  /**
+   * Errors of the store and of the reader's output arrive as {@link UncheckedIOException}, so that
+   * they are not taken for damage.
+   */
+  private void read(ArchiveObject object, LongConsumer progress, Reader reader) throws IOException {
+    keys.requireKey(object);
+    try (InputStream stored = store.get(object.name())) {
+      try (InputStream plain = keys.decrypt(object, new StoreInputStream(stored, progress))) {
+        byte[] label = label(object);
+        if (!Arrays.equals(label, plain.readNBytes(label.length))) {
+          throw new CorruptFileException("it does not begin with its name");
         }
+        try (InputStream in = new GZIPInputStream(plain, BUFFER_BYTES)) {
+          reader.readFrom(in);
+          in.transferTo(OutputStream.nullOutputStream());
+        }
+      } catch (CorruptFileException | EntryFormatException e) {
+        throw new DamagedArchiveException(object, "is damaged: " + e.getMessage());
+      } catch (IOException e) {
+        throw new DamagedArchiveException(
+            object, "is damaged: it has been altered, truncated or renamed");
       }
-    } catch (IOException e) {
-      String cause =
-          e instanceof EOFException
-              ? "it is truncated"
-              : e instanceof ZipException
-                  ? "it has been altered"
-                  : "it has been altered, truncated or renamed";
-      throw new DamagedArchiveException(object.name() + " is damaged: " + cause);
+    } catch (NoSuchFileException e) {
+      throw new DamagedArchiveException(object, "has been deleted");
+    } catch (UncheckedIOException e) {
+      throw new IOException("cannot download " + object.name() + ": " + e.getCause(), e);
     }
   }
 

@@ -117,12 +117,12 @@ public final class ArchiveKeys {
     if (object.keyId().isEmpty() && !keys.isEmpty()) {
       // Otherwise, write access to the store would be enough to forge a backup.
       throw new DamagedArchiveException(
-          object.name() + " is not encrypted, and is therefore read only without a key file");
+          object, "is not encrypted, and is therefore read only without a key file");
     }
     if (!object.keyId().isEmpty() && !keys.containsKey(object.keyId())) {
       throw new DamagedArchiveException(
-          object.name()
-              + " is encrypted with key "
+          object,
+          "is encrypted with key "
               + object.keyId()
               + ", but "
               + (keys.isEmpty()

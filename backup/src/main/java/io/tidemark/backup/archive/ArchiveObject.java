@@ -1,10 +1,14 @@
 package io.tidemark.backup.archive;
 
+import io.tidemark.backup.SnapshotChecksum;
 import io.tidemark.backup.storage.ObjectStore;
+import io.tidemark.statemachine.stamp.LogDigest;
+import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.time.format.DateTimeParseException;
+import java.util.Comparator;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.Optional;
@@ -12,33 +16,47 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A snapshot or a log segment of an archive. Its name holds all of these fields, so a listing is a
- * complete catalog, and the objects of one kind and timeline sort by index.
+ * A snapshot or a log segment of an archive. Its name holds all of these fields but the last two,
+ * so a listing is a complete catalog, and the objects of one kind and timeline sort by index.
  *
- * @param timeline identifies one continuous Raft log: the time at which it began, and the cluster
- *     ID
- * @param firstIndex the first entry of a segment; 0 for a snapshot
- * @param lastIndex the last entry that the object covers
- * @param revision the revision after that entry
- * @param time the leader's clock when it had applied that entry, in whole milliseconds
+ * @param timeline identifies one continuous Raft log
+ * @param start the state to which the entries of a segment apply; {@link State#NONE} for a snapshot
+ * @param end the state after the last entry that the object covers
+ * @param revision the revision in that state
+ * @param time the time of that entry, in whole milliseconds
+ * @param isOrdered whether no entry of a segment has an earlier time than the one before it
+ * @param elapsedMillis how long the timeline had been written to when the object was made. The
+ *     leaders add up their monotonic clocks, so it never exceeds the time that has passed.
  * @param keyId identifies the encryption key; empty if the object is not encrypted
  * @param size the stored bytes; 0 before the upload
+ * @param version changes when the stored bytes are overwritten; empty before the upload
  */
 public record ArchiveObject(
     Kind kind,
     String timeline,
-    long firstIndex,
-    long lastIndex,
+    State start,
+    State end,
     long revision,
     Instant time,
+    boolean isOrdered,
+    long elapsedMillis,
     String keyId,
-    long size) {
+    long size,
+    String version) {
+  /** Also orders the snapshots of one state, of which the later replaces a damaged one. */
+  static final Comparator<ArchiveObject> OLDEST_FIRST =
+      Comparator.comparingLong(ArchiveObject::lastIndex)
+          .thenComparingLong(ArchiveObject::elapsedMillis);
+
   private static final DateTimeFormatter TIME =
       DateTimeFormatter.ofPattern("uuuuMMdd'T'HHmmss.SSS'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
 
   private static final Pattern NAME =
       Pattern.compile(
-          "(snapshots|log)/([0-9TZ.]{20}-[0-9a-f]{1,16})/0(\\d{18})-(\\d{1,18})-r(\\d{1,18})-([0-9TZ.]{20})\\.gz(?:\\.([0-9a-f]{8})\\.enc)?");
+          "(snapshots|log)/(?<timeline>[0-9TZ.]{20}-[0-9a-f]{1,16}(\\.\\d{1,9})?)"
+              + "/0(?<last>\\d{18})-(?<first>\\d{1,18})-r(?<revision>\\d{1,18})"
+              + "-(?<time>[0-9TZ.]{20})(?<unordered>u)?-e(?<elapsed>\\d{1,18})"
+              + "-(?<start>[0-9a-f]{16})-(?<end>[0-9a-f]{16})\\.gz(\\.(?<key>[0-9a-f]{8})\\.enc)?");
 
   /** The two kinds of objects, each with its own top-level prefix. */
   public enum Kind {
@@ -64,6 +82,26 @@ public record ArchiveObject(
     }
   }
 
+  /**
+   * Identifies the state of a store by the log that led to it. A segment continues another object
+   * only if it starts with the state at which that one ends.
+   *
+   * @param index the last applied entry
+   * @param hash covers the contents of all entries up to that one
+   */
+  public record State(long index, long hash) {
+    static final State NONE = new State(-1, 0);
+
+    /**
+     * Returns the state with a {@link LogDigest#checksum}. Names are not encrypted, and the
+     * difference of two checksums would reveal the contents of a short entry.
+     */
+    static State of(long index, long checksum) {
+      byte[] bytes = ByteBuffer.allocate(Long.BYTES).putLong(checksum).array();
+      return new State(index, ByteBuffer.wrap(SnapshotChecksum.sha256().digest(bytes)).getLong());
+    }
+  }
+
   /** Returns the object with a listed name, or empty for a file that is not part of an archive. */
   static Optional<ArchiveObject> parse(ObjectStore.Item item) {
     Matcher name = NAME.matcher(item.name());
@@ -73,27 +111,48 @@ public record ArchiveObject(
           : Optional.of(
               new ArchiveObject(
                   item.name().startsWith(Kind.SNAPSHOT.prefix) ? Kind.SNAPSHOT : Kind.SEGMENT,
-                  name.group(2),
-                  Long.parseLong(name.group(4)),
-                  Long.parseLong(name.group(3)),
-                  Long.parseLong(name.group(5)),
-                  TIME.parse(name.group(6), Instant::from),
-                  Objects.requireNonNullElse(name.group(7), ""),
-                  item.size()));
+                  name.group("timeline"),
+                  new State(
+                      Long.parseLong(name.group("first")) - 1,
+                      Long.parseUnsignedLong(name.group("start"), 16)),
+                  new State(
+                      Long.parseLong(name.group("last")),
+                      Long.parseUnsignedLong(name.group("end"), 16)),
+                  Long.parseLong(name.group("revision")),
+                  TIME.parse(name.group("time"), Instant::from),
+                  name.group("unordered") == null,
+                  Long.parseLong(name.group("elapsed")),
+                  Objects.requireNonNullElse(name.group("key"), ""),
+                  item.size(),
+                  item.version()));
     } catch (DateTimeParseException e) {
       return Optional.empty();
     }
+  }
+
+  /** Returns the first entry of a segment. */
+  public long firstIndex() {
+    return start.index + 1;
+  }
+
+  /** Returns the last entry that the object covers. */
+  public long lastIndex() {
+    return end.index;
   }
 
   /** Returns the name in the object store. */
   public String name() {
     return String.format(
         Locale.ROOT,
-        "%s-%d-r%d-%s.gz%s",
-        kind.before(timeline, lastIndex),
-        firstIndex,
+        "%s-%d-r%d-%s%s-e%d-%016x-%016x.gz%s",
+        kind.before(timeline, lastIndex()),
+        firstIndex(),
         revision,
         TIME.format(time),
+        isOrdered ? "" : "u",
+        elapsedMillis,
+        start.hash,
+        end.hash,
         keyId.isEmpty() ? "" : "." + keyId + ".enc");
   }
 }

@@ -5,6 +5,7 @@ import io.tidemark.api.tidemarkpb.BackupStatus;
 import io.tidemark.backup.BackupThrottle;
 import io.tidemark.backup.SnapshotFileWriter;
 import io.tidemark.backup.archive.ArchiveObject.Kind;
+import io.tidemark.backup.archive.TimelineWriter.Start;
 import io.tidemark.clusterconfig.model.BackupConfig;
 import io.tidemark.clusterconfig.types.GoDuration;
 import io.tidemark.mvcc.ReadView;
@@ -12,9 +13,6 @@ import io.tidemark.raftcore.RaftMember;
 import io.tidemark.statemachine.feature.ClusterVersion;
 import java.io.IOException;
 import java.time.Duration;
-import java.time.Instant;
-import java.util.Collections;
-import java.util.List;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
@@ -30,12 +28,13 @@ import org.slf4j.LoggerFactory;
  * the leader. The model is FoundationDB's backup with a mutation log.
  *
  * <p>The archive is the only record of progress: a new leader lists it and continues after the last
- * segment. Entries are read from the Raft log, which is not held back for them, so a slow store
- * delays no write. A snapshot pins its view of the store while it is uploaded. If entries are
- * purged before they are uploaded, the timeline has a gap and resumes with a snapshot.
+ * object, if that is from its own history ({@link TimelineWriter}). Entries are read from the Raft
+ * log, which is not held back for them, so a slow store delays no write. A snapshot pins its view
+ * of the store while it is uploaded. No schedule depends on the wall clock.
  *
- * <p>One thread uploads segments. Another uploads snapshots, which may take minutes, and deletes
- * expired objects. The public methods are thread-safe.
+ * <p>One thread uploads segments. Another uploads snapshots, which may take minutes, checks the
+ * archive and deletes expired objects ({@link TimelineMaintainer}). The public methods are
+ * thread-safe.
  */
 public final class ContinuousBackup implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ContinuousBackup.class);
@@ -43,20 +42,19 @@ public final class ContinuousBackup implements AutoCloseable {
   /** How soon a new leader starts uploading. */
   private static final Duration LEADERSHIP_POLL_INTERVAL = Duration.ofMillis(200);
 
-  /**
-   * How soon the leader notices that objects after the newest snapshot have disappeared, and takes
-   * another one.
-   */
-  private static final Duration CATALOG_CHECK_INTERVAL = Duration.ofMinutes(5);
+  /** The leader looks for missing, damaged and foreign objects after this many upload intervals. */
+  private static final int INTERVALS_PER_CHECK = 10;
+
+  private static final Duration MAX_CHECK_INTERVAL = Duration.ofMinutes(1);
+  private static final Duration MAX_SNAPSHOT_BACKOFF = Duration.ofMinutes(5);
 
   /** How long a stopping leader waits for its last segment. */
   private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(2);
 
-  private static final int LIST_PAGE_SIZE = 1000;
-
   private final Archive archive;
   private final BackupConfig config;
   private final RaftMember member;
+  private final long checkIntervalNanos;
 
   private final ScheduledExecutorService segmentThread;
   private final ScheduledExecutorService snapshotThread;
@@ -73,10 +71,7 @@ public final class ContinuousBackup implements AutoCloseable {
     final long term;
     long nextUploadNanos = System.nanoTime();
 
-    /** Whether the last upload failed, so that the archive may or may not have that segment. */
-    boolean failed;
-
-    boolean archiveIsAhead;
+    long nextResumeNanos = System.nanoTime();
 
     volatile @Nullable Run run;
 
@@ -90,24 +85,25 @@ public final class ContinuousBackup implements AutoCloseable {
 
   private record Point(long revision, long nanos) {}
 
-  /**
-   * Consecutive entries that this leader uploads. They are restorable once a snapshot leads to
-   * them.
-   */
+  /** The state of one writer. Written by the snapshot thread. */
   private static final class Run {
-    final String timeline;
+    final TimelineWriter writer;
+    final TimelineMaintainer maintainer;
 
-    /** The entries before this one need no upload. Written by the segment thread. */
-    volatile long nextIndex;
+    /** Whether the last check found the uploaded entries restorable. */
+    volatile boolean isRestorable;
 
-    // Written by the snapshot thread.
-    volatile boolean hasSnapshot;
+    /** Whether a failed check means that restorable points have been lost since the last one. */
+    boolean expectsRestorable;
+
     long nextCheckNanos = System.nanoTime();
+    long nextSnapshotNanos = System.nanoTime();
     long backoffNanos;
 
-    Run(String timeline, long nextIndex) {
-      this.timeline = timeline;
-      this.nextIndex = nextIndex;
+    Run(TimelineWriter writer, TimelineMaintainer maintainer, boolean expectsRestorable) {
+      this.writer = writer;
+      this.maintainer = maintainer;
+      this.expectsRestorable = expectsRestorable;
     }
   }
 
@@ -120,6 +116,10 @@ public final class ContinuousBackup implements AutoCloseable {
     this.archive = archive;
     this.config = config;
     this.member = member;
+    this.checkIntervalNanos =
+        INTERVALS_PER_CHECK
+            * Math.min(
+                config.interval().toNanos(), MAX_CHECK_INTERVAL.toNanos() / INTERVALS_PER_CHECK);
 
     this.segmentThread =
         Executors.newSingleThreadScheduledExecutor(
@@ -156,7 +156,7 @@ public final class ContinuousBackup implements AutoCloseable {
     return failures.get();
   }
 
-  /** Returns how often entries were purged from the log before they were uploaded. */
+  /** Returns how often the archive could not be continued, or was found to have lost objects. */
   public long gaps() {
     return gaps.get();
   }
@@ -183,9 +183,8 @@ public final class ContinuousBackup implements AutoCloseable {
     current.nextUploadNanos = System.nanoTime() + config.interval().toNanos();
     try {
       uploadSegment(current);
-      current.failed = false;
     } catch (IOException | RuntimeException e) {
-      current.failed = true;
+      current.nextResumeNanos = System.nanoTime(); // the store may have the segment even so
       onFailure("failed to upload the Raft log to the archive; retrying", e);
     }
   }
@@ -193,99 +192,59 @@ public final class ContinuousBackup implements AutoCloseable {
   private void uploadSegment(Leadership current) throws IOException {
     long startNanos = System.nanoTime();
     Run run = current.run;
-    String timeline = run != null ? run.timeline : timeline();
-    if (timeline == null) {
+    if (run == null && !entriesHaveTimes()) {
       current.nextUploadNanos = startNanos;
       return;
     }
-    if (run == null || current.failed || !canContinueAt(run.nextIndex)) {
-      long next = lastSegmentIndex(timeline) + 1;
-      // The cluster will reach that index again, but with other entries.
-      current.archiveIsAhead |= next > appliedIndex() + 1;
-      if (current.archiveIsAhead) {
-        throw new IOException(
-            "timeline "
-                + timeline
-                + " has entries that this cluster lacks; if its data directories were rolled back or copied, give it another --backup-url");
+    if (run == null || startNanos - current.nextResumeNanos >= 0) {
+      TimelineWriter writer =
+          run == null ? TimelineWriter.open(archive, member) : run.writer.resume();
+      if (run == null || writer != run.writer) {
+        if (writer.start() != Start.CONTINUED && member.readyLeaderTerm() != current.term) {
+          return; // no snapshot would follow
+        }
+        run = begin(writer);
+        current.run = run;
       }
-      run = resume(timeline, next, run);
-      current.run = run;
+      current.nextResumeNanos = System.nanoTime() + checkIntervalNanos;
     }
-    ArchiveObject segment;
-    try (ReadView view = member.store().view()) {
-      segment = archive.newObject(Kind.SEGMENT, timeline, run.nextIndex, view);
-    }
-    if (segment.lastIndex() >= segment.firstIndex()) {
-      archive.upload(segment, out -> SegmentCodec.write(segment, member.logReader()::get, out));
-      run.nextIndex = segment.lastIndex() + 1;
-    }
-    if (run.hasSnapshot) {
-      current.restorable = new Point(segment.revision(), startNanos);
+    try (ReadView view = run.writer.append()) {
+      current.restorable =
+          run.isRestorable
+              ? new Point(view.revision(), startNanos)
+              : new Point(0, current.restorable.nanos);
     }
   }
 
-  /** Returns the ID of the timeline, or null until the entries carry their time. */
-  private @Nullable String timeline() throws IOException {
+  private boolean entriesHaveTimes() throws IOException {
     ClusterVersion version = member.store().clusterVersion();
-    if (version.level().stampsEntries()) {
-      return member.timeline();
-    }
-    if (version.downgrade().getEnabled()) {
+    if (!version.level().stampsEntries() && version.downgrade().getEnabled()) {
       throw new IOException("the continuous backup needs feature level 2; cancel the downgrade");
     }
-    return null;
+    return version.level().stampsEntries();
   }
 
-  private boolean canContinueAt(long index) {
-    return index > appliedIndex() || member.logReader().contains(index);
-  }
-
-  private long appliedIndex() {
-    try (ReadView view = member.store().view()) {
-      return view.applied().index();
-    }
-  }
-
-  /**
-   * Returns the run with which the archive continues, which is the previous one if that can go on.
-   *
-   * @param next the index after the last archived segment; 0 if there is none
-   */
-  private Run resume(String timeline, long next, @Nullable Run previous) throws IOException {
-    if (previous != null && canContinueAt(Math.max(next, previous.nextIndex))) {
-      previous.nextIndex = Math.max(next, previous.nextIndex);
-      return previous;
-    }
-    if (next > 0 && canContinueAt(next)) {
-      return new Run(timeline, next);
-    }
-    ArchiveObject snapshot = last(archive.list(Kind.SNAPSHOT, timeline, 0, Integer.MAX_VALUE));
-    boolean fromSnapshot = snapshot != null && canContinueAt(snapshot.lastIndex() + 1);
-    if (next > 0 || (snapshot != null && !fromSnapshot)) {
+  private Run begin(TimelineWriter writer) throws IOException {
+    if (writer.start() == Start.AFTER_GAP) {
       gaps.incrementAndGet();
       LOG.atWarn()
-          .addKeyValue("timeline", timeline)
+          .addKeyValue("timeline", writer.timeline())
           .log("log entries were purged before they were archived; starting again from a snapshot");
+    } else if (writer.start() == Start.NEW_TIMELINE) {
+      gaps.incrementAndGet();
+      failures.incrementAndGet();
+      LOG.atWarn()
+          .addKeyValue("timeline", writer.timeline())
+          .addKeyValue(
+              "reason",
+              "the data directories were rolled back or copied, or the log entries after the archive's end were purged")
+          .log("cannot continue the archive; starting a new timeline");
     }
     return new Run(
-        timeline, (snapshot != null && fromSnapshot ? snapshot.lastIndex() : appliedIndex()) + 1);
-  }
-
-  /**
-   * Returns the last archived index, or -1. Stores list only forwards, so this looks ever further
-   * back instead of listing days of segments.
-   */
-  private long lastSegmentIndex(String timeline) throws IOException {
-    long applied = appliedIndex();
-    for (long distance = LIST_PAGE_SIZE; ; distance *= 16) {
-      ArchiveObject last =
-          last(
-              archive.list(
-                  Kind.SEGMENT, timeline, Math.max(0, applied - distance), Integer.MAX_VALUE));
-      if (last != null || distance >= applied) {
-        return last == null ? -1 : last.lastIndex();
-      }
-    }
+        writer,
+        new TimelineMaintainer(archive, config, writer),
+        writer.start() == Start.CONTINUED
+            && !archive.list(Kind.SNAPSHOT, writer.timeline(), 0, 1).isEmpty());
   }
 
   private void pollSnapshots() {
@@ -295,64 +254,80 @@ public final class ContinuousBackup implements AutoCloseable {
       return;
     }
     try {
-      Duration untilNext;
+      long untilSnapshotNanos;
       try {
-        untilNext = uploadSnapshotIfDue(run);
+        untilSnapshotNanos = uploadSnapshotIfDue(run);
       } finally {
-        deleteExpired(run.timeline); // the upload may have failed because the archive is full
+        run.maintainer.deleteExpired(); // the upload may have failed because the archive is full
       }
-      run.backoffNanos = 0;
-      run.nextCheckNanos =
-          System.nanoTime() + Collections.min(List.of(untilNext, CATALOG_CHECK_INTERVAL)).toNanos();
+      run.nextCheckNanos = System.nanoTime() + Math.min(untilSnapshotNanos, checkIntervalNanos);
     } catch (IOException | RuntimeException e) {
-      // Each attempt may scan the whole store.
-      run.backoffNanos =
-          Math.min(
-              Math.max(2 * run.backoffNanos, config.interval().toNanos()),
-              CATALOG_CHECK_INTERVAL.toNanos());
-      run.nextCheckNanos = System.nanoTime() + run.backoffNanos;
+      run.nextCheckNanos =
+          System.nanoTime() + (run.isRestorable ? checkIntervalNanos : config.interval().toNanos());
       onFailure("failed to update the snapshots in the archive; retrying", e);
     }
   }
 
   /**
-   * Takes a snapshot if the newest one is too old or does not lead to the run. Returns the time
-   * until the next one is due.
+   * Takes a snapshot if the newest one is too old or does not lead to the last segment. Returns the
+   * nanoseconds until the next one may be due.
    */
-  private Duration uploadSnapshotIfDue(Run run) throws IOException {
-    long uploadedIndex = run.nextIndex - 1;
-    ArchiveObject newest = last(archive.list(Kind.SNAPSHOT, run.timeline, 0, Integer.MAX_VALUE));
-    run.hasSnapshot = newest != null && leadsTo(newest, uploadedIndex);
-    if (newest != null && run.hasSnapshot) {
+  private long uploadSnapshotIfDue(Run run) throws IOException {
+    ArchiveObject newest = check(run);
+    if (newest != null) {
       Duration remaining =
-          config.snapshotInterval().minus(Duration.between(newest.time(), Instant.now()));
+          config
+              .snapshotInterval()
+              .minusMillis(run.writer.elapsedMillis() - newest.elapsedMillis());
       if (!remaining.isNegative()) {
-        return remaining;
+        return remaining.toNanos();
       }
-      if (newest.lastIndex() >= appliedIndex()) {
-        return config.snapshotInterval(); // nothing has changed
+      if (newest.end().equals(run.writer.end())) {
+        return config.snapshotInterval().toNanos(); // nothing has changed
       }
     }
-    uploadSnapshot(run.timeline);
-    run.hasSnapshot = true;
-    return config.snapshotInterval();
+    long backoffLeftNanos = run.nextSnapshotNanos - System.nanoTime();
+    if (backoffLeftNanos > 0) {
+      return backoffLeftNanos;
+    }
+    boolean isComplete = false;
+    try {
+      uploadSnapshot(run.writer);
+      isComplete = check(run) != null;
+    } finally {
+      // Each attempt scans the whole store.
+      run.backoffNanos =
+          isComplete
+              ? 0
+              : Math.min(
+                  Math.max(2 * run.backoffNanos, config.interval().toNanos()),
+                  MAX_SNAPSHOT_BACKOFF.toNanos());
+      run.nextSnapshotNanos = System.nanoTime() + run.backoffNanos;
+    }
+    return 0;
   }
 
-  /**
-   * Returns whether an index can be restored from a snapshot with this member's current key alone.
-   */
-  private boolean leadsTo(ArchiveObject snapshot, long index) throws IOException {
-    List<ArchiveObject> segments =
-        archive.list(
-            Kind.SEGMENT, snapshot.timeline(), snapshot.lastIndex() + 1, Integer.MAX_VALUE);
-    Catalog.Chain chain = new Catalog(snapshot.timeline(), List.of(), segments).chainFrom(snapshot);
-    return chain.end().lastIndex() >= index
-        && archive.hasCurrentKey(snapshot)
-        && chain.segments().stream().allMatch(archive::hasCurrentKey);
+  /** Returns the snapshot from which the last segment can be restored, or null if there is none. */
+  private @Nullable ArchiveObject check(Run run) throws IOException {
+    TimelineMaintainer.Status status = null;
+    try {
+      status = run.maintainer.check();
+    } finally {
+      run.isRestorable = status != null && status.snapshot() != null;
+    }
+    if (status.problem() != null && run.expectsRestorable) {
+      gaps.incrementAndGet();
+      LOG.atWarn()
+          .addKeyValue("error", status.problem())
+          .log("the archive has lost objects; starting again from a snapshot");
+    }
+    run.expectsRestorable = run.isRestorable;
+    return status.snapshot();
   }
 
-  private void uploadSnapshot(String timeline) throws IOException {
-    try (ReadView view = member.store().view()) {
+  private void uploadSnapshot(TimelineWriter writer) throws IOException {
+    // A snapshot is taken at the end of a segment, so that the next segment starts with its state.
+    try (ReadView view = writer.append()) {
       long startNanos = System.nanoTime();
       BackupThrottle throttle = new BackupThrottle(startNanos, view.revision());
       Runnable pause =
@@ -363,8 +338,8 @@ public final class ContinuousBackup implements AutoCloseable {
               throw new CancellationException();
             }
           };
-      ArchiveObject snapshot = archive.newObject(Kind.SNAPSHOT, timeline, 0, view);
-      SnapshotFileWriter file = SnapshotFileWriter.measureForReplay(view, pause, snapshot.name());
+      ArchiveObject snapshot = writer.snapshotOf(view);
+      SnapshotFileWriter file = SnapshotFileWriter.measureForReplay(view, pause);
       archive.upload(snapshot, file::writeWithChecksum);
       LOG.atInfo()
           .addKeyValue("object", snapshot.name())
@@ -372,34 +347,6 @@ public final class ContinuousBackup implements AutoCloseable {
           .addKeyValue("took", GoDuration.formatMillis(System.nanoTime() - startNanos))
           .log("uploaded a snapshot to the archive");
     }
-  }
-
-  /** Deletes what precedes the newest snapshot that is older than the retention window. */
-  private void deleteExpired(String timeline) throws IOException {
-    Instant windowStart = Instant.now().minus(config.retention());
-    List<ArchiveObject> old =
-        archive.list(Kind.SNAPSHOT, timeline, 0, Integer.MAX_VALUE).stream()
-            .takeWhile(snapshot -> snapshot.time().isBefore(windowStart))
-            .toList();
-    ArchiveObject kept = last(old);
-    if (kept == null) {
-      return;
-    }
-    // Snapshots go first, so that an interruption leaves none without its segments.
-    List<ArchiveObject> expired = old.subList(0, old.size() - 1);
-    do {
-      for (ArchiveObject object : expired) {
-        archive.delete(object);
-      }
-      expired =
-          archive.list(Kind.SEGMENT, timeline, 0, LIST_PAGE_SIZE).stream()
-              .filter(segment -> segment.lastIndex() <= kept.lastIndex())
-              .toList();
-    } while (!expired.isEmpty() && !closed);
-  }
-
-  private static @Nullable ArchiveObject last(List<ArchiveObject> objects) {
-    return objects.isEmpty() ? null : objects.get(objects.size() - 1);
   }
 
   private void onFailure(String message, Exception cause) {

@@ -6,10 +6,14 @@ import java.io.IOException;
  * Thrown when an object of an archive is missing, corrupt or encrypted with an unknown key, as
  * opposed to being unreachable. The message names the object.
  */
-public final class DamagedArchiveException extends IOException {
+final class DamagedArchiveException extends IOException {
   private static final long serialVersionUID = 1;
 
-  DamagedArchiveException(String message) {
-    super(message);
+  final transient ArchiveObject object;
+
+  /** Creates an exception whose message is the object's name, followed by a statement about it. */
+  DamagedArchiveException(ArchiveObject object, String statement) {
+    super(object.name() + " " + statement);
+    this.object = object;
   }
 }

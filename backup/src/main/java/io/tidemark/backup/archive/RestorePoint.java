@@ -5,9 +5,9 @@ import java.time.Instant;
 /**
  * The point in a timeline to which a cluster is restored. At most one of the bounds is set.
  *
- * @param revision the last revision to restore, or {@link Long#MAX_VALUE}
- * @param time the state is restored up to the first entry that was proposed after this time, or
- *     {@link Instant#MAX}
+ * @param revision the revision to restore, or {@link Long#MAX_VALUE}. The changes that follow it
+ *     without creating a revision, such as those of users, are restored too.
+ * @param time the time to restore, or {@link Instant#MAX}
  */
 public record RestorePoint(long revision, Instant time) {
   /** The end of the timeline. */
@@ -19,16 +19,6 @@ public record RestorePoint(long revision, Instant time) {
 
   public static RestorePoint ofTime(Instant time) {
     return new RestorePoint(Long.MAX_VALUE, time);
-  }
-
-  /** Returns whether an object ends before this point. */
-  boolean isAfter(ArchiveObject object) {
-    return object.revision() < revision && object.time().isBefore(time);
-  }
-
-  /** Returns whether an object ends after this point. */
-  boolean isBefore(ArchiveObject object) {
-    return object.revision() > revision || object.time().isAfter(time);
   }
 
   @Override

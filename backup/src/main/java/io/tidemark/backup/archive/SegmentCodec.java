@@ -4,15 +4,13 @@ import com.google.protobuf.UnsafeByteOperations;
 import io.tidemark.backup.bbolt.CorruptFileException;
 import io.tidemark.raftcore.config.RaftLimits;
 import io.tidemark.raftcore.ratis.LogReader;
-import java.io.BufferedInputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.EOFException;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.UTFDataFormatException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 
 /**
  * Encodes a log segment: version (1 byte), length (2) and name of the object, then term (8), length
@@ -47,14 +45,15 @@ final class SegmentCodec {
   }
 
   /**
-   * Reads a segment from a file.
+   * Reads a segment.
    *
    * @return false if the visitor stopped
-   * @throws CorruptFileException if the file is not this segment
+   * @throws CorruptFileException if the stream is not this segment
    */
-  static boolean read(ArchiveObject segment, Path file, Visitor visitor) throws IOException {
-    try (DataInputStream in =
-        new DataInputStream(new BufferedInputStream(Files.newInputStream(file)))) {
+  static boolean read(ArchiveObject segment, InputStream source, Visitor visitor)
+      throws IOException {
+    DataInputStream in = new DataInputStream(source);
+    try {
       int version = in.readUnsignedByte();
       if (version != VERSION) {
         throw new CorruptFileException(

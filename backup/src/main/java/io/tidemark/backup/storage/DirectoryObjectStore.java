@@ -7,25 +7,25 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
-import java.nio.file.FileVisitResult;
+import java.nio.file.DirectoryIteratorException;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.SimpleFileVisitor;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * An object store in a directory, which members may share through a network file system. An object
- * is written to a hidden file, fsynced and renamed.
+ * is written to a file in a hidden directory, fsynced and renamed.
  */
 final class DirectoryObjectStore implements ObjectStore {
-  private static final String TEMPORARY_PREFIX = ".upload-";
+  private static final String UPLOADS = ".uploads";
 
   /** A temporary file that has not changed for this long was left by a crash. */
   private static final Duration ABANDONED_AFTER = Duration.ofHours(1);
@@ -43,9 +43,10 @@ final class DirectoryObjectStore implements ObjectStore {
     if (!Files.isDirectory(directory)) {
       DurableFiles.createDirectories(directory);
     }
-    Path temporary =
-        Files.createTempFile(directory, TEMPORARY_PREFIX, ""); // readable only by the owner
+    // The file is readable only by the owner.
+    Path temporary = Files.createTempFile(Files.createDirectories(root.resolve(UPLOADS)), "", "");
     try {
+      deleteAbandoned(temporary);
       try (FileChannel channel = FileChannel.open(temporary, StandardOpenOption.WRITE)) {
         content.writeTo(
             new FilterOutputStream(Channels.newOutputStream(channel)) {
@@ -65,6 +66,14 @@ final class DirectoryObjectStore implements ObjectStore {
     }
   }
 
+  /** Compares with the time of a new file, because only the file system's own clock matters. */
+  private void deleteAbandoned(Path newFile) throws IOException {
+    long limit = Files.getLastModifiedTime(newFile).toMillis() - ABANDONED_AFTER.toMillis();
+    try (Stream<Path> files = Files.list(root.resolve(UPLOADS))) {
+      files.map(Path::toFile).filter(file -> file.lastModified() < limit).forEach(File::delete);
+    }
+  }
+
   @Override
   public InputStream get(String name) throws IOException {
     return Files.newInputStream(root.resolve(name));
@@ -73,37 +82,41 @@ final class DirectoryObjectStore implements ObjectStore {
   @Override
   public List<Item> list(String prefix, String startAfter, int limit) throws IOException {
     TreeMap<String, Item> first = new TreeMap<>();
-    Files.walkFileTree(
-        root.resolve(prefix),
-        new SimpleFileVisitor<>() {
-          @Override
-          public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) {
-            String name = root.relativize(file).toString().replace(File.separatorChar, '/');
-            if (file.getFileName().toString().startsWith(TEMPORARY_PREFIX)) {
-              if (attributes
-                  .lastModifiedTime()
-                  .toInstant()
-                  .isBefore(Instant.now().minus(ABANDONED_AFTER))) {
-                file.toFile().delete(); // fails harmlessly for a reader without write permission
-              }
-            } else if (name.compareTo(startAfter) > 0) {
-              first.put(name, new Item(name, attributes.size()));
-              if (first.size() > limit) {
-                first.pollLastEntry();
-              }
-            }
-            return FileVisitResult.CONTINUE;
-          }
-
-          @Override
-          public FileVisitResult visitFileFailed(Path file, IOException e) throws IOException {
-            if (e instanceof NoSuchFileException) {
-              return FileVisitResult.CONTINUE; // no object has this prefix, or one was just deleted
-            }
-            throw e;
-          }
-        });
+    collect(prefix, startAfter, limit, first);
     return List.copyOf(first.values());
+  }
+
+  /** Reads the attributes only of files that can be listed, because a directory may have many. */
+  private void collect(String prefix, String startAfter, int limit, TreeMap<String, Item> first)
+      throws IOException {
+    try (DirectoryStream<Path> files = Files.newDirectoryStream(root.resolve(prefix))) {
+      for (Path file : files) {
+        String name = prefix + file.getFileName();
+        boolean isAfterStart = name.compareTo(startAfter) > 0;
+        if ((!isAfterStart && !startAfter.startsWith(name))
+            || (first.size() == limit && name.compareTo(first.lastKey()) > 0)) {
+          continue;
+        }
+        try {
+          BasicFileAttributes attributes = Files.readAttributes(file, BasicFileAttributes.class);
+          if (attributes.isDirectory()) {
+            collect(name + "/", startAfter, limit, first);
+          } else if (isAfterStart) {
+            first.put(
+                name, new Item(name, attributes.size(), attributes.lastModifiedTime().toString()));
+          }
+        } catch (NoSuchFileException deleted) {
+          continue;
+        }
+        if (first.size() > limit) {
+          first.pollLastEntry();
+        }
+      }
+    } catch (NoSuchFileException e) {
+      // No object has this prefix.
+    } catch (DirectoryIteratorException e) {
+      throw e.getCause();
+    }
   }
 
   @Override

@@ -37,8 +37,13 @@ public interface ObjectStore extends Closeable {
     void writeTo(OutputStream out) throws IOException;
   }
 
-  /** The name of an object, and its size in bytes. */
-  record Item(String name, long size) {}
+  /**
+   * A listed object.
+   *
+   * @param size in bytes
+   * @param version an opaque value that changes when the object gets other contents
+   */
+  record Item(String name, long size, String version) {}
 
   /**
    * Opens the store at a URL such as {@code s3://bucket/prefix}, or a directory. Does not contact

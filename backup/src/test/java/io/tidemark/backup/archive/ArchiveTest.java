@@ -8,19 +8,26 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import io.tidemark.backup.archive.ArchiveObject.Kind;
+import io.tidemark.backup.archive.ArchiveObject.State;
 import io.tidemark.backup.storage.ObjectStore;
 import io.tidemark.raftcore.ratis.LogReader;
+import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.BitSet;
+import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
+import java.util.zip.GZIPInputStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -30,31 +37,70 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class ArchiveTest {
   private static final String TIMELINE = "20270115T080000.000Z-abc";
 
+  private static final long START_MILLIS = 1_800_000_000_123L;
+
   @TempDir Path directory;
 
-  private static ArchiveObject object(Kind kind, long first, long last, String keyId) {
+  private static State state(long index) {
+    return new State(index, 0xa00 + index);
+  }
+
+  private static ArchiveObject object(Kind kind, State start, State end, String keyId) {
+    Instant time = Instant.ofEpochMilli(START_MILLIS + 1000 * end.index());
     return new ArchiveObject(
-        kind, TIMELINE, first, last, 2 * last, Instant.ofEpochMilli(1_800_000_000_123L), keyId, 0);
+        kind, TIMELINE, start, end, 2 * end.index(), time, true, 77, keyId, 0, "");
+  }
+
+  private static ArchiveObject segment(State start, State end) {
+    return object(Kind.SEGMENT, start, end, "");
   }
 
   private static ArchiveObject segment(long first, long last) {
-    return object(Kind.SEGMENT, first, last, "");
+    return segment(state(first - 1), state(last));
+  }
+
+  private static ArchiveObject snapshot(State state) {
+    return object(Kind.SNAPSHOT, State.NONE, state, "");
+  }
+
+  private static byte[] download(Archive archive, ArchiveObject object) throws IOException {
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    archive.download(object, out, bytes -> {});
+    return out.toByteArray();
+  }
+
+  private Archive plainArchive() {
+    return new Archive(ObjectStore.open(directory.toString()), ArchiveKeys.NONE);
+  }
+
+  private static void upload(Archive archive, ArchiveObject object, String contents)
+      throws IOException {
+    archive.upload(
+        object,
+        out ->
+            SegmentCodec.write(
+                object,
+                index -> new LogReader.Entry(1, ByteString.copyFromUtf8(contents + index)),
+                out));
   }
 
   @Test
   void nameAndContentsOfASegmentHaveTheDocumentedFormat() throws IOException {
     ArchiveObject segment = segment(5, 6);
-    String name = "log/20270115T080000.000Z-abc/0000000000000000006-5-r12-20270115T080000.123Z.gz";
+    String name =
+        "log/20270115T080000.000Z-abc/0000000000000000006-5-r12-20270115T080006.123Z-e77"
+            + "-0000000000000a04-0000000000000a06.gz";
     assertEquals(name, segment.name());
-    assertEquals(Optional.of(segment), ArchiveObject.parse(new ObjectStore.Item(name, 0)));
-    assertEquals(Optional.empty(), ArchiveObject.parse(new ObjectStore.Item(name + ".bak", 0)));
+    assertEquals(Optional.of(segment), ArchiveObject.parse(new ObjectStore.Item(name, 0, "")));
+    assertEquals(Optional.empty(), ArchiveObject.parse(new ObjectStore.Item(name + ".bak", 0, "")));
+    assertEquals(new State(6, 0xcd2662154e6d76b2L), State.of(6, 1));
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     SegmentCodec.write(
         segment,
         index -> new LogReader.Entry(2, ByteString.copyFromUtf8(index == 5 ? "" : "x")),
         out);
     assertEquals(
-        "01004e"
+        "010074"
             + HexFormat.of().formatHex(name.getBytes(StandardCharsets.US_ASCII))
             + "0000000000000002"
             + "00000000"
@@ -72,33 +118,22 @@ final class ArchiveTest {
             ? ArchiveKeys.read(Files.writeString(directory.resolve("key"), "k".repeat(32)))
             : ArchiveKeys.NONE;
     Archive archive = new Archive(ObjectStore.open(directory.toString()), keys);
-    ArchiveObject segment = object(Kind.SEGMENT, 1, 3, keys.currentId());
-    archive.upload(
-        segment,
-        out ->
-            SegmentCodec.write(
-                segment,
-                index -> new LogReader.Entry(1, ByteString.copyFromUtf8("secret" + index)),
-                out));
+    ArchiveObject segment = object(Kind.SEGMENT, state(0), state(3), keys.currentId());
+    upload(archive, segment, "secret");
     Path stored = directory.resolve(segment.name());
-    Path file = directory.resolve("download");
-    archive.download(segment, file, bytes -> {});
-    byte[] contents = Files.readAllBytes(file);
+    byte[] contents = download(archive, segment);
     byte[] intact = Files.readAllBytes(stored);
     for (int i = 0; i < intact.length; i++) {
       Files.write(stored, Arrays.copyOf(intact, i));
-      assertThrows(
-          DamagedArchiveException.class, () -> archive.download(segment, file, bytes -> {}));
+      assertThrows(DamagedArchiveException.class, () -> archive.verify(segment));
       byte[] changed = intact.clone();
       changed[i] ^= 0x10;
       Files.write(stored, changed);
       try {
-        archive.download(segment, file, bytes -> {});
+        byte[] downloaded = download(archive, segment);
         assertFalse(encrypted);
         assertArrayEquals(
-            contents,
-            Files.readAllBytes(file),
-            "gzip has header fields and padding that mean nothing");
+            contents, downloaded, "gzip has header fields and padding that mean nothing");
       } catch (DamagedArchiveException expected) {
         assertTrue(
             String.valueOf(expected.getMessage()).startsWith(segment.name() + " is damaged: "));
@@ -107,19 +142,27 @@ final class ArchiveTest {
   }
 
   @Test
-  void unencryptedCopyOfAnotherClustersSegmentIsNamed() throws IOException {
-    Archive archive = new Archive(ObjectStore.open(directory.toString()), ArchiveKeys.NONE);
-    ArchiveObject foreign =
-        new ArchiveObject(Kind.SEGMENT, "19700101T000000.001Z-def", 1, 1, 2, Instant.EPOCH, "", 0);
-    archive.upload(
-        segment(1, 1),
-        out -> SegmentCodec.write(foreign, index -> new LogReader.Entry(1, ByteString.EMPTY), out));
-    assertEquals(
-        segment(1, 1).name() + " is damaged: it is a copy of " + foreign.name(),
-        assertThrows(
-                DamagedArchiveException.class,
-                () -> archive.download(segment(1, 1), directory.resolve("download"), bytes -> {}))
-            .getMessage());
+  void unencryptedCopyOfAnotherObjectIsNamed() throws IOException {
+    Archive archive = plainArchive();
+    for (List<ArchiveObject> pair :
+        List.of(
+            List.of(segment(1, 1), segment(2, 2)),
+            List.of(snapshot(state(1)), snapshot(state(2))))) {
+      upload(archive, pair.get(0), "");
+      Files.copy(directory.resolve(pair.get(0).name()), directory.resolve(pair.get(1).name()));
+      assertEquals(
+          pair.get(1).name() + " is damaged: it does not begin with its name",
+          assertThrows(DamagedArchiveException.class, () -> archive.verify(pair.get(1)))
+              .getMessage());
+    }
+  }
+
+  @Test
+  void unencryptedObjectIsPlainGzip() throws IOException {
+    plainArchive().upload(segment(1, 1), out -> out.write(7));
+    byte[] stored = Files.readAllBytes(directory.resolve(segment(1, 1).name()));
+    assertArrayEquals(
+        new byte[] {7}, new GZIPInputStream(new ByteArrayInputStream(stored)).readAllBytes());
   }
 
   @Test
@@ -127,32 +170,112 @@ final class ArchiveTest {
     Archive archive =
         Archive.open(
             directory.toString(), Files.writeString(directory.resolve("key"), "k".repeat(32)));
-    archive.upload(
-        segment(1, 1),
-        out ->
-            SegmentCodec.write(
-                segment(1, 1), index -> new LogReader.Entry(1, ByteString.EMPTY), out));
-    assertThrows(
-        DamagedArchiveException.class,
-        () -> archive.download(segment(1, 1), directory.resolve("download"), bytes -> {}));
+    upload(archive, segment(1, 1), "");
+    assertThrows(DamagedArchiveException.class, () -> archive.verify(segment(1, 1)));
   }
 
   @Test
-  void chainsBridgeOverlapsAndEndAtGaps() {
+  void chainsBypassDeadEndsAndEndAtGaps() {
     List<ArchiveObject> snapshots =
-        Stream.of(3, 12, 35).map(index -> object(Kind.SNAPSHOT, 0, index, "")).toList();
+        Stream.of(2, 16, 20, 30).map(index -> snapshot(state(index))).toList();
     List<ArchiveObject> segments =
-        List.of(segment(1, 2), segment(3, 10), segment(15, 16), segment(11, 20), segment(31, 40));
+        List.of(segment(1, 2), segment(3, 10), segment(11, 16), segment(11, 20), segment(31, 40));
+    Catalog catalog = new Catalog(TIMELINE, snapshots, segments, Set.of());
     assertEquals(
         List.of(
             new Catalog.Chain(
-                snapshots.get(0),
-                List.of(segment(3, 10), segment(11, 20)),
-                "log entries 21 to 30 are missing between "
-                    + segment(11, 20).name()
-                    + " and "
-                    + segment(31, 40).name()),
-            new Catalog.Chain(snapshots.get(2), List.of(segment(31, 40)), null)),
-        new Catalog(TIMELINE, snapshots, segments).chains());
+                List.of(snapshots.get(0), snapshots.get(2)),
+                List.of(segment(3, 10), segment(11, 20))),
+            new Catalog.Chain(List.of(snapshots.get(3)), List.of(segment(31, 40)))),
+        catalog.chains());
+    assertEquals(
+        "log entries 21 to 30 are missing between "
+            + segment(11, 20).name()
+            + " and "
+            + segment(31, 40).name(),
+        catalog.gapAfter(catalog.chains().get(0)));
+  }
+
+  @Test
+  void segmentOfAnotherHistoryIsNeverJoined() throws IOException {
+    ArchiveObject foreign = segment(new State(2, -1), new State(5, -2));
+    Catalog catalog =
+        new Catalog(TIMELINE, List.of(snapshot(state(2))), List.of(foreign), Set.of());
+    assertEquals(List.of(), catalog.chains().get(0).segments());
+    assertEquals(
+        "cannot restore the latest state: "
+            + foreign.name()
+            + " does not continue the history of "
+            + snapshot(state(2)).name()
+            + "; the last restorable point is revision 4 at 2027-01-15T08:00:02.123Z",
+        assertThrows(
+                IOException.class,
+                () -> RestorePlan.find(plainArchive(), catalog, RestorePoint.LATEST))
+            .getMessage());
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void verificationTellsAForkFromALateUpload(boolean isFork) throws IOException {
+    Archive archive = plainArchive();
+    upload(archive, snapshot(state(2)), "");
+    upload(archive, segment(3, 4), isFork ? "b" : "a");
+    upload(archive, segment(3, 6), "a");
+    List<String> problems = new ArrayList<>();
+    new ArchiveVerifier(archive, archive.catalog(null, ""), problems::add).verifyAll();
+    assertEquals(isFork ? 1 : 0, problems.size(), problems::toString);
+  }
+
+  @Test
+  void timelinesOfAClusterAreOrderedByNumber() throws IOException {
+    Archive archive = plainArchive();
+    List<String> ids = Stream.of(1, 2, 10).map(n -> Archive.timeline(TIMELINE, n)).toList();
+    for (String id : ids) {
+      upload(
+          archive,
+          new ArchiveObject(
+              Kind.SNAPSHOT, id, State.NONE, state(1), 1, Instant.EPOCH, true, 0, "", 0, ""),
+          "");
+    }
+    assertEquals(ids, archive.timelines());
+  }
+
+  /** Any objects are deleted or damaged. */
+  @Test
+  void exactlyTheListedRevisionsHaveAPlan() throws IOException {
+    List<ArchiveObject> objects = new ArrayList<>();
+    for (int index = 2; index <= 8; index += 2) {
+      objects.add(snapshot(state(index)));
+      objects.add(segment(index + 1, index + 2));
+    }
+    Catalog whole =
+        new Catalog(
+            TIMELINE,
+            objects.stream().filter(o -> o.kind() == Kind.SNAPSHOT).toList(),
+            objects.stream().filter(o -> o.kind() == Kind.SEGMENT).toList(),
+            Set.of());
+    for (int mask = 0; mask < 1 << objects.size(); mask++) {
+      Set<ArchiveObject> damaged = new HashSet<>();
+      BitSet.valueOf(new long[] {mask}).stream().forEach(bit -> damaged.add(objects.get(bit)));
+      Catalog catalog = whole.withDamaged(damaged);
+      for (int revision = 3; revision <= 21; revision++) {
+        long wanted = revision;
+        RestorePoint point = RestorePoint.ofRevision(wanted);
+        if (catalog.chains().stream()
+            .noneMatch(c -> c.start().revision() <= wanted && wanted <= c.end().revision())) {
+          assertThrows(IOException.class, () -> RestorePlan.find(plainArchive(), catalog, point));
+          continue;
+        }
+        RestorePlan plan = RestorePlan.find(plainArchive(), catalog, point);
+        ArchiveObject reached = plan.snapshot();
+        assertTrue(reached.revision() <= wanted && !damaged.contains(reached));
+        for (ArchiveObject segment : plan.segments()) {
+          assertEquals(reached.end(), segment.start());
+          assertFalse(damaged.contains(segment));
+          reached = segment;
+        }
+        assertTrue(reached.revision() >= wanted);
+      }
+    }
   }
 }

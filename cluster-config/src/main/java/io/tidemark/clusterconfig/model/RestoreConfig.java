@@ -8,7 +8,14 @@ import org.jspecify.annotations.Nullable;
  *
  * @param url the archive, as in {@link BackupConfig}
  * @param keyFile the decryption keys, or null
- * @param timeline the ID of a timeline in the archive
- * @param revision the last revision to restore
+ * @param timeline the ID of a timeline in the archive, or null for the only one
+ * @param revision the revision to restore, or 0 for the latest state
+ * @param bumpRevision the least amount by which the new cluster's revision exceeds all revisions in
+ *     the archive, or 0 to keep the revision and the history
  */
-public record RestoreConfig(String url, @Nullable Path keyFile, String timeline, long revision) {}
+public record RestoreConfig(
+    String url,
+    @Nullable Path keyFile,
+    @Nullable String timeline,
+    long revision,
+    long bumpRevision) {}

@@ -7,6 +7,8 @@ import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import io.tidemark.api.etcdserverpb.HashKVResponse;
+import io.tidemark.backup.archive.Archive;
+import io.tidemark.backup.archive.ArchiveObject;
 import io.tidemark.it.support.TidemarkctlRunner;
 import io.tidemark.mvcc.MvccStore;
 import io.tidemark.mvcc.ReadView;
@@ -64,7 +66,7 @@ record ArchiveFixture(String url, Path keyFile, Path scratch) {
 
   /** Returns the restorable ranges, or none if the archive is empty or unreachable. */
   List<Range> ranges() {
-    Result list = run("list", "-w", "json");
+    Result list = run("list", "--names-only", "-w", "json");
     List<Range> ranges = new ArrayList<>();
     if (list.exitCode() == 0) {
       for (JsonElement element : JsonParser.parseString(list.out()).getAsJsonArray()) {
@@ -77,6 +79,15 @@ record ArchiveFixture(String url, Path keyFile, Path scratch) {
       }
     }
     return ranges;
+  }
+
+  /** Lists the segments of the only timeline. */
+  List<ArchiveObject> segments() {
+    try (Archive archive = Archive.open(url, keyFile)) {
+      return archive.catalog(null, "--timeline").segments();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   /** Waits until the newest range reaches a revision. */

@@ -121,6 +121,13 @@ final class ContinuousBackupIT {
         "the metric",
         Duration.ofSeconds(10),
         () -> cluster.metrics(0).get("tidemark_backup_restorable_revision") == latest.revision());
+    // The last change creates no revision.
+    assertEquals(0, ctl(cluster, "user", "add", "bob", "--no-password").exitCode());
+    long index = client.status().orThrow().getRaftAppliedIndex();
+    Await.until(
+        "the last segment",
+        Duration.ofSeconds(10),
+        () -> archive.segments().stream().anyMatch(segment -> segment.lastIndex() >= index));
     cluster.kill(0);
   }
 
@@ -151,6 +158,7 @@ final class ContinuousBackupIT {
                     "--restore-url=" + copy.url(),
                     "--restore-key-file=" + copy.keyFile(),
                     "--restore-timeline=" + old.timeline(),
+                    "--restore-bump-revision=0",
                     "--restore-to-revision=" + hashBeforeDeletion.revision()));
     assertEquals(hashBeforeDeletion, Hash.of(cluster.client(0).hashKv(0).orThrow()));
     assertEquals("alice\n", ctl(cluster, "user", "list").out());
@@ -173,6 +181,28 @@ final class ContinuousBackupIT {
     cluster.kill(0);
   }
 
+  @Test
+  void newClusterStartsFromTheLatestStateAboveAllEarlierRevisions() throws IOException {
+    ArchiveFixture copy = copyArchive("latest");
+    ClusterSpec spec =
+        ClusterSpec.of(1)
+            .flags(copy.memberFlags())
+            .flags("--restore-url=" + copy.url(), "--restore-key-file=" + copy.keyFile());
+    String timeline = copy.ranges().get(0).timeline();
+    // The second restore must also exceed the revisions of the first.
+    for (long revision : new long[] {2_000_000_000L, 4_000_000_000L}) {
+      ProcessCluster cluster = CLUSTERS.start(spec);
+      assertEquals("alice\nbob\n", ctl(cluster, "user", "list").out());
+      Hash hash = Hash.of(cluster.client(0).hashKv(0).orThrow());
+      assertEquals(List.of(revision, revision), List.of(hash.revision(), hash.compactRevision()));
+      copy.awaitRevision(revision);
+      cluster.kill(0);
+      spec =
+          spec.flags(
+              "--restore-timeline=" + timeline, "--restore-to-revision=" + latest.revision());
+    }
+  }
+
   /** Ways to damage an object. */
   enum Damage {
     DELETED,
@@ -187,8 +217,8 @@ final class ContinuousBackupIT {
   void damagedSegmentIsNamedWithTheLastRestorablePoint(Damage damage) throws IOException {
     ArchiveFixture copy = copyArchive(damage.name());
     List<Path> segments = files(Path.of(copy.url(), "log"));
-    Path previous = segments.get(segments.size() - 3);
-    Path damaged = segments.get(segments.size() - 2);
+    Path previous = segments.get(segments.size() - 4);
+    Path damaged = segments.get(segments.size() - 3);
     apply(damage, damaged, previous);
 
     String named = (damage == Damage.DELETED ? previous : damaged).getFileName().toString();
@@ -205,6 +235,10 @@ final class ContinuousBackupIT {
         verify.err().contains(named)
             && verify.out().contains("\"to_revision\":" + lastRevision + ","),
         verify::describe);
+    assertEquals(verify.out(), copy.run("list", "-w", "json").out());
+    String lastTime = verify.out().replaceAll("(?s).*\"to_time\":\"([^\"]+)\".*", "$1");
+    assertEquals(
+        Long.parseLong(lastRevision), copy.restoreAndHash("--to-time=" + lastTime).revision());
   }
 
   private static void apply(Damage damage, Path file, Path other) throws IOException {

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.backup.storage.ObjectStore;
 import io.tidemark.backup.storage.ObjectStore.Item;
@@ -11,8 +12,10 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Random;
+import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -59,11 +62,15 @@ abstract class ObjectStoreContract {
 
   @Test
   void sizesAroundThePartSizeAreReadBackUnchanged() throws IOException {
+    Set<String> versions = new HashSet<>();
     for (int size : new int[] {0, 5 * MIB, 5 * MIB + 1, 10 * MIB, 11 * MIB}) {
       byte[] bytes = random(size);
       put("a/object", bytes);
       assertArrayEquals(bytes, read("a/object"));
-      assertEquals(List.of(new Item("a/object", size)), store.list("a/", "", 10));
+      List<Item> items = store.list("a/", "", 10);
+      String version = items.get(0).version();
+      assertEquals(List.of(new Item("a/object", size, version)), items);
+      assertTrue(versions.add(version), "other contents have another version");
     }
   }
 
@@ -86,6 +93,7 @@ abstract class ObjectStoreContract {
   void aFailedPutChangesNothing() throws IOException {
     byte[] old = random(10);
     put("a/old", old);
+    String version = store.list("a/", "", 10).get(0).version();
     IOException failure = new IOException("the source failed");
     for (String name : List.of("a/old", "a/new")) {
       for (int size : new int[] {100, 6 * MIB}) {
@@ -102,7 +110,7 @@ abstract class ObjectStoreContract {
                         })));
       }
     }
-    assertEquals(List.of(new Item("a/old", 10)), store.list("a/", "", 10));
+    assertEquals(List.of(new Item("a/old", 10, version)), store.list("a/", "", 10));
     assertArrayEquals(old, read("a/old"));
   }
 

@@ -7,7 +7,7 @@ import com.google.protobuf.ByteString;
 import io.tidemark.api.etcdserverpb.HashKVResponse;
 import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.backup.archive.Archive;
-import io.tidemark.backup.archive.Catalog;
+import io.tidemark.backup.archive.ArchiveObject;
 import io.tidemark.it.backup.ArchiveFixture.Hash;
 import io.tidemark.it.backup.ArchiveFixture.Range;
 import io.tidemark.it.support.ClustersExtension;
@@ -142,8 +142,8 @@ final class S3BackupIT {
     int compared = 0;
     for (Hash expected : samples) {
       Hash restored = archive.restoreAndHash("--to-revision=" + expected.revision());
-      // A compaction between the revision and the sample changes what the hash covers.
-      if (restored.compactRevision() >= expected.compactRevision()) {
+      // A compaction between the sample and the next revision changes what the hash covers.
+      if (restored.compactRevision() == expected.compactRevision()) {
         assertEquals(expected, restored);
         if (++compared == RESTORES) {
           break;
@@ -219,13 +219,12 @@ final class S3BackupIT {
   }
 
   private void assertSegmentsAreConsecutive() throws IOException {
+    List<ArchiveObject> segments = archive.segments();
     try (Archive opened = Archive.open(archive.url(), null)) {
-      Catalog catalog = opened.catalog(null);
-      assertEquals(1, catalog.snapshots().size());
-      for (int i = 1; i < catalog.segments().size(); i++) {
-        assertEquals(
-            catalog.segments().get(i - 1).lastIndex() + 1, catalog.segments().get(i).firstIndex());
-      }
+      assertEquals(1, opened.catalog(null, "--timeline").snapshots().size());
+    }
+    for (int i = 1; i < segments.size(); i++) {
+      assertEquals(segments.get(i - 1).end(), segments.get(i).start());
     }
   }
 
@@ -259,17 +258,17 @@ final class S3BackupIT {
     Directories.deleteRecursively(Path.of(dataDir));
     Files.move(Path.of(dataDir + ".old"), Path.of(dataDir));
     cluster.restart(0);
-    Await.until(
-        "a failure", TIMEOUT, () -> cluster.metrics(0).get("tidemark_backup_failures_total") > 0);
+    long revision = 0;
     for (int i = 0; i < 100; i++) {
-      cluster.client(0).put("c", "").orThrow();
+      revision = cluster.client(0).put("c", "").orThrow().getHeader().getRevision();
     }
-    long failures = cluster.metrics(0).get("tidemark_backup_failures_total");
-    Await.until(
-        "further failures",
-        TIMEOUT,
-        () -> cluster.metrics(0).get("tidemark_backup_failures_total") > failures + 1);
-    assertEquals(hash, archive.restoreAndHash("--latest"));
+    archive.awaitRevision(revision);
+    assertEquals(1, cluster.metrics(0).get("tidemark_backup_gaps_total"));
+    String old = archive.ranges().get(0).timeline();
+    assertEquals(hash, archive.restoreAndHash("--latest", "--timeline=" + old));
+    assertEquals(
+        Hash.of(cluster.client(0).hashKv(0).orThrow()),
+        archive.restoreAndHash("--latest", "--timeline=" + old + ".2"));
   }
 
   @Test

@@ -12,7 +12,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import io.tidemark.backup.archive.Archive;
-import io.tidemark.backup.archive.Catalog;
 import io.tidemark.clusterconfig.TidemarkVersion;
 import io.tidemark.it.backup.S3Server;
 import io.tidemark.it.support.ClustersExtension;
@@ -37,7 +36,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -106,7 +104,7 @@ final class HelmChartIT {
             "replica=3", "replica",
             "backup.url=/directory", "url",
             "backup.keySecret=a", "no effect without backup.url",
-            "restore.url=s3://b", "needs restore.timeline",
+            "restore.bumpRevision=-1", "bumpRevision",
             "restore.toRevision=5", "no effect without restore.url",
             "tls.enabled=true", "needs either tls.issuerRef",
             "bootstrap=a,import.path=b,import.volume.nfs.path=c", "only one of",
@@ -150,7 +148,8 @@ final class HelmChartIT {
         List.of(
             "--restore-url=s3://b/p",
             "--restore-timeline=0012e3",
-            "--restore-to-revision=12345678901"),
+            "--restore-to-revision=12345678901",
+            "--restore-bump-revision=1000000000"),
         Commands.strings(pod, "containers.0.command").stream()
             .filter(flag -> flag.matches("--(backup|restore).*"))
             .toList());
@@ -281,7 +280,7 @@ final class HelmChartIT {
     release.apply(values + "," + RESTORE + timeline);
     assertEquals("key\nkept\n", run(asRoot("get", "key", FIRST_POD)));
     run(asRoot("put", "key", "new", FIRST_POD));
-    awaitArchived(archive, 1, 3);
+    awaitArchived(archive, 1, 2_000_000_001);
 
     // The restore flags are still set, but a member that joins ignores them.
     loseVolume(0);
@@ -306,8 +305,7 @@ final class HelmChartIT {
             if (timelines.size() <= position) {
               return null;
             }
-            Catalog catalog = archive.catalog(timelines.get(position));
-            return Stream.concat(catalog.snapshots().stream(), catalog.segments().stream())
+            return archive.catalog(timelines.get(position), "--timeline").objects().stream()
                     .anyMatch(object -> object.revision() >= revision)
                 ? timelines.get(position)
                 : null;

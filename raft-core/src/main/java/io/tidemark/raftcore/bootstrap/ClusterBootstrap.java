@@ -62,7 +62,8 @@ public final class ClusterBootstrap {
     /** Like {@link #JOIN}, as a read replica. Only with {@code --autopilot}. */
     JOIN_AS_READ_REPLICA;
 
-    boolean joins() {
+    /** Returns whether the member may not bootstrap a cluster. */
+    public boolean joins() {
       return this == JOIN || this == JOIN_AS_READ_REPLICA;
     }
   }
@@ -111,6 +112,25 @@ public final class ClusterBootstrap {
       warnAboutIgnoredFlags(configured, stored, members, mode);
     }
     return stored;
+  }
+
+  /**
+   * Returns whether another member of {@code --initial-cluster} has a leader, in a cluster that
+   * this member could enter.
+   */
+  public static boolean isClusterRunning(
+      RaftMemberConfig configured, PeerAddressMapper addressMapper) throws IOException {
+    try (InitialClusterClient client = new InitialClusterClient(configured, addressMapper)) {
+      return client
+          .describe(client.peers(), DescribeClusterRequest.getDefaultInstance())
+          .values()
+          .stream()
+          .filter(DescribeClusterResponse::getHasLeader)
+          .anyMatch(
+              response ->
+                  configured.backgroundTasks().autopilot() != null
+                      || response.getClusterId() == configured.clusterId());
+    }
   }
 
   /**

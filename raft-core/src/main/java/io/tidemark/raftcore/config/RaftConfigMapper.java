@@ -3,7 +3,6 @@ package io.tidemark.raftcore.config;
 import io.tidemark.api.memory.MemoryBudget;
 import io.tidemark.clusterconfig.MemberConfig;
 import io.tidemark.clusterconfig.model.MemberLimits;
-import io.tidemark.clusterconfig.model.RestoreConfig;
 import io.tidemark.clusterconfig.model.TlsInfo;
 import io.tidemark.clusterconfig.tls.TlsConfig;
 import io.tidemark.clusterconfig.types.MemberIds;
@@ -74,7 +73,7 @@ public final class RaftConfigMapper {
     return new RaftMemberConfig(
         MemberIds.clusterId(initialMembers.stream().map(PeerInfo::id).toList()),
         self.id(),
-        newDirectory(config.restore()),
+        DirectoryIdentity.create(new SecureRandom()),
         config.name(),
         initialMembers,
         config.urls().advertiseClient().stream().map(URI::toString).toList(),
@@ -103,17 +102,6 @@ public final class RaftConfigMapper {
             config.corruption().checkInterval(),
             config.bootstrap().autoPromoteLearners(),
             config.bootstrap().autopilot() ? autopilot(config) : null));
-  }
-
-  /**
-   * With {@code --restore-url}, the members agree on a timeline before they have read the backup.
-   */
-  private static DirectoryIdentity newDirectory(@Nullable RestoreConfig restore) {
-    DirectoryIdentity directory = DirectoryIdentity.create(new SecureRandom());
-    return restore == null
-        ? directory
-        : directory.restoredFrom(
-            ((long) restore.timeline().hashCode() << 32) ^ (restore.revision() << 1));
   }
 
   private static AutopilotConfig autopilot(MemberConfig config) {

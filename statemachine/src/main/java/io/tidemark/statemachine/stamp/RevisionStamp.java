@@ -10,7 +10,7 @@ import java.nio.charset.StandardCharsets;
  *
  * @param first the first of the revisions
  * @param last the last of the revisions, inclusive
- * @param timeMillis milliseconds since the epoch on the clock of the member that proposed the entry
+ * @param timeMillis milliseconds since the epoch; see {@link LogDigest#timeAfter}
  * @param user the authenticated user, or empty if there was none
  * @param leaseExpiry whether the revisions deleted the keys of expired leases
  */

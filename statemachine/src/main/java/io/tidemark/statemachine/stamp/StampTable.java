@@ -5,7 +5,6 @@ import io.tidemark.mvcc.model.SystemTable;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -13,12 +12,10 @@ import org.jspecify.annotations.Nullable;
  * Reads the REVISION table. Results do not depend on how far physical compaction has come. Blocks
  * on disk I/O.
  *
- * <p>Times are stored as the members reported them, so they can decrease from one revision to the
- * next. Forcing them to increase would let one wrong clock falsify all later times.
+ * <p>Times can decrease from one revision to the next; see {@link LogDigest#timeAfter}. Forcing
+ * them to increase would let one wrong clock falsify all later times.
  */
 public final class StampTable {
-  /** The largest difference between the members' clocks for which {@link #revisionAt} is exact. */
-  private static final long MAX_CLOCK_SKEW_MILLIS = TimeUnit.MINUTES.toMillis(5);
 
   private StampTable() {}
 
@@ -58,28 +55,32 @@ public final class StampTable {
   }
 
   /**
-   * Returns the revision that was current at a time: the last one before the first revision with a
-   * later time. Empty if that revision is compacted, or cannot be determined because revisions have
-   * no time.
+   * Returns the revision that was current at a time, by the rule of {@link TimeSearch}. Empty if
+   * that revision is compacted, or cannot be determined because revisions have no time.
    *
-   * @param nowMillis the present, at least {@code timeMillis}. A later stamp comes from a wrong
-   *     clock; its revisions count as made before {@code timeMillis} only if a following revision
-   *     was.
+   * @param nowMillis the present, at least {@code timeMillis}
    */
   public static OptionalLong revisionAt(ReadView view, long timeMillis, long nowMillis) {
-    Search search = new Search(timeMillis, nowMillis, view.compactRevision() <= 1 ? 1 : 0);
-    forEach(view, skipTo(view, timeMillis - MAX_CLOCK_SKEW_MILLIS), search);
-    boolean isKnown =
-        search.revision == view.revision()
-            || (search.revision != 0 && find(view, search.revision + 1) != null);
-    return isKnown ? OptionalLong.of(search.revision) : OptionalLong.empty();
+    TimeSearch search = new TimeSearch(timeMillis, nowMillis);
+    long ordered = Math.max(LogDigest.load(view).orderedRevision(), oldestRevision(view));
+    forEach(
+        view, 0, stamp -> stamp.last() < ordered && search.add(stamp.first(), stamp.timeMillis()));
+    forEach(
+        view,
+        skipTo(view, ordered, timeMillis),
+        stamp -> search.add(stamp.first(), stamp.timeMillis()) && stamp.timeMillis() <= timeMillis);
+    long revision = Math.min(search.result() - 1, view.revision());
+    // Revision 1 is the empty store, which has no stamp.
+    boolean isKnown = revision == 1 ? view.compactRevision() <= 1 : find(view, revision) != null;
+    return isKnown ? OptionalLong.of(revision) : OptionalLong.empty();
   }
 
   /**
-   * Finds a late revision with at most the given time by binary search, or else returns the oldest.
+   * Finds the last revision with at most the given time by binary search, or else returns {@code
+   * from}, from which on the times must not decrease.
    */
-  private static long skipTo(ReadView view, long timeMillis) {
-    long low = oldestRevision(view);
+  private static long skipTo(ReadView view, long from, long timeMillis) {
+    long low = from;
     long high = view.revision();
     while (low < high) {
       long middle = (low + high + 1) >>> 1;
@@ -95,28 +96,5 @@ public final class StampTable {
 
   private static long oldestRevision(ReadView view) {
     return Math.max(1, view.compactRevision());
-  }
-
-  private static final class Search implements Predicate<RevisionStamp> {
-    private final long timeMillis;
-    private final long nowMillis;
-
-    /** The result so far, or 0 for none. Revision 1 is the empty store, which has no stamp. */
-    long revision;
-
-    Search(long timeMillis, long nowMillis, long revision) {
-      this.timeMillis = timeMillis;
-      this.nowMillis = nowMillis;
-      this.revision = revision;
-    }
-
-    @Override
-    public boolean test(RevisionStamp stamp) {
-      if (stamp.timeMillis() > timeMillis) {
-        return stamp.timeMillis() > nowMillis;
-      }
-      revision = stamp.last();
-      return true;
-    }
   }
 }

@@ -3,7 +3,9 @@ package io.tidemark.ctl.command.snapshot;
 import io.tidemark.api.json.JsonText;
 import io.tidemark.backup.SnapshotRestore;
 import io.tidemark.backup.archive.Archive;
+import io.tidemark.backup.archive.ArchiveListener;
 import io.tidemark.backup.archive.ArchiveRestorer;
+import io.tidemark.backup.archive.ArchiveVerifier;
 import io.tidemark.backup.archive.Catalog;
 import io.tidemark.backup.archive.RestorePoint;
 import io.tidemark.ctl.cli.CommandException;
@@ -37,6 +39,7 @@ import picocli.CommandLine.Parameters;
     name = "backup",
     description = "List, verify and restore the archive of a continuous backup.")
 public final class BackupCommand {
+  private static final String TIMELINE_FLAG = "--timeline";
   private static final List<String> HEADINGS =
       List.of("timeline", "from revision", "from time", "to revision", "to time");
 
@@ -50,7 +53,7 @@ public final class BackupCommand {
   }
 
   /** Opens the archive for a subcommand, and shows progress and problems on standard error. */
-  abstract static class ArchiveCommand implements Callable<Integer>, ArchiveRestorer.Listener {
+  abstract static class ArchiveCommand implements Callable<Integer>, ArchiveListener {
     final CliContext context;
     final ProgressBar bar;
     int problems;
@@ -61,7 +64,7 @@ public final class BackupCommand {
     String url = "";
 
     @Option(
-        names = "--timeline",
+        names = TIMELINE_FLAG,
         paramLabel = "ID",
         description =
             "The timeline to use, as `backup list` prints it; required if there are several.")
@@ -110,8 +113,8 @@ public final class BackupCommand {
           rows.add(
               List.of(
                   catalog.timeline(),
-                  Long.toString(chain.snapshot().revision()),
-                  TimeArgument.format(chain.snapshot().time().toEpochMilli()),
+                  Long.toString(chain.start().revision()),
+                  TimeArgument.format(chain.start().time().toEpochMilli()),
                   Long.toString(chain.end().revision()),
                   TimeArgument.format(chain.end().time().toEpochMilli())));
         }
@@ -142,11 +145,13 @@ public final class BackupCommand {
     }
   }
 
-  @Command(
-      name = "list",
-      description =
-          "List the ranges of revisions that can be restored, judging by the names of the objects.")
+  @Command(name = "list", description = "List the ranges of revisions that can be restored.")
   static final class ListCommand extends ArchiveCommand {
+    @Option(
+        names = "--names-only",
+        description = "Do not read the objects. This is fast, but does not find damaged ones.")
+    boolean namesOnly;
+
     ListCommand(CliContext context) {
       super(context);
     }
@@ -154,13 +159,23 @@ public final class BackupCommand {
     @Override
     void run(Archive archive) throws IOException {
       List<Catalog> catalogs = new ArrayList<>();
-      for (String id : timeline == null ? archive.timelines() : List.of(timeline)) {
-        catalogs.add(archive.catalog(id));
+      List<String> ids = timeline == null ? archive.timelines() : List.of(timeline);
+      if (ids.isEmpty()) {
+        throw new IOException(Archive.NO_SNAPSHOT);
       }
-      print(
-          catalogs.isEmpty()
-              ? List.of(archive.catalog(null))
-              : catalogs); // an empty archive is an error
+      for (String id : ids) {
+        Catalog catalog = archive.catalog(id, TIMELINE_FLAG);
+        catalogs.add(
+            namesOnly ? catalog : new ArchiveVerifier(archive, catalog, this).verifyChains());
+      }
+      bar.finish();
+      print(catalogs);
+      if (!namesOnly
+          && catalogs.stream().flatMap(c -> c.objects().stream()).anyMatch(archive::needsKeyFile)) {
+        context
+            .err()
+            .println("The encrypted objects were not checked; give --key-file to read them");
+      }
     }
   }
 
@@ -174,12 +189,10 @@ public final class BackupCommand {
 
     @Override
     void run(Archive archive) throws IOException {
-      Catalog catalog = archive.catalog(timeline);
+      Catalog catalog = archive.catalog(timeline, TIMELINE_FLAG);
       Catalog intact;
-      try (ArchiveRestorer restorer =
-          new ArchiveRestorer(
-              archive, catalog, Files.createTempDirectory("tidemark-verify"), this)) {
-        intact = restorer.verify();
+      try {
+        intact = new ArchiveVerifier(archive, catalog, this).verifyAll();
       } finally {
         bar.finish();
       }
@@ -195,7 +208,7 @@ public final class BackupCommand {
           .err()
           .println(
               "Verified "
-                  + (catalog.snapshots().size() + catalog.segments().size())
+                  + catalog.objects().size()
                   + " objects, "
                   + GoFormat.formatSize(catalog.bytes()));
     }
@@ -209,7 +222,7 @@ public final class BackupCommand {
     @Option(
         names = "--to-revision",
         paramLabel = "REVISION",
-        description = "Restore up to and including this revision.")
+        description = "Restore the last state in which this was the current revision.")
     @Nullable Long revision;
 
     @Option(
@@ -241,11 +254,11 @@ public final class BackupCommand {
           file == null
               ? initialCluster.checkDataDirectory().resolve(SnapshotRestore.SCRATCH_DIRECTORY)
               : file.resolveSibling(file.getFileName() + ".restoring");
-      Catalog catalog = archive.catalog(timeline);
-      try (ArchiveRestorer restorer = new ArchiveRestorer(archive, catalog, scratch, this)) {
+      Catalog catalog = archive.catalog(timeline, TIMELINE_FLAG);
+      try (ArchiveRestorer restorer = new ArchiveRestorer(archive, scratch, this)) {
         ArchiveRestorer.Result result;
         try {
-          result = restorer.restore(point, MvccLimits.defaults());
+          result = restorer.restore(catalog, point, MvccLimits.offline());
         } finally {
           bar.finish();
         }

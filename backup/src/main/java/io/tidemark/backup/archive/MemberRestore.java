@@ -1,0 +1,92 @@
+package io.tidemark.backup.archive;
+
+import io.tidemark.backup.SnapshotRestore;
+import io.tidemark.clusterconfig.model.RestoreConfig;
+import io.tidemark.raftcore.config.RaftMemberConfig;
+import java.io.IOException;
+import java.nio.file.Path;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Implements {@code --restore-url}: creates the data directory of an initial member from an
+ * archive.
+ *
+ * <p>Each member restores by itself, and Raft would not notice if "the latest" meant different data
+ * to them. A member therefore fixes its point first, and forms a cluster only with members that
+ * have the same one. Immutable; blocks on I/O. All exceptions have user-facing messages.
+ */
+public final class MemberRestore {
+  private static final Logger LOG = LoggerFactory.getLogger(MemberRestore.class);
+  private static final String TIMELINE_FLAG = "--restore-timeline";
+
+  private final RestoreConfig config;
+  private final Catalog catalog;
+  private final RestorePoint point;
+  private final long stateId;
+
+  /** The revision at which the new cluster starts, or 0 to keep the restored one. */
+  private final long newRevision;
+
+  private MemberRestore(RestoreConfig config, Archive archive) throws IOException {
+    this.config = config;
+    this.catalog = archive.catalog(config.timeline(), TIMELINE_FLAG);
+    this.point =
+        config.revision() == 0 ? RestorePoint.LATEST : RestorePoint.ofRevision(config.revision());
+    this.stateId = RestorePlan.find(archive, catalog, point).stateId();
+    // Clients may have seen any timeline, such as that of an earlier restore. Rounding lets members
+    // agree although the old cluster is still running.
+    long step = config.bumpRevision();
+    this.newRevision = step == 0 ? 0 : (highestRevision(archive) / step + 2) * step;
+  }
+
+  /** Lists the archive, and chooses the point to restore. */
+  public static MemberRestore plan(RestoreConfig config) throws IOException {
+    try (Archive archive = Archive.open(config.url(), config.keyFile())) {
+      return new MemberRestore(config, archive);
+    }
+  }
+
+  private static long highestRevision(Archive archive) throws IOException {
+    long revision = 0;
+    for (String timeline : archive.timelines()) {
+      for (ArchiveObject object : archive.catalog(timeline, TIMELINE_FLAG).objects()) {
+        revision = Math.max(revision, object.revision());
+      }
+    }
+    return revision;
+  }
+
+  /** Returns the configuration of a member that tells its peers which state it restores. */
+  public RaftMemberConfig withOrigin(RaftMemberConfig member) {
+    return member.withDirectory(member.directory().restoredFrom(31 * stateId + newRevision));
+  }
+
+  /** Creates the data directory. Blocks for as long as that takes. */
+  public void run(RaftMemberConfig member) throws IOException {
+    LOG.atInfo()
+        .addKeyValue("timeline", catalog.timeline())
+        .addKeyValue("point", point)
+        .log("restoring from the archive");
+    ArchiveListener listener =
+        problem ->
+            LOG.atWarn().addKeyValue("error", problem).log("skipping an object of the archive");
+    Path scratch = member.dataDirectory().resolve(SnapshotRestore.SCRATCH_DIRECTORY);
+    try (Archive archive = Archive.open(config.url(), config.keyFile());
+        ArchiveRestorer restorer = new ArchiveRestorer(archive, scratch, listener)) {
+      ArchiveRestorer.Result result = restorer.restore(catalog, point, member.mvccLimits());
+      if (result.plan().stateId() != stateId) {
+        throw new IOException(
+            "the segment after "
+                + point
+                + " is damaged, so the members could restore different states; delete it from the archive, or restore a snapshot file");
+      }
+      long bump = newRevision == 0 ? 0 : newRevision - result.revision();
+      LOG.atInfo()
+          .addKeyValue("revision", result.revision())
+          .addKeyValue(
+              "new-revision", SnapshotRestore.restore(result.file(), member, bump).revision())
+          .log("restored from the archive");
+    }
+  }
+}
