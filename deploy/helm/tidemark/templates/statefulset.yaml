@@ -144,6 +144,9 @@ spec:
           args: {{ toJson .Values.extraArgs }}
           env:
             {{- include "tidemark.clusterEnv" . | nindent 12 }}
+            # `tidemarkctl revert` keeps its plan there, and the root file system is read-only.
+            - name: HOME
+              value: /tmp
             # A new pod sets the data of a removed member aside and joins. A restarted container does not.
             - name: ETCD_INSTANCE_ID
               valueFrom:
