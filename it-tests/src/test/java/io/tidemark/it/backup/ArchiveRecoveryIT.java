@@ -34,6 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the continuous backup of one member across rollbacks, wrong clocks and lost objects. */
 @Tag("operations")
+@SuppressWarnings("NullAway.Init")
 final class ArchiveRecoveryIT {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
