@@ -3,6 +3,7 @@ package io.tidemark.statemachine.feature;
 import com.google.protobuf.ByteString;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.statemachine.command.EntryCodec;
+import io.tidemark.statemachine.request.AdmissionValidator;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.Set;
@@ -64,7 +65,7 @@ public record FeatureLevel(
               /* maxExpiredKeys= */ 2048,
               /* maxStoredResultBytes= */ 64 << 10,
               /* maxLeaseTtlSeconds= */ 9_000_000_000L,
-              /* maxOperations= */ 32_768),
+              AdmissionValidator.MAX_NESTED_OPERATIONS),
           /* separatesLargeValues= */ true);
 
   public FeatureLevel {

@@ -8,7 +8,6 @@ import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.api.etcdserverpb.RequestOp;
 import io.tidemark.api.etcdserverpb.TxnRequest;
-import io.tidemark.statemachine.feature.FeatureLevel;
 import java.util.List;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -24,6 +23,9 @@ import org.jspecify.annotations.Nullable;
  * <p>See also etcd's {@code checkPutRequest} and {@code checkTxnRequest}.
  */
 public final class AdmissionValidator {
+  /** The operations and compares that one entry may have at feature level 2. */
+  public static final int MAX_NESTED_OPERATIONS = 32_768;
+
   private final RequestLimits limits;
 
   public AdmissionValidator(RequestLimits limits) {
@@ -47,8 +49,7 @@ public final class AdmissionValidator {
   public @Nullable EtcdError validateTxn(TxnRequest request) {
     // Nesting multiplies --max-txn-ops, and an operation takes a hundred times its encoded size on
     // the heap. Check this first, because the search for duplicate keys needs memory too.
-    if (RequestValidator.countOperations(request) > FeatureLevel.LEVEL_2.limits().maxOperations()
-        && !isReadOnly(request)) {
+    if (RequestValidator.countOperations(request) > MAX_NESTED_OPERATIONS && !isReadOnly(request)) {
       return EtcdError.TOO_MANY_OPS;
     }
     EtcdError error = RequestValidator.validateTxn(request, limits.maxTxnOps());
