@@ -74,8 +74,10 @@ final class TimelineWriter {
   }
 
   /**
-   * Finds the timeline that ends with a state of this member's history, or else begins a new one.
-   * The timelines of a cluster are its own ID, and that ID with a dot and a number from 2 on.
+   * Continues the cluster's last timeline if that ends with a state of this member's history, and
+   * otherwise begins a new one. An earlier one is never continued, because the writes in the later
+   * ones have then been lost. The timelines of a cluster are its own ID, and that ID with a dot and
+   * a number from 2 on.
    */
   static TimelineWriter open(Archive archive, RaftMember member) throws IOException {
     String id = member.timeline();
@@ -88,12 +90,11 @@ final class TimelineWriter {
     while (newestObject(archive, member, Archive.timeline(id, count + 1)) != null) {
       count++; // its first snapshot is not complete
     }
-    for (int number = count; number > 0; number--) {
-      ArchiveObject newest = newestObject(archive, member, Archive.timeline(id, number));
-      if (newest != null && isInHistory(member, newest.end())) {
-        return new TimelineWriter(
-            archive, member, newest.timeline(), newest.elapsedMillis(), Start.CONTINUED, newest);
-      }
+    ArchiveObject newest =
+        count == 0 ? null : newestObject(archive, member, Archive.timeline(id, count));
+    if (newest != null && isInHistory(member, newest.end())) {
+      return new TimelineWriter(
+          archive, member, newest.timeline(), newest.elapsedMillis(), Start.CONTINUED, newest);
     }
     Start start = count == 0 ? Start.FIRST : Start.NEW_TIMELINE;
     return new TimelineWriter(archive, member, Archive.timeline(id, count + 1), 0, start, null);

@@ -87,7 +87,7 @@ final class ArchiveRecoveryIT {
   }
 
   @Test
-  void rolledBackClusterThatOvertakesALoneSnapshotStartsANewTimeline() {
+  void rolledBackClusterThatOvertakesALoneSnapshotStartsANewTimeline() throws IOException {
     cluster =
         clusters.start(spec().flags("--backup-snapshot-interval=1ms", "--backup-retention=1ms"));
     putAndArchive("base", "");
@@ -110,7 +110,7 @@ final class ArchiveRecoveryIT {
     cluster.kill(0);
 
     // Out of the archive's sight, the copy repeats the same terms, indexes and revisions.
-    Directories.deleteRecursively(dataDir);
+    Files.move(dataDir, directory.resolve("original"));
     copy(directory.resolve("copy"), dataDir);
     var member = cluster.member(0).spec();
     cluster.member(0).setSpec(member.withFlags("--backup-url=" + directory.resolve("elsewhere")));
@@ -128,6 +128,14 @@ final class ArchiveRecoveryIT {
     assertEquals(lost, archive.restoreAndHash("--latest", "--timeline=" + timeline));
     cluster.kill(0);
     assertEquals(live, archive.restoreAndHash("--latest", "--timeline=" + timeline + ".2"));
+
+    // Undoing the rollback loses writes too.
+    Directories.deleteRecursively(dataDir);
+    Files.move(directory.resolve("original"), dataDir);
+    cluster.restart(0);
+    putAndArchive("last", "");
+    assertEquals(1, metric("gaps_total"));
+    assertEquals(timeline + ".3", archive.ranges().get(2).timeline());
   }
 
   @Test
