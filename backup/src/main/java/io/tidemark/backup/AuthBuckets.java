@@ -2,7 +2,6 @@ package io.tidemark.backup;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
-import com.google.protobuf.UnsafeByteOperations;
 import io.tidemark.api.authpb.Permission;
 import io.tidemark.api.authpb.Role;
 import io.tidemark.api.authpb.User;
@@ -11,9 +10,7 @@ import io.tidemark.mvcc.BulkLoader;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.model.SystemTable;
 import io.tidemark.statemachine.auth.AuthSchema;
-import io.tidemark.statemachine.auth.AuthState;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -21,6 +18,19 @@ import java.util.Objects;
 /** Codecs for etcd's three auth buckets. Users and roles are stored as etcd's protobuf messages. */
 final class AuthBuckets {
   private AuthBuckets() {}
+
+  /** The rows of users and roles have etcd's format, and a prefix before the name. */
+  private static void exportRows(ReadView view, ByteString prefix, BucketCodec.EntrySink entrySink)
+      throws IOException {
+    BucketCodec.scan(
+        view,
+        SystemTable.AUTH,
+        (key, row) -> {
+          if (key.startsWith(prefix)) {
+            entrySink.put(key.substring(prefix.size()), row);
+          }
+        });
+  }
 
   /**
    * Codec for the {@code auth} bucket: {@code authEnabled} (1 byte) and {@code authRevision} (8
@@ -39,11 +49,12 @@ final class AuthBuckets {
 
     @Override
     public void export(ReadView view, EntrySink entrySink) throws IOException {
-      AuthState state = AuthSchema.load(view);
-      entrySink.put(ENABLED, ByteString.copyFrom(new byte[] {(byte) (state.isEnabled() ? 1 : 0)}));
-      byte[] number = new byte[Long.BYTES];
-      ByteBuffer.wrap(number).putLong(state.revision());
-      entrySink.put(REVISION, UnsafeByteOperations.unsafeWrap(number));
+      ByteString row =
+          Objects.requireNonNullElse(
+              view.tableGet(SystemTable.AUTH, AuthSchema.STATUS_KEY),
+              AuthSchema.encodeStatus(false, 1));
+      entrySink.put(ENABLED, row.substring(0, 1));
+      entrySink.put(REVISION, row.substring(1));
     }
 
     @Override
@@ -70,11 +81,7 @@ final class AuthBuckets {
 
     @Override
     public void export(ReadView view, EntrySink entrySink) throws IOException {
-      AuthState state = AuthSchema.load(view);
-      for (String name : state.userNames()) {
-        User user = Objects.requireNonNull(state.user(name));
-        entrySink.put(user.getName(), user.toByteString());
-      }
+      exportRows(view, AuthSchema.userKey(ByteString.EMPTY), entrySink);
     }
 
     @Override
@@ -98,11 +105,7 @@ final class AuthBuckets {
 
     @Override
     public void export(ReadView view, EntrySink entrySink) throws IOException {
-      AuthState state = AuthSchema.load(view);
-      for (String name : state.roleNames()) {
-        Role role = Objects.requireNonNull(state.role(name));
-        entrySink.put(role.getName(), role.toByteString());
-      }
+      exportRows(view, AuthSchema.roleKey(ByteString.EMPTY), entrySink);
     }
 
     @Override

@@ -4,7 +4,9 @@ import com.google.protobuf.ByteString;
 import io.tidemark.backup.bbolt.CorruptFileException;
 import io.tidemark.mvcc.BulkLoader;
 import io.tidemark.mvcc.ReadView;
+import io.tidemark.mvcc.model.SystemTable;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 
 /** Converts between a bbolt bucket and the corresponding data in a Tidemark store. */
 interface BucketCodec {
@@ -12,6 +14,23 @@ interface BucketCodec {
   @FunctionalInterface
   interface EntrySink {
     void put(ByteString key, ByteString value) throws IOException;
+  }
+
+  /** Passes the rows of a table to a sink in ascending order, one at a time. */
+  static void scan(ReadView view, SystemTable table, EntrySink rowSink) throws IOException {
+    try {
+      view.tableScan(
+          table,
+          (key, value) -> {
+            try {
+              rowSink.put(key, value);
+            } catch (IOException e) {
+              throw new UncheckedIOException(e);
+            }
+          });
+    } catch (UncheckedIOException e) {
+      throw e.getCause();
+    }
   }
 
   String name();

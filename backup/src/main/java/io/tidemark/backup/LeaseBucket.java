@@ -11,11 +11,8 @@ import io.tidemark.mvcc.BulkLoader;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.model.SystemTable;
 import io.tidemark.statemachine.lease.Lease;
-import io.tidemark.statemachine.lease.LeaseReader;
 import io.tidemark.statemachine.lease.LeaseSchema;
 import java.io.IOException;
-import java.util.ArrayList;
-import java.util.List;
 
 /**
  * Codec for etcd's {@code lease} bucket. The key is the lease ID (8 bytes); the value is etcd's
@@ -35,11 +32,13 @@ final class LeaseBucket implements BucketCodec {
 
   @Override
   public void export(ReadView view, EntrySink entrySink) throws IOException {
-    List<LeaseRecord> leases = new ArrayList<>();
-    LeaseReader.forEach(view, (id, lease) -> leases.add(new LeaseRecord(id, lease.ttlSeconds())));
-    for (LeaseRecord lease : leases) {
-      entrySink.put(LeaseSchema.encodeId(lease.id()), encode(lease));
-    }
+    BucketCodec.scan(
+        view,
+        SystemTable.LEASE,
+        (key, row) -> {
+          long ttlSeconds = LeaseSchema.decodeLease(row).ttlSeconds();
+          entrySink.put(key, encode(new LeaseRecord(LeaseSchema.decodeId(key), ttlSeconds)));
+        });
   }
 
   private static ByteString encode(LeaseRecord lease) throws IOException {

@@ -8,7 +8,6 @@ import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.model.AppliedPosition;
 import io.tidemark.mvcc.model.SystemTable;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -52,21 +51,9 @@ final class StateBucket implements BucketCodec {
             .putLong(view.applied().term())
             .putLong(view.applied().index());
     entrySink.put(POSITION_KEY, ByteString.copyFrom(position.array()));
-    try {
-      for (SystemTable table : TABLES) {
-        ByteString code = ByteString.copyFrom(new byte[] {table.code()});
-        view.tableScan(
-            table,
-            (key, value) -> {
-              try {
-                entrySink.put(code.concat(key), value);
-              } catch (IOException e) {
-                throw new UncheckedIOException(e);
-              }
-            });
-      }
-    } catch (UncheckedIOException e) {
-      throw e.getCause();
+    for (SystemTable table : TABLES) {
+      ByteString code = ByteString.copyFrom(new byte[] {table.code()});
+      BucketCodec.scan(view, table, (key, value) -> entrySink.put(code.concat(key), value));
     }
   }
 

@@ -192,7 +192,11 @@ public final class Archive implements Closeable {
 
   /** Reads all of an object, and throws as {@link #download} does. */
   void verify(ArchiveObject object) throws IOException {
-    read(object, bytes -> {}, in -> {});
+    if (object.kind() == Kind.SEGMENT) {
+      readSegment(object, (index, entry) -> true);
+    } else {
+      read(object, bytes -> {}, in -> {});
+    }
   }
 
   /**

@@ -74,7 +74,7 @@ public final class ArchiveRestorer implements Closeable {
    *     before it that can
    */
   public Result restore(Catalog catalog, RestorePoint point, MvccLimits limits) throws IOException {
-    Catalog remaining = catalog;
+    Catalog remaining = new ArchiveVerifier(archive, catalog, listener).verifyOverlaps();
     while (true) {
       try {
         return restore(RestorePlan.find(archive, remaining, point), limits);
@@ -101,17 +101,7 @@ public final class ArchiveRestorer implements Closeable {
     Path file = scratch.resolve("snapshot.db");
     long revision;
     try (MvccStore store = MvccStore.open(directory, limits, "restore")) {
-      KvStateMachine machine =
-          new KvStateMachine(store, new InitialCluster(0, List.of()), new AuthStore());
-      checkState(store, plan.snapshot());
-      for (ArchiveObject segment : plan.segments()) {
-        try (InputStream in = new BufferedInputStream(Files.newInputStream(download(segment)))) {
-          if (SegmentCodec.read(
-              segment, in, (index, entry) -> apply(machine, plan, index, entry))) {
-            checkState(store, segment);
-          }
-        }
-      }
+      replay(store, plan);
       Files.deleteIfExists(scratch.resolve("object"));
       try (ReadView view = store.view();
           OutputStream out = new BufferedOutputStream(Files.newOutputStream(file))) {
@@ -121,6 +111,20 @@ public final class ArchiveRestorer implements Closeable {
     }
     SnapshotFiles.delete(directory);
     return new Result(file, revision, plan);
+  }
+
+  /** The state machine holds all leases and roles, so it must not outlive this method. */
+  private void replay(MvccStore store, RestorePlan plan) throws IOException {
+    KvStateMachine machine =
+        new KvStateMachine(store, new InitialCluster(0, List.of()), new AuthStore());
+    checkState(store, plan.snapshot());
+    for (ArchiveObject segment : plan.segments()) {
+      try (InputStream in = new BufferedInputStream(Files.newInputStream(download(segment)))) {
+        if (SegmentCodec.read(segment, in, (index, entry) -> apply(machine, plan, index, entry))) {
+          checkState(store, segment);
+        }
+      }
+    }
   }
 
   /** Applies an entry as far as it precedes the point, and returns whether all of it does. */

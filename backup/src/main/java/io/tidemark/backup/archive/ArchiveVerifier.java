@@ -1,10 +1,13 @@
 package io.tidemark.backup.archive;
 
-import io.tidemark.backup.archive.ArchiveObject.Kind;
+import io.tidemark.backup.archive.ArchiveObject.State;
 import io.tidemark.statemachine.stamp.LogDigest;
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -20,13 +23,10 @@ public final class ArchiveVerifier {
   private final ArchiveListener listener;
   private final Set<ArchiveObject> read = new HashSet<>();
 
-  /** The last entry with commands of each segment, by index. */
-  private final Map<Long, LastEntry> lastEntries = new HashMap<>();
-
   private Catalog catalog;
   private long remainingBytes;
 
-  private record LastEntry(ArchiveObject segment, long index, long checksum) {}
+  private record LastEntry(ArchiveObject segment, long checksum) {}
 
   public ArchiveVerifier(Archive archive, Catalog catalog, ArchiveListener listener) {
     this.archive = archive;
@@ -40,7 +40,8 @@ public final class ArchiveVerifier {
         .map(catalog::gapAfter)
         .filter(Objects::nonNull)
         .forEach(listener::onProblem);
-    readAll(catalog.objects());
+    verifyOverlaps();
+    readAll(catalog.objects().stream().filter(object -> !read.contains(object)).toList());
     return catalog;
   }
 
@@ -49,6 +50,7 @@ public final class ArchiveVerifier {
    * Without a key file, encrypted objects are taken to be intact.
    */
   public Catalog verifyChains() throws IOException {
+    verifyOverlaps();
     while (true) {
       List<ArchiveObject> unread =
           catalog.chains().stream()
@@ -63,13 +65,67 @@ public final class ArchiveVerifier {
     }
   }
 
+  /**
+   * Reads only the segments that overlap, and returns a catalog without those that contradict each
+   * other. Nothing in the archive tells which of two histories is the wanted one.
+   */
+  Catalog verifyOverlaps() throws IOException {
+    // Segments are read in the order of their ends, so later ones have the last entries of earlier.
+    Map<Long, List<LastEntry>> lastEntries = new HashMap<>();
+    Set<ArchiveObject> unusable = new HashSet<>();
+    Set<State> forkedStates = new HashSet<>();
+    for (ArchiveObject segment : catalog.overlappingSegments()) {
+      if (archive.needsKeyFile(segment)) {
+        continue;
+      }
+      read.add(segment);
+      Set<ArchiveObject> contradicted = new LinkedHashSet<>();
+      Map<Long, LastEntry> last = new HashMap<>();
+      try {
+        archive.readSegment(
+            segment,
+            (index, entry) -> {
+              long checksum = LogDigest.checksumOf(index, entry.commands());
+              lastEntries.getOrDefault(index, List.of()).stream()
+                  .filter(other -> other.checksum != checksum)
+                  .forEach(other -> contradicted.add(other.segment));
+              // An entry without commands looks the same in every history.
+              if (!entry.commands().isEmpty()) {
+                last.clear();
+              }
+              last.put(index, new LastEntry(segment, checksum));
+              return true;
+            });
+      } catch (DamagedArchiveException e) {
+        listener.onProblem(String.valueOf(e.getMessage()));
+        unusable.add(segment);
+        continue;
+      }
+      last.forEach(
+          (index, entry) -> lastEntries.computeIfAbsent(index, i -> new ArrayList<>()).add(entry));
+      for (ArchiveObject other : contradicted) {
+        // The rest of a fork follows from its first pair.
+        if (!forkedStates.contains(other.start()) && !forkedStates.contains(segment.start())) {
+          listener.onProblem(
+              ("%s and %s were written by different copies of the cluster; to restore the history of"
+                      + " one, move the other out of the archive")
+                  .formatted(other.name(), segment.name()));
+        }
+        Collections.addAll(unusable, other, segment);
+        Collections.addAll(forkedStates, other.end(), segment.end());
+      }
+    }
+    catalog = catalog.withDamaged(unusable);
+    return catalog;
+  }
+
   private void readAll(List<ArchiveObject> objects) throws IOException {
     remainingBytes = objects.stream().mapToLong(ArchiveObject::size).sum();
     Set<ArchiveObject> damaged = new HashSet<>();
     for (ArchiveObject object : objects) {
       read.add(object);
       try {
-        read(object);
+        archive.verify(object);
       } catch (DamagedArchiveException e) {
         listener.onProblem(String.valueOf(e.getMessage()));
         damaged.add(object);
@@ -78,36 +134,5 @@ public final class ArchiveVerifier {
       listener.onProgress(object.size(), remainingBytes);
     }
     catalog = catalog.withDamaged(damaged);
-  }
-
-  /** Segments are read in the order of their ends, so an overlap is found with the longer one. */
-  private void read(ArchiveObject object) throws IOException {
-    if (object.kind() == Kind.SNAPSHOT) {
-      archive.verify(object);
-      return;
-    }
-    LastEntry[] last = new LastEntry[1];
-    Set<ArchiveObject> contradicted = new HashSet<>();
-    archive.readSegment(
-        object,
-        (index, entry) -> {
-          long checksum = LogDigest.checksumOf(index, entry.commands());
-          LastEntry other = lastEntries.get(index);
-          if (other != null && other.checksum != checksum) {
-            contradicted.add(other.segment);
-          }
-          if (!entry.commands().isEmpty()) {
-            last[0] = new LastEntry(object, index, checksum);
-          }
-          return true;
-        });
-    if (last[0] != null) {
-      lastEntries.put(last[0].index, last[0]);
-    }
-    for (ArchiveObject other : contradicted) {
-      listener.onProblem(
-          "%s and %s belong to different histories, of which a restore follows the longer one"
-              .formatted(other.name(), object.name()));
-    }
   }
 }

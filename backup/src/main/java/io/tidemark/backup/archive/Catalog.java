@@ -3,6 +3,7 @@ package io.tidemark.backup.archive;
 import io.tidemark.backup.archive.ArchiveObject.State;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -15,10 +16,12 @@ import org.jspecify.annotations.Nullable;
  * The objects of one timeline, each list ordered by last index. Its {@link #chains} decide both
  * what is listed and what can be restored.
  *
- * <p>Segments normally follow each other exactly. A late upload of a deposed leader, or a copy of
- * the cluster, adds a branch. A chain follows the longest one, and so never mixes two histories.
+ * <p>Segments normally follow each other exactly. A late upload of a deposed leader adds a branch
+ * with the same entries, and a chain follows the longest branch. A copy of the cluster adds one
+ * with other entries, which {@link ArchiveVerifier} finds.
  *
- * @param damaged the objects of these lists that are known to be unreadable
+ * @param damaged the objects of these lists that are known to be unreadable, or to contradict
+ *     another
  */
 public record Catalog(
     String timeline,
@@ -93,6 +96,27 @@ public record Catalog(
     return chains;
   }
 
+  /** Returns the segments that follow from a snapshot, and share an index with another such one. */
+  List<ArchiveObject> overlappingSegments() {
+    Set<State> reached =
+        snapshots.stream().map(ArchiveObject::end).collect(Collectors.toCollection(HashSet::new));
+    List<ArchiveObject> reachable = new ArrayList<>();
+    Set<ArchiveObject> overlapping = new HashSet<>();
+    for (ArchiveObject segment : segments) {
+      if (reached.contains(segment.start())) {
+        reached.add(segment.end());
+        for (int i = reachable.size() - 1;
+            i >= 0 && reachable.get(i).lastIndex() >= segment.firstIndex();
+            i--) {
+          overlapping.add(reachable.get(i));
+          overlapping.add(segment);
+        }
+        reachable.add(segment);
+      }
+    }
+    return reachable.stream().filter(overlapping::contains).toList();
+  }
+
   /** Returns why a chain does not lead to the later objects, or null if there are none. */
   @Nullable String gapAfter(Chain chain) {
     ArchiveObject end = chain.end();
@@ -105,7 +129,7 @@ public record Catalog(
       return null;
     }
     if (damaged.contains(later)) {
-      return later.name() + " cannot be read";
+      return later.name() + " cannot be used";
     }
     long lastMissing =
         later.kind() == ArchiveObject.Kind.SNAPSHOT ? later.lastIndex() : later.start().index();

@@ -20,6 +20,10 @@ public final class MemberRestore {
   private static final Logger LOG = LoggerFactory.getLogger(MemberRestore.class);
   private static final String TIMELINE_FLAG = "--restore-timeline";
 
+  private static final ArchiveListener WARNINGS =
+      problem ->
+          LOG.atWarn().addKeyValue("error", problem).log("skipping an object of the archive");
+
   private final RestoreConfig config;
   private final Catalog catalog;
   private final RestorePoint point;
@@ -30,7 +34,9 @@ public final class MemberRestore {
 
   private MemberRestore(RestoreConfig config, Archive archive) throws IOException {
     this.config = config;
-    this.catalog = archive.catalog(config.timeline(), TIMELINE_FLAG);
+    this.catalog =
+        new ArchiveVerifier(archive, archive.catalog(config.timeline(), TIMELINE_FLAG), WARNINGS)
+            .verifyOverlaps();
     this.point =
         config.revision() == 0 ? RestorePoint.LATEST : RestorePoint.ofRevision(config.revision());
     this.stateId = RestorePlan.find(archive, catalog, point).stateId();
@@ -68,12 +74,10 @@ public final class MemberRestore {
         .addKeyValue("timeline", catalog.timeline())
         .addKeyValue("point", point)
         .log("restoring from the archive");
-    ArchiveListener listener =
-        problem ->
-            LOG.atWarn().addKeyValue("error", problem).log("skipping an object of the archive");
+
     Path scratch = member.dataDirectory().resolve(SnapshotRestore.SCRATCH_DIRECTORY);
     try (Archive archive = Archive.open(config.url(), config.keyFile());
-        ArchiveRestorer restorer = new ArchiveRestorer(archive, scratch, listener)) {
+        ArchiveRestorer restorer = new ArchiveRestorer(archive, scratch, WARNINGS)) {
       ArchiveRestorer.Result result = restorer.restore(catalog, point, member.mvccLimits());
       if (result.plan().stateId() != stateId) {
         throw new IOException(

@@ -5,10 +5,12 @@ import io.tidemark.backup.archive.ArchiveObject.State;
 import io.tidemark.clusterconfig.model.BackupConfig;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -75,8 +77,14 @@ final class TimelineMaintainer {
     if (!needed.stream().allMatch(object -> object.keyId().equals(archive.currentKeyId()))) {
       return new Status(null, null);
     }
+    List<String> problems = new ArrayList<>();
+    Catalog catalog = new Catalog(writer.timeline(), List.of(newest), segments, Set.of());
+    if (!Collections.disjoint(
+        needed, new ArchiveVerifier(archive, catalog, problems::add).verifyOverlaps().damaged())) {
+      return new Status(null, problems.get(0));
+    }
     // An idle cluster keeps its snapshot, which can decay without the store noticing.
-    if (writer.elapsedMillis() - verifiedSinceMillis > config.retention().toMillis()) {
+    if (writer.elapsedMillis() - verifiedSinceMillis > config.snapshotInterval().toMillis()) {
       verified.clear();
       verifiedSinceMillis = writer.elapsedMillis();
     }

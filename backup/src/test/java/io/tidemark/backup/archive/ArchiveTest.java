@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assertions.fail;
 
 import com.google.protobuf.ByteString;
 import io.tidemark.backup.archive.ArchiveObject.Kind;
@@ -219,11 +220,22 @@ final class ArchiveTest {
   void verificationTellsAForkFromALateUpload(boolean isFork) throws IOException {
     Archive archive = plainArchive();
     upload(archive, snapshot(state(2)), "");
-    upload(archive, segment(3, 4), isFork ? "b" : "a");
+    ArchiveObject late = segment(state(2), isFork ? new State(4, -1) : state(4));
+    upload(archive, late, isFork ? "b" : "a");
+    upload(archive, segment(late.end(), new State(5, -2)), isFork ? "b" : "a");
     upload(archive, segment(3, 6), "a");
     List<String> problems = new ArrayList<>();
-    new ArchiveVerifier(archive, archive.catalog(null, ""), problems::add).verifyAll();
+    Catalog catalog =
+        new ArchiveVerifier(archive, archive.catalog(null, ""), problems::add).verifyOverlaps();
     assertEquals(isFork ? 1 : 0, problems.size(), problems::toString);
+    assertEquals(isFork ? 2 : 6, catalog.chains().get(0).end().lastIndex());
+
+    // The remedy leaves one history.
+    archive.delete(late);
+    catalog =
+        new ArchiveVerifier(archive, archive.catalog(null, ""), problem -> fail(problem))
+            .verifyAll();
+    assertEquals(6, catalog.chains().get(0).end().lastIndex());
   }
 
   @Test

@@ -83,7 +83,7 @@ final class ArchiveRecoveryIT {
   private static void copy(Path from, Path to) {
 
     assertEquals(
-        0, ExternalCommand.of("cp", "-a", from.toString(), to.toString()).run(TIMEOUT).exitCode());
+        0, ExternalCommand.of("cp", "-au", from.toString(), to.toString()).run(TIMEOUT).exitCode());
   }
 
   @Test
@@ -136,6 +136,45 @@ final class ArchiveRecoveryIT {
     putAndArchive("last", "");
     assertEquals(1, metric("gaps_total"));
     assertEquals(timeline + ".3", archive.ranges().get(2).timeline());
+  }
+
+  @Test
+  void segmentOfACopyIsNeverRestoredUnaskedAndDoesNotStopTheBackup() throws IOException {
+    cluster = clusters.start(spec());
+    putAndArchive("base", "");
+    cluster.kill(0);
+    Path dataDir = cluster.member(0).spec().dataDir();
+    Path root = Path.of(archive.url());
+    copy(dataDir, directory.resolve("copy"));
+    copy(root, directory.resolve("common"));
+    cluster.restart(0);
+    putAndArchive("key", "copy");
+    cluster.kill(0);
+
+    // Neither sees the other's segments, as if both started at the same moment.
+    Files.move(root, directory.resolve("other"));
+    Files.move(directory.resolve("common"), root);
+    Directories.deleteRecursively(dataDir);
+    Files.move(directory.resolve("copy"), dataDir);
+    cluster.restart(0);
+    putAndArchive("key", "original");
+    Hash live = putAndArchive("key", "later");
+    ArchiveFixture merged =
+        new ArchiveFixture(directory.resolve("other").toString(), archive.keyFile(), directory);
+    copy(root.resolve("log/."), directory.resolve("other/log"));
+    var refused = merged.run("restore", "--latest", "--output=" + directory.resolve("out"));
+    assertTrue(
+        refused.exitCode() == 1 && refused.err().contains("different copies"), refused::describe);
+
+    copy(directory.resolve("other/log/."), root.resolve("log"));
+    Await.until("the alert", TIMEOUT, () -> metric("gaps_total") > 0);
+    Await.until(
+        "a new snapshot",
+        TIMEOUT,
+        () ->
+            archive.run("restore", "--latest", "--output=" + directory.resolve("out")).exitCode()
+                == 0);
+    assertEquals(live, archive.restoreAndHash("--latest"));
   }
 
   @Test

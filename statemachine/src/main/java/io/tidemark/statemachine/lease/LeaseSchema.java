@@ -26,7 +26,8 @@ public final class LeaseSchema {
     return encodeLongs(id);
   }
 
-  static long decodeId(ByteString key) {
+  /** The inverse of {@link #encodeId}. */
+  public static long decodeId(ByteString key) {
     return key.asReadOnlyByteBuffer().getLong();
   }
 
@@ -35,7 +36,8 @@ public final class LeaseSchema {
     return encodeLongs(lease.ttlSeconds(), lease.renewedAt());
   }
 
-  static Lease decodeLease(ByteString row) {
+  /** The inverse of {@link #encodeLease}. */
+  public static Lease decodeLease(ByteString row) {
     ByteBuffer in = row.asReadOnlyByteBuffer();
     return new Lease(in.getLong(), in.getLong());
   }
