@@ -509,7 +509,12 @@ final class MemberWiring {
     closer.add("hash handler", hashHandler);
     hashHandler.register(methodRegistry);
     new ConsoleService(
-            authorizer, raft.statusReporter(), readHandler, readExecutors, responseHeaders)
+            authorizer,
+            raft.statusReporter(),
+            readHandler,
+            readExecutors,
+            responseHeaders,
+            raft::timeline)
         .register(methodRegistry);
     new PolicyService(authorizer, raft.store(), writeHandler, responseHeaders)
         .register(methodRegistry);

@@ -183,6 +183,8 @@ final class HistoryIT {
       MemberClient client = use(cluster.member(0));
       assertGuardedRevert(client, () -> "--to-time=" + mark());
       assertRevertsADeletion(client, 200, 10);
+      // These puts leave no room for a guard.
+      assertRevertsADeletion(client, 2, 1_572_864 - 24);
       for (int i = 0; i < 120; i++) {
         client.put("k", "v" + i).orThrow();
       }
@@ -232,6 +234,7 @@ final class HistoryIT {
               + " instead of --to-time\n",
           interrupted.err());
       ctl("--user=root:p auth disable");
+      ctl("del /a/102"); // it is absent again, as when the plan was saved
 
       File plan = Objects.requireNonNull(plans.toFile().listFiles())[0];
       assertEquals(
@@ -250,9 +253,12 @@ final class HistoryIT {
           resumed
               .out()
               .endsWith(
-                  " 0 skipped\nnot reverted \"/a/100\": changed by another client\nReverted 292 keys\n"),
+                  " 0 skipped\nnot reverted \"/a/100\": changed by another client\n"
+                      + "not reverted \"/a/102\": changed by another client\nReverted 291 keys\n"),
           resumed::describe);
-      assertEquals(before.replace("/a/100\nold", "/a/100\nother"), ctl("get --prefix /a/"));
+      assertEquals(
+          before.replace("/a/100\nold", "/a/100\nother").replace("/a/102\nold\n", ""),
+          ctl("get --prefix /a/"));
 
       assertEquals(
           "1 Error: etcdserver: mvcc: required revision has been compacted",

@@ -50,6 +50,16 @@ public final class HistoryClient {
         "no revision is known for " + TimeArgument.format(millis) + ": " + cause);
   }
 
+  /** Returns the cluster's timeline, or the empty string if the server does not tell it. */
+  static String timeline(ClusterConnection connection) {
+    RevisionTimeRequest request = RevisionTimeRequest.newBuilder().setRevision(1).build();
+    try {
+      return call(connection, stub -> stub.revisionTime(request)).getTimeline();
+    } catch (CommandException unimplemented) {
+      return "";
+    }
+  }
+
   static <T> T call(ClusterConnection connection, Function<ConsoleBlockingStub, T> rpc) {
     try {
       return connection.callWithTokenRefresh(

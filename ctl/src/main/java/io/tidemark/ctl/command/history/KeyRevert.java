@@ -19,8 +19,22 @@ import org.jspecify.annotations.Nullable;
  *
  * @param current the key-value to replace, or null if the key does not exist
  * @param target the key-value to restore, or null to delete the key
+ * @param expectedRevision the mod revision that the key must have for the change to be made
  */
-record KeyRevert(ByteString key, @Nullable KeyValue current, @Nullable KeyValue target) {
+record KeyRevert(
+    ByteString key, @Nullable KeyValue current, @Nullable KeyValue target, long expectedRevision) {
+  KeyRevert(ByteString key, @Nullable KeyValue current, @Nullable KeyValue target) {
+    this(key, current, target, current == null ? 0 : current.getModRevision());
+  }
+
+  /**
+   * Returns a change that is only checked. A key that it created may have been deleted since, and
+   * then looks as it did before.
+   */
+  KeyRevert asDone() {
+    return new KeyRevert(key, current, target, -1);
+  }
+
   /** Visits the keys whose value or lease differs between two revisions, in ascending order. */
   static void forEach(RangePager currentKeys, RangePager targetKeys, Consumer<KeyRevert> visitor) {
     KeyValue current = currentKeys.next();
@@ -88,18 +102,20 @@ record KeyRevert(ByteString key, @Nullable KeyValue current, @Nullable KeyValue 
         .setKey(key)
         .setTarget(Compare.CompareTarget.MOD)
         .setResult(Compare.CompareResult.EQUAL)
-        .setModRevision(current == null ? 0 : current.getModRevision());
+        .setModRevision(expectedRevision);
     txn.addFailureBuilder().getRequestRangeBuilder().setKey(key);
+    return RequestOp.newBuilder().setRequestTxn(txn.addSuccess(toOp())).build();
+  }
+
+  /** Returns the put or the deletion that makes the change. */
+  RequestOp toOp() {
+    RequestOp.Builder op = RequestOp.newBuilder();
     if (target == null) {
-      txn.addSuccessBuilder().getRequestDeleteRangeBuilder().setKey(key);
+      op.getRequestDeleteRangeBuilder().setKey(key);
     } else {
-      txn.addSuccessBuilder()
-          .getRequestPutBuilder()
-          .setKey(key)
-          .setValue(target.getValue())
-          .setLease(target.getLease());
+      op.getRequestPutBuilder().setKey(key).setValue(target.getValue()).setLease(target.getLease());
     }
-    return RequestOp.newBuilder().setRequestTxn(txn).build();
+    return op.build();
   }
 
   /** Returns the key's line in the difference. */

@@ -113,7 +113,9 @@ public final class RevertCommand implements Callable<Integer> {
             .withCommandTimeout(KVGrpc.newBlockingStub(connection.channel()))
             .range(probe)
             .getHeader();
-    Path stem = RevertPlan.stem(directory, header.getClusterId(), range.key());
+    Path stem =
+        RevertPlan.stem(
+            directory, header.getClusterId(), HistoryClient.timeline(connection), range.key());
     long timeMillis = time == null ? 0 : time.toEpochMilli();
     long target = toRevision;
     List<RevertPlan> unfinished = RevertPlan.list(stem);
@@ -193,15 +195,15 @@ public final class RevertCommand implements Callable<Integer> {
             + plan.target()
             + (toTime == null ? "" : " instead of --to-time");
     try {
-      plan.forEach(change -> print(connection, change));
+      plan.forEach((change, number) -> print(connection, change));
       printSummary(plan);
       if (dryRun) {
         return;
       }
       plan.forEach(
-          change -> {
-            if (isPossible(connection, change)) {
-              writer.add(change);
+          (change, number) -> {
+            if (isPossible(connection, change) && writer.add(change)) {
+              plan.markDone(number);
             }
           });
       writer.flush();
@@ -228,7 +230,7 @@ public final class RevertCommand implements Callable<Integer> {
           keys(writer.failed())
               + " could not be reverted; see the lines that start with \"not reverted\""
               + (writer.anyTooLarge()
-                  ? "; for those that are too large, raise --max-request-bytes on the members, and "
+                  ? "; for those that are too large, restore the --max-request-bytes with which they were written, and "
                       + rerun
                   : ""));
     }

@@ -1,6 +1,7 @@
 package io.tidemark.ctl.command.history;
 
 import com.google.common.hash.Hashing;
+import com.google.common.primitives.Longs;
 import com.google.protobuf.ByteString;
 import io.tidemark.api.mvccpb.Event;
 import java.io.BufferedInputStream;
@@ -9,6 +10,7 @@ import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.FileOutputStream;
 import java.io.IOException;
+import java.io.RandomAccessFile;
 import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.DirectoryStream;
@@ -18,22 +20,24 @@ import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.ObjLongConsumer;
 
 /**
  * The changes of a revert in a local file, from which it can be finished after the history has been
- * compacted. The file has the three numbers below, and then one length-delimited {@link Event} per
- * key. Methods block.
+ * compacted. The file has the three numbers below, the number of changes that are known to be done,
+ * and then one length-delimited {@link Event} per key. Methods block.
  *
  * @param from the revision that was current when the changes were read
  * @param target the revision to return to
  * @param timeMillis the time that selected {@code target}, since the epoch; 0 if there was none
  */
 record RevertPlan(Path file, long from, long target, long timeMillis) {
-  private static final int HEADER_BYTES = 3 * Long.BYTES;
+  private static final int PROGRESS_OFFSET = 3 * Long.BYTES;
 
   /** Returns the path with which the files of all plans for a cluster and a prefix start. */
-  static Path stem(Path directory, long clusterId, ByteString prefix) {
-    String hash = Hashing.sha256().hashBytes(prefix.toByteArray()).toString();
+  static Path stem(Path directory, long clusterId, String timeline, ByteString prefix) {
+    byte[] identity = ByteString.copyFromUtf8(timeline + "/").concat(prefix).toByteArray();
+    String hash = Hashing.sha256().hashBytes(identity).toString();
     return directory.resolve("revert-%x-%.32s-".formatted(clusterId, hash));
   }
 
@@ -77,6 +81,7 @@ record RevertPlan(Path file, long from, long target, long timeMillis) {
       out.writeLong(from);
       out.writeLong(target);
       out.writeLong(timeMillis);
+      out.writeLong(0);
       changes.accept(
           change -> {
             try {
@@ -96,13 +101,32 @@ record RevertPlan(Path file, long from, long target, long timeMillis) {
     }
   }
 
-  /** Visits the saved changes, and holds one of them at a time. */
-  void forEach(Consumer<KeyRevert> visitor) throws IOException {
-    try (BufferedInputStream in = new BufferedInputStream(Files.newInputStream(file))) {
-      in.skipNBytes(HEADER_BYTES);
-      for (Event event; (event = Event.parseDelimitedFrom(in)) != null; ) {
-        visitor.accept(KeyRevert.of(event));
+  /**
+   * Visits the saved changes with their numbers, and holds one of them at a time. Those that are
+   * done are {@linkplain KeyRevert#asDone marked}.
+   */
+  void forEach(ObjLongConsumer<KeyRevert> visitor) throws IOException {
+    try (DataInputStream in =
+        new DataInputStream(new BufferedInputStream(Files.newInputStream(file)))) {
+      in.skipNBytes(PROGRESS_OFFSET);
+      long done = in.readLong();
+      long number = 0;
+      for (Event event; (event = Event.parseDelimitedFrom(in)) != null; number++) {
+        KeyRevert change = KeyRevert.of(event);
+        visitor.accept(number < done ? change.asDone() : change, number);
       }
+    }
+  }
+
+  /** Records that the first changes are done, unless more are known to be. */
+  void markDone(long count) {
+    try (RandomAccessFile access = new RandomAccessFile(file.toFile(), "rw")) {
+      access.seek(PROGRESS_OFFSET);
+      long done = Math.max(count, access.readLong());
+      access.seek(PROGRESS_OFFSET);
+      access.write(Longs.toByteArray(done));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 

@@ -5,6 +5,8 @@ import io.grpc.StatusRuntimeException;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.KVGrpc;
 import io.tidemark.api.etcdserverpb.KVGrpc.KVBlockingStub;
+import io.tidemark.api.etcdserverpb.RangeRequest;
+import io.tidemark.api.etcdserverpb.RequestOp;
 import io.tidemark.api.etcdserverpb.TxnRequest;
 import io.tidemark.api.etcdserverpb.TxnResponse;
 import io.tidemark.api.mvccpb.KeyValue;
@@ -14,6 +16,7 @@ import io.tidemark.ctl.client.ClusterConnection;
 import java.io.PrintStream;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Function;
 
 /**
  * Writes {@link KeyRevert}s in transactions of bounded size, and prints the keys that it cannot
@@ -58,13 +61,16 @@ final class RevertWriter {
     return anyTooLarge;
   }
 
-  void add(KeyRevert change) {
+  /** Queues a change, and returns whether it first wrote all earlier ones. */
+  boolean add(KeyRevert change) {
     long bytes = change.sizeBytes();
-    if (batch.size() == MAX_KEYS || batchBytes + bytes > MAX_BYTES) {
+    boolean isFull = batch.size() == MAX_KEYS || batchBytes + bytes > MAX_BYTES;
+    if (isFull) {
       flush();
     }
     batch.add(change);
     batchBytes += bytes;
+    return isFull && !anyTooLarge;
   }
 
   void flush() {
@@ -80,39 +86,42 @@ final class RevertWriter {
         TxnRequest.newBuilder()
             .addAllSuccess(changes.stream().map(KeyRevert::toGuardedOp).toList())
             .build();
-    KVBlockingStub unlimited = KVGrpc.newBlockingStub(connection.channel());
-    KVBlockingStub kv =
-        changes.size() == 1 ? unlimited : unlimited.withMaxInboundMessageSize(MAX_RESPONSE_BYTES);
     TxnResponse response;
     try {
       response =
-          connection.callWithTokenRefresh(() -> connection.withCommandTimeout(kv).txn(request));
+          call(
+              kv ->
+                  (changes.size() == 1 ? kv : kv.withMaxInboundMessageSize(MAX_RESPONSE_BYTES))
+                      .txn(request));
     } catch (StatusRuntimeException e) {
-      handleFailure(changes, e);
+      handleFailure(changes, e, true);
       return;
     }
     for (int i = 0; i < changes.size(); i++) {
-      if (isReverted(changes.get(i), response.getResponses(i).getResponseTxn())) {
+      TxnResponse guarded = response.getResponses(i).getResponseTxn();
+      if (guarded.getSucceeded()) {
         reverted++;
       } else {
-        fail(changes.get(i), "changed by another client");
+        checkUnwritten(changes.get(i), guarded.getResponses(0).getResponseRange().getKvsList());
       }
     }
   }
 
-  private static boolean isReverted(KeyRevert change, TxnResponse response) {
-    if (response.getSucceeded()) {
-      return true;
+  /** Counts a key whose guard has failed as reverted if it already has its target. */
+  private void checkUnwritten(KeyRevert change, List<KeyValue> found) {
+    if (KeyRevert.isSame(found.isEmpty() ? null : found.get(0), change.target())) {
+      reverted++;
+    } else {
+      fail(change, "changed by another client");
     }
-    List<KeyValue> found = response.getResponses(0).getResponseRange().getKvsList();
-    return KeyRevert.isSame(found.isEmpty() ? null : found.get(0), change.target());
   }
 
   /**
    * Splits a transaction that exceeds a limit of the server, or refers to a lease that has just
    * ended.
    */
-  private void handleFailure(List<KeyRevert> changes, StatusRuntimeException failure) {
+  private void handleFailure(
+      List<KeyRevert> changes, StatusRuntimeException failure, boolean isGuarded) {
     String message = failure.getStatus().getDescription();
     boolean leaseEnded = EtcdError.LEASE_NOT_FOUND.message().equals(message);
     // gRPC rejects a request that is far too large. etcd's own errors with this code are not about
@@ -127,12 +136,45 @@ final class RevertWriter {
       write(changes.subList(changes.size() / 2, changes.size()));
     } else if (leaseEnded) {
       out.print(changes.get(0).describeSkipped() + "\n");
+    } else if (tooLarge && isGuarded) {
+      writeWithoutGuard(changes.get(0));
     } else if (tooLarge) {
       anyTooLarge = true;
       fail(changes.get(0), RpcErrorFormatter.message(failure));
     } else {
       throw failure;
     }
+  }
+
+  /**
+   * Writes a key that leaves no room for its guard in a request. The check is then a request of its
+   * own, so a change of another client in between is overwritten.
+   */
+  private void writeWithoutGuard(KeyRevert change) {
+    RangeRequest read = RangeRequest.newBuilder().setKey(change.key()).build();
+    List<KeyValue> found = call(kv -> kv.range(read)).getKvsList();
+    KeyValue current = found.isEmpty() ? null : found.get(0);
+    if ((current == null ? 0 : current.getModRevision()) == change.expectedRevision()) {
+      RequestOp op = change.toOp();
+      try {
+        call(
+            kv ->
+                op.hasRequestPut()
+                    ? kv.put(op.getRequestPut())
+                    : kv.deleteRange(op.getRequestDeleteRange()));
+        reverted++;
+      } catch (StatusRuntimeException e) {
+        handleFailure(List.of(change), e, false);
+      }
+    } else {
+      checkUnwritten(change, found);
+    }
+  }
+
+  private <T> T call(Function<KVBlockingStub, T> rpc) {
+    return connection.callWithTokenRefresh(
+        () ->
+            rpc.apply(connection.withCommandTimeout(KVGrpc.newBlockingStub(connection.channel()))));
   }
 
   private void fail(KeyRevert change, String cause) {

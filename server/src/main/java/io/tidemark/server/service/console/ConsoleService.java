@@ -28,6 +28,7 @@ import io.tidemark.server.rpc.Responder;
 import io.tidemark.statemachine.stamp.RevisionStamp;
 import io.tidemark.statemachine.stamp.StampTable;
 import java.util.List;
+import java.util.function.Supplier;
 
 /**
  * Implements {@code tidemarkpb.Console}. By default, reads are serializable rather than
@@ -47,18 +48,21 @@ public final class ConsoleService {
   private final ReadHandler readHandler;
   private final ReadExecutors readExecutors;
   private final ResponseHeaders responseHeaders;
+  private final Supplier<String> timeline;
 
   public ConsoleService(
       Authorizer authorizer,
       StatusReporter statusReporter,
       ReadHandler readHandler,
       ReadExecutors readExecutors,
-      ResponseHeaders responseHeaders) {
+      ResponseHeaders responseHeaders,
+      Supplier<String> timeline) {
     this.authorizer = authorizer;
     this.statusReporter = statusReporter;
     this.readHandler = readHandler;
     this.readExecutors = readExecutors;
     this.responseHeaders = responseHeaders;
+    this.timeline = timeline;
   }
 
   public void register(MethodRegistry methodRegistry) {
@@ -197,6 +201,7 @@ public final class ConsoleService {
         .setRevision(revision)
         .setTimeMillis(stamp == null ? 0 : stamp.timeMillis())
         .setNowMillis(now)
+        .setTimeline(timeline.get())
         .setOldestTimeMillis(oldest == null ? 0 : oldest.timeMillis())
         .build();
   }
