@@ -376,22 +376,10 @@ tests:
 
   - interval: 1m
     input_series:
-      - {series: 'tidemark_backup_gaps_total{job="a", instance="1"}', values: '1x90'}
-      - {series: 'process_start_time_seconds{job="a", instance="1"}', values: '0x90'}
-    alert_rule_test:
-      - alertname: TidemarkBackupGap
-        eval_time: 1m
-        exp_alerts:
-          - exp_labels: {severity: warning, job: a}
-            exp_annotations:
-              summary: The archive of a has a gap; some revisions cannot be restored.
-              runbook: docs/operations/monitoring.md#tidemarkbackupgap
-      - {alertname: TidemarkBackupGap, eval_time: 61m, exp_alerts: []}
-
-  - interval: 1m
-    input_series:
       - {series: 'tidemark_backup_gaps_total{job="a", instance="1"}', values: '0x4 1x30'}
       - {series: 'tidemark_backup_gaps_total{job="a", namespace="b", instance="1"}', values: '3x30'}
+      - {series: 'tidemark_backup_gaps_total{job="c", instance="1"}', values: '_x5 1x30'}
+      - {series: 'process_start_time_seconds{job="c", instance="1"}', values: '_x5 290x30'}
     alert_rule_test:
       - {alertname: TidemarkBackupGap, eval_time: 4m, exp_alerts: []}
       - alertname: TidemarkBackupGap
@@ -400,4 +388,8 @@ tests:
           - exp_labels: {severity: warning, job: a}
             exp_annotations:
               summary: The archive of a has a gap; some revisions cannot be restored.
+              runbook: docs/operations/monitoring.md#tidemarkbackupgap
+          - exp_labels: {severity: warning, job: c}
+            exp_annotations:
+              summary: The archive of c has a gap; some revisions cannot be restored.
               runbook: docs/operations/monitoring.md#tidemarkbackupgap

@@ -363,14 +363,15 @@ class LauncherIT {
   @Test
   void exitsOnOutOfMemoryWithoutJvmFlags() throws Exception {
     int port = PortAllocator.allocate();
-    ExternalCommand small = plainJar("-Xmx40m", "-XX:MaxDirectMemorySize=1g");
+    ExternalCommand small =
+        plainJar("-Xmx40m", "-XX:MaxDirectMemorySize=1g", "-Dtidemark.unsafeMaxLevel=1");
     try (Running member = singleMember(small, port).start(directory.resolve("member.log"));
         MemberClient client = MemberClient.connect(port)) {
       member
           .output()
           .awaitLine("warning", line -> line.contains("a heap of at least 96 MiB"), TIMEOUT);
       member.output().awaitLine("ready", line -> line.contains(READY_LOG_LINE), TIMEOUT);
-      // No limit of the memory budget applies to the previous values that a deletion returns.
+      // At level 1, a deletion may return 32 MiB of previous values, whatever the memory budget.
       for (int i = 0; i < 60; i++) {
         var unused = client.put("k" + i, "v".repeat(500_000));
       }
