@@ -34,6 +34,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -133,15 +134,21 @@ final class S3BackupIT {
     List<Range> ranges = archive.ranges();
     System.out.println(ranges);
     List<Hash> samples = new ArrayList<>(hashes.values());
-    samples.removeIf(
-        sample ->
-            ranges.stream()
-                .noneMatch(
-                    range -> range.from() <= sample.revision() && sample.revision() <= range.to()));
+
     Collections.shuffle(samples, new Random(seed));
     int compared = 0;
     for (Hash expected : samples) {
-      Hash restored = archive.restoreAndHash("--to-revision=" + expected.revision());
+      // A leader that lacks the entries after an outage begins another timeline.
+      Optional<Range> range =
+          ranges.stream()
+              .filter(r -> r.from() <= expected.revision() && expected.revision() <= r.to())
+              .findFirst();
+      if (range.isEmpty()) {
+        continue;
+      }
+      Hash restored =
+          archive.restoreAndHash(
+              "--timeline=" + range.get().timeline(), "--to-revision=" + expected.revision());
       // A compaction between the sample and the next revision changes what the hash covers.
       if (restored.compactRevision() == expected.compactRevision()) {
         assertEquals(expected, restored);

@@ -339,9 +339,11 @@ final class HelmRelease {
     for (JsonElement variable : items(spec, "env")) {
       JsonElement reference = find(variable, "valueFrom.configMapKeyRef");
       String value =
-          reference == null
-              ? fields.get(string(variable, "valueFrom.fieldRef.fieldPath"))
-              : configMap(string(reference, "name")).get(string(reference, "key"));
+          find(variable, "value") != null
+              ? string(variable, "value")
+              : reference == null
+                  ? fields.get(string(variable, "valueFrom.fieldRef.fieldPath"))
+                  : configMap(string(reference, "name")).get(string(reference, "key"));
       if (value != null) {
         environment.put(string(variable, "name"), value);
       } else {
