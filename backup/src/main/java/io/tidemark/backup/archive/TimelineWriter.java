@@ -1,5 +1,6 @@
 package io.tidemark.backup.archive;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.tidemark.backup.archive.ArchiveObject.Kind;
 import io.tidemark.backup.archive.ArchiveObject.State;
 import io.tidemark.mvcc.ReadView;
@@ -35,7 +36,8 @@ final class TimelineWriter {
   private volatile ArchiveObject tail;
 
   /** The last segment whose upload began, which the store may have even if that failed. */
-  private volatile @Nullable ArchiveObject attempted;
+  @GuardedBy("this")
+  private @Nullable ArchiveObject attempted;
 
   /** How a writer relates to the objects that the cluster has archived before. */
   enum Start {
@@ -61,15 +63,13 @@ final class TimelineWriter {
     this.timeline = timeline;
     this.originNanos = System.nanoTime() - TimeUnit.MILLISECONDS.toNanos(elapsedMillis);
     this.start = start;
+    this.tail = continued != null ? continued : describeCurrentState();
+  }
+
+  private ArchiveObject describeCurrentState() {
     try (ReadView view = member.store().view()) {
-      this.tail =
-          continued != null
-              ? continued
-              : describe(
-                  Kind.SNAPSHOT,
-                  State.NONE,
-                  Instant.ofEpochMilli(System.currentTimeMillis()),
-                  view);
+      return describe(
+          Kind.SNAPSHOT, State.NONE, Instant.ofEpochMilli(System.currentTimeMillis()), view);
     }
   }
 
@@ -152,10 +152,10 @@ final class TimelineWriter {
    * the backup goes on. That is this one if there are neither.
    */
   synchronized TimelineWriter resume() throws IOException {
-    ArchiveObject own = attempted;
+
     for (ArchiveObject segment : archive.list(Kind.SEGMENT, timeline, tail.lastIndex())) {
-      if (own != null && segment.name().equals(own.name())) {
-        tail = own;
+      if (attempted != null && segment.name().equals(attempted.name())) {
+        tail = attempted;
       } else if (!segment.end().equals(tail.end())) {
         return open(archive, member);
       }
