@@ -220,7 +220,7 @@ final class ArchiveChaosIT {
       case IDLE -> {
         // While there are leases, the leader writes its lease clock to the log.
         List.copyOf(workload.history().newest().leaseTtls.keySet()).forEach(workload::toggleLease);
-        Thread.sleep(RETENTION.plus(SNAPSHOT_INTERVAL).plusSeconds(1).toMillis());
+        awaitEndOfRetention(outage);
       }
       case DAMAGE -> {
         write(random.nextBoolean() ? 0 : 40);
@@ -251,6 +251,29 @@ final class ArchiveChaosIT {
         write(random.nextInt(20));
       }
     }
+  }
+
+  /** Waits until the leader has counted more idle time than the retention. */
+  private void awaitEndOfRetention(boolean outage) {
+    if (outage) {
+      double end = lagSeconds() + RETENTION.plus(SNAPSHOT_INTERVAL).plusSeconds(1).toSeconds();
+      Await.until("the lag to exceed the retention", TIMEOUT, () -> lagSeconds() > end);
+      return;
+    }
+    awaitHealthyBackup();
+    List<ArchiveFixture.Range> ranges = archive.ranges();
+    String timeline = ranges.get(ranges.size() - 1).timeline();
+    Await.until(
+        "the expiry of all but one snapshot",
+        TIMEOUT,
+        () -> objects(share()).stream().filter(o -> timelineOf(o).equals(timeline)).count() == 1);
+  }
+
+  private double lagSeconds() {
+    return MEMBERS.stream()
+        .mapToDouble(i -> cluster.metrics(i).get("tidemark_backup_lag_seconds"))
+        .max()
+        .orElseThrow();
   }
 
   /** Sends requests slowly enough that they fill several segments. */
