@@ -43,6 +43,8 @@ public final class ClientRegistry {
   @GuardedBy("this")
   private int nextUserCheck = MAX_GROUPS;
 
+  private volatile @Nullable ClientAccount anonymous;
+
   private static final class Group {
     /** The totals of the group's closed accounts. */
     final ClientAccount closed;
@@ -52,6 +54,21 @@ public final class ClientRegistry {
     Group(String name) {
       closed = new ClientAccount(name);
     }
+  }
+
+  /** Returns the account that all calls without a user share while authentication is enabled. */
+  public ClientAccount anonymous() {
+    ClientAccount account = anonymous;
+    return account != null ? account : openAnonymous();
+  }
+
+  private synchronized ClientAccount openAnonymous() {
+    ClientAccount account = anonymous;
+    if (account == null) {
+      account = open("anonymous", "anonymous", userGroups);
+      anonymous = account;
+    }
+    return account;
   }
 
   /** Opens the account of a connection. The caller must {@link #close} it. */
