@@ -6,7 +6,6 @@ import io.tidemark.mvcc.model.RevisionBatch;
 import io.tidemark.watch.history.RevisionRing;
 import io.tidemark.watch.history.WatchHistory;
 import io.tidemark.watch.index.EventBatch;
-import io.tidemark.watch.index.NewestEvents;
 import io.tidemark.watch.index.RevisionEvents;
 import io.tidemark.watch.index.WatcherGroup;
 import io.tidemark.watch.index.WatcherSet;
@@ -150,15 +149,13 @@ final class CatchUpTask {
 
   /**
    * Returns the events for one watcher, starting at the {@code minRev} it had when the task was
-   * created.
+   * created, and coalesced if it has that option.
    */
   List<EncodedEvent> events(int watcherIndex) {
-    return eventBatches.get(watcherIndex).eventsFrom(minRevs[watcherIndex]);
-  }
-
-  /** Returns the newest event of each key among a watcher's earlier events and {@link #events}. */
-  NewestEvents newestEvents(int watcherIndex, NewestEvents earlier) {
-    return eventBatches.get(watcherIndex).newestFrom(earlier, minRevs[watcherIndex]);
+    EventBatch batch = eventBatches.get(watcherIndex);
+    return watchers.get(watcherIndex).spec.options().coalesce()
+        ? batch.newestFrom(minRevs[watcherIndex])
+        : batch.eventsFrom(minRevs[watcherIndex]);
   }
 
   /**

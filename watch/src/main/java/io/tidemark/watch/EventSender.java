@@ -12,11 +12,11 @@ import java.util.List;
  * requested. Confined to the dispatcher thread. Compare etcd's {@code sendFragments}.
  */
 final class EventSender {
-  private final long fragmentBytes;
+  private final WatchLimits limits;
   private final WatchCounters counters;
 
   EventSender(WatchLimits limits, WatchCounters counters) {
-    this.fragmentBytes = limits.fragmentBytes();
+    this.limits = limits;
     this.counters = counters;
   }
 
@@ -31,16 +31,16 @@ final class EventSender {
   boolean trySend(
       Watcher watcher, List<EncodedEvent> events, long headerRevision, long publishedNanos) {
     EncodedEvent last = events.get(events.size() - 1);
-    if (!watcher.spec.options().coalesce()) { // Events that were held back are below minRev.
-      WatchInvariants.checkAtLeast(
-          events.get(0).revision(),
-          watcher.minRev(),
-          "event revision is below the watcher's minRev");
-    }
+    WatchInvariants.checkAtLeast(
+        events.get(0).revision(), watcher.minRev(), "event revision is below the watcher's minRev");
     WatchInvariants.checkAtLeast(
         headerRevision, last.revision(), "header revision is below the last event's revision");
-    return offer(
-        watcher, toFragments(watcher, events, headerRevision, publishedNanos), events.size());
+    boolean queued =
+        offer(watcher, toFragments(watcher, events, headerRevision, publishedNanos), events.size());
+    if (queued && watcher.spec.options().coalesce()) {
+      watcher.stream.sendQueue().coalesceBacklog(watcher.queue(), limits);
+    }
+    return queued;
   }
 
   /**
@@ -71,6 +71,7 @@ final class EventSender {
    */
   private List<WatchMessage.Events> toFragments(
       Watcher watcher, List<EncodedEvent> events, long headerRevision, long publishedNanos) {
+    long fragmentBytes = limits.fragmentBytes();
     if (!watcher.spec.fragment() || events.size() == 1 || totalBytes(events) < fragmentBytes) {
       return List.of(
           new WatchMessage.Events(watcher.id, headerRevision, events, false, publishedNanos));

@@ -138,8 +138,7 @@ final class SyncedWatcherNotifier {
         continue;
       }
       long firstRevision = events.get(0).revision();
-      if (!registry.mustAwaitClient(watcher)
-          && sender.trySend(watcher, events, lastRevision, ring.publishedNanos(firstRevision))) {
+      if (sender.trySend(watcher, events, lastRevision, ring.publishedNanos(firstRevision))) {
         watcher.advanceMinRev(lastRevision + 1);
       } else {
         // The send queue is full. The watcher becomes a victim and later resumes at its first

@@ -4,7 +4,6 @@ import io.tidemark.api.flow.Priority;
 import io.tidemark.mvcc.model.RevisionBatch;
 import io.tidemark.watch.history.RevisionRing;
 import io.tidemark.watch.history.WatchHistory;
-import io.tidemark.watch.index.NewestEvents;
 import io.tidemark.watch.index.RevisionEvents;
 import io.tidemark.watch.model.EncodedEvent;
 import io.tidemark.watch.model.WatchLimits;
@@ -235,41 +234,12 @@ final class UnsyncedWatcherSyncer {
 
   private void complete(Watcher watcher, CatchUpTask task, int index) {
     long lastRevision = Math.max(watcher.minRev() - 1, task.lastRevision());
-    NewestEvents held = registry.coalescingBuffers().get(watcher);
     if (watcher.isStreaming()) {
       completeFragment(watcher, task.events(index), task.nextSub());
     } else if (task.exceedsMemoryLimit(index)) {
-      if (held.events().isEmpty()) {
-        startStreaming(watcher, task.oversizedRevision());
-      } else {
-        send(watcher, held.events(), watcher.minRev() - 1);
-      }
-    } else if (watcher.spec.options().coalesce()) {
-      coalesce(watcher, held, task.newestEvents(index, held), lastRevision);
+      startStreaming(watcher, task.oversizedRevision());
     } else {
       send(watcher, task.events(index), lastRevision);
-    }
-  }
-
-  /**
-   * Holds back or sends the events of a watcher with the coalesce option.
-   *
-   * @param held the unsent events below the watcher's {@code minRev}
-   * @param merged the unsent events up to {@code lastRevision}
-   */
-  private void coalesce(
-      Watcher watcher, NewestEvents held, NewestEvents merged, long lastRevision) {
-    boolean fits = merged.bytes() <= dependencies.limits().maxDeduplicatedBytes();
-    if (!fits && !held.events().isEmpty()) {
-      send(watcher, held.events(), watcher.minRev() - 1); // The next task reads the rest again.
-    } else if (fits
-        && !merged.events().isEmpty()
-        && registry
-            .coalescingBuffers()
-            .tryHold(watcher, merged, lastRevision, registry.notifiedRevision())) {
-      registry.placeWatcher(watcher, lastRevision + 1);
-    } else {
-      send(watcher, merged.events(), lastRevision);
     }
   }
 
@@ -312,7 +282,6 @@ final class UnsyncedWatcherSyncer {
       registry.markVictim(watcher, watcher.minRev());
       return;
     }
-    registry.coalescingBuffers().release(watcher);
     watcher.raiseMinProgressRevision(lastRevision);
     watcher.stream.watchers.updateMinProgressRevision(watcher);
     registry.placeWatcher(watcher, next);

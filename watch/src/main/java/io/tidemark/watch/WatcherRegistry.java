@@ -23,8 +23,6 @@ final class WatcherRegistry {
   private final WatchCounters counters;
   private final WatcherGroup<Watcher> synced = new WatcherGroup<>();
   private final UnsyncedWatcherGroup unsynced = new UnsyncedWatcherGroup();
-  private final CoalescingBuffers coalescingBuffers = new CoalescingBuffers();
-  private final int maxCoalescingBacklog;
 
   private volatile long notifiedRevision;
   private long compactRevision;
@@ -32,7 +30,6 @@ final class WatcherRegistry {
   WatcherRegistry(UnsyncedWatcherSyncer.Dependencies dependencies) {
     this.watchHistory = dependencies.watchHistory();
     this.counters = dependencies.counters();
-    this.maxCoalescingBacklog = dependencies.limits().maxBatchRevisions();
     this.notifiedRevision = dependencies.ring().newestRevision();
     this.compactRevision = watchHistory.compactRevision();
   }
@@ -43,19 +40,6 @@ final class WatcherRegistry {
 
   UnsyncedWatcherGroup unsynced() {
     return unsynced;
-  }
-
-  CoalescingBuffers coalescingBuffers() {
-    return coalescingBuffers;
-  }
-
-  /**
-   * Returns whether a watcher with the coalesce option must wait as a victim for its client to
-   * read. Queued events cannot be replaced by newer ones, so it may queue only a few.
-   */
-  boolean mustAwaitClient(Watcher watcher) {
-    return watcher.spec.options().coalesce()
-        && watcher.stream.sendQueue().hasBacklog(watcher.queue(), maxCoalescingBacklog);
   }
 
   /** Returns the revision up to which events have been queued for all synced watchers. */
@@ -96,8 +80,7 @@ final class WatcherRegistry {
       transition(watcher, WatcherState.SYNCED, minRev);
     } else if (minRev < compactRevision) {
       cancelCompacted(watcher);
-    } else if (watcher.stream.sendQueue().applyBackpressure(watcher.queue())
-        || mustAwaitClient(watcher)) {
+    } else if (watcher.stream.sendQueue().applyBackpressure(watcher.queue())) {
       markVictim(watcher, minRev);
     } else {
       transition(watcher, WatcherState.UNSYNCED, minRev);
@@ -120,8 +103,7 @@ final class WatcherRegistry {
   /** Moves the victims of a stream to the unsynced state after its send queue has drained. */
   void moveVictims(StreamWatchers watchers) {
     for (Watcher watcher : watchers.victims()) {
-      if (!watcher.stream.sendQueue().awaitsOtherWatcher(watcher.queue())
-          && !mustAwaitClient(watcher)) {
+      if (!watcher.stream.sendQueue().awaitsOtherWatcher(watcher.queue())) {
         transition(watcher, WatcherState.UNSYNCED, watcher.minRev());
       }
     }
@@ -207,7 +189,7 @@ final class WatcherRegistry {
       }
       case UNSYNCED -> unsynced.add(watcher, true);
       case VICTIM -> unsynced.add(watcher, false);
-      case ENDED -> coalescingBuffers.release(watcher);
+      case ENDED -> {}
     }
   }
 

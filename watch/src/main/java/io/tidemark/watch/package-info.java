@@ -15,8 +15,9 @@
  * reads one fragment per catch-up task, and its stream sends nothing else until the last fragment.
  *
  * <p>Stream requests and catch-up tasks are scheduled fairly among clients and priorities, and each
- * client gets only its share of the memory limits. For a watcher with the coalesce option, {@code
- * CoalescingBuffers} keeps only the newest event of each key while it catches up.
+ * client gets only its share of the memory limits. A watcher with the coalesce option has the same
+ * states and limits as any other. Coalescing ({@code NewestEvents}) only removes events from the
+ * batches that it reads from history, and from the backlog in its send queue.
  *
  * <h2>Threads</h2>
  *

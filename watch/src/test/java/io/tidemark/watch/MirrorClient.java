@@ -40,6 +40,7 @@ final class MirrorClient {
   final List<String> received = new ArrayList<>();
 
   int compactions;
+  int progressNotifications;
   long skippedEvents;
 
   /** Lists the range as it was before the spec's start revision, and watches it. */
@@ -84,11 +85,13 @@ final class MirrorClient {
   boolean read() {
     WatchMessage message = stream.poll();
     if (message instanceof WatchMessage.Events batch) {
+      checkSize(batch.events());
       batch.events().forEach(event -> fragments.add(parse(event)));
       if (!batch.fragment()) {
         apply(batch.revision());
       }
     } else if (message instanceof WatchMessage.Progress) {
+      progressNotifications++;
       checkAt(message.revision());
       nextRevision = message.revision() + 1;
     } else if (message instanceof WatchMessage.Compacted compacted) {
@@ -109,6 +112,25 @@ final class MirrorClient {
       harness.runUntilIdle();
     } while (read());
     checkAt(harness.model.revision());
+  }
+
+  /** Only a single revision may exceed the batch limit, whichever options the watcher has. */
+  private void checkSize(List<EncodedEvent> events) {
+    long bytes = events.stream().mapToLong(EncodedEvent::size).sum();
+    assertTrue(
+        bytes <= harness.limits.maxBatchBytes()
+            || events.get(0).revision() == events.get(events.size() - 1).revision(),
+        () -> "a response of " + bytes + " bytes");
+  }
+
+  private static Map<ByteString, Long> newestDeletes(List<Event> events) {
+    Map<ByteString, Long> deletes = new HashMap<>();
+    for (Event event : events) {
+      if (event.getType() == Event.EventType.DELETE) {
+        deletes.put(event.getKv().getKey(), event.getKv().getModRevision());
+      }
+    }
+    return deletes;
   }
 
   private void apply(long headerRevision) {
@@ -132,6 +154,7 @@ final class MirrorClient {
       nextRevision = revision + 1;
     }
     assertTrue(spec.options().coalesce() || all.size() == fragments.size(), "events were skipped");
+    assertEquals(newestDeletes(all), newestDeletes(fragments), "the newest delete of each key");
     skippedEvents += all.size() - fragments.size();
     fragments.clear();
     checkAt(headerRevision);

@@ -19,7 +19,8 @@ import org.junit.jupiter.api.Test;
 /**
  * Simulates watchers with random priorities, coalescing and keys-only events under slow reading,
  * reconnects, snapshot installs and compactions. Each {@link MirrorClient} must equal the store at
- * every header revision. {@code -Dwatch.seed=n} runs one seed.
+ * every header revision. A second simulation gives plain and coalescing watchers the same inputs,
+ * and compares the outcomes. {@code -Dwatch.seed=n} runs one seed.
  */
 final class WatchOptionsSimulationTest {
   private static final int STEPS = 600;
@@ -34,6 +35,111 @@ final class WatchOptionsSimulationTest {
   @Tag("long")
   void mirrorEqualsStoreForManySeeds() {
     simulate(3_000);
+  }
+
+  @Test
+  @Tag("simulation")
+  void coalescingWatchersDoNoWorseThanPlainOnes() {
+    Long fixedSeed = Long.getLong("watch.seed");
+    long avoidedCompactions = 0;
+    for (long seed = fixedSeed == null ? 1 : fixedSeed;
+        seed <= (fixedSeed == null ? Integer.getInteger("watch.seeds", 60) : fixedSeed);
+        seed++) {
+      try {
+        avoidedCompactions += compare(new Scenario(seed, false), new Scenario(seed, true));
+      } catch (AssertionError | RuntimeException failure) {
+        throw new AssertionError("-Dwatch.seed=" + seed, failure);
+      }
+    }
+    assertTrue(fixedSeed != null || avoidedCompactions > 0, "no plain watcher fell behind");
+  }
+
+  /**
+   * Runs rounds in which the clients stall and then read everything. Returns how many fewer
+   * coalescing watchers than plain ones were canceled by a compaction.
+   */
+  private static long compare(Scenario plain, Scenario coalescing) {
+    long avoided = 0;
+    for (int round = 0; round < 10; round++) {
+      boolean plainWasBlocked = false;
+      for (int step = 0; step < 6 * round; step++) {
+        plain.step();
+        coalescing.step();
+        WatchStats expected = plain.harness.store.stats();
+        WatchStats actual = coalescing.harness.store.stats();
+        plainWasBlocked |= expected.synced() < plain.clients.size();
+        if (!plainWasBlocked) {
+          assertEquals(expected.synced(), actual.synced(), "synced watchers");
+          assertTrue(actual.queuedBytes() <= expected.queuedBytes(), "queued bytes");
+        }
+      }
+      Scenario.Received expected = plain.readAll();
+      Scenario.Received actual = coalescing.readAll();
+      // Once a shared budget is exhausted, it depends on timing which of the streams is blocked.
+      if (!plainWasBlocked || plain.clients.size() == 1) {
+        assertTrue(actual.compactions() <= expected.compactions(), "cancellations");
+        assertTrue(actual.notified() >= expected.notified(), "progress notifications");
+      }
+      avoided += expected.compactions() - actual.compactions();
+    }
+    return avoided;
+  }
+
+  /** A store and its clients. All their inputs follow from the seed. */
+  private static final class Scenario {
+    /** The numbers of clients that were canceled, and that got a progress notification. */
+    record Received(long compactions, long notified) {}
+
+    private final Random random;
+    private final RandomWatchWorkload workload;
+    private final WatchTestHarness harness;
+    private final List<MirrorClient> clients = new ArrayList<>();
+
+    Scenario(long seed, boolean coalesce) {
+      random = new Random(seed);
+      workload = new RandomWatchWorkload(random);
+      harness = new WatchTestHarness(workload.limits());
+      ClientAccount account = new ClientAccount("a");
+      while (clients.size() < (seed % 3 == 0 ? 8 : 1)) {
+        WatchSpec spec = workload.spec(2, 0, random.nextInt(3) == 0);
+        WatchOptions options = MirrorClient.options(Priority.NORMAL, coalesce, false);
+        if (!spec.range().isEmpty()) {
+          clients.add(new MirrorClient(harness, account, spec.withOptions(options)));
+        }
+      }
+      harness.runUntilIdle();
+    }
+
+    void step() {
+      switch (random.nextInt(20)) {
+        case 0 -> harness.compact(harness.model.revision());
+        case 1 -> {
+          for (int i = random.nextInt(30); i > 0; i--) {
+            harness.model.write(workload.ops());
+          }
+          harness.store.restore();
+        }
+        case 2 -> clients.forEach(client -> client.stream.requestProgressAll());
+        case 3 -> harness.put("ka", "x".repeat(random.nextInt(2_000)));
+        case 4 -> harness.put("k" + random.nextInt(), "a new key");
+        default -> harness.write(workload.ops().toArray(InMemoryWatchHistory.Op[]::new));
+      }
+      harness.runUntilIdle();
+    }
+
+    Received readAll() {
+      for (MirrorClient client : clients) {
+        client.compactions = 0;
+        client.progressNotifications = 0;
+      }
+      do {
+        harness.runUntilIdle();
+      } while (clients.stream().filter(MirrorClient::read).count() > 0);
+      clients.forEach(client -> client.checkAt(harness.model.revision()));
+      return new Received(
+          clients.stream().filter(client -> client.compactions > 0).count(),
+          clients.stream().filter(client -> client.progressNotifications > 0).count());
+    }
   }
 
   private static void simulate(int seeds) {

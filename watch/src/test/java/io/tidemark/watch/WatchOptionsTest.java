@@ -57,53 +57,86 @@ final class WatchOptionsTest {
   }
 
   @Test
-  void slowClientGetsItsSmallBacklogAndThenTheNewestEvent() {
+  void keyThatWasCreatedAgainKeepsItsNewestDelete() {
+    for (int i = 0; i < 4; i++) {
+      harness.put("a", "first");
+      harness.put("a", "second");
+      harness.delete("a");
+    }
+    harness.put("a", "third");
+    harness.put("a", "fourth");
+    harness.runUntilIdle();
+    assertEquals(List.of("13 -a", "15 a"), receivedWithFilters(false, false));
+    assertEquals(List.of("13 -a"), receivedWithFilters(true, false));
+    assertEquals(List.of("15 a"), receivedWithFilters(false, true));
+    harness.delete("a");
+    harness.runUntilIdle();
+    assertEquals(List.of("16 -a"), receivedWithFilters(false, false));
+  }
+
+  /** The watcher requests {@code prev_kv}, which the client compares with the history. */
+  private List<String> receivedWithFilters(boolean noPut, boolean noDelete) {
+    WatchSpec spec = new WatchSpec(ALL, 2, 0, false, noPut, noDelete, true, false, COALESCE);
+    MirrorClient client = new MirrorClient(harness, account, spec);
+    client.catchUp();
+    return client.received;
+  }
+
+  @Test
+  void slowClientStaysSyncedAndSurvivesACompaction() {
     MirrorClient client = coalescingClient();
     client.catchUp();
-    for (int i = 0; i < 100; i++) {
+    for (int i = 0; i < 101; i++) {
       harness.put("a", "v");
       harness.runUntilIdle();
     }
-    assertEquals(1, account.get(Usage.VICTIM_WATCHERS));
+    assertEquals(1, account.get(Usage.SYNCED_WATCHERS));
+    harness.compact(harness.model.revision());
+    client.stream.requestProgressAll();
     client.catchUp();
-    assertEquals(List.of("2 a", "3 a", "4 a", "5 a", "6 a", "101 a"), client.received);
+    assertEquals(List.of("102 a"), client.received);
+    assertEquals(1, client.progressNotifications);
   }
 
   @Test
-  void continuousWritesDoNotDelayHeldEventsForever() {
+  void fewLargeValuesAreCoalescedBeforeTheyFillTheQueue() {
+    MirrorClient client = coalescingClient();
+    client.catchUp();
+    for (int i = 0; i < 100; i++) {
+      harness.put("a", "x".repeat(1_100));
+      harness.runUntilIdle();
+    }
+    assertEquals(1, account.get(Usage.SYNCED_WATCHERS));
+    client.catchUp();
+    assertEquals(List.of("101 a"), client.received);
+  }
+
+  @Test
+  void eventsAreNotHeldBackFromAClientThatReads() {
     harness.putRepeatedly("a", 50);
     harness.runUntilIdle();
     MirrorClient client = coalescingClient();
-    for (int task = 0; task < 11; task++) {
-      harness.stepDispatcher();
-      harness.stepCatchUpWorker();
-      harness.putRepeatedly("b", 5);
-    }
+    harness.stepDispatcher();
+    harness.stepCatchUpWorker();
+    harness.stepDispatcher();
     while (client.read()) {}
-    assertEquals(List.of("51 a"), client.received);
+    assertEquals(List.of("6 a"), client.received);
   }
 
   @Test
-  void heldEventsAreBoundedAndFreedWhenTheStreamCloses() {
+  void distinctKeysArriveInBoundedResponsesAndAreFreedWhenTheStreamCloses() {
     for (int i = 0; i < 100; i++) {
       harness.put("k" + i, "x".repeat(100));
     }
     harness.runUntilIdle();
     MirrorClient client = coalescingClient();
-    while (account.get(Usage.WATCH_QUEUE_BYTES) == 0) {
-      harness.stepCatchUpWorker();
-      harness.stepDispatcher();
-    }
-    assertEquals(0, harness.store.stats().queuedBytes());
+    harness.runUntilIdle();
+    assertTrue(harness.store.stats().queuedBytes() <= harness.limits.chanBufBytes());
     client.stream.close();
     harness.runUntilIdle();
     assertEquals(0, account.get(Usage.WATCH_QUEUE_BYTES));
 
     client = coalescingClient();
-    harness.runUntilIdle();
-    assertTrue(client.read());
-    assertTrue(client.read());
-    assertEquals(25, client.received.size(), "the events that fit into 3 KiB");
     client.catchUp();
     assertEquals(100, client.received.size());
   }

@@ -19,6 +19,7 @@ final class WatchTestHarness {
   static final WatchLimits SMALL_LIMITS =
       new WatchLimits(1 << 20, 16, 4_096, 1 << 20, 1 << 24, 1_024, 5, 600, Duration.ofSeconds(1));
 
+  final WatchLimits limits;
   final InMemoryWatchHistory model;
   final WatchableStore store;
   private final List<VerifyingWatchClient> clients = new ArrayList<>();
@@ -33,6 +34,7 @@ final class WatchTestHarness {
   }
 
   WatchTestHarness(WatchLimits limits, InMemoryWatchHistory model, int shards) {
+    this.limits = limits;
     this.model = model;
     this.store =
         new WatchableStore(

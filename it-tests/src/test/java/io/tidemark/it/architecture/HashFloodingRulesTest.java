@@ -48,10 +48,7 @@ final class HashFloodingRulesTest {
                       HashFloodingRulesTest::isUnsortedAndKeyedByBytes)))
           .because("colliding keys make each lookup linear; use a TreeMap with KeyComparator");
 
-  /**
-   * Bytecode does not record a local variable's key type. The exempt classes hash by identity,
-   * except for {@code NewestEvents}, whose keys are comparable.
-   */
+  /** Bytecode does not record a local variable's key type. The exempt classes hash by identity. */
   @ArchTest
   static final ArchRule HASH_TABLES_ARE_FIELDS =
       noClasses()
@@ -63,8 +60,6 @@ final class HashFloodingRulesTest {
           .doNotHaveSimpleName("UnsyncedWatcherGroup")
           .and()
           .doNotHaveSimpleName("SendQueueBudget")
-          .and()
-          .doNotHaveSimpleName("NewestEvents")
           .should()
           .callCodeUnitWhere(
               describe(

@@ -24,9 +24,9 @@ public final class EventBatch {
   private long minRev = Long.MAX_VALUE;
 
   /** The last call of {@link #newestFrom}, which the next watcher usually repeats. */
-  private @Nullable Merge lastMerge;
+  private @Nullable Coalesced lastCoalesced;
 
-  private record Merge(NewestEvents earlier, long minRev, NewestEvents result) {}
+  private record Coalesced(long minRev, List<EncodedEvent> events) {}
 
   public void registerWatcher(long watcherMinRev) {
     minRev = Math.min(minRev, watcherMinRev);
@@ -57,16 +57,16 @@ public final class EventBatch {
   }
 
   /**
-   * Returns the newest event of each key among a watcher's earlier events and those at or above
-   * {@code watcherMinRev}. The batch must be complete.
+   * Returns the {@link NewestEvents} among those at or above {@code watcherMinRev}. The batch must
+   * be complete.
    */
-  public NewestEvents newestFrom(NewestEvents earlier, long watcherMinRev) {
-    Merge merge = lastMerge;
-    if (merge == null || merge.earlier != earlier || merge.minRev != watcherMinRev) {
-      merge = new Merge(earlier, watcherMinRev, earlier.plus(eventsFrom(watcherMinRev)));
-      lastMerge = merge;
+  public List<EncodedEvent> newestFrom(long watcherMinRev) {
+    if (lastCoalesced == null || lastCoalesced.minRev != watcherMinRev) {
+      NewestEvents newest = new NewestEvents();
+      newest.tryPrepend(eventsFrom(watcherMinRev), Long.MAX_VALUE);
+      lastCoalesced = new Coalesced(watcherMinRev, newest.events());
     }
-    return merge.result;
+    return lastCoalesced.events;
   }
 
   /**

@@ -3,25 +3,23 @@ package io.tidemark.watch.index;
 import com.google.protobuf.ByteString;
 import io.tidemark.mvcc.model.KeyComparator;
 import io.tidemark.watch.model.EncodedEvent;
-import java.util.ArrayList;
-import java.util.LinkedHashMap;
+import java.util.ArrayDeque;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
 /**
- * The newest event of each key among the events of consecutive revisions, in revision order. It has
- * the same effect on a client's copy of the keys as all those events. Immutable, so watchers that
- * are equally far behind share one instance.
+ * Coalesces the events of consecutive revisions. For each key it keeps the newest event and the
+ * newest delete, so a client still learns that a key was deleted before it was created again. The
+ * result has the same effect on a client's copy of the keys as all the events. Not thread-safe.
  */
 public final class NewestEvents {
-  public static final NewestEvents EMPTY = new NewestEvents(List.of(), List.of(), 0);
+  private final ArrayDeque<EncodedEvent> events = new ArrayDeque<>();
 
-  /** The heap overhead of an event, and that of the view of its key. */
-  private static final int OVERHEAD_BYTES = 120;
+  /** The oldest event that is kept for each key. */
+  private final Map<Key, EncodedEvent> oldest = new HashMap<>();
 
-  private final List<EncodedEvent> events;
-  private final List<Key> keys;
-  private final long bytes;
+  private long bytes;
 
   /** Comparable, so that a hash map stays fast if a client chooses keys with equal hash codes. */
   private record Key(ByteString bytes) implements Comparable<Key> {
@@ -31,49 +29,39 @@ public final class NewestEvents {
     }
   }
 
-  private NewestEvents(List<EncodedEvent> events, List<Key> keys, long bytes) {
-    this.events = events;
-    this.keys = keys;
-    this.bytes = bytes;
-  }
-
-  /** Returns the result of appending the events of the following revisions. */
-  NewestEvents plus(List<EncodedEvent> later) {
-    if (later.isEmpty()) {
-      return this;
-    }
-    Map<Key, EncodedEvent> newest = new LinkedHashMap<>();
-    for (EncodedEvent event : later) {
+  /**
+   * Adds the events that precede those added so far.
+   *
+   * @param maxBytes the limit on the result; the first batch that is added may exceed it
+   * @return false if the result would grow beyond the limit. It is then unchanged, and this method
+   *     must not be called again
+   */
+  public boolean tryPrepend(List<EncodedEvent> earlier, long maxBytes) {
+    int sizeBefore = events.size();
+    for (int i = earlier.size() - 1; i >= 0; i--) {
+      EncodedEvent event = earlier.get(i);
       Key key = new Key(event.key());
-      newest.remove(key); // moves the key to the end
-      newest.put(key, event);
-    }
-    List<EncodedEvent> mergedEvents = new ArrayList<>();
-    List<Key> mergedKeys = new ArrayList<>();
-    for (int i = 0; i < keys.size(); i++) {
-      if (!newest.containsKey(keys.get(i))) {
-        mergedEvents.add(events.get(i));
-        mergedKeys.add(keys.get(i));
+      EncodedEvent later = oldest.get(key);
+      if (later == null || (event.isDelete() && !later.isDelete())) {
+        oldest.put(key, event);
+        events.addFirst(event);
+        bytes += event.size();
       }
     }
-    mergedEvents.addAll(newest.values());
-    mergedKeys.addAll(newest.keySet());
-    return new NewestEvents(
-        List.copyOf(mergedEvents),
-        List.copyOf(mergedKeys),
-        mergedEvents.stream().mapToLong(EncodedEvent::size).sum());
+    boolean fits = bytes <= maxBytes || sizeBefore == 0 || events.size() == sizeBefore;
+    while (!fits && events.size() > sizeBefore) {
+      bytes -= events.removeFirst().size();
+    }
+    return fits;
   }
 
+  /** Returns the events that are kept, in revision order. */
   public List<EncodedEvent> events() {
-    return events;
+    return List.copyOf(events);
   }
 
   /** Returns the bytes that the events take in a response. */
   public long bytes() {
     return bytes;
-  }
-
-  public long heapBytes() {
-    return bytes + (long) OVERHEAD_BYTES * events.size();
   }
 }

@@ -48,6 +48,11 @@ public final class EncodedEvent {
     }
   }
 
+  /** Returns whether this is a delete. A put has the default type, which is not serialized. */
+  public boolean isDelete() {
+    return WireFormat.getTagFieldNumber(bytes.byteAt(0)) == Event.TYPE_FIELD_NUMBER;
+  }
+
   /** Returns the event's mod revision. */
   public long revision() {
     return revision;

@@ -83,14 +83,6 @@ public record WatchLimits(
     return maxBatchBytes;
   }
 
-  /**
-   * Returns the limit on a batch that has only the newest event of each key; a single revision may
-   * exceed it. The default stays below the 4 MiB that gRPC clients accept by default.
-   */
-  public long maxDeduplicatedBytes() {
-    return 3 * maxBatchBytes;
-  }
-
   /** Returns a copy with the given progress notification interval. */
   public WatchLimits withProgressInterval(Duration interval) {
     return new WatchLimits(

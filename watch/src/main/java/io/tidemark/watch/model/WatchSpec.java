@@ -14,7 +14,7 @@ import io.tidemark.mvcc.model.KeyRange;
  * @param noDelete whether to filter out DELETE events
  * @param prevKv whether to include the previous key-value in each event that has one
  * @param fragment whether a large batch may be split into several responses
- * @param options the options that come from metadata or from a policy
+ * @param options the options that etcd does not have
  */
 public record WatchSpec(
     KeyRange range,

@@ -284,7 +284,7 @@ final class EventLane {
     return message;
   }
 
-  private static boolean isFragment(WatchMessage message) {
+  static boolean isFragment(WatchMessage message) {
     return message instanceof WatchMessage.Events batch && batch.fragment();
   }
 
@@ -297,6 +297,16 @@ final class EventLane {
         && takenBytes + item.bytes <= maxCoalescedBytes
         && item.message instanceof WatchMessage.Events batch
         && !batch.fragment();
+  }
+
+  /** Removes superseded events of one watcher; see {@link WatcherQueue#coalesce}. */
+  void coalesceBacklog(WatcherQueue queue, long maxResponseBytes) {
+    long bytesBefore = queue.bytes;
+    int eventsBefore = queue.events;
+    items -= queue.coalesce(maxResponseBytes, sendingFragments == queue);
+    bytes += queue.bytes - bytesBefore;
+    events += queue.events - eventsBefore;
+    budget.add(client, queue.bytes - bytesBefore, queue.events - eventsBefore);
   }
 
   /** Discards the queued messages of one watcher. */

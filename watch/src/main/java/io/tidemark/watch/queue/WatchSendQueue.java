@@ -3,6 +3,7 @@ package io.tidemark.watch.queue;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.tidemark.api.flow.ClientAccount;
 import io.tidemark.watch.model.EncodedEvent;
+import io.tidemark.watch.model.WatchLimits;
 import io.tidemark.watch.model.WatchMessage;
 import java.util.ArrayDeque;
 import java.util.List;
@@ -281,31 +282,16 @@ public final class WatchSendQueue {
   }
 
   /**
-   * Returns whether a watcher has at least {@code events} queued events; if so, {@code onDrained}
-   * is called later.
+   * Removes superseded events from a watcher's queued batches, if it is behind. Call after queuing
+   * a batch for a watcher with the coalesce option.
    */
-  public synchronized boolean hasBacklog(WatcherQueue queue, int events) {
-    boolean backlog = !closed && queue.events >= events;
-    victimWaiting |= backlog;
-    return backlog;
-  }
-
-  /**
-   * Charges the budget for events that are held back outside this queue, or returns false if it has
-   * no capacity. The caller must {@linkplain #releaseHeld release} them, even after a close.
-   *
-   * @param heapBytes the growth of the held events; may be negative
-   */
-  public boolean tryHold(long heapBytes) {
-    if (!budget.mayHold(client(), heapBytes)) {
-      return false;
+  public void coalesceBacklog(WatcherQueue queue, WatchLimits limits) {
+    synchronized (this) {
+      if (closed || !queue.needsCoalescing(limits)) {
+        return;
+      }
+      lane.coalesceBacklog(queue, Math.min(limits.maxBatchBytes(), limits.fragmentBytes()));
     }
-    budget.addHeld(client(), heapBytes);
-    return true;
-  }
-
-  public void releaseHeld(long heapBytes) {
-    budget.addHeld(client(), -heapBytes);
     budget.notifyWaiters();
   }
 

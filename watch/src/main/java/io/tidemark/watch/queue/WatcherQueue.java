@@ -1,6 +1,11 @@
 package io.tidemark.watch.queue;
 
+import io.tidemark.watch.index.NewestEvents;
+import io.tidemark.watch.model.EncodedEvent;
+import io.tidemark.watch.model.WatchLimits;
 import io.tidemark.watch.model.WatchMessage;
+import java.util.ArrayList;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,6 +38,9 @@ public final class WatcherQueue {
 
   /** The bytes sent since this watcher's round-robin turn began. */
   long sentBytes;
+
+  /** The queued bytes that {@link #coalesce} has already processed. */
+  private long coalescedBytes;
 
   public WatcherQueue(long watchId) {
     this.watchId = watchId;
@@ -68,8 +76,84 @@ public final class WatcherQueue {
     head = first.next;
     bytes -= first.bytes;
     events -= first.events;
+    coalescedBytes = Math.max(0, coalescedBytes - first.bytes);
     if (head == null) {
       tail = null;
     }
+  }
+
+  /**
+   * Returns whether the last batch is queued behind others and comes from history, or is queued
+   * behind a large backlog. The backlog of a synced watcher must double between two calls of {@link
+   * #coalesce}, so that the amortized cost of an event is constant.
+   */
+  boolean needsCoalescing(WatchLimits limits) {
+    Item last = tail;
+    if (last == null || last == head || !(last.message instanceof WatchMessage.Events batch)) {
+      return false;
+    }
+    boolean behind =
+        events - last.events >= limits.maxBatchRevisions()
+            || bytes - last.bytes >= limits.chanBufBytes() / 4;
+    return batch.publishedNanos() == WatchMessage.Events.FROM_HISTORY
+        || (behind && bytes >= 2 * coalescedBytes);
+  }
+
+  /**
+   * Replaces consecutive batches by one batch with their {@link NewestEvents}, wherever that
+   * removes an event. Fragments and progress notifications stay in place, and no event moves past
+   * them.
+   *
+   * @param maxBytes the size beyond which no batch grows
+   * @param headFollowsFragment whether the last message that was sent is a fragment of this watcher
+   * @return the number by which the items have decreased
+   */
+  int coalesce(long maxBytes, boolean headFollowsFragment) {
+    List<Item> items = new ArrayList<>();
+    for (Item item = head; item != null; item = item.next) {
+      items.add(item);
+    }
+    int itemsBefore = items.size();
+    for (int end = itemsBefore; end > 0; ) {
+      LaneSegment segment = items.get(end - 1).laneSegment;
+      NewestEvents newest = new NewestEvents();
+      int start = end;
+      while (start > 0
+          && items.get(start - 1).laneSegment == segment
+          && items.get(start - 1).message instanceof WatchMessage.Events batch
+          && !batch.fragment()
+          && !(start > 1 ? EventLane.isFragment(items.get(start - 2).message) : headFollowsFragment)
+          && newest.tryPrepend(batch.events(), maxBytes)) {
+        start--;
+      }
+      replaceIfSmaller(items.subList(start, end), newest);
+      end = Math.min(start, end - 1);
+    }
+    tail = null;
+    bytes = 0;
+    events = 0;
+    for (Item item : items) {
+      item.next = null;
+      add(item);
+    }
+    coalescedBytes = bytes;
+    return itemsBefore - items.size();
+  }
+
+  private void replaceIfSmaller(List<Item> batches, NewestEvents newest) {
+    List<EncodedEvent> kept = newest.events();
+    if (kept.size() == batches.stream().mapToInt(item -> item.events).sum()) {
+      return;
+    }
+    long publishedNanos = ((WatchMessage.Events) batches.get(0).message).publishedNanos();
+    Item last = batches.get(batches.size() - 1);
+    last.laneSegment.items -= batches.size() - 1;
+    batches.clear();
+    batches.add(
+        new Item(
+            new WatchMessage.Events(watchId, last.message.revision(), kept, false, publishedNanos),
+            WatchSendQueue.MESSAGE_OVERHEAD_BYTES + newest.bytes(),
+            kept.size(),
+            last.laneSegment));
   }
 }
