@@ -18,7 +18,6 @@ import io.tidemark.raftcore.apply.LocalStore;
 import io.tidemark.raftcore.bootstrap.ClusterBootstrap;
 import io.tidemark.raftcore.bootstrap.ForceNewCluster;
 import io.tidemark.raftcore.config.MemberEnvironment;
-import io.tidemark.raftcore.config.RaftConfigMapper;
 import io.tidemark.raftcore.config.RaftMemberConfig;
 import io.tidemark.raftcore.datadir.StorageOpener;
 import io.tidemark.server.audit.AuditLog;
@@ -439,12 +438,7 @@ final class MemberWiring {
     closer.add("leader loss monitor", leaderLossMonitor);
     WatchService watch =
         new WatchService(
-            raft.watchableStore(),
-            authorizer,
-            leaderLossMonitor,
-            methodRegistry,
-            responseHeaders,
-            RaftConfigMapper.memoryBudget(config.limits()).watchResponseBytes());
+            raft.watchableStore(), authorizer, leaderLossMonitor, methodRegistry, responseHeaders);
     closer.add("watch service", watch);
     watch.register();
     metrics.register("tidemark_watch_send_delay_seconds", watch.sendDelaySeconds());

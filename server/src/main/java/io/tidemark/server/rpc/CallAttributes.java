@@ -7,13 +7,12 @@ import io.tidemark.api.flow.ClientAccount;
 import io.tidemark.api.flow.Flow;
 import io.tidemark.api.flow.Priority;
 import io.tidemark.clusterconfig.tls.SubjectNames;
-import io.tidemark.server.transport.limits.ByteSemaphore;
+import io.tidemark.server.transport.limits.ResponseLimiter;
 import java.security.cert.Certificate;
 import java.security.cert.X509Certificate;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.function.Function;
-import java.util.function.LongSupplier;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 
@@ -26,28 +25,9 @@ public final class CallAttributes {
   public static final Attributes.Key<ScheduledExecutorService> EVENT_LOOP =
       Attributes.Key.create("tidemark-call-loop");
 
-  /**
-   * Closes the call's connection, which aborts all its calls and discards pending writes. Closing
-   * only the call would leave those writes in network buffers until the client reads them. Must run
-   * on the event loop.
-   */
-  public static final Attributes.Key<Runnable> CLOSE_CONNECTION =
-      Attributes.Key.create("tidemark-hang-up");
-
-  /**
-   * Counts the connection's unsent response bytes against the server-wide limit. Absent if the call
-   * has no network connection.
-   */
-  public static final Attributes.Key<ByteSemaphore.Account> RESPONSE_ACCOUNT =
-      Attributes.Key.create("tidemark-responses");
-
-  /**
-   * Maps a call's headers to a byte counter that grows while the client consumes the call's
-   * responses. The counter must be read on the event loop. Absent if the call has no network
-   * connection.
-   */
-  public static final Attributes.Key<Function<Metadata, LongSupplier>> SEND_PROGRESS =
-      Attributes.Key.create("tidemark-send-progress");
+  /** Creates the limiter of a call's unsent responses; present on every call. */
+  public static final Attributes.Key<ResponseLimiter.Factory> RESPONSE_LIMITERS =
+      Attributes.Key.create("tidemark-response-limiters");
 
   /** The account of the call's connection. Absent if the call has no network connection. */
   public static final Attributes.Key<ClientAccount> ACCOUNT =
@@ -59,6 +39,12 @@ public final class CallAttributes {
   public static ClientAccount connectionAccount(Attributes attributes) {
     ClientAccount account = attributes.get(ACCOUNT);
     return account != null ? account : Flow.shared(Priority.NORMAL).client();
+  }
+
+  /** Creates the limiter of a call's unsent responses; see {@link ResponseLimiter.Factory}. */
+  public static ResponseLimiter newResponseLimiter(
+      Attributes attributes, Flow flow, Metadata headers, boolean watch) {
+    return Objects.requireNonNull(attributes.get(RESPONSE_LIMITERS)).create(flow, headers, watch);
   }
 
   /**

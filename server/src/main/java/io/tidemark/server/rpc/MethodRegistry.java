@@ -16,11 +16,9 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.Status;
 import io.tidemark.api.errors.EtcdError;
-import io.tidemark.api.flow.ClientAccount;
 import io.tidemark.api.flow.ClientAccount.Usage;
 import io.tidemark.api.flow.ClientOptions;
 import io.tidemark.api.flow.ClientRegistry;
-import io.tidemark.server.transport.limits.InboundBytesLimiter;
 import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -116,13 +114,8 @@ public final class MethodRegistry extends HandlerRegistry {
           EtcdError rejection = callFilter.check(name, headers, null);
           try {
             if (rejection == null) {
-              ClientAccount client = classify(headers, call.getAttributes()).client();
-              client.add(Usage.REQUESTS, 1);
-              if (InboundBytesLimiter.tryChargeTo(client)) {
-                return handler.startCall(call, headers);
-              }
-              client.add(Usage.REJECTIONS, 1);
-              rejection = EtcdError.TOO_MANY_REQUESTS;
+              classify(headers, call.getAttributes()).client().add(Usage.REQUESTS, 1);
+              return handler.startCall(call, headers);
             }
             call.close(RpcStatus.of(rejection), new Metadata());
           } catch (InvalidMessageException e) {
@@ -267,13 +260,7 @@ public final class MethodRegistry extends HandlerRegistry {
       this.parser = parser;
       this.handler = handler;
       this.responder = new Responder(call, headers, slowCallLogger, auditor);
-      // The request is retained until the client half-closes, so keep counting it against the limit
-      // on buffered request bytes. The callback runs in the middle of a transport read, so it
-      // defers the rejection to a later event loop task.
-      InboundBytesLimiter.retainUntilClose(
-          () ->
-              CallAttributes.eventLoop(call.getAttributes())
-                  .execute(() -> responder.fail(EtcdError.TOO_MANY_REQUESTS)));
+
       // Request two messages, to detect a client that sends more than one.
       call.request(2);
     }
@@ -303,11 +290,7 @@ public final class MethodRegistry extends HandlerRegistry {
                 .flow(RequestKeys.firstKey(message)),
             received.bytes().size());
         responder.onRequest(message, tracer);
-        if (InboundBytesLimiter.tryChargeTo(responder.flow().client())) {
-          handler.handle(message, responder);
-        } else {
-          responder.fail(EtcdError.TOO_MANY_REQUESTS);
-        }
+        handler.handle(message, responder);
       } catch (InvalidMessageException e) {
         responder.fail(e.status());
       }

@@ -15,7 +15,7 @@ import io.tidemark.api.flow.FairExecutor;
 import io.tidemark.api.flow.Flow;
 import io.tidemark.api.flow.Priority;
 import io.tidemark.raftcore.concurrent.Futures;
-import io.tidemark.server.transport.limits.ByteSemaphore;
+import io.tidemark.server.transport.limits.ResponseLimiter;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
@@ -29,12 +29,10 @@ import org.slf4j.LoggerFactory;
  * race with the deadline or a cancellation.
  */
 public final class Responder extends CallStageTimer {
-  /** Responses up to this size are exempt from backpressure. */
-  private static final int SMALL_RESPONSE_BYTES = 64 * 1024;
 
   /**
-   * Final responses up to this size do not count against the limit on unsent response bytes; the
-   * limit on open calls bounds their memory.
+   * Responses up to this size do not count against the limit on unsent response bytes; the limit on
+   * open calls bounds their memory.
    */
   public static final int UNTRACKED_RESPONSE_BYTES = 8 * 1024;
 
@@ -72,16 +70,9 @@ public final class Responder extends CallStageTimer {
   @GuardedBy("lock")
   private long sentBytes;
 
-  /** Counts this call's unsent response bytes against the server-wide limit. Created lazily. */
+  /** Null until the call has a response above {@link #UNTRACKED_RESPONSE_BYTES}. */
   @GuardedBy("lock")
-  private ByteSemaphore.@Nullable Permit permit;
-
-  /**
-   * Whether a large response is still in network buffers, so that {@link #permit} must not be
-   * released yet.
-   */
-  @GuardedBy("lock")
-  private boolean unwritten;
+  private @Nullable ResponseLimiter limiter;
 
   // Set on the event loop before the request is handled. Until then, the flow is that of the
   // connection.
@@ -101,7 +92,7 @@ public final class Responder extends CallStageTimer {
     this.call = call;
     this.headers = headers;
     this.slowCallLogger = slowCallLogger;
-    this.flow = new Flow(CallAttributes.connectionAccount(call.getAttributes()), Priority.NORMAL);
+    this.flow = connectionFlow(call);
   }
 
   /** Assigns the call to its flow, and counts its request. */
@@ -113,6 +104,18 @@ public final class Responder extends CallStageTimer {
     }
     flow.client().add(Usage.REQUESTS, 1);
     flow.client().add(Usage.RECEIVED_BYTES, requestBytes);
+  }
+
+  /**
+   * Schedules the call as the work of its connection. Logins do this: they have no user yet, and
+   * one connection's attempts must not delay those of others.
+   */
+  public void useConnectionFlow() {
+    flow = connectionFlow(call);
+  }
+
+  private static Flow connectionFlow(ServerCall<?, ?> call) {
+    return new Flow(CallAttributes.connectionAccount(call.getAttributes()), Priority.NORMAL);
   }
 
   /** Keeps the request for the auditor, if there is one. */
@@ -211,25 +214,30 @@ public final class Responder extends CallStageTimer {
    * @return whether the message may be sent now
    */
   public boolean reserve(long bytes, Runnable onReserved) {
-    if (bytes <= SMALL_RESPONSE_BYTES) {
+    if (bytes <= UNTRACKED_RESPONSE_BYTES) {
       return true;
     }
     synchronized (lock) {
-      ByteSemaphore.Permit callPermit = permit();
-      return callPermit == null || callPermit.reserve(bytes, bytes, onReserved);
+      return done || closed || limiter().acquire(bytes, onReserved);
     }
   }
 
   /** Sends the final or only response message and closes the call with OK. */
   public void sendAndClose(CompositeMessage message) {
     synchronized (lock) {
-      if (isOpen()) {
-        if (message.size() > UNTRACKED_RESPONSE_BYTES) {
-          trackUnwritten(message);
-        }
-        writeMessage(message);
-        close(Status.OK);
+      if (!isOpen()) {
+        return;
       }
+      if (message.size() > UNTRACKED_RESPONSE_BYTES) {
+        if (!limiter().acquireNow(message.size())) {
+          audit(Status.OK, message);
+          close(RpcStatus.RESPONSE_DISCARDED);
+          return;
+        }
+        limiter().onUnsent(message.size(), () -> false);
+      }
+      writeMessage(message);
+      close(Status.OK);
     }
   }
 
@@ -240,8 +248,8 @@ public final class Responder extends CallStageTimer {
         writeMessage(message);
         // Count the message as unsent only if the call is not ready now. Otherwise gRPC would not
         // call onReady, which is what releases the bytes.
-        if (message.size() > SMALL_RESPONSE_BYTES && !call.isReady()) {
-          trackUnwritten(message);
+        if (message.size() > UNTRACKED_RESPONSE_BYTES && !call.isReady()) {
+          limiter().onUnsent(message.size(), () -> false);
         }
         releaseIfWritten();
       }
@@ -316,9 +324,8 @@ public final class Responder extends CallStageTimer {
 
   void notifyReady() {
     synchronized (lock) {
-      if (unwritten && !closed && call.isReady()) {
-        unwritten = false;
-        releaseIfWritten();
+      if (limiter != null && limiter.hasUnsent() && !closed && call.isReady()) {
+        limiter.release();
       }
     }
     Runnable action = readyCallback;
@@ -330,8 +337,9 @@ public final class Responder extends CallStageTimer {
   void notifyDone() {
     done = true;
     synchronized (lock) {
-      unwritten = false;
-      releaseIfWritten();
+      if (limiter != null) {
+        limiter.release();
+      }
       audit(Status.CANCELLED, null);
       recordCompletion(Status.CANCELLED);
     }
@@ -345,48 +353,24 @@ public final class Responder extends CallStageTimer {
     }
   }
 
-  /**
-   * Returns the call's share of the limit on unsent response bytes, or null if the call has ended
-   * or has no network connection.
-   */
   @GuardedBy("lock")
-  private ByteSemaphore.@Nullable Permit permit() {
-    if (done || closed) {
-      return null;
+  private ResponseLimiter limiter() {
+    if (limiter == null) {
+      limiter = CallAttributes.newResponseLimiter(attributes(), flow, headers, false);
     }
-    if (permit == null) {
-      ByteSemaphore.Account account = call.getAttributes().get(CallAttributes.RESPONSE_ACCOUNT);
-      var progress = call.getAttributes().get(CallAttributes.SEND_PROGRESS);
-      if (account != null) {
-        permit =
-            progress == null
-                ? account.newPermit()
-                : account.newPermit(progress.apply(headers), () -> {});
-      }
-    }
-    return permit;
-  }
-
-  @GuardedBy("lock")
-  private void trackUnwritten(CompositeMessage message) {
-    ByteSemaphore.Permit callPermit = permit();
-    if (callPermit != null) {
-      unwritten = true;
-      callPermit.hold(message.size());
-      callPermit.beginTransfer();
-    }
+    return limiter;
   }
 
   @GuardedBy("lock")
   private void releaseIfWritten() {
-    if (permit != null && !unwritten) {
-      permit.release();
+    if (limiter != null && !limiter.hasUnsent()) {
+      limiter.release();
     }
   }
 
   @GuardedBy("lock")
   private boolean isOpen() {
-    return !closed && !call.isCancelled();
+    return !closed && !done && !call.isCancelled();
   }
 
   @GuardedBy("lock")

@@ -9,16 +9,15 @@ import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
 import io.netty.handler.codec.http2.Http2Stream;
-import io.tidemark.server.transport.limits.Http2StreamLimiter;
-import org.jspecify.annotations.Nullable;
 
 /**
- * Pauses large gRPC requests through HTTP/2 flow control while {@link RequestAdmission} has no
- * memory for them. grpc-java keeps replenishing a stream's window while a message is incomplete, so
- * by itself it applies no backpressure to unary calls. This listener reads the length prefix of
- * each message (gRPC over HTTP/2, "Length-Prefixed-Message") and withholds WINDOW_UPDATE frames
- * while the message waits for memory. The connection window is always replenished, so a waiting
- * stream does not block other streams.
+ * Charges gRPC requests to a {@link RequestAdmission}, and pauses large ones through HTTP/2 flow
+ * control while it has no memory for them. A unary call retains its request, so its bytes stay
+ * charged until the call ends. grpc-java keeps replenishing a stream's window while a message is
+ * incomplete, so by itself it applies no backpressure to unary calls. This listener reads the
+ * length prefix of each message (gRPC over HTTP/2, "Length-Prefixed-Message") and withholds
+ * WINDOW_UPDATE frames while the message waits for memory. The connection window is always
+ * replenished, so a waiting stream does not block other streams.
  *
  * <p>Confined to the connection's event loop.
  */
@@ -27,22 +26,27 @@ final class GrpcFlowControl extends Http2FrameListenerDecorator {
 
   private final Http2ConnectionHandler http2;
   private final int maxMessageBytes;
+  private final Http2Connection.PropertyKey callKey;
   private final Http2Connection.PropertyKey key;
 
-  private GrpcFlowControl(Http2ConnectionHandler http2, int maxMessageBytes) {
+  private GrpcFlowControl(
+      Http2ConnectionHandler http2, Http2Connection.PropertyKey callKey, int maxMessageBytes) {
     super(http2.decoder().frameListener());
     this.http2 = http2;
     this.maxMessageBytes = maxMessageBytes;
+    this.callKey = callKey;
     this.key = http2.connection().newKey();
   }
 
   /**
    * Installs the listener. Must be called before the connection has any streams.
    *
+   * @param callKey the key under which {@link Http2StreamLimiter} stores each call
    * @param maxMessageBytes the size above which the transport rejects a message without reading it
    */
-  static void install(Http2ConnectionHandler http2, int maxMessageBytes) {
-    GrpcFlowControl control = new GrpcFlowControl(http2, maxMessageBytes);
+  static void install(
+      Http2ConnectionHandler http2, Http2Connection.PropertyKey callKey, int maxMessageBytes) {
+    GrpcFlowControl control = new GrpcFlowControl(http2, callKey, maxMessageBytes);
     http2.decoder().frameListener(control);
     http2
         .connection()
@@ -51,7 +55,7 @@ final class GrpcFlowControl extends Http2FrameListenerDecorator {
               @Override
               public void onStreamClosed(Http2Stream stream) {
                 InboundStream inboundStream = stream.removeProperty(control.key);
-                if (inboundStream != null && inboundStream.admission != null) {
+                if (inboundStream != null) {
                   inboundStream.admission.release();
                 }
               }
@@ -87,35 +91,65 @@ final class GrpcFlowControl extends Http2FrameListenerDecorator {
     Http2Stream stream = http2.connection().stream(streamId);
     InboundStream inboundStream = stream.getProperty(key);
     if (inboundStream == null) {
-      inboundStream = new InboundStream(ctx, stream);
+      inboundStream = new InboundStream(ctx, stream, stream.getProperty(callKey));
       stream.setProperty(key, inboundStream);
     }
-    inboundStream.scan(data);
+    RequestAdmission admission = inboundStream.admission;
+    boolean completed = inboundStream.scan(data);
+    if (data.isReadable() && !admission.tryCharge(data.readableBytes(), inboundStream.length)) {
+      inboundStream.reject();
+      return data.readableBytes() + padding;
+    }
+    if (completed) {
+      admission.onRequestComplete();
+    }
     // Unconsumed bytes from earlier frames mean that the call has not requested a message. gRPC
     // then withholds WINDOW_UPDATE frames itself, so the stream need not be paused here.
     int unconsumed = http2.decoder().flowController().unconsumedBytes(stream);
     if (!endOfStream && unconsumed <= data.readableBytes() + padding) {
       inboundStream.admit(); // must pause before gRPC consumes the frame and sends a WINDOW_UPDATE
     }
-    return super.onDataRead(ctx, streamId, data, padding, endOfStream);
+    int consumed = super.onDataRead(ctx, streamId, data, padding, endOfStream);
+    if (completed && stream.getProperty(key) != null && inboundStream.isClientStreaming()) {
+      admission.retainAtMost(
+          inboundStream.partialBytes() + http2.decoder().flowController().unconsumedBytes(stream));
+    }
+    return consumed;
   }
 
   /** Tracks the read position within the current message of one stream. */
   private final class InboundStream implements RequestAdmission.Reader {
     private final ChannelHandlerContext ctx;
     private final Http2Stream stream;
-    private @Nullable RequestAdmission admission;
+    private final CharSequence path;
+    private final RequestAdmission admission;
     private int prefixBytes;
     private long length;
     private long remaining;
 
-    InboundStream(ChannelHandlerContext ctx, Http2Stream stream) {
+    InboundStream(ChannelHandlerContext ctx, Http2Stream stream, Http2StreamLimiter.Call call) {
       this.ctx = ctx;
       this.stream = stream;
+      this.path = call.path();
+      this.admission =
+          new RequestAdmission(
+              ClientConnection.of(ctx.channel()), call.flow(), call.essential(), this);
     }
 
-    /** Tracks message boundaries without consuming any bytes. */
-    void scan(ByteBuf data) {
+    boolean isClientStreaming() {
+      return ClientConnection.of(ctx.channel()).isClientStreaming(path);
+    }
+
+    /** Returns the bytes that have arrived of an incomplete message. */
+    long partialBytes() {
+      return prefixBytes == PREFIX_BYTES ? length - remaining : 0;
+    }
+
+    /**
+     * Tracks message boundaries without consuming any bytes, and returns whether a message ended.
+     */
+    boolean scan(ByteBuf data) {
+      boolean completed = false;
       for (int offset = data.readerIndex(); offset < data.writerIndex(); ) {
         if (prefixBytes < PREFIX_BYTES) {
           // Skip the first prefix byte, the compression flag; the other four are the length.
@@ -129,11 +163,10 @@ final class GrpcFlowControl extends Http2FrameListenerDecorator {
         }
         if (prefixBytes == PREFIX_BYTES && remaining == 0) {
           prefixBytes = 0;
-          if (admission != null) {
-            admission.onRequestComplete();
-          }
+          completed = true;
         }
       }
+      return completed;
     }
 
     void admit() {
@@ -141,9 +174,7 @@ final class GrpcFlowControl extends Http2FrameListenerDecorator {
           && length > RequestAdmission.WINDOW_BYTES
           && length <= maxMessageBytes
           && stream.state() == Http2Stream.State.OPEN) {
-        if (admission == null) {
-          admission = ClientConnection.of(ctx.channel()).newAdmission(this);
-        }
+
         admission.onBytesReceived(length - remaining, length);
       }
     }
@@ -164,15 +195,16 @@ final class GrpcFlowControl extends Http2FrameListenerDecorator {
      * that much, then restores its size for later messages.
      */
     @Override
-    public void onReserved() {
+    public void onAdmitted() {
       int remainingBytes = (int) remaining;
       changeWindow(ctx, http2, stream, remainingBytes);
       changeWindow(ctx, http2, stream, -remainingBytes);
       flushLater();
     }
 
-    @Override
-    public void reject() {
+    /** Fails the call with "too many requests". */
+    void reject() {
+      admission.countRejection();
       try {
         // Simulate an RST_STREAM so that gRPC cancels the call.
         listener.onRstStreamRead(ctx, stream.id(), Http2Error.CANCEL.code());

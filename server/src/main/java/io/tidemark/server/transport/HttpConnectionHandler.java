@@ -24,13 +24,15 @@ import io.netty.handler.codec.http.HttpUtil;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.QueryStringDecoder;
 import io.netty.handler.ssl.SslHandler;
+import io.tidemark.api.flow.ClientAccount.Usage;
+import io.tidemark.api.flow.Flow;
 import io.tidemark.server.http.HttpHandler;
 import io.tidemark.server.http.HttpRequestContext;
 import io.tidemark.server.http.ServerHttpRequest;
 import io.tidemark.server.http.ServerHttpResponse;
 import io.tidemark.server.http.StreamingBody;
 import io.tidemark.server.http.WebSocket;
-import io.tidemark.server.transport.limits.CallMemoryLimiter;
+import io.tidemark.server.transport.limits.Budget;
 import io.tidemark.server.transport.limits.ConnectionLimiter;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
@@ -49,8 +51,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Serves the HTTP requests of one HTTP/1.1 connection or one HTTP/2 stream, one at a time and in
  * order. Reading is paused while a request is being handled, so the queue holds only pipelined
- * requests that arrived in the same read. Requests count against the {@link CallMemoryLimiter}
- * until their response is written.
+ * requests that arrived in the same read. Requests count against {@link
+ * TransportLimits#maxCallMemoryBytes} until their response is written.
  *
  * <p>Confined to the connection's event loop.
  */
@@ -67,15 +69,15 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
 
   private final HttpHandler handler;
   private final HttpAccessPolicy accessPolicy;
-  private final CallMemoryLimiter callMemory;
+
   private final HttpRequestLimiter requestLimiter;
   private final ArrayDeque<PendingRequest> pending = new ArrayDeque<>();
   private final boolean hostRequired;
   private boolean busy;
   private boolean upgraded;
 
-  /** The bytes that this handler has acquired from the call memory limiter. */
-  private long heldBytes;
+  /** The memory of the request currently being handled. */
+  private Budget.@Nullable Permit currentPermit;
 
   /** The context of the request currently being handled. */
   private HttpRequestContext currentContext = HttpRequestContext.detached();
@@ -90,7 +92,7 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
    * A queued request.
    *
    * @param response runs the handler; called once
-   * @param bytes the bytes acquired from the call memory limiter
+   * @param permit the memory of the request; null if it was rejected
    * @param keepAlive whether the connection stays open after the response
    * @param chunked whether the client supports chunked transfer encoding
    * @param rejected whether the request was rejected without reaching a handler
@@ -99,7 +101,7 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
   private record PendingRequest(
       Supplier<CompletionStage<ServerHttpResponse>> response,
       HttpRequestContext context,
-      long bytes,
+      Budget.@Nullable Permit permit,
       boolean keepAlive,
       boolean chunked,
       boolean rejected,
@@ -109,31 +111,24 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
       HttpHandler handler,
       HttpAccessPolicy accessPolicy,
       boolean hostRequired,
-      CallMemoryLimiter callMemory,
       HttpRequestLimiter requestLimiter) {
     this.handler = handler;
     this.accessPolicy = accessPolicy;
     this.hostRequired = hostRequired;
-    this.callMemory = callMemory;
+
     this.requestLimiter = requestLimiter;
   }
 
   /** Creates the handler for an HTTP/1.1 connection. */
   static HttpConnectionHandler http1(
-      HttpHandler handler,
-      HttpAccessPolicy accessPolicy,
-      CallMemoryLimiter callMemory,
-      HttpRequestLimiter requestLimiter) {
-    return new HttpConnectionHandler(handler, accessPolicy, true, callMemory, requestLimiter);
+      HttpHandler handler, HttpAccessPolicy accessPolicy, HttpRequestLimiter requestLimiter) {
+    return new HttpConnectionHandler(handler, accessPolicy, true, requestLimiter);
   }
 
   /** Creates the handler for one HTTP/2 stream. */
   static HttpConnectionHandler http2Stream(
-      HttpHandler handler,
-      HttpAccessPolicy accessPolicy,
-      CallMemoryLimiter callMemory,
-      HttpRequestLimiter requestLimiter) {
-    return new HttpConnectionHandler(handler, accessPolicy, false, callMemory, requestLimiter);
+      HttpHandler handler, HttpAccessPolicy accessPolicy, HttpRequestLimiter requestLimiter) {
+    return new HttpConnectionHandler(handler, accessPolicy, false, requestLimiter);
   }
 
   @Override
@@ -152,20 +147,20 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
     if (rejection != null) {
       return rejected(rejection);
     }
-    Channel connection = ClientConnection.of(ctx.channel()).channel();
-    long size = estimateBytes(request);
-    // A health probe on an otherwise idle connection is exempt from the memory limit. That is at
-    // most one per connection, so the connection limit bounds their memory.
-    boolean probe = !busy && pending.isEmpty() && CallMemoryLimiter.isProbe(request.uri(), size);
-    long bytes = probe ? 0 : size;
+    ClientConnection client = ClientConnection.of(ctx.channel());
+    Channel connection = client.channel();
+    Flow flow = requestLimiter.flow();
+    Budget.Permit permit = client.newCallPermit(flow, ClientConnection.isEssential(request.uri()));
+    // An HTTP/2 stream has been charged for everything but its body.
+    long bytes = request.content().readableBytes() + (hostRequired ? headBytes(request) : 0);
     if (!ConnectionLimiter.tryAdmitRequest(connection, request.method().equals(HttpMethod.GET))
-        || (!probe && !callMemory.tryAcquire(requestLimiter.client(), bytes))) {
+        || (bytes > 0 && !permit.tryAdd(bytes))) {
+      flow.client().add(Usage.REJECTIONS, 1);
       return rejected(HttpErrorResponses.tooManyRequests());
     }
-    heldBytes += bytes;
     try {
       HttpRequestContext context =
-          new HttpRequestContext(MultiProtocolNegotiator.callAttributes(ctx.channel()).build());
+          new HttpRequestContext(client.callAttributes(ctx.channel()).build());
       ServerHttpRequest serverRequest = toServerRequest(request, context);
       boolean keepAlive =
           HttpUtil.isKeepAlive(request) && !ConnectionLimiter.isOverflow(connection);
@@ -174,17 +169,17 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
       if (!accessPolicy.isHostAllowed(host)) {
         var response =
             CompletableFuture.completedFuture(HttpErrorResponses.misdirectedRequest(host));
-        return new PendingRequest(() -> response, context, bytes, keepAlive, chunked, false, null);
+        return new PendingRequest(() -> response, context, permit, keepAlive, chunked, false, null);
       }
       if (!accessPolicy.isUpgradeAllowed(serverRequest.headers())) {
-        release(bytes);
+        permit.release();
         return rejected(ServerHttpResponse.text(403, "origin is not allowed: add it to --cors\n"));
       }
       String origin = accessPolicy.allowedOrigin(serverRequest.headers().get("origin"));
       return new PendingRequest(
-          () -> dispatch(serverRequest), context, bytes, keepAlive, chunked, false, origin);
+          () -> dispatch(serverRequest), context, permit, keepAlive, chunked, false, origin);
     } catch (IllegalArgumentException malformedUri) {
-      release(bytes);
+      permit.release();
       return rejected(HttpErrorResponses.badRequest());
     }
   }
@@ -193,36 +188,31 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
     return new PendingRequest(
         () -> CompletableFuture.completedFuture(rejection),
         HttpRequestContext.detached(),
-        0,
+        null,
         false,
         true,
         true,
         null);
   }
 
-  /**
-   * Estimates the memory that a request retains while its call is open: headers, body and a fixed
-   * overhead.
-   */
-  private static long estimateBytes(FullHttpRequest request) {
-    long bytes =
-        CallMemoryLimiter.CALL_OVERHEAD_BYTES
-            + request.uri().length()
-            + request.content().readableBytes();
+  /** Estimates the memory that a request retains while its call is open, without its body. */
+  private static long headBytes(FullHttpRequest request) {
+    long bytes = ClientConnection.CALL_OVERHEAD_BYTES + request.uri().length();
     for (Map.Entry<String, String> header : request.headers()) {
       bytes += header.getKey().length() + header.getValue().length();
     }
     return bytes;
   }
 
-  /**
-   * Releases at most the bytes still held, because a streaming response may end after its
-   * connection has closed and released everything.
-   */
-  private void release(long bytes) {
-    long released = Math.min(bytes, heldBytes);
-    heldBytes -= released;
-    callMemory.release(requestLimiter.client(), released);
+  private static void release(Budget.@Nullable Permit permit) {
+    if (permit != null) {
+      permit.release();
+    }
+  }
+
+  private void discardPending() {
+    pending.forEach(request -> release(request.permit()));
+    pending.clear();
   }
 
   private CompletionStage<ServerHttpResponse> dispatch(ServerHttpRequest serverRequest) {
@@ -251,8 +241,8 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
 
   @Override
   public void channelInactive(ChannelHandlerContext ctx) {
-    pending.clear();
-    release(heldBytes);
+    discardPending();
+    release(currentPermit);
     currentContext.markDisconnected();
     currentContext.markDone();
     ctx.fireChannelInactive();
@@ -277,6 +267,7 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
     busy = true;
     requestLimiter.onResponseStarted();
     currentContext = first.context();
+    currentPermit = first.permit();
     if (inputShutdown) {
       currentContext.markDisconnected();
     }
@@ -349,7 +340,7 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
   private void completeRequest(
       ChannelHandlerContext ctx, PendingRequest request, boolean keepAlive) {
     busy = false;
-    release(request.bytes());
+    release(request.permit());
     request.context().markDone();
     if (!ctx.channel().isActive()) {
       return;
@@ -359,7 +350,7 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
       return;
     }
     outputShutdown = true;
-    pending.clear();
+    discardPending();
     if ((request.rejected() || upgraded) && !inputShutdown) {
       lingeringClose(ctx);
     } else {

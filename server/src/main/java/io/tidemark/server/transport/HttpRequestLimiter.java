@@ -20,9 +20,9 @@ import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.LastHttpContent;
 import io.netty.util.ReferenceCountUtil;
 import io.netty.util.concurrent.Future;
-import io.tidemark.api.flow.ClientAccount;
+import io.tidemark.api.flow.Flow;
+import io.tidemark.api.flow.Priority;
 import io.tidemark.server.http.WebSocket;
-import io.tidemark.server.transport.limits.InboundBytesLimiter;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -50,9 +50,7 @@ final class HttpRequestLimiter extends ChannelDuplexHandler implements RequestAd
   private static final int MAX_PROBE_HEADER_BYTES = 4096;
 
   private final int maxBodyBytes;
-  private final InboundBytesLimiter.Budget budget;
-  private final ClientAccount client;
-  private final InboundBytesLimiter inboundBytes;
+  private final ClientConnection connection;
   private final RequestAdmission admission;
   private final TransportConfig.Timeouts timeouts;
   private @Nullable ChannelHandlerContext handlerContext;
@@ -62,6 +60,10 @@ final class HttpRequestLimiter extends ChannelDuplexHandler implements RequestAd
   private long requestStartNanos;
 
   private long receivedBytes;
+
+  /** The bytes of the current read, which are charged once the request's client is known. */
+  private int unchargedBytes;
+
   private long bodyBytes;
   private long declaredBytes;
   private boolean countsRawBytes;
@@ -89,15 +91,11 @@ final class HttpRequestLimiter extends ChannelDuplexHandler implements RequestAd
   }
 
   HttpRequestLimiter(
-      ClientConnection connection,
-      int maxBodyBytes,
-      InboundBytesLimiter.Budget budget,
-      TransportConfig.Timeouts timeouts) {
+      ClientConnection connection, int maxBodyBytes, TransportConfig.Timeouts timeouts) {
     this.maxBodyBytes = maxBodyBytes;
-    this.budget = budget;
-    this.client = connection.client();
-    this.inboundBytes = budget.newLimiter(client);
-    this.admission = connection.newAdmission(this);
+    this.connection = connection;
+    this.admission =
+        new RequestAdmission(connection, connection.classifyHttp(name -> null), false, this);
     this.timeouts = timeouts;
   }
 
@@ -110,15 +108,20 @@ final class HttpRequestLimiter extends ChannelDuplexHandler implements RequestAd
     return new RawBytesCounter();
   }
 
-  /** Returns the account to which the memory of the requests is charged. */
-  ClientAccount client() {
-    return client;
+  /** Returns the flow of the latest request. */
+  Flow flow() {
+    return admission.flow();
   }
 
   /** Switches an upgraded connection to the WebSocket codec, with the same limits. */
   WebSocket upgrade(ChannelPipeline pipeline, Consumer<ChannelFuture> onClose) {
     pipeline.remove(RawBytesCounter.class);
-    return new WebSocketConnection(pipeline, maxBodyBytes, timeouts.request(), budget, onClose);
+    return new WebSocketConnection(
+        pipeline,
+        maxBodyBytes,
+        timeouts.request(),
+        () -> connection.newInboundPermit(new Flow(flow().client(), Priority.LOW), false),
+        onClose);
   }
 
   /** Suspends the timeouts while a request is being handled. */
@@ -134,7 +137,7 @@ final class HttpRequestLimiter extends ChannelDuplexHandler implements RequestAd
   void onResponseSent() {
     if (!admission
         .isReceiving()) { // otherwise the memory held is that of the next, pipelined request
-      admission.release();
+      admission.endAdmission();
     }
     scheduleTimer(timeouts.idle().toNanos(), this::closeIdle);
   }
@@ -165,14 +168,6 @@ final class HttpRequestLimiter extends ChannelDuplexHandler implements RequestAd
     if (!responding) {
       setAutoRead(true);
       onIdle();
-    }
-  }
-
-  @Override
-  public void reject() {
-    ChannelHandlerContext ctx = handlerContext;
-    if (ctx != null) {
-      rejectWith(ctx, 429);
     }
   }
 
@@ -240,12 +235,16 @@ final class HttpRequestLimiter extends ChannelDuplexHandler implements RequestAd
     if (message instanceof HttpRequest request) {
       declaredBytes = declaredLength(request);
       bodyBytes = 0;
+      admission.setFlow(connection.classifyHttp(request.headers()::get));
       if (declaredBytes > maxBodyBytes) {
         return 413;
       }
-      if (!budget.hasCapacityFor(declaredBytes)) {
+      if (!connection.hasCapacityFor(declaredBytes)) {
         return 429;
       }
+    }
+    if (!chargeReceivedBytes()) {
+      return 429;
     }
     if (!(message instanceof HttpContent content)) {
       return 0;
@@ -255,8 +254,11 @@ final class HttpRequestLimiter extends ChannelDuplexHandler implements RequestAd
     if (bodyBytes > maxBodyBytes) {
       return 413;
     }
-    if (!countsRawBytes && !recordBytes(addedBytes)) {
-      return 429;
+    if (!countsRawBytes) {
+      recordBytes(addedBytes);
+      if (!chargeReceivedBytes()) {
+        return 429;
+      }
     }
     // A chunked body declares no length, so once it exceeds 64 KiB, reserve memory for the maximum
     // body size.
@@ -273,20 +275,23 @@ final class HttpRequestLimiter extends ChannelDuplexHandler implements RequestAd
     }
   }
 
-  /**
-   * Counts received bytes against the server-wide limit on partially received requests, and returns
-   * whether this request may continue.
-   */
-  private boolean recordBytes(int addedBytes) {
+  private void recordBytes(int addedBytes) {
     if (!receiving) {
       beginRequest();
     }
     receivedBytes += addedBytes;
-    boolean withinLimit = inboundBytes.record(addedBytes);
+    unchargedBytes += addedBytes;
+  }
+
+  /** Charges the bytes that have been recorded, and returns whether this request may continue. */
+  private boolean chargeReceivedBytes() {
+    int bytes = unchargedBytes;
+    unchargedBytes = 0;
     // Accept small headers even over the limit, because a health probe must get through and cannot
     // be recognized until its headers are complete.
-    return withinLimit
-        || (countsRawBytes ? receivedBytes <= MAX_PROBE_HEADER_BYTES : receivedBytes == 0);
+    return bytes == 0
+        || admission.tryCharge(bytes, declaredBytes)
+        || (countsRawBytes && receivedBytes <= MAX_PROBE_HEADER_BYTES);
   }
 
   private void beginRequest() {
@@ -300,7 +305,8 @@ final class HttpRequestLimiter extends ChannelDuplexHandler implements RequestAd
 
   private void onRequestComplete() {
     receiving = false;
-    inboundBytes.release();
+    declaredBytes = 0;
+    admission.retainAtMost(0);
     admission.onRequestComplete();
     if (!responding) {
       onIdle();
@@ -325,6 +331,9 @@ final class HttpRequestLimiter extends ChannelDuplexHandler implements RequestAd
 
   private void rejectWith(ChannelHandlerContext ctx, int status) {
     rejected = true;
+    if (status == 429) {
+      admission.countRejection();
+    }
     cleanUp();
     // Removing the aggregator releases the partial body.
     ctx.pipeline().remove(HttpObjectAggregator.class);
@@ -344,7 +353,6 @@ final class HttpRequestLimiter extends ChannelDuplexHandler implements RequestAd
 
   private void cleanUp() {
     cancelTimer();
-    inboundBytes.release();
     admission.release();
     paused = false;
   }
@@ -368,15 +376,16 @@ final class HttpRequestLimiter extends ChannelDuplexHandler implements RequestAd
   private final class RawBytesCounter extends ChannelInboundHandlerAdapter {
     @Override
     public void channelRead(ChannelHandlerContext ctx, Object message) {
-      ChannelHandlerContext limiterContext = handlerContext;
-      boolean withinLimit =
-          !(message instanceof ByteBuf buffer) || recordBytes(buffer.readableBytes());
-      if (!rejected && withinLimit) {
-        ctx.fireChannelRead(message);
+      if (rejected) {
+        ReferenceCountUtil.release(message);
         return;
       }
-      ReferenceCountUtil.release(message);
-      if (!rejected && limiterContext != null) {
+      if (message instanceof ByteBuf buffer) {
+        recordBytes(buffer.readableBytes());
+      }
+      ctx.fireChannelRead(message);
+      ChannelHandlerContext limiterContext = handlerContext;
+      if (!rejected && limiterContext != null && !chargeReceivedBytes()) {
         rejectWith(limiterContext, 429);
       }
     }

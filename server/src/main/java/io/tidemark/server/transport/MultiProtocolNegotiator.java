@@ -14,14 +14,13 @@ import io.netty.channel.group.ChannelGroup;
 import io.netty.handler.codec.http.HttpDecoderConfig;
 import io.netty.handler.codec.http.HttpObjectAggregator;
 import io.netty.handler.codec.http.HttpServerCodec;
+import io.netty.handler.codec.http2.Http2Connection;
 import io.netty.handler.ssl.OptionalSslHandler;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.AsciiString;
 import io.tidemark.server.http.HttpHandler;
-import io.tidemark.server.rpc.CallAttributes;
-import io.tidemark.server.transport.limits.Http2StreamLimiter;
-import io.tidemark.server.transport.limits.SendProgressTracker;
+import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.transport.tls.ServerTlsContext;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -49,6 +48,7 @@ final class MultiProtocolNegotiator implements InternalProtocolNegotiator.Protoc
   private final HttpHandler httpHandler;
   private final ChannelGroup connections;
   private final TransportLimiters limiters;
+  private final MethodRegistry methodRegistry;
 
   MultiProtocolNegotiator(
       @Nullable ServerTlsContext tls,
@@ -57,7 +57,8 @@ final class MultiProtocolNegotiator implements InternalProtocolNegotiator.Protoc
       ListenerMode mode,
       HttpHandler httpHandler,
       ChannelGroup connections,
-      TransportLimiters limiters) {
+      TransportLimiters limiters,
+      MethodRegistry methodRegistry) {
     this.tls = tls;
     this.tlsOptional = tlsOptional;
     this.config = config;
@@ -65,6 +66,7 @@ final class MultiProtocolNegotiator implements InternalProtocolNegotiator.Protoc
     this.httpHandler = httpHandler;
     this.connections = connections;
     this.limiters = limiters;
+    this.methodRegistry = methodRegistry;
   }
 
   @Override
@@ -111,8 +113,7 @@ final class MultiProtocolNegotiator implements InternalProtocolNegotiator.Protoc
     ChannelPipeline pipeline = ctx.pipeline();
     HttpRequestLimiter requestLimiter = newRequestLimiter(ctx.channel());
     HttpConnectionHandler connectionHandler =
-        HttpConnectionHandler.http1(
-            httpHandler, accessPolicy(ctx.channel()), limiters.callMemory(), requestLimiter);
+        HttpConnectionHandler.http1(httpHandler, accessPolicy(ctx.channel()), requestLimiter);
     HttpObjectAggregator aggregator = new HttpObjectAggregator(maxBodyBytes());
     HttpServerCodec codec =
         new HttpServerCodec(
@@ -130,17 +131,18 @@ final class MultiProtocolNegotiator implements InternalProtocolNegotiator.Protoc
 
   private void configureHttp2(ChannelHandlerContext ctx, GrpcHttp2ConnectionHandler grpc) {
     ChannelPipeline pipeline = ctx.pipeline();
-    Attributes.Builder attributes = callAttributes(ctx.channel());
+    ClientConnection connection = ClientConnection.of(ctx.channel());
+    Attributes.Builder attributes = connection.callAttributes(ctx.channel());
     SslHandler ssl = pipeline.get(SslHandler.class);
     if (ssl != null) {
       attributes.set(Grpc.TRANSPORT_ATTR_SSL_SESSION, ssl.engine().getSession());
     }
-    SendProgressTracker progress = ClientConnection.of(ctx.channel()).trackSendProgress(grpc);
-    attributes.set(CallAttributes.SEND_PROGRESS, progress::forCall);
-    GrpcFlowControl.install(grpc, TransportServer.maxInboundMessageSize(config.maxMessageBytes()));
+    connection.trackSendProgress(grpc);
+    Http2Connection.PropertyKey callKey = grpc.connection().newKey();
+    GrpcFlowControl.install(
+        grpc, callKey, TransportServer.maxInboundMessageSize(config.maxMessageBytes()));
     Http2StreamRouter router = Http2StreamRouter.install(grpc, mode, this::configureHttpStream);
-    Http2StreamLimiter.install(
-        grpc, limiters.callMemory(), ClientConnection.of(ctx.channel()).client(), router::isGrpc);
+    Http2StreamLimiter.install(grpc, connection, attributes.build(), callKey, router::isGrpc);
     // The handler must be in the pipeline before handleProtocolNegotiationCompleted is called.
     pipeline.addAfter(ctx.name(), null, grpc);
     pipeline.addAfter(ctx.name(), null, new OutOfMemoryHandler());
@@ -160,24 +162,7 @@ final class MultiProtocolNegotiator implements InternalProtocolNegotiator.Protoc
             requestLimiter,
             new HttpObjectAggregator(maxBodyBytes()),
             HttpConnectionHandler.http2Stream(
-                httpHandler, accessPolicy(stream.parent()), limiters.callMemory(), requestLimiter));
-  }
-
-  /**
-   * Returns the connection attributes common to gRPC and gateway calls. They exclude the TLS
-   * session: as in etcd, a client certificate does not authenticate gateway calls.
-   */
-  static Attributes.Builder callAttributes(Channel channel) {
-    ClientConnection connection = ClientConnection.of(channel);
-    return Attributes.newBuilder()
-        .set(Grpc.TRANSPORT_ATTR_LOCAL_ADDR, channel.localAddress())
-        .set(Grpc.TRANSPORT_ATTR_REMOTE_ADDR, channel.remoteAddress())
-        .set(CallAttributes.EVENT_LOOP, channel.eventLoop())
-        .set(CallAttributes.ACCOUNT, connection.client())
-        .set(CallAttributes.RESPONSE_ACCOUNT, connection.responseAccount())
-        .set(CallAttributes.SEND_PROGRESS, headers -> connection.sendProgress(channel))
-        // Bypass the pipeline, because the HTTP/2 handler would wait for open streams to finish.
-        .set(CallAttributes.CLOSE_CONNECTION, () -> channel.unsafe().close(channel.voidPromise()));
+                httpHandler, accessPolicy(stream.parent()), requestLimiter));
   }
 
   /**
@@ -189,8 +174,7 @@ final class MultiProtocolNegotiator implements InternalProtocolNegotiator.Protoc
   }
 
   private HttpRequestLimiter newRequestLimiter(Channel channel) {
-    return new HttpRequestLimiter(
-        ClientConnection.of(channel), maxBodyBytes(), limiters.inboundBytes(), config.timeouts());
+    return new HttpRequestLimiter(ClientConnection.of(channel), maxBodyBytes(), config.timeouts());
   }
 
   /**
@@ -208,11 +192,12 @@ final class MultiProtocolNegotiator implements InternalProtocolNegotiator.Protoc
     public void handlerAdded(ChannelHandlerContext ctx) {
       ChannelPipeline pipeline = ctx.pipeline();
       connections.add(ctx.channel());
-      ClientConnection.install(ctx.channel(), limiters);
+      ClientConnection.install(ctx.channel(), limiters, methodRegistry);
       pipeline.addAfter(
           ctx.name(),
           null,
-          new ProtocolDetectionHandler(MultiProtocolNegotiator.this, grpc, limiters.readiness()));
+          new ProtocolDetectionHandler(
+              MultiProtocolNegotiator.this, grpc, methodRegistry.readiness()));
       if (tls != null) {
         SslContext context = tls.context();
         pipeline.addAfter(

@@ -1,32 +1,32 @@
 package io.tidemark.server.transport;
 
-import io.tidemark.api.flow.ClientAccount;
 import io.tidemark.api.flow.ClientAccount.Usage;
-import io.tidemark.server.transport.limits.ByteSemaphore;
+import io.tidemark.api.flow.Flow;
+import io.tidemark.api.flow.Priority;
+import io.tidemark.server.transport.limits.Budget;
+import io.tidemark.server.transport.limits.StallDetector;
 import java.util.concurrent.Future;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Limits the memory held by large requests (above 64 KiB) by pausing reads on one HTTP/2 stream or
- * HTTP/1.1 connection.
+ * Limits the memory held by the requests of one HTTP/2 stream or HTTP/1.1 connection.
  *
- * <p>Once about 32 KiB of a request have arrived, its whole declared size is reserved from a
- * server-wide budget, {@link TransportLimits#maxAdmittedBytes}, so that half-received requests
- * cannot deadlock waiting for each other's memory. If that does not fit, reading continues while
- * the bytes actually received fit into a second, smaller budget, so clients that declare a large
- * size but send little cannot block others. If neither fits, reading pauses. The bytes stay counted
- * until the response is sent, or for at most 10 s after the request has arrived, which keeps the
- * proposal queue from overflowing.
+ * <p>Received bytes are charged to {@link TransportLimits#maxInboundBytes}, and a request that
+ * exceeds it is rejected. Large requests (above 64 KiB) are paused well before that: once about 32
+ * KiB of one have arrived, reading continues only when its whole declared size fits into {@link
+ * TransportLimits#maxAdmittedBytes}, so that half-received requests cannot deadlock waiting for
+ * each other's memory. That size stays counted until the response is sent, or for at most 10 s
+ * after the request has arrived, which keeps the proposal queue from overflowing.
  *
- * <p>When more than {@link TransportLimits#maxWaitingRequests} requests are paused, one from the
- * connection with the most is rejected. Confined to the connection's event loop.
+ * <p>Confined to the connection's event loop.
  */
 final class RequestAdmission {
   /** HTTP/2's initial flow-control window. Requests up to this size are never paused. */
   static final int WINDOW_BYTES = 65_535;
+
+  /** Charged per received chunk, so that a message sent in tiny frames does not count as small. */
+  static final int CHUNK_OVERHEAD_BYTES = 512;
 
   /**
    * Bytes of a request after which the server decides whether to pause it: just under half a
@@ -36,9 +36,8 @@ final class RequestAdmission {
       WINDOW_BYTES / 2 - GrpcFlowControl.PREFIX_BYTES;
 
   /**
-   * Maximum time that a fully received request counts against the memory budget. Longer than the
-   * default write timeout, but keeps long-lived calls, such as locks and streams, from holding the
-   * budget indefinitely.
+   * Maximum time that a fully received request counts as admitted. Longer than the default write
+   * timeout, but keeps long-lived calls, such as locks and streams, from holding the budget.
    */
   private static final long MAX_HOLD_SECONDS = 10;
 
@@ -48,133 +47,138 @@ final class RequestAdmission {
 
     void resume();
 
-    /**
-     * Called when memory is reserved for the request's whole declared size, so that the client can
-     * send the remainder without being paused.
-     */
-    default void onReserved() {}
-
-    /** Fails the paused request with "too many requests". */
-    void reject();
+    /** Called when the client can send the remainder of its request without being paused. */
+    default void onAdmitted() {}
   }
 
-  private final TransportLimiters limiters;
-  private final ByteSemaphore.Account account;
-  private final ClientAccount client;
-  private final ScheduledExecutorService eventLoop;
+  private final ClientConnection connection;
   private final Reader reader;
-  private final ByteSemaphore.Permit permit;
-  private long declaredBytes;
-  private long receivedBytes;
-  private boolean receiving;
+  private final Budget.Permit received;
+  private Flow flow;
+
+  /** The declared size of the current large request; null if there is none. */
+  private Budget.@Nullable Permit declared;
+
+  /** Not null while an admitted request is arriving. */
+  private StallDetector.@Nullable Transfer transfer;
+
   private boolean waiting;
-  private boolean reserved;
   private @Nullable Future<?> expiry;
 
   /**
-   * Creates the memory limiter for the large requests of one stream or connection.
+   * Creates the limiter.
    *
-   * @param readBytes the bytes received on the whole connection, used to detect a stalled client;
-   *     one stream's count would not do, because a client may send its requests one after another
+   * @param essential whether the call is {@linkplain ClientConnection#isEssential essential}
    */
-  RequestAdmission(
-      TransportLimiters limiters,
-      ByteSemaphore.Account account,
-      ClientAccount client,
-      ScheduledExecutorService eventLoop,
-      LongSupplier readBytes,
-      Reader reader) {
-    this.limiters = limiters;
-    this.account = account;
-    this.client = client;
-    this.eventLoop = eventLoop;
+  RequestAdmission(ClientConnection connection, Flow flow, boolean essential, Reader reader) {
+    this.connection = connection;
+    this.flow = flow;
     this.reader = reader;
-    this.permit = account.newPermit(readBytes, this::reject);
+    this.received = connection.newInboundPermit(flow, essential);
+  }
+
+  Flow flow() {
+    return flow;
+  }
+
+  /** Charges the current request, and later ones, to another flow. */
+  void setFlow(Flow other) {
+    flow = other;
+    received.setFlow(other);
   }
 
   /** Returns whether a large request is still arriving and already holds or waits for memory. */
   boolean isReceiving() {
-    return receiving;
+    return waiting || transfer != null;
   }
 
   /**
-   * Records the progress of the current request. May pause the reader.
-   *
-   * @param bytes the bytes of the request received so far
-   * @param declared the declared size of the request
+   * Charges a received chunk of a request, and returns false if the request must be rejected. Large
+   * requests that are not admitted yet get only the share of the lowest priority, so that however
+   * many of them wait, they displace neither small requests nor the admitted ones.
    */
-  void onBytesReceived(long bytes, long declared) {
-    if (declared <= WINDOW_BYTES || bytes < ADMISSION_THRESHOLD_BYTES) {
-      return;
+  boolean tryCharge(int chunkBytes, long declaredBytes) {
+    Priority priority = flow.priority();
+    if (transfer != null) {
+      priority = priority == Priority.LOW ? Priority.NORMAL : Priority.HIGH;
+    } else if (declaredBytes > WINDOW_BYTES) {
+      priority = Priority.LOW;
     }
-    if (!receiving) {
-      release();
-      receiving = true;
-      permit.beginTransfer();
-    }
-    receivedBytes = bytes;
-    declaredBytes = declared;
-    admit();
+    return received.tryAdd((long) chunkBytes + CHUNK_OVERHEAD_BYTES, priority);
   }
 
-  private void admit() {
-    if (!receiving || reserved) {
-      return;
-    }
-    if (!permit.reserve(declaredBytes, receivedBytes, this::admit)) {
-      if (!waiting) {
-        waiting = true;
-        permit.endTransfer();
+  /** Lowers the charge for received bytes to those that are still buffered. */
+  void retainAtMost(long bufferedBytes) {
+    received.hold(Math.min(received.bytes(), bufferedBytes));
+  }
+
+  void countRejection() {
+    flow.client().add(Usage.REJECTIONS, 1);
+  }
+
+  /** Records how many bytes of the current request have arrived. May pause the reader. */
+  void onBytesReceived(long bytes, long declaredBytes) {
+    if (declaredBytes > WINDOW_BYTES && bytes >= ADMISSION_THRESHOLD_BYTES && !isReceiving()) {
+      endAdmission();
+      Budget.Permit permit = connection.newAdmissionPermit(flow);
+      declared = permit;
+      waiting = !permit.acquire(declaredBytes, () -> admit(permit));
+      if (waiting) {
         reader.pause();
+      } else {
+        admit(permit);
       }
-      account.limitWaiters(limiters.maxWaitingRequests());
-      return;
     }
+  }
+
+  private void admit(Budget.Permit permit) {
+    if (permit != declared) {
+      return; // the request has ended meanwhile
+    }
+    transfer = connection.beginReceiving(permit);
     if (waiting) {
       waiting = false;
-      permit.beginTransfer();
       reader.resume();
     }
-    if (permit.isReserved()) {
-      reserved = true;
-      reader.onReserved();
-    }
-  }
-
-  private void reject() {
-    if (waiting) {
-      release();
-      client.add(Usage.REJECTIONS, 1);
-      reader.reject();
-    }
+    reader.onAdmitted();
   }
 
   /** Called when the last byte of a request of any size has arrived. */
   void onRequestComplete() {
     if (waiting) {
-      release();
+      endAdmission();
       reader.resume();
-    } else if (receiving) {
-      receiving = false;
-      permit.endTransfer();
-      expiry = eventLoop.schedule(this::release, MAX_HOLD_SECONDS, TimeUnit.SECONDS);
+    } else if (transfer != null) {
+      transfer.end();
+      transfer = null;
+      expiry =
+          connection
+              .channel()
+              .eventLoop()
+              .schedule(this::endAdmission, MAX_HOLD_SECONDS, TimeUnit.SECONDS);
     }
   }
 
-  /**
-   * Returns the request's bytes to the memory budget, after the response has been sent or the
-   * request was abandoned.
-   */
-  void release() {
-    if (receiving || expiry != null) { // small requests never take the semaphore's lock
-      permit.release();
-    }
+  /** Releases the declared size of the request, whose response has been sent. */
+  void endAdmission() {
     waiting = false;
-    receiving = false;
-    reserved = false;
+    if (declared != null) {
+      declared.release();
+      declared = null;
+    }
+    if (transfer != null) {
+      transfer.end();
+      transfer = null;
+    }
     if (expiry != null) {
       expiry.cancel(false);
       expiry = null;
     }
+  }
+
+  /** Releases everything, after the stream or connection has ended. */
+  void release() {
+    endAdmission();
+    received.release();
   }
 }

@@ -2,39 +2,31 @@ package io.tidemark.server.transport;
 
 import io.tidemark.api.memory.MemoryBudget;
 import io.tidemark.raftcore.config.FileDescriptorLimits;
-import io.tidemark.server.transport.limits.CallMemoryLimiter;
+import io.tidemark.server.transport.limits.Budget;
 import io.tidemark.server.transport.limits.ConnectionLimiter;
 
 /**
  * Limits on the resources that clients can hold in one {@link TransportServer}, summed over all
- * connections. A large request or response is one above 64 KiB.
+ * connections. Each limit on bytes is the capacity of a {@link Budget}.
  *
- * @param maxCallMemoryBytes heap held by open calls, including their headers; see {@link
- *     CallMemoryLimiter}
- * @param maxInboundBytes bytes of partially received requests, above which large requests are
- *     rejected
- * @param maxAdmittedBytes total declared size of the large requests being received or processed;
- *     further requests share an extra 50% for the bytes they have sent, and then are paused
- * @param maxWaitingRequests large requests paused for lack of memory; further ones are rejected
- * @param maxResponseBytes bytes of large responses in network buffers; further responses share an
- *     extra 25%, at most 1/32 of the limit per connection, and then wait
+ * @param maxCallMemoryBytes heap held by open calls, including their headers
+ * @param maxInboundBytes bytes of partially received requests, and of the requests of open unary
+ *     gRPC calls; further requests are rejected
+ * @param maxAdmittedBytes total declared size of the requests above 64 KiB that are being received
+ *     or processed; further ones are paused
+ * @param maxResponseBytes bytes of responses in network buffers; further reads wait
+ * @param maxWatchResponseBytes bytes of watch responses in network buffers; further ones wait
  * @param maxConnections open connections of any protocol; see {@link ConnectionLimiter}
  */
 public record TransportLimits(
     long maxCallMemoryBytes,
     long maxInboundBytes,
     long maxAdmittedBytes,
-    int maxWaitingRequests,
     long maxResponseBytes,
+    long maxWatchResponseBytes,
     int maxConnections) {
   /** Estimated heap per connection: TLS state, HPACK tables and the settings of both endpoints. */
   private static final int HEAP_BYTES_PER_CONNECTION = 64 * 1024;
-
-  /**
-   * Memory held by a paused request: the one flow-control window that the client could send, plus a
-   * margin for buffer overhead.
-   */
-  private static final int BYTES_PER_WAITING_REQUEST = RequestAdmission.WINDOW_BYTES * 3 / 2;
 
   /**
    * Derives the limits from the memory budget and this process's file descriptor limit.
@@ -50,26 +42,17 @@ public record TransportLimits(
       MemoryBudget memory, int maxMessageBytes, long proposalQueueBytes) {
     long inbound =
         Math.max(memory.inboundBytes(), Math.min(2 * memory.inboundBytes(), 2L * maxMessageBytes));
-    long admitted = Math.min(inbound / 4, proposalQueueBytes / 3);
-    long waiting = inbound - admitted - spareRequestBytes(admitted);
+
     return new TransportLimits(
         memory.heap().callBytes(),
         inbound,
-        admitted,
-        (int) Math.min(Integer.MAX_VALUE, waiting / BYTES_PER_WAITING_REQUEST),
+        Math.min(inbound / 4, proposalQueueBytes / 3),
         memory.responseBytes(),
+        memory.watchResponseBytes(),
         (int)
             Math.min(
                 FileDescriptorLimits.ofProcess().clientConnections(),
                 memory.heap().bytes() / HEAP_BYTES_PER_CONNECTION));
-  }
-
-  /**
-   * Returns the extra budget that lets large requests keep arriving when their whole declared size
-   * does not fit into {@code maxAdmittedBytes}. Only the bytes received count against it.
-   */
-  static long spareRequestBytes(long maxAdmittedBytes) {
-    return maxAdmittedBytes / 2;
   }
 
   /** Returns reduced limits for the metrics listeners, which serve only health and metrics. */
@@ -78,8 +61,8 @@ public record TransportLimits(
         maxCallMemoryBytes / 8,
         maxInboundBytes / 8,
         maxAdmittedBytes / 8,
-        maxWaitingRequests / 8,
         maxResponseBytes / 8,
+        0,
         Math.min(FileDescriptorLimits.ofProcess().metricsConnections(), maxConnections / 8 + 1));
   }
 }

@@ -70,11 +70,9 @@ public final class TransportServer implements AutoCloseable {
   private @Nullable ServerTlsContext tls;
   private int grpcListenerCount;
 
-  private TransportServer(
-      TransportEventLoops eventLoops, TransportConfig config, MethodRegistry methodRegistry) {
+  private TransportServer(TransportEventLoops eventLoops, TransportConfig config) {
     this.eventLoops = eventLoops;
-    this.limiters =
-        TransportLimiters.of(config.limits(), methodRegistry.readiness(), methodRegistry.clients());
+    this.limiters = TransportLimiters.of(config.limits());
     String listener = config.listenUrls().isEmpty() ? "metrics" : "client";
     this.quota = new ConnectionQuota(listener, config.limits().maxConnections());
     this.limiter = new ConnectionLimiter(quota);
@@ -102,7 +100,7 @@ public final class TransportServer implements AutoCloseable {
       TransportConfig config, MethodRegistry methodRegistry, HttpHandler httpHandler)
       throws IOException {
     TransportServer transport =
-        new TransportServer(new TransportEventLoops(config.member()), config, methodRegistry);
+        new TransportServer(new TransportEventLoops(config.member()), config);
     try {
       TlsConfig tlsConfig = config.tls();
       transport.tls = tlsConfig == null ? null : new ServerTlsContext(config.member(), tlsConfig);
@@ -194,7 +192,8 @@ public final class TransportServer implements AutoCloseable {
             mode,
             httpHandler,
             connections,
-            limiters);
+            limiters,
+            methodRegistry);
     boolean unix = Urls.isUnix(url);
     TransportConfig.Keepalive keepalive = config.keepalive();
     NettyServerBuilder builder =
@@ -215,7 +214,6 @@ public final class TransportServer implements AutoCloseable {
             .maxInboundMetadataSize(MAX_METADATA_BYTES)
             .maxConcurrentCallsPerConnection(config.maxConcurrentStreams())
             .handshakeTimeout(HANDSHAKE_TIMEOUT_DAYS, TimeUnit.DAYS)
-            .addStreamTracerFactory(limiters.inboundBytes())
             .addStreamTracerFactory(new MetricsTracerFactory(methodRegistry.grpcMetrics()))
             .fallbackHandlerRegistry(methodRegistry);
     if (keepalive.isServerPingEnabled()) {

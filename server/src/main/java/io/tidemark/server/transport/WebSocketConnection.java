@@ -21,12 +21,13 @@ import io.netty.handler.flush.FlushConsolidationHandler;
 import io.netty.util.ReferenceCountUtil;
 import io.netty.util.concurrent.Future;
 import io.tidemark.server.http.WebSocket;
-import io.tidemark.server.transport.limits.InboundBytesLimiter;
+import io.tidemark.server.transport.limits.Budget;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,12 +42,14 @@ import org.jspecify.annotations.Nullable;
  * <p>Confined to the connection's event loop.
  */
 final class WebSocketConnection extends ChannelInboundHandlerAdapter implements WebSocket {
+  private static final long CHUNK_OVERHEAD_BYTES = RequestAdmission.CHUNK_OVERHEAD_BYTES;
+
   private final ChannelHandlerContext ctx;
   private final int maxMessageBytes;
   private final Duration messageTimeout;
   private final Consumer<ChannelFuture> onClose;
-  private final InboundBytesLimiter incompleteBytes;
-  private final InboundBytesLimiter completeBytes;
+  private final Budget.Permit incompleteBytes;
+  private final Budget.Permit completeBytes;
   private final Queue<ByteString> messages = new ArrayDeque<>();
   private final FrameDecoder decoder;
   private long queuedBytes;
@@ -66,6 +69,7 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
   /**
    * Replaces the HTTP codec of a connection whose 101 response has been written.
    *
+   * @param permits creates the permits for received bytes
    * @param onClose receives the write future of the Close frame, and must close the connection when
    *     it completes
    */
@@ -73,13 +77,13 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
       ChannelPipeline pipeline,
       int maxMessageBytes,
       Duration messageTimeout,
-      InboundBytesLimiter.Budget budget,
+      Supplier<Budget.Permit> permits,
       Consumer<ChannelFuture> onClose) {
     this.maxMessageBytes = maxMessageBytes;
     this.messageTimeout = messageTimeout;
     this.onClose = onClose;
-    this.incompleteBytes = budget.newWebSocketLimiter();
-    this.completeBytes = budget.newWebSocketLimiter();
+    this.incompleteBytes = permits.get();
+    this.completeBytes = permits.get();
     WebSocketDecoderConfig config =
         WebSocketDecoderConfig.newBuilder()
             .maxFramePayloadLength(maxMessageBytes)
@@ -131,7 +135,7 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
 
   private void enqueue(ByteString message) {
     endMessage();
-    if (!completeBytes.record(message.size())) {
+    if (!completeBytes.tryAdd(message.size() + CHUNK_OVERHEAD_BYTES)) {
       close(WebSocketCloseStatus.TRY_AGAIN_LATER);
       return;
     }
@@ -176,7 +180,7 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
     completeBytes.release(); // the previous message has been processed
     ByteString message = messages.poll();
     if (message != null) {
-      completeBytes.record(queuedBytes);
+      completeBytes.hold(queuedBytes + CHUNK_OVERHEAD_BYTES);
       queuedBytes -= message.size();
       if (messages.isEmpty() && timer != null) { // reading resumes in the middle of a message
         timer.cancel(false);
@@ -293,7 +297,7 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
     }
 
     private void count(int bytes) {
-      if (!closed && !incompleteBytes.record(bytes)) {
+      if (!closed && !incompleteBytes.tryAdd(bytes + CHUNK_OVERHEAD_BYTES)) {
         close(WebSocketCloseStatus.TRY_AGAIN_LATER);
       }
       if (!closed && timer == null) {

@@ -7,11 +7,15 @@ import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.Status;
+import io.netty.util.concurrent.GlobalEventExecutor;
+import io.tidemark.api.flow.ClientAccount.Usage;
 import io.tidemark.server.rpc.CallAttributes;
 import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.rpc.RawRequest;
-import io.tidemark.server.transport.limits.ByteSemaphore;
+import io.tidemark.server.transport.limits.Budget;
+import io.tidemark.server.transport.limits.ResponseLimiter;
+import io.tidemark.server.transport.limits.StallDetector;
 import java.util.Objects;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
@@ -39,12 +43,23 @@ public final class FakeServerCall extends ServerCall<RawRequest, CompositeMessag
       ServerMethodDefinition<RawRequest, CompositeMessage> method,
       Metadata headers,
       ScheduledExecutorService loop,
-      ByteSemaphore.@Nullable Account responses) {
+      Budget.@Nullable Account responses) {
     this.method = method;
+    Budget.Account account =
+        responses != null
+            ? responses
+            : new Budget(Integer.MAX_VALUE, Usage.RESPONSE_BYTES).newAccount(loop);
+    StallDetector neverStalls = new StallDetector(GlobalEventExecutor.INSTANCE, () -> {});
     this.attributes =
         Attributes.newBuilder()
             .set(CallAttributes.EVENT_LOOP, loop)
-            .set(CallAttributes.RESPONSE_ACCOUNT, responses)
+            .set(
+                CallAttributes.RESPONSE_LIMITERS,
+                (flow, metadata, watch) ->
+                    new ResponseLimiter(
+                        account.newPermit(flow),
+                        neverStalls,
+                        () -> StallDetector.NOTHING_TO_TRANSFER))
             .build();
     this.listener = method.getServerCallHandler().startCall(this, headers);
   }
@@ -55,7 +70,7 @@ public final class FakeServerCall extends ServerCall<RawRequest, CompositeMessag
       MethodDescriptor<?, ?> method,
       MessageLite request,
       ScheduledExecutorService loop,
-      ByteSemaphore.@Nullable Account responses) {
+      Budget.@Nullable Account responses) {
     return start(
         Objects.requireNonNull(methodRegistry.find(method.getFullMethodName())),
         new Metadata(),
@@ -70,7 +85,7 @@ public final class FakeServerCall extends ServerCall<RawRequest, CompositeMessag
       Metadata headers,
       MessageLite request,
       ScheduledExecutorService loop,
-      ByteSemaphore.@Nullable Account responses) {
+      Budget.@Nullable Account responses) {
     FakeServerCall call = new FakeServerCall(method, headers, loop, responses);
     RawRequest message = RawRequest.of(request.toByteString(), ServiceFixture.MAX_MESSAGE_BYTES);
     // Listener callbacks must run on the event loop, which may already have tasks for this call.

@@ -22,7 +22,7 @@ import io.tidemark.server.request.WriteHandler;
 import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.service.concurrency.ConcurrencyServices;
 import io.tidemark.server.service.lease.LeaseGrantFactory;
-import io.tidemark.server.transport.limits.ByteSemaphore;
+import io.tidemark.server.transport.limits.Budget;
 import io.tidemark.statemachine.auth.AuthInfo;
 import io.tidemark.statemachine.auth.AuthState;
 import io.tidemark.statemachine.request.AdmissionValidator;
@@ -58,7 +58,7 @@ public final class ServiceFixture implements AutoCloseable {
   public final ManualTimerEventLoop manualTimerEventLoop = new ManualTimerEventLoop();
 
   /** The response account of the calls' connection; null unless a test sets it. */
-  public ByteSemaphore.@Nullable Account responses;
+  public Budget.@Nullable Account responses;
 
   public final LocalStore store;
   public final Authorizer authorizer;

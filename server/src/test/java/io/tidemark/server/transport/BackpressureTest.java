@@ -16,16 +16,21 @@ import io.grpc.Status;
 import io.grpc.stub.ClientCalls;
 import io.netty.handler.codec.http2.DefaultHttp2Headers;
 import io.netty.handler.codec.http2.Http2Headers;
+import io.netty.util.concurrent.GlobalEventExecutor;
+import io.tidemark.api.flow.ClientAccount;
+import io.tidemark.api.flow.Flow;
+import io.tidemark.api.flow.Priority;
 import io.tidemark.server.http.ServerHttpResponse;
 import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.rpc.Responder;
-import io.tidemark.server.transport.limits.ByteSemaphore;
+import io.tidemark.server.transport.limits.Budget;
 import java.io.ByteArrayInputStream;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ExecutionException;
@@ -38,21 +43,22 @@ import org.junit.jupiter.api.Timeout;
 
 /**
  * Tests that large requests wait before any is rejected. The server has capacity for one large
- * request and two waiting ones.
+ * request and a few waiting ones.
  */
 @Timeout(60)
 final class BackpressureTest {
   private static final int LARGE_BYTES = 1_000_000;
   private static final BytesValue LARGE = BytesValue.of(ByteString.copyFrom(new byte[LARGE_BYTES]));
+  private static final BytesValue SMALL = BytesValue.of(ByteString.copyFrom(new byte[60_000]));
   private static final int WINDOW_BYTES = RequestAdmission.WINDOW_BYTES;
   private static final byte[] PREFIX =
       ByteBuffer.allocate(5).put((byte) 0).putInt(LARGE_BYTES).array();
 
   private final TestTransportServer server =
       TestTransportServer.open(
-          new TransportLimits(1 << 30, 2 * LARGE_BYTES + 500_000, LARGE_BYTES, 2, 1 << 30, 100),
+          new TransportLimits(1 << 30, 2 * LARGE_BYTES, LARGE_BYTES, 1 << 30, 0, 100),
           TransportConfig.Timeouts.defaults());
-  private final ByteSemaphore requests = server.transport.limiters().requestBytes();
+  private final Budget requests = server.transport.limiters().requestBytes();
   private final ManagedChannel channel = server.client().build();
 
   BackpressureTest() throws Exception {}
@@ -75,9 +81,6 @@ final class BackpressureTest {
 
     BytesValue small = BytesValue.of(ByteString.copyFrom(new byte[60_000]));
     assertEquals(small, call(TestTransportServer.ECHO, small).get());
-    assertEquals(
-        "RESOURCE_EXHAUSTED etcdserver: too many requests",
-        failure(call(TestTransportServer.ECHO, LARGE)));
 
     pendingReply.sendAndClose(CompositeMessage.of(small.toByteString()));
     assertEquals(small, first.get());
@@ -140,35 +143,34 @@ final class BackpressureTest {
     }
   }
 
+  /** Each paused request holds a flow-control window of the limit on received bytes. */
   @Test
-  void aFullQueueRejectsACallOfTheConnectionWithTheMostWaiters() throws Exception {
+  void tooManyWaitersAreRejectedWithoutDisplacingOtherRequests() throws Exception {
     var unused = call(TestTransportServer.NEVER, LARGE);
     Responder pendingReply = server.pendingReplies.take();
-    BlockingQueue<Status.Code> outcomes = new LinkedBlockingQueue<>();
-    for (int i = 0; i < 2; i++) {
-      var call = channel.newCall(TestTransportServer.ECHO, CallOptions.DEFAULT);
-      call.start(
-          new ClientCall.Listener<>() {
-            @Override
-            public void onClose(Status status, Metadata trailers) {
-              outcomes.add(status.getCode());
-            }
-          },
-          new Metadata());
-      call.request(1);
-      call.sendMessage(LARGE);
-      call.halfClose();
-    }
-    await(() -> requests.waiters() == 2);
+    List<Future<BytesValue>> calls = new ArrayList<>();
+    Future<BytesValue> last;
+    do {
+      Future<BytesValue> next = call(TestTransportServer.ECHO, LARGE);
+      calls.add(next);
+      await(() -> next.isDone() || requests.waiters() == calls.size());
+      assertEquals(
+          SMALL, call(TestTransportServer.ECHO, SMALL).get()); // after the window has arrived
+      last = next;
+    } while (!last.isDone());
+    assertEquals("RESOURCE_EXHAUSTED etcdserver: too many requests", failure(last));
+    calls.remove(last);
+
     ManagedChannel other = server.client().build();
     try {
-      Future<BytesValue> newcomer =
+      calls.add(
           ClientCalls.futureUnaryCall(
-              other.newCall(TestTransportServer.ECHO, CallOptions.DEFAULT), LARGE);
-      assertEquals(Status.Code.RESOURCE_EXHAUSTED, outcomes.take());
+              other.newCall(TestTransportServer.ECHO, CallOptions.DEFAULT), LARGE));
+      await(() -> requests.waiters() == calls.size());
       pendingReply.sendAndClose(CompositeMessage.of(ByteString.EMPTY));
-      assertEquals(LARGE, newcomer.get());
-      assertEquals(Status.Code.OK, outcomes.take());
+      for (Future<BytesValue> call : calls) {
+        assertEquals(LARGE, call.get());
+      }
     } finally {
       TestTransportServer.stop(other);
     }
@@ -180,8 +182,8 @@ final class BackpressureTest {
    */
   @Test
   void aSlowReaderIsNotDisconnected() throws Exception {
-    // The response far exceeds this capacity, so the stall timeout is two seconds.
-    TransportLimits limits = new TransportLimits(1 << 30, 1 << 30, 1 << 30, 2, 1000, 100);
+    // The response far exceeds this capacity, and a second one waits for it.
+    TransportLimits limits = new TransportLimits(1 << 30, 1 << 30, 1 << 30, 1000, 0, 100);
     try (TestTransportServer tight =
             TestTransportServer.open(limits, TransportConfig.Timeouts.defaults());
         Http2FrameClient client = Http2FrameClient.connect(tight)) {
@@ -192,7 +194,15 @@ final class BackpressureTest {
       client.write(
           Http2FrameClient.DATA, Http2FrameClient.END_STREAM, 1, message.put(size).array());
       client.write(Http2FrameClient.WINDOW_UPDATE, 0, 0, increment(LARGE_BYTES));
-      for (int i = 0; i < 20; i++) {
+      Budget responses = tight.transport.limiters().responseBytes();
+      await(() -> responses.usedBytes() > 0);
+      Flow other = new Flow(new ClientAccount("other"), Priority.NORMAL);
+      assertFalse(
+          responses
+              .newAccount(GlobalEventExecutor.INSTANCE)
+              .newPermit(other)
+              .acquire(1000, () -> {}));
+      for (int i = 0; i < 32; i++) {
         assertFalse(client.receivesGoAwayBefore(System.nanoTime() + 200_000_000));
         client.write(Http2FrameClient.WINDOW_UPDATE, 0, 1, increment(4096));
       }
@@ -232,8 +242,8 @@ final class BackpressureTest {
   /** The waiting stream alone fills HTTP/2's default connection window. */
   @Test
   void aWaitingHttp2BodyDoesNotBlockTheAdmittedOne() throws Exception {
-    // The spare capacity is smaller than one window.
-    TransportLimits limits = new TransportLimits(1 << 30, 1 << 30, WINDOW_BYTES, 2, 1 << 30, 100);
+
+    TransportLimits limits = new TransportLimits(1 << 30, 1 << 30, WINDOW_BYTES, 1 << 30, 0, 100);
     try (TestTransportServer tight =
             TestTransportServer.open(limits, TransportConfig.Timeouts.defaults());
         Http2FrameClient client = Http2FrameClient.connect(tight)) {

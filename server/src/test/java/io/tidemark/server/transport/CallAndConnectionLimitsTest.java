@@ -14,7 +14,6 @@ import io.grpc.stub.ClientCalls;
 import io.netty.handler.codec.http2.DefaultHttp2Headers;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.tidemark.server.http.ServerHttpResponse;
-import io.tidemark.server.transport.limits.CallMemoryLimiter;
 import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -41,7 +40,7 @@ final class CallAndConnectionLimitsTest {
 
   /** The bytes charged for one call with {@link #headers}. */
   private static final long CALL_BYTES =
-      CallMemoryLimiter.CALL_OVERHEAD_BYTES
+      ClientConnection.CALL_OVERHEAD_BYTES
           + bytes(":method", "POST")
           + bytes(":scheme", "http")
           + bytes(":path", STREAM)
@@ -143,9 +142,9 @@ final class CallAndConnectionLimitsTest {
   @Test
   void completeRequestsCountUntilCallEnds() throws Exception {
     int messageBytes = 10_000;
-    long retainedBytes = messageBytes + 512;
-    // With the extra 50% for small messages, the budget holds 3.5 of these.
-    TransportLimits limits = TestTransportServer.limits(1 << 20, retainedBytes * 7 / 3, 3);
+    long retainedBytes = GrpcFlowControl.PREFIX_BYTES + messageBytes + 512;
+    // The budget holds 3.5 of these.
+    TransportLimits limits = TestTransportServer.limits(1 << 20, retainedBytes * 7 / 2, 3);
     byte[] message =
         ByteBuffer.allocate(5 + messageBytes).put((byte) 0).putInt(messageBytes).array();
     Http2Headers headers =
@@ -172,6 +171,42 @@ final class CallAndConnectionLimitsTest {
       awaitInboundBytes(retainedBytes);
     }
     awaitInboundBytes(0);
+  }
+
+  @Test
+  void messageSentByteByByteIsNotTreatedAsSmall() throws Exception {
+    try (Http2FrameClient client = Http2FrameClient.connect(server)) {
+      client.openStream(1, headers(STREAM, "application/grpc"));
+      client.decodeHeaders(client.read(Http2FrameClient.HEADERS));
+      client.write(
+          Http2FrameClient.DATA, 0, 1, ByteBuffer.allocate(5).put((byte) 0).putInt(10_000).array());
+      for (int i = 0; i < 2048; i++) {
+        client.write(Http2FrameClient.DATA, 0, 1, new byte[1]);
+      }
+      assertEquals(
+          "etcdserver: too many requests",
+          client
+              .decodeHeaders(client.read(Http2FrameClient.HEADERS))
+              .get("grpc-message")
+              .toString());
+      awaitInboundBytes(0);
+    }
+  }
+
+  @Test
+  void messageOfAStreamCountsUntilItIsComplete() throws Exception {
+    try (Http2FrameClient client = Http2FrameClient.connect(server)) {
+      client.openStream(1, headers(STREAM, "application/grpc"));
+      byte[] message = BytesValue.of(ByteString.copyFrom(new byte[100])).toByteArray();
+      client.write(
+          Http2FrameClient.DATA,
+          0,
+          1,
+          ByteBuffer.allocate(5).put((byte) 0).putInt(message.length).array());
+      awaitInboundBytes(5 + 512);
+      client.write(Http2FrameClient.DATA, 0, 1, message);
+      awaitInboundBytes(0);
+    }
   }
 
   @Test

@@ -14,10 +14,8 @@ import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.util.ReferenceCountUtil;
-import io.tidemark.api.flow.ClientRegistry;
 import io.tidemark.server.http.ServerHttpResponse;
-import io.tidemark.server.rpc.ReadinessGate;
-import io.tidemark.server.transport.limits.CallMemoryLimiter;
+import io.tidemark.server.rpc.MethodRegistry;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -31,16 +29,12 @@ final class PipelinedRequestsTest {
   private final Deque<ChannelPromise> unread = new ArrayDeque<>();
 
   private final List<String> handledPaths = new ArrayList<>();
-  private final CallMemoryLimiter open = new CallMemoryLimiter(1 << 20);
+  private final TransportLimiters limiters =
+      TransportLimiters.of(TestTransportServer.limits(1 << 20, 1 << 20, 1));
   private final EmbeddedChannel channel = new EmbeddedChannel();
 
   PipelinedRequestsTest() {
-    TransportLimiters bounds =
-        TransportLimiters.of(
-            TestTransportServer.limits(1 << 20, 1 << 20, 1),
-            ReadinessGate.alreadyOpen(),
-            new ClientRegistry());
-    ClientConnection.install(channel, bounds);
+    ClientConnection.install(channel, limiters, new MethodRegistry(1 << 20));
     channel
         .pipeline()
         .addLast(
@@ -57,12 +51,8 @@ final class PipelinedRequestsTest {
                   return CompletableFuture.completedFuture(ServerHttpResponse.text(200, "hello"));
                 },
                 HttpAccessPolicy.allowAll(),
-                open,
                 new HttpRequestLimiter(
-                    ClientConnection.of(channel),
-                    1 << 20,
-                    bounds.inboundBytes(),
-                    TransportConfig.Timeouts.defaults())));
+                    ClientConnection.of(channel), 1 << 20, TransportConfig.Timeouts.defaults())));
   }
 
   private static FullHttpRequest get(String path) {
@@ -93,6 +83,6 @@ final class PipelinedRequestsTest {
     assertTrue(channel.isOpen());
     read();
     assertFalse(channel.isOpen());
-    assertEquals(0, open.usedBytes());
+    assertEquals(0, limiters.callMemory().usedBytes());
   }
 }

@@ -153,7 +153,7 @@ final class TestTransportServer implements AutoCloseable {
 
   /** Returns limits under which no request or response waits for admission. */
   static TransportLimits limits(long openBytes, long inboundBytes, int connections) {
-    return new TransportLimits(openBytes, inboundBytes, 1 << 30, 0, 1 << 30, connections);
+    return new TransportLimits(openBytes, inboundBytes, 1 << 30, 1 << 30, 1 << 30, connections);
   }
 
   /** Opens a plaintext server with the given limits. */

@@ -9,6 +9,7 @@ import io.grpc.Status;
 import io.tidemark.api.etcdserverpb.KVGrpc;
 import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.etcdserverpb.RangeRequest;
+import io.tidemark.api.flow.ClientAccount;
 import io.tidemark.api.memory.MemoryBudget;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.model.RevisionException;
@@ -19,12 +20,13 @@ import io.tidemark.server.service.kv.KvService;
 import io.tidemark.server.testing.FakeServerCall;
 import io.tidemark.server.testing.ServiceFixture;
 import io.tidemark.server.testing.SingleMemberCluster;
-import io.tidemark.server.transport.limits.ByteSemaphore;
+import io.tidemark.server.transport.limits.Budget;
 import io.tidemark.statemachine.read.KvReader;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.BiFunction;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -76,7 +78,7 @@ final class UnreadResponsesTest {
 
   @Test
   void largeResponsesWaitWithoutAThread() throws Exception {
-    ByteSemaphore responses = limitResponses();
+    Budget responses = limitResponses();
     BlockingQueue<Runnable> waiting = new LinkedBlockingQueue<>();
     ReadHandler readHandler = services.newReadHandler(waiting::add);
     serve(readHandler, (view, request) -> ByteString.copyFrom(new byte[(int) request.getLimit()]));
@@ -98,7 +100,7 @@ final class UnreadResponsesTest {
 
   @Test
   void writeResponsesAreCountedAndStreamedRangesWaitForThem() throws Exception {
-    ByteSemaphore responses = limitResponses();
+    Budget responses = limitResponses();
     serveKv(LARGE_BYTES);
     ByteString key = ByteString.copyFromUtf8("k");
     PutRequest put =
@@ -123,25 +125,38 @@ final class UnreadResponsesTest {
     assertEquals(0, responses.usedBytes());
   }
 
+  @Test
+  void writeResponsesOfAClientThatDoesNotReadAreBounded() throws Exception {
+    Budget responses = limitResponses();
+    serveKv(LARGE_BYTES);
+    PutRequest put =
+        PutRequest.newBuilder()
+            .setKey(ByteString.copyFromUtf8("k"))
+            .setValue(ByteString.copyFrom(new byte[LARGE_BYTES]))
+            .setPrevKv(true)
+            .build();
+    List<FakeServerCall> calls = new ArrayList<>();
+    List<Status.Code> outcomes = new ArrayList<>();
+    for (int i = 0; i < 5; i++) {
+      calls.add(services.call(KVGrpc.getPutMethod(), put));
+      outcomes.add(calls.get(i).closed.join().getCode());
+    }
+    assertEquals(
+        List.of(
+            Status.Code.OK,
+            Status.Code.OK,
+            Status.Code.OK,
+            Status.Code.UNKNOWN,
+            Status.Code.UNKNOWN),
+        outcomes);
+    calls.forEach(call -> call.listener.onCancel());
+    assertEquals(0, responses.usedBytes());
+  }
+
   /** Limits the response capacity to one large response. */
-  private ByteSemaphore limitResponses() {
-    ByteSemaphore responses = new ByteSemaphore(LARGE_BYTES, 0, 0);
-    services.responses =
-        responses.newAccount(
-            new ByteSemaphore.Link() {
-              @Override
-              public ScheduledExecutorService eventLoop() {
-                return services.manualTimerEventLoop;
-              }
-
-              @Override
-              public long transferredBytes() {
-                return 0;
-              }
-
-              @Override
-              public void closeStalled(long heldBytes) {}
-            });
+  private Budget limitResponses() {
+    Budget responses = new Budget(LARGE_BYTES, ClientAccount.Usage.RESPONSE_BYTES);
+    services.responses = responses.newAccount(services.manualTimerEventLoop);
     return responses;
   }
 

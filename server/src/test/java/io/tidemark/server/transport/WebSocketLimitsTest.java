@@ -22,8 +22,9 @@ import io.netty.handler.codec.http.HttpServerCodec;
 import io.netty.handler.codec.http.websocketx.CloseWebSocketFrame;
 import io.netty.util.ReferenceCountUtil;
 import io.tidemark.api.flow.ClientAccount;
-import io.tidemark.server.transport.limits.CallMemoryLimiter;
-import io.tidemark.server.transport.limits.InboundBytesLimiter;
+import io.tidemark.api.flow.Flow;
+import io.tidemark.api.flow.Priority;
+import io.tidemark.server.transport.limits.Budget;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -41,13 +42,17 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class WebSocketLimitsTest {
   private static final int MAX_MESSAGE_BYTES = 1000;
 
-  private final InboundBytesLimiter.Budget budget =
-      new InboundBytesLimiter.Budget(
-          10_000, new CallMemoryLimiter(1 << 20), attributes -> new ClientAccount("unused"));
+  private final Budget budget = new Budget(10_000, ClientAccount.Usage.INBOUND_BYTES);
+  private final Flow flow = new Flow(new ClientAccount("client"), Priority.LOW);
   private final EmbeddedChannel channel = new EmbeddedChannel(new HttpServerCodec());
+  private final Budget.Account account = budget.newAccount(channel.eventLoop());
   private final WebSocketConnection socket =
       new WebSocketConnection(
-          channel.pipeline(), MAX_MESSAGE_BYTES, Duration.ofSeconds(30), budget, written -> {});
+          channel.pipeline(),
+          MAX_MESSAGE_BYTES,
+          Duration.ofSeconds(30),
+          () -> account.newPermit(flow),
+          written -> {});
   private final List<String> written = new ArrayList<>();
 
   WebSocketLimitsTest() {
@@ -185,14 +190,12 @@ final class WebSocketLimitsTest {
   }
 
   @Test
-  void webSocketsShareAQuarterOfTheBudget() {
-    InboundBytesLimiter other = budget.newWebSocketLimiter();
-    assertTrue(other.record(15_000 / 4 - 512)); // the limit for small messages
+  void webSocketsOfAClientHaveOneShareOfTheBudget() {
+    Budget.Permit other = budget.newAccount(channel.eventLoop()).newPermit(flow);
+    assertTrue(other.tryAdd(6_500));
     receive(frame(FINAL | TEXT, "a"));
     other.release();
     assertClosed(1013);
-    assertTrue(other.record(15_000 / 4 - 512));
-    other.release();
   }
 
   @Test

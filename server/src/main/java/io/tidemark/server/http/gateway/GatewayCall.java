@@ -18,7 +18,6 @@ import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.rpc.GrpcServerMetrics;
 import io.tidemark.server.rpc.RawRequest;
 import io.tidemark.server.rpc.RpcStatus;
-import io.tidemark.server.transport.limits.ByteSemaphore;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.CompletableFuture;
@@ -325,10 +324,7 @@ final class GatewayCall extends ServerCall<RawRequest, CompositeMessage> impleme
       respondWith(message);
     } else {
       try {
-        ByteSemaphore.Account responses = context.attributes().get(CallAttributes.RESPONSE_ACCOUNT);
-        if (responses != null) {
-          responses.suspendChecksDuring(httpResponse);
-        }
+
         encodeExecutor.execute(() -> respondWith(message));
       } catch (RejectedExecutionException full) {
         httpResponse.complete(tooLarge());

@@ -40,6 +40,7 @@ final class AuthenticateHandler {
   }
 
   void authenticate(AuthenticateRequest request, Responder responder) {
+    responder.useConnectionFlow();
     Executor pool = passwordHasher.executor();
     readHandler.afterReadBarrier(
         true, pool, responder, () -> checkPassword(pool, request, responder));

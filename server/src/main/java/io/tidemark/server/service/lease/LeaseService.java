@@ -29,7 +29,6 @@ import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.rpc.RawRequest;
 import io.tidemark.server.rpc.Responder;
 import io.tidemark.server.rpc.RpcStatus;
-import io.tidemark.server.transport.limits.InboundBytesLimiter;
 import io.tidemark.statemachine.auth.PermissionChecker;
 import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.lease.Lease;
@@ -192,8 +191,7 @@ public final class LeaseService implements AutoCloseable {
             CallAttributes.eventLoop(call.getAttributes()),
             this::unregister);
     openStreams.add(stream);
-    InboundBytesLimiter.onLimitExceeded(
-        () -> stream.terminate(RpcStatus.of(EtcdError.TOO_MANY_REQUESTS)));
+
     leaderLossMonitor.register(stream, metadata);
     stream.start(metadata);
     return stream;

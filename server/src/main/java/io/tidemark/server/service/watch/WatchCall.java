@@ -13,12 +13,15 @@ import io.tidemark.api.flow.Flow;
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.server.request.LeaderLossMonitor;
 import io.tidemark.server.request.StreamAuthorizer;
+import io.tidemark.server.rpc.CallAttributes;
 import io.tidemark.server.rpc.CallClassifier;
 import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.rpc.RawRequest;
 import io.tidemark.server.rpc.RpcStatus;
+import io.tidemark.server.transport.limits.ResponseLimiter;
 import io.tidemark.watch.WatchStream;
+import io.tidemark.watch.model.WatchLimits;
 import io.tidemark.watch.model.WatchMessage;
 import io.tidemark.watch.model.WatchOptions;
 import io.tidemark.watch.model.WatchSpec;
@@ -27,13 +30,14 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
+import java.util.function.LongPredicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * One gRPC Watch stream, comparable to etcd's {@code serverWatchStream}. It polls the store's watch
  * stream only while the transport is ready (backpressure), so it buffers nothing beyond the
- * transport's buffers, which {@link WatchSendBudget} bounds across all calls. A client that
+ * transport's buffers, which {@link ResponseLimiter} bounds across all calls. A client that
  * half-closes keeps receiving events; a cancelled call is released immediately.
  *
  * <p>Confined to the connection's event loop, except for {@link #scheduleSend}, {@link
@@ -46,6 +50,12 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
   private static final Logger LOG = LoggerFactory.getLogger(WatchCall.class);
   private static final ByteString FIRST_KEY = ByteString.copyFrom(new byte[] {0});
   private static final long RECHECK_INTERVAL_MILLIS = 10;
+
+  /**
+   * The transport is ready while it buffers less than this for a call. The limit on open calls
+   * bounds these bytes.
+   */
+  static final int READY_THRESHOLD_BYTES = 8 * 1024;
 
   /**
    * Identifies etcd's Go client, which reassembles fragmented watch responses even if it did not
@@ -61,7 +71,9 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
   private final ScheduledExecutorService eventLoop;
   private final WatchSendScheduler scheduler;
   private final WatchStream stream;
-  private final WatchSendBudget.Account budgetAccount;
+  private final ResponseLimiter limiter;
+  private final LongPredicate hasCapacity = this::acquire;
+  private final Runnable onCapacity = this::scheduleSend;
   private final AtomicBoolean sendScheduled = new AtomicBoolean();
 
   /** Returns the options for a watcher's range. Replaced when the call starts. */
@@ -80,6 +92,9 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
    */
   private boolean hasBacklog;
 
+  /** Whether the last poll left a response queued, which now waits for network buffers. */
+  private boolean awaitsCapacity;
+
   private boolean closed;
 
   WatchCall(
@@ -97,10 +112,8 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
     if (headers.containsKey(CLIENT_API_VERSION)) {
       stream.allowUnrequestedFragments();
     }
-    this.budgetAccount =
-        service
-            .budget()
-            .newAccount(call.getAttributes(), this::scheduleSend, stream::hasQueuedEvents);
+    this.limiter =
+        CallAttributes.newResponseLimiter(call.getAttributes(), stream.flow(), headers, true);
   }
 
   /** Starts reading requests. The member must be able to verify the call's credentials by now. */
@@ -114,7 +127,8 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
       end(e.status());
       return;
     }
-    call.setOnReadyThreshold(WatchSendBudget.READY_THRESHOLD_BYTES);
+    limiter.setFlow(flow());
+    call.setOnReadyThreshold(READY_THRESHOLD_BYTES);
     call.sendHeaders(new Metadata());
     call.request(1);
   }
@@ -157,13 +171,13 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
   @Override
   public void onCancel() {
     cleanUp();
-    budgetAccount.onWritten();
+    limiter.release();
   }
 
   @Override
   public void onComplete() {
     cleanUp();
-    budgetAccount.onWritten();
+    limiter.release();
   }
 
   Flow flow() {
@@ -220,8 +234,11 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
     long sent = 0;
     long lastSize = 0;
     while (!closed && call.isReady()) {
-      budgetAccount.onWritten();
-      WatchMessage message = stream.poll(budgetAccount);
+      if (lastSize > 0 || limiter.hasUnsent()) {
+        limiter.release();
+      }
+      awaitsCapacity = false;
+      WatchMessage message = stream.poll(hasCapacity);
       if (message == null) {
         break;
       }
@@ -236,14 +253,27 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
     // asynchronously, so an earlier message may have filled the transport since.
     boolean notReady = !closed && !call.isReady();
     if (notReady) {
-      budgetAccount.onNotReady(lastSize);
+      limiter.onUnsent(lastSize, this::fillsSendQueues);
+    } else if (!closed && !awaitsCapacity) {
+      limiter.release();
     }
     hasBacklog = notReady && stream.hasQueuedEvents();
-    budgetAccount.pause();
     if (requestsPaused) {
       requestNextMessage();
     }
     return sent;
+  }
+
+  private boolean acquire(long bytes) {
+    awaitsCapacity = bytes > WatchLimits.SMALL_BATCH_BYTES && !limiter.acquire(bytes, onCapacity);
+    return !awaitsCapacity;
+  }
+
+  /**
+   * Returns whether this stream's queued events take memory for which other streams are waiting.
+   */
+  private boolean fillsSendQueues() {
+    return service.isQueueBudgetExhausted() && stream.hasQueuedEvents();
   }
 
   /**
@@ -299,6 +329,7 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
     service.methodRegistry().audit(call, authorizer.credentials(), request, rejection);
     if (rejection == null) {
       stream.create(spec);
+      limiter.setFlow(flow());
     } else {
       stream.reject(RpcStatus.toGoErrorString(rejection));
     }
@@ -342,7 +373,9 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
     closed = true;
     requestsPaused = false;
     stream.close();
-    budgetAccount.pause();
+    if (!limiter.hasUnsent()) {
+      limiter.release();
+    }
     service.unregister(this);
   }
 }

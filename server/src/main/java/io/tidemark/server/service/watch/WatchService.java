@@ -7,7 +7,6 @@ import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.WatchGrpc;
-import io.tidemark.api.flow.ClientAccount.Usage;
 import io.tidemark.raftcore.concurrent.Futures;
 import io.tidemark.raftcore.metrics.BucketHistogram;
 import io.tidemark.server.request.Authorizer;
@@ -19,7 +18,6 @@ import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.rpc.RawRequest;
 import io.tidemark.server.rpc.RpcStatus;
-import io.tidemark.server.transport.limits.InboundBytesLimiter;
 import io.tidemark.watch.WatchStream;
 import io.tidemark.watch.WatchableStore;
 import io.tidemark.watch.model.WatchMessage;
@@ -39,33 +37,25 @@ public final class WatchService implements AutoCloseable {
   private final Authorizer authorizer;
   private final MethodRegistry methodRegistry;
   private final WatchResponseEncoder encoder;
-  private final WatchSendBudget budget;
+
   private final Set<WatchCall> openCalls = ConcurrentHashMap.newKeySet();
   private final LeaderLossMonitor leaderLossMonitor;
   private final BucketHistogram sendDelaySeconds = BucketHistogram.exponential(0.0001, 2, 18);
   private final ConcurrentHashMap<ScheduledExecutorService, WatchSendScheduler> schedulers =
       new ConcurrentHashMap<>();
 
-  /**
-   * Creates the service, which accepts calls only after {@link #register}.
-   *
-   * @param maxUnwrittenBytes the limit on large watch responses in network buffers, across all
-   *     calls; small responses may use the same amount again
-   */
+  /** Creates the service, which accepts calls only after {@link #register}. */
   public WatchService(
       WatchableStore watchableStore,
       Authorizer authorizer,
       LeaderLossMonitor leaderLossMonitor,
       MethodRegistry methodRegistry,
-      ResponseHeaders responseHeaders,
-      long maxUnwrittenBytes) {
+      ResponseHeaders responseHeaders) {
     this.watchableStore = watchableStore;
     this.authorizer = authorizer;
     this.leaderLossMonitor = leaderLossMonitor;
     this.methodRegistry = methodRegistry;
     this.encoder = new WatchResponseEncoder(responseHeaders);
-    this.budget =
-        new WatchSendBudget(maxUnwrittenBytes, () -> watchableStore.isQueueBudgetExhausted());
   }
 
   /**
@@ -94,11 +84,7 @@ public final class WatchService implements AutoCloseable {
     ScheduledExecutorService eventLoop = CallAttributes.eventLoop(call.getAttributes());
     WatchCall watch = new WatchCall(call, headers, this, eventLoop, schedulerFor(eventLoop));
     openCalls.add(watch);
-    InboundBytesLimiter.onLimitExceeded(
-        () -> {
-          watch.flow().client().add(Usage.REJECTIONS, 1);
-          watch.terminate(RpcStatus.of(EtcdError.TOO_MANY_REQUESTS));
-        });
+
     leaderLossMonitor.register(watch, headers);
     if (authorizer.needsReadBarrier(headers) || authorizer.mayLagBehindAuthEnable(headers)) {
       // This member may not have applied the client's login or AuthEnable yet. Requests wait in the
@@ -138,8 +124,9 @@ public final class WatchService implements AutoCloseable {
     return methodRegistry;
   }
 
-  WatchSendBudget budget() {
-    return budget;
+  /** Returns whether a stream is waiting for the memory that all send queues share. */
+  boolean isQueueBudgetExhausted() {
+    return watchableStore.isQueueBudgetExhausted();
   }
 
   private WatchSendScheduler schedulerFor(ScheduledExecutorService eventLoop) {

@@ -10,6 +10,7 @@ import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.handler.codec.http2.Http2Stream;
 import io.netty.util.AsciiString;
 import java.util.Objects;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
 /**
@@ -31,14 +32,17 @@ public final class SendProgressTracker extends Http2FrameListenerDecorator {
 
   private final Http2ConnectionHandler http2;
   private final LongSupplier writtenBytes;
+  private final BooleanSupplier hasUnwritten;
 
   /** Key of the stream property that sums the WINDOW_UPDATE increments received for the stream. */
   private final Http2Connection.PropertyKey creditKey;
 
-  private SendProgressTracker(Http2ConnectionHandler http2, LongSupplier writtenBytes) {
+  private SendProgressTracker(
+      Http2ConnectionHandler http2, LongSupplier writtenBytes, BooleanSupplier hasUnwritten) {
     super(http2.decoder().frameListener());
     this.http2 = http2;
     this.writtenBytes = writtenBytes;
+    this.hasUnwritten = hasUnwritten;
     this.creditKey = http2.connection().newKey();
   }
 
@@ -46,10 +50,11 @@ public final class SendProgressTracker extends Http2FrameListenerDecorator {
    * Installs the tracker. Must be called before the connection has any streams.
    *
    * @param writtenBytes supplies the bytes written to the connection's socket
+   * @param hasUnwritten whether bytes are waiting for the socket
    */
   public static SendProgressTracker install(
-      Http2ConnectionHandler http2, LongSupplier writtenBytes) {
-    SendProgressTracker progress = new SendProgressTracker(http2, writtenBytes);
+      Http2ConnectionHandler http2, LongSupplier writtenBytes, BooleanSupplier hasUnwritten) {
+    SendProgressTracker progress = new SendProgressTracker(http2, writtenBytes, hasUnwritten);
     http2.decoder().frameListener(progress);
     return progress;
   }
@@ -81,7 +86,10 @@ public final class SendProgressTracker extends Http2FrameListenerDecorator {
         advanced += blocked ? granted - lastCredit : written - lastWritten;
         lastCredit = granted;
         lastWritten = written;
-        return advanced;
+        boolean hasUnsent =
+            hasUnwritten.getAsBoolean()
+                || (stream != null && http2.encoder().flowController().hasFlowControlled(stream));
+        return hasUnsent ? advanced : StallDetector.NOTHING_TO_TRANSFER;
       }
     };
   }

@@ -29,6 +29,9 @@ import io.tidemark.server.rpc.CallAttributes;
 import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.rpc.RawRequest;
+import io.tidemark.server.transport.limits.Budget;
+import io.tidemark.server.transport.limits.ResponseLimiter;
+import io.tidemark.server.transport.limits.StallDetector;
 import io.tidemark.statemachine.auth.AuthState;
 import io.tidemark.statemachine.auth.AuthStore;
 import io.tidemark.watch.WatchableStore;
@@ -53,8 +56,8 @@ final class WatchCallTest {
   private static final int MAX_BUFFER_BYTES = 5 * MIB;
   private static final ResponseHeaders HEADERS = new ResponseHeaders(1, 2, () -> 3);
 
-  /** Longer than a call's recheck timer, and shorter than the budget's read timeout. */
-  private static final Duration SOON = Duration.ofSeconds(20);
+  /** Longer than a call's recheck timer, and shorter than the interval of the stall checks. */
+  private static final Duration SOON = Duration.ofMillis(500);
 
   /** A history source that fails the test if it is read. */
   private static final class StubHistorySource implements HistorySource {
@@ -107,6 +110,8 @@ final class WatchCallTest {
   private final SteppedEventLoop loop = new SteppedEventLoop();
   private final SteppedServerCall.Buffers buffers = new SteppedServerCall.Buffers();
   private final List<SteppedServerCall> calls = new ArrayList<>();
+  private final Budget budget =
+      new Budget(MAX_BUFFER_BYTES, ClientAccount.Usage.WATCH_RESPONSE_BYTES);
   private WatchService service;
   private ServerCallHandler<RawRequest, CompositeMessage> handler;
 
@@ -121,9 +126,7 @@ final class WatchCallTest {
             () -> {
               throw new AssertionError("unexpected read barrier");
             });
-    service =
-        new WatchService(
-            store, authorizer, leaderLossMonitor, methodRegistry, HEADERS, MAX_BUFFER_BYTES);
+    service = new WatchService(store, authorizer, leaderLossMonitor, methodRegistry, HEADERS);
     service.register();
     var watch = methodRegistry.find(WatchGrpc.getWatchMethod().getFullMethodName());
     assertNotNull(watch);
@@ -139,17 +142,26 @@ final class WatchCallTest {
   }
 
   private Attributes connection() {
+    return connection(new ClientAccount("connection"));
+  }
+
+  private Attributes connection(ClientAccount client) {
     AtomicReference<Attributes> self = new AtomicReference<>();
     Runnable disconnect =
         () ->
             calls.stream()
                 .filter(call -> call.getAttributes() == self.get())
                 .forEach(SteppedServerCall::disconnect);
+    Budget.Account account = budget.newAccount(loop);
+    StallDetector stallDetector = new StallDetector(loop, disconnect);
     Attributes attributes =
         Attributes.newBuilder()
             .set(CallAttributes.EVENT_LOOP, loop)
-            .set(CallAttributes.CLOSE_CONNECTION, disconnect)
-            .set(CallAttributes.ACCOUNT, new ClientAccount("connection"))
+            .set(
+                CallAttributes.RESPONSE_LIMITERS,
+                (flow, headers, watch) ->
+                    new ResponseLimiter(account.newPermit(flow), stallDetector, () -> 0))
+            .set(CallAttributes.ACCOUNT, client)
             .build();
     self.set(attributes);
     return attributes;
@@ -209,6 +221,14 @@ final class WatchCallTest {
       spin();
     }
     return revision;
+  }
+
+  /** Lets five seconds pass, after which a client that reads nothing has stalled. */
+  private void runStallChecks() {
+    for (int i = 0; i < 5; i++) {
+      loop.runTimers();
+      loop.runAll();
+    }
   }
 
   private static void spin() {
@@ -301,13 +321,16 @@ final class WatchCallTest {
 
   @Test
   void stalledClientBlocksOnlyItself() {
-    List<SteppedServerCall> stalled = watch("a", Collections.nCopies(20, connection()));
+    ClientAccount user = new ClientAccount("user");
+    List<SteppedServerCall> stalled =
+        watch("a", Stream.generate(() -> connection(user)).limit(20).toList());
     stalled.forEach(call -> call.clientReading = false);
     long first = put("a", MIB);
     loop.runAll();
-    assertEquals(1, stalled.stream().filter(call -> !call.events().isEmpty()).count());
+    assertEquals(4, stalled.stream().filter(call -> !call.events().isEmpty()).count());
+
     List<SteppedServerCall> reading = watch("a", 10);
-    long second = put("a", MIB);
+    long second = put("a", MIB / 2);
     loop.runAll();
     reading.forEach(call -> assertEquals(List.of(second), call.events()));
     for (SteppedServerCall call : stalled) {
@@ -328,7 +351,7 @@ final class WatchCallTest {
     long first = put("a", MIB);
     loop.runAll();
     stalled.forEach(call -> assertEquals(List.of(first), call.events()));
-    loop.runTimers();
+    runStallChecks();
     assertEquals(4, store.stats().streams()); // no call is waiting for capacity
     SteppedServerCall reading = watch("b", 1).get(0);
     long second = put("b", MIB + MIB / 4);
@@ -352,7 +375,7 @@ final class WatchCallTest {
     put("a", MIB);
     loop.runAll();
     assertTrue(store.isQueueBudgetExhausted());
-    loop.runTimers();
+    runStallChecks();
     stalled.forEach(call -> assertTrue(call.isCancelled()));
   }
 
@@ -364,9 +387,8 @@ final class WatchCallTest {
     stalled.forEach(call -> call.clientReading = false);
     long first = put("a", 60 * 1024);
     loop.runAll();
-    // 76 responses exhaust the budget for small responses, and 21 more fit in the connection's
-    // share of the budget for large ones.
-    assertEquals(76 + 21, stalled.stream().filter(call -> !call.events().isEmpty()).count());
+    // 75 responses exhaust the client's share, and one more fits into the reserve.
+    assertEquals(75 + 1, stalled.stream().filter(call -> !call.events().isEmpty()).count());
     long other = put("b", 10);
     loop.runAll();
     assertEquals(List.of(other), reading.events());
@@ -380,16 +402,15 @@ final class WatchCallTest {
   void clientWithUnreadSmallResponsesIsDisconnectedOnlyWhenBlockingOthers() {
     SteppedServerCall small = watch("s", 1).get(0);
     small.clientReading = false;
-    put("s", WatchSendBudget.READY_THRESHOLD_BYTES);
+    put("s", WatchCall.READY_THRESHOLD_BYTES);
     watch("a", 6).forEach(call -> call.clientReading = false);
     put("a", MIB);
     loop.runAll();
-    loop.runTimers();
-    loop.runAll();
+    runStallChecks();
     assertFalse(small.isCancelled());
 
-    fillSmallResponseBudget(200);
-    loop.runTimers();
+    fillSmallResponseBudget(1000, WatchCall.READY_THRESHOLD_BYTES);
+    runStallChecks();
     assertTrue(small.isCancelled());
   }
 
@@ -407,7 +428,7 @@ final class WatchCallTest {
   @Test
   void tinyResponsesAreNotCoalescedIntoOneThatWouldBlock() {
     SteppedServerCall reading = watch("b", 1).get(0);
-    fillSmallResponseBudget(400);
+    fillSmallResponseBudget(400, 20_000);
     List<Long> revisions = List.of(put("b", 500), put("b", 500), put("b", 500));
     loop.runAll();
     assertEquals(revisions, reading.events());
@@ -423,30 +444,29 @@ final class WatchCallTest {
     fanOutCalls.forEach(call -> assertEquals(revisions, call.events()));
   }
 
-  /** A stream that never reads holds the connection's share of the budget for large responses. */
   @Test
-  void smallResponseIsSentOnceBudgetIsReleased() {
-    Attributes connection = connection();
-    watch("a", List.of(connection)).get(0).clientReading = false;
-    SteppedServerCall reading = watch("b", List.of(connection)).get(0);
-    put("a", 2 * MIB);
-    List<SteppedServerCall> stalledCalls = fillSmallResponseBudget(76);
+  void smallResponseUsesTheReserveAndALargerOneIsSentOnceBudgetIsReleased() {
+    SteppedServerCall reading = watch("b", 1).get(0);
+    List<SteppedServerCall> stalledCalls = fillSmallResponseBudget(85);
     long small = put("b", 2_000);
-    loop.runAll();
-    assertEquals(List.of(), reading.events());
-    stalledCalls.get(0).resumeReading();
+    long larger = put("b", 100_000);
     loop.runAll();
     assertEquals(List.of(small), reading.events());
+
+    stalledCalls.subList(0, 2).forEach(SteppedServerCall::resumeReading);
+    loop.runAll();
+    assertEquals(List.of(small, larger), reading.events());
   }
 
-  /**
-   * Opens calls that each leave a small response unread. 76 of them exhaust the budget for small
-   * responses.
-   */
+  /** Opens calls that each leave a small response unread. 85 of them exhaust the budget. */
   private List<SteppedServerCall> fillSmallResponseBudget(int count) {
+    return fillSmallResponseBudget(count, 60 * 1024);
+  }
+
+  private List<SteppedServerCall> fillSmallResponseBudget(int count, int valueBytes) {
     List<SteppedServerCall> stalled = watchOneByOne("clog", count);
     stalled.forEach(call -> call.clientReading = false);
-    put("clog", 60 * 1024);
+    put("clog", valueBytes);
     loop.runAll();
     return stalled;
   }

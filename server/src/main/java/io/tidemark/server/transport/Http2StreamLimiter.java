@@ -1,5 +1,6 @@
-package io.tidemark.server.transport.limits;
+package io.tidemark.server.transport;
 
+import io.grpc.Attributes;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http2.DefaultHttp2Headers;
@@ -11,73 +12,85 @@ import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.handler.codec.http2.Http2Stream;
+import io.netty.util.AsciiString;
 import io.tidemark.api.errors.EtcdError;
-import io.tidemark.api.flow.ClientAccount;
-import java.util.HashSet;
+import io.tidemark.api.flow.ClientAccount.Usage;
+import io.tidemark.api.flow.Flow;
+import io.tidemark.server.transport.limits.Budget;
 import java.util.Map;
-import java.util.Set;
+import java.util.Objects;
+import java.util.function.Function;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Charges each stream of one HTTP/2 connection to the {@link CallMemoryLimiter}, from its HEADERS
- * frame until the stream is removed. A stream over the limit is rejected here, before any handler
- * retains it. The rejection is followed by RST_STREAM, because the connection would otherwise keep
- * the stream for as long as the client leaves its side open.
+ * Classifies each stream of one HTTP/2 connection, and charges its headers and a fixed overhead to
+ * its client's share of {@link TransportLimits#maxCallMemoryBytes}, from its HEADERS frame until
+ * the stream is removed. A stream over the limit is rejected here, before any handler retains it.
+ * The rejection is followed by RST_STREAM, because the connection would otherwise keep the stream
+ * for as long as the client leaves its side open.
  *
  * <p>Confined to the connection's event loop.
  */
-public final class Http2StreamLimiter extends Http2FrameListenerDecorator {
+final class Http2StreamLimiter extends Http2FrameListenerDecorator {
   /** The per-field overhead that HTTP/2 uses to compute header list sizes. */
   private static final int HEADER_FIELD_OVERHEAD_BYTES = 32;
 
-  /**
-   * The number of health probes per connection that may be open while the heap limit for open calls
-   * is exhausted.
-   */
-  private static final int MAX_PROBE_STREAMS = 4;
-
   private final Http2ConnectionHandler http2;
-  private final CallMemoryLimiter callMemory;
-  private final ClientAccount client;
+  private final ClientConnection connection;
+  private final Attributes attributes;
   private final Predicate<Http2Headers> isGrpc;
-  private final Http2Connection.PropertyKey acquiredBytesKey;
-  private final Set<Integer> probeStreamIds = new HashSet<>();
-
-  private Http2StreamLimiter(
-      Http2ConnectionHandler http2,
-      CallMemoryLimiter callMemory,
-      ClientAccount client,
-      Predicate<Http2Headers> isGrpc) {
-    super(http2.decoder().frameListener());
-    this.http2 = http2;
-    this.callMemory = callMemory;
-    this.client = client;
-    this.isGrpc = isGrpc;
-    this.acquiredBytesKey = http2.connection().newKey();
-  }
+  private final Http2Connection.PropertyKey callKey;
 
   /**
-   * Installs the limiter. Must be called before the connection has any streams.
+   * An admitted stream.
    *
-   * @param client the account of the connection
-   * @param isGrpc decides whether a request is rejected with a gRPC status or with an HTTP status
+   * @param essential see {@link ClientConnection#isEssential}
    */
-  public static void install(
+  record Call(Flow flow, CharSequence path, boolean essential, Budget.Permit permit) {}
+
+  /**
+   * Installs a limiter. The connection must have no streams yet.
+   *
+   * @param attributes the attributes of the connection's gRPC calls
+   * @param callKey the key of the stream property in which this limiter stores the {@link Call}
+   * @param isGrpc decides whether a request is a gRPC call or an HTTP request
+   */
+  static void install(
       Http2ConnectionHandler http2,
-      CallMemoryLimiter callMemory,
-      ClientAccount client,
+      ClientConnection connection,
+      Attributes attributes,
+      Http2Connection.PropertyKey callKey,
       Predicate<Http2Headers> isGrpc) {
-    Http2StreamLimiter limiter = new Http2StreamLimiter(http2, callMemory, client, isGrpc);
-    http2.decoder().frameListener(limiter);
+    http2
+        .decoder()
+        .frameListener(new Http2StreamLimiter(http2, connection, attributes, callKey, isGrpc));
     http2
         .connection()
         .addListener(
             new Http2ConnectionAdapter() {
               @Override
               public void onStreamRemoved(Http2Stream stream) {
-                limiter.release(stream);
+                Call call = stream.removeProperty(callKey);
+                if (call != null) {
+                  call.permit.release();
+                }
               }
             });
+  }
+
+  private Http2StreamLimiter(
+      Http2ConnectionHandler http2,
+      ClientConnection connection,
+      Attributes attributes,
+      Http2Connection.PropertyKey callKey,
+      Predicate<Http2Headers> isGrpc) {
+    super(http2.decoder().frameListener());
+    this.http2 = http2;
+    this.connection = connection;
+    this.attributes = attributes;
+    this.callKey = callKey;
+    this.isGrpc = isGrpc;
   }
 
   /** Only this overload is overridden, because Netty's decoder calls it for every HEADERS frame. */
@@ -107,7 +120,7 @@ public final class Http2StreamLimiter extends Http2FrameListenerDecorator {
       ChannelHandlerContext ctx, int streamId, ByteBuf data, int padding, boolean endOfStream)
       throws Http2Exception {
     Http2Stream stream = http2.connection().stream(streamId);
-    return stream == null || stream.getProperty(acquiredBytesKey) == null
+    return stream == null || stream.getProperty(callKey) == null
         ? data.readableBytes() + padding
         : super.onDataRead(ctx, streamId, data, padding, endOfStream);
   }
@@ -117,38 +130,28 @@ public final class Http2StreamLimiter extends Http2FrameListenerDecorator {
     if (stream == null) {
       return true;
     }
-    Long before = stream.getProperty(acquiredBytesKey);
-    long bytes =
-        headerBytes(headers) + (before == null ? CallMemoryLimiter.CALL_OVERHEAD_BYTES : 0);
-    if (callMemory.tryAcquire(client, bytes)) {
-      stream.setProperty(acquiredBytesKey, before == null ? bytes : before + bytes);
-      return true;
+    Call call = stream.getProperty(callKey);
+    if (call != null) { // trailers
+      boolean admitted = call.permit.tryAdd(headerBytes(headers));
+      if (!admitted) {
+        reset(ctx, streamId, Http2Error.ENHANCE_YOUR_CALM);
+      }
+      return admitted;
     }
     boolean grpc = isGrpc.test(headers);
-    CharSequence path = headers.path();
-    boolean probe =
-        !grpc && before == null && path != null && CallMemoryLimiter.isProbe(path, bytes);
-    if (probe && probeStreamIds.size() < MAX_PROBE_STREAMS) {
-      probeStreamIds.add(streamId);
-      stream.setProperty(acquiredBytesKey, 0L);
-      return true;
-    }
-    if (before == null) {
+    // Netty's headers for gRPC accept only AsciiString names.
+    Function<String, @Nullable CharSequence> header = name -> headers.get(AsciiString.of(name));
+    Flow flow = grpc ? connection.classify(header, attributes) : connection.classifyHttp(header);
+    CharSequence path = Objects.requireNonNullElse(headers.path(), "");
+    boolean essential = ClientConnection.isEssential(path);
+    Budget.Permit permit = connection.newCallPermit(flow, essential);
+    if (!permit.tryAdd(ClientConnection.CALL_OVERHEAD_BYTES + headerBytes(headers))) {
+      flow.client().add(Usage.REJECTIONS, 1);
       rejectStream(ctx, streamId, grpc);
-    } else {
-      reset(ctx, streamId, Http2Error.ENHANCE_YOUR_CALM);
+      return false;
     }
-    return false;
-  }
-
-  private void release(Http2Stream stream) {
-    if (!probeStreamIds.isEmpty()) {
-      probeStreamIds.remove(stream.id());
-    }
-    Long bytes = stream.removeProperty(acquiredBytesKey);
-    if (bytes != null) {
-      callMemory.release(client, bytes);
-    }
+    stream.setProperty(callKey, new Call(flow, path, essential, permit));
+    return true;
   }
 
   private void rejectStream(ChannelHandlerContext ctx, int streamId, boolean grpc) {
@@ -165,18 +168,15 @@ public final class Http2StreamLimiter extends Http2FrameListenerDecorator {
     reset(ctx, streamId, Http2Error.NO_ERROR);
   }
 
-  /**
-   * Fails a started gRPC call with "too many requests", or only resets its stream if response
-   * headers were already sent.
-   */
-  public static void rejectCall(
+  /** Fails a started gRPC call with "too many requests". */
+  static void rejectCall(
       ChannelHandlerContext ctx, Http2ConnectionHandler http2, Http2Stream stream) {
     Http2Error errorCode = Http2Error.ENHANCE_YOUR_CALM;
-    if (!stream.isHeadersSent()) {
+    if (!stream.isTrailersSent() && !http2.encoder().flowController().hasFlowControlled(stream)) {
+      Http2Headers status =
+          stream.isHeadersSent() ? grpcRejectionTrailers() : grpcRejectionHeaders();
       var written =
-          http2
-              .encoder()
-              .writeHeaders(ctx, stream.id(), grpcRejectionHeaders(), 0, true, ctx.newPromise());
+          http2.encoder().writeHeaders(ctx, stream.id(), status, 0, true, ctx.newPromise());
       errorCode = Http2Error.NO_ERROR;
     }
     var reset = http2.resetStream(ctx, stream.id(), errorCode.code(), ctx.newPromise());
@@ -190,6 +190,11 @@ public final class Http2StreamLimiter extends Http2FrameListenerDecorator {
     return new DefaultHttp2Headers()
         .status("200")
         .add("content-type", "application/grpc")
+        .add(grpcRejectionTrailers());
+  }
+
+  private static Http2Headers grpcRejectionTrailers() {
+    return new DefaultHttp2Headers()
         .add("grpc-status", "8")
         .add("grpc-message", EtcdError.TOO_MANY_REQUESTS.message());
   }

@@ -1,0 +1,99 @@
+package io.tidemark.server.transport.limits;
+
+import io.grpc.Metadata;
+import io.tidemark.api.flow.Flow;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Charges the response that one call has in network buffers to a {@link Budget}, and has the {@link
+ * StallDetector} check that the client reads it. gRPC's flow control alone does not bound this
+ * memory, because it accepts one message of any size from every call.
+ *
+ * <p>Not thread-safe.
+ */
+public final class ResponseLimiter {
+  private final Budget.Permit permit;
+  private final StallDetector stallDetector;
+  private final LongSupplier progress;
+  private StallDetector.@Nullable Transfer transfer;
+
+  /** Whether the permit may hold or await bytes. Calls with small responses never take a lock. */
+  private boolean inUse;
+
+  /**
+   * Creates the limiter.
+   *
+   * @param progress a byte count that grows while the client reads the call's responses
+   */
+  public ResponseLimiter(Budget.Permit permit, StallDetector stallDetector, LongSupplier progress) {
+    this.permit = permit;
+    this.stallDetector = stallDetector;
+    this.progress = progress;
+  }
+
+  /** Acquires the bytes of the next response, or waits; see {@link Budget.Permit#acquire}. */
+  public boolean acquire(long bytes, Runnable onGranted) {
+    inUse = true;
+    return permit.acquire(bytes, onGranted);
+  }
+
+  /**
+   * Acquires the bytes of a response that cannot wait, even beyond the budget.
+   *
+   * @return false if the client has left so much unread that the response must be discarded
+   */
+  public boolean acquireNow(long bytes) {
+    inUse = true;
+    return permit.bytes() > 0 || permit.tryAdd(bytes) || !permit.isOverdrawn();
+  }
+
+  /**
+   * Records that a response is in network buffers until {@link #release}.
+   *
+   * @param delaysOthers whether the call holds other memory for which others are waiting
+   */
+  public void onUnsent(long bytes, BooleanSupplier delaysOthers) {
+    if (transfer == null) {
+      inUse = true;
+      permit.hold(bytes);
+      transfer =
+          stallDetector.begin(
+              bytes, progress, () -> permit.delaysWaiter() || delaysOthers.getAsBoolean());
+    }
+  }
+
+  /** Returns whether {@link #onUnsent} has been called since the last release. */
+  public boolean hasUnsent() {
+    return transfer != null;
+  }
+
+  public void setFlow(Flow flow) {
+    permit.setFlow(flow);
+  }
+
+  /** Stops waiting, and releases the bytes of a response that has been sent or discarded. */
+  public void release() {
+    if (transfer != null) {
+      transfer.end();
+      transfer = null;
+    }
+    if (inUse) {
+      inUse = false;
+      permit.release();
+    }
+  }
+
+  /** Creates the limiters of one connection's calls. */
+  @FunctionalInterface
+  public interface Factory {
+    /**
+     * Creates the limiter of a call. May be called from any thread.
+     *
+     * @param headers the call's request metadata
+     * @param watch whether it is a watch stream; these have a budget of their own
+     */
+    ResponseLimiter create(Flow flow, Metadata headers, boolean watch);
+  }
+}
