@@ -48,7 +48,7 @@ final class PolicyBucket implements BucketCodec {
       throw new CorruptFileException("too many policies in the " + name() + " bucket");
     }
     // A policy of a later release may have only options that this release does not know.
-    if (PolicySchema.hasOptions(policy)) {
+    if (policy.hasPriority()) {
       loader.tablePut(SystemTable.POLICY, PolicySchema.key(policy), policy.toByteString());
     }
   }

@@ -363,8 +363,8 @@ final class ApplyCorpusCommands {
     log.accept(
         "one subject of each kind",
         policy(user.toBuilder().setPriority("high")),
-        policy(certificate.toBuilder().setPriority("normal").setCoalesce(false)),
-        policy(prefix.toBuilder().setPriority("low").setKeysOnly(true)));
+        policy(certificate.toBuilder().setPriority("normal")),
+        policy(prefix.toBuilder().setPriority("low")));
     log.entry(
         "delete twice",
         List.of(OK, POLICY_NOT_FOUND),
@@ -373,14 +373,14 @@ final class ApplyCorpusCommands {
     log.accept(
         "fill the table",
         IntStream.range(2, 1000)
-            .mapToObj(i -> policy(Policy.newBuilder().setUser("u" + i).setCoalesce(true)))
+            .mapToObj(i -> policy(Policy.newBuilder().setUser("u" + i).setPriority("low")))
             .toArray(Command[]::new));
-    Command setUser = policy(user.toBuilder().setKeysOnly(false));
+    Command setUser = policy(user.toBuilder().setPriority("normal"));
     log.entry(
         "a full table allows replacing, and adding after a deletion",
         List.of(TOO_MANY_POLICIES, OK, OK, OK),
         setUser,
-        policy(certificate.toBuilder().setKeysOnly(true)),
+        policy(certificate.toBuilder().setPriority("high")),
         policy(prefix.toBuilder()),
         setUser);
     log.accept(

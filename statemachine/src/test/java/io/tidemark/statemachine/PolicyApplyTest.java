@@ -9,11 +9,9 @@ import static org.junit.jupiter.api.Assertions.fail;
 
 import com.google.protobuf.ByteString;
 import io.tidemark.api.errors.EtcdError;
-import io.tidemark.api.flow.ClientOptions;
 import io.tidemark.api.flow.Priority;
 import io.tidemark.api.tidemarkpb.Policy;
 import io.tidemark.mvcc.ReadView;
-import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.mvcc.model.SystemTable;
 import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.feature.FeatureLevel;
@@ -50,18 +48,18 @@ final class PolicyApplyTest {
     return fixture.stateMachine().policies();
   }
 
-  private ClientOptions options(String user, String certificate, KeyRange range) {
-    return table().options(user, () -> Optional.of(certificate), range);
+  private Priority priority(String user, String certificate, String key) {
+    return table().priority(user, () -> Optional.of(certificate), bytes(key));
   }
 
   @Test
   void storesReplacesAndDeletesWithoutARevision() {
-    Policy.Builder certificate = Policy.newBuilder().setCertificate("a").setKeysOnly(false);
+    Policy.Builder certificate = Policy.newBuilder().setCertificate("a").setPriority("normal");
     fixture.apply(
-        change(prefix("a").setCoalesce(true)),
+        change(prefix("a").setPriority("low")),
         change(certificate),
         change(user("b").setPriority("low")),
-        change(user("a").setPriority("low").setCoalesce(true)));
+        change(user("a").setPriority("low")));
     PolicyTable before = table();
     fixture.apply(change(user("a").setPriority("high")), change(user("b")));
     assertEquals(EtcdError.POLICY_NOT_FOUND, fixture.applyExpectingError(change(user("b"))));
@@ -70,7 +68,7 @@ final class PolicyApplyTest {
         List.of(
             user("a").setPriority("high").build(),
             certificate.build(),
-            prefix("a").setCoalesce(true).build());
+            prefix("a").setPriority("low").build());
     assertEquals(expected, table().all());
     assertEquals(4, before.all().size());
     assertEquals(1, fixture.store().revision());
@@ -80,9 +78,9 @@ final class PolicyApplyTest {
 
   @Test
   void hasTheDocumentedFormat() {
-    Command command = change(prefix("a").setPriority("low").setCoalesce(true).setKeysOnly(false));
-    String message = "1a0161" + "22036c6f77" + "2801" + "3000";
-    assertEquals("14" + "0000000c" + message, hex(command.encode()));
+    Command command = change(prefix("a").setPriority("low"));
+    String message = "1a0161" + "22036c6f77";
+    assertEquals("14" + "00000008" + message, hex(command.encode()));
     fixture.apply(command);
     List<String> rows = new ArrayList<>();
     try (ReadView view = fixture.store().view()) {
@@ -111,48 +109,25 @@ final class PolicyApplyTest {
   }
 
   @Test
-  void eachOptionComesFromTheFirstPolicyThatSetsIt() {
+  void priorityComesFromTheUserThenTheCertificateThenTheLongestPrefix() {
     fixture.apply(
         change(user("u").setPriority("high")),
-        change(Policy.newBuilder().setCertificate("c").setPriority("normal").setKeysOnly(false)),
-        change(prefix("/a/").setPriority("low").setCoalesce(true).setKeysOnly(true)),
-        change(prefix("/a/b/").setCoalesce(false)));
-    KeyRange key = KeyRange.single(bytes("/a/b/c"));
-    assertEquals(new ClientOptions(Priority.HIGH, false, false), options("u", "c", key));
-    assertEquals(new ClientOptions(Priority.NORMAL, false, false), options("c", "c", key));
-    assertEquals(new ClientOptions(Priority.LOW, false, true), options("", "u", key));
-    assertEquals(
-        new ClientOptions(Priority.LOW, true, true),
-        options("", "", KeyRange.single(bytes("/a/c"))));
-    assertEquals(ClientOptions.NONE, options("", "", KeyRange.single(bytes("/b"))));
-  }
-
-  @Test
-  void aPrefixAppliesOnlyToRangesThatItContains() {
-    ByteString last = ByteString.copyFrom(new byte[] {-1});
-    fixture.apply(
-        change(prefix("/a/").setCoalesce(true)),
-        change(prefix("/a/b/").setPriority("low")),
-        change(Policy.newBuilder().setPrefix(last).setCoalesce(true)));
-    ClientOptions coalesced = new ClientOptions(null, true, null);
-    assertEquals(coalesced, options("", "", KeyRange.prefix(bytes("/a/"))));
-    assertEquals(coalesced, options("", "", new KeyRange(bytes("/a/b/"), bytes("/a/c"))));
-    assertEquals(coalesced, options("", "", KeyRange.from(last)));
-    for (KeyRange wider :
-        List.of(
-            KeyRange.ALL,
-            KeyRange.prefix(bytes("/a")),
-            KeyRange.from(bytes("/a/")),
-            new KeyRange(bytes("/a/b/"), bytes("/a0\0")))) {
-      assertEquals(ClientOptions.NONE, options("", "", wider), wider::toString);
-    }
+        change(Policy.newBuilder().setCertificate("c").setPriority("normal")),
+        change(prefix("/a/").setPriority("low")),
+        change(prefix("/a/b/").setPriority("high")));
+    assertEquals(Priority.HIGH, priority("u", "c", "/a/c"));
+    assertEquals(Priority.NORMAL, priority("c", "c", "/a/c"));
+    assertEquals(Priority.LOW, priority("", "u", "/a/c"));
+    assertEquals(Priority.LOW, priority("", "", "/a/"));
+    assertEquals(Priority.HIGH, priority("", "", "/a/b/c"));
+    assertEquals(Priority.NORMAL, priority("", "", "/a"));
+    assertEquals(Priority.NORMAL, priority("", "", "/b"));
   }
 
   @Test
   void readsTheCertificateOnlyIfACertificateHasAPolicy() {
     fixture.apply(change(user("u").setPriority("high")));
     assertEquals(
-        new ClientOptions(Priority.HIGH, null, null),
-        table().options("u", () -> fail("the certificate was read"), KeyRange.ALL));
+        Priority.NORMAL, table().priority("v", () -> fail("the certificate was read"), bytes("k")));
   }
 }

@@ -34,6 +34,7 @@ final class HashFloodingRulesTest {
     "io.tidemark.mvcc..", "io.tidemark.statemachine..", "io.tidemark.watch.."
   };
 
+  /** The keys of {@code NewestEvents} are comparable. */
   @ArchTest
   static final ArchRule MAPS_KEYED_BY_BYTES_ARE_SORTED =
       noFields()
@@ -41,6 +42,9 @@ final class HashFloodingRulesTest {
           .areDeclaredInClassesThat()
           .resideOutsideOfPackages(
               "io.tidemark.ctl..", "io.tidemark.tools..", "io.tidemark.checker..")
+          .and()
+          .areDeclaredInClassesThat()
+          .doNotHaveSimpleName("NewestEvents")
           .should(
               ArchConditions.be(
                   describe(

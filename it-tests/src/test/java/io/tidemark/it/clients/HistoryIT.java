@@ -106,7 +106,7 @@ final class HistoryIT {
       Await.until(
           "feature level 2",
           TIMEOUT,
-          () -> run("policy set --prefix x --coalesce").exitCode() == 0);
+          () -> run("policy set --prefix x --priority low").exitCode() == 0);
       String empty = mark();
       ctl("put k 1");
       String first = mark();

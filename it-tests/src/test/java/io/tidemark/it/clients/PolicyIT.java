@@ -5,48 +5,35 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.gson.JsonParser;
-import io.grpc.CallOptions;
-import io.grpc.ManagedChannel;
-import io.grpc.netty.GrpcSslContexts;
-import io.grpc.netty.NettyChannelBuilder;
-import io.grpc.stub.BlockingClientCall;
-import io.grpc.stub.ClientCalls;
-import io.tidemark.api.etcdserverpb.WatchGrpc;
-import io.tidemark.api.etcdserverpb.WatchRequest;
-import io.tidemark.api.etcdserverpb.WatchResponse;
 import io.tidemark.it.support.ClustersExtension;
 import io.tidemark.it.support.RequiresEtcd37;
 import io.tidemark.it.support.TidemarkctlRunner;
-import io.tidemark.testkit.TestCertificates;
 import io.tidemark.testkit.TidemarkCluster;
-import io.tidemark.tools.client.WatchProbe;
 import io.tidemark.tools.harness.ClusterSpec;
 import io.tidemark.tools.harness.ProcessCluster;
 import io.tidemark.tools.process.Await;
 import io.tidemark.tools.process.EtcdBinaries;
 import io.tidemark.tools.process.ExternalCommand.Result;
 import io.tidemark.tools.process.Product;
-import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests {@code tidemarkctl policy}, and the effect and durability of policies. */
+/** Tests {@code tidemarkctl policy}, and the durability of policies. */
 @Tag("clients")
 final class PolicyIT {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final String POLICIES =
       """
-      KIND         SUBJECT      PRIORITY  COALESCE  KEYS ONLY
-      user         "apiserver"  high      -         -
-      certificate  "mirror"     -         false     true
-      prefix       "/events/"   low       true      -
+      KIND         SUBJECT      PRIORITY
+      user         "apiserver"  high
+      certificate  "mirror"     normal
+      prefix       "/events/"   low
       """;
 
   @RegisterExtension final ClustersExtension clustersExtension = ClustersExtension.perTest();
@@ -76,8 +63,8 @@ final class PolicyIT {
   private static void setPolicies(String endpoint) {
     for (String policy :
         List.of(
-            "--prefix /events/ --priority low --coalesce",
-            "--certificate mirror --keys-only --coalesce=false",
+            "--prefix /events/ --priority low",
+            "--certificate mirror --priority normal",
             "--for-user apiserver --priority high")) {
       assertEquals("Policy set\n", ctl(endpoint, "policy set " + policy));
     }
@@ -92,7 +79,7 @@ final class PolicyIT {
       assertEquals("Policy deleted\n", ctl(endpoint, "policy delete --certificate mirror"));
       assertEquals("Policy deleted\n", ctl(endpoint, "policy delete --prefix /events/"));
       assertEquals(
-          "| user | \"apiserver\" |     high |        - |         - |",
+          "| user | \"apiserver\" |     high |",
           ctl(endpoint, "policy list -w table").lines().toList().get(3));
       assertEquals(
           "[{\"user\":\"apiserver\",\"priority\":\"high\"}]",
@@ -106,71 +93,19 @@ final class PolicyIT {
       assertEquals(
           "1 Error: tidemark: invalid priority \"top\": the valid values are high, normal and low",
           error(endpoint, "policy set --prefix / --priority top"));
-      assertEquals(
-          "128 Error: Invalid value for option '--coalesce': 'maybe' is not a boolean; the valid values are true and false",
-          error(endpoint, "policy set --prefix / --coalesce=maybe"));
+      for (String option :
+          List.of("--coalesce", "--keys-only", "--priority low --coalesce=false")) {
+        assertEquals(
+            "128 Error: a policy cannot set --coalesce or --keys-only; the client must request them,"
+                + " with the gRPC metadata tidemark-watch-coalesce and tidemark-watch-keys-only or"
+                + " with the same options of `tidemarkctl watch`",
+            error(endpoint, "policy set --prefix / " + option));
+      }
       assertEquals(
           "128 Error: give exactly one of --for-user, --certificate and --prefix (--user only logs in)",
           error(endpoint, "policy set --user apiserver --priority high"));
-      assertEquals(
-          "128 Error: give --priority, --coalesce or --keys-only",
-          error(endpoint, "policy set --prefix /"));
+      assertEquals("128 Error: give --priority", error(endpoint, "policy set --prefix /"));
     }
-  }
-
-  /** Authentication is disabled. The common name of the client's certificate is root. */
-  @Test
-  void certificateAndPrefixPoliciesReachAnUnmodifiedWatcher() throws Exception {
-    try (TidemarkCluster cluster =
-        TidemarkCluster.builder().withSsl(true).withAdditionalArgs("--client-cert-auth").start()) {
-      TestCertificates files = cluster.certificates().orElseThrow();
-      URI url = cluster.member(0).clientEndpoint();
-      String tls =
-          "--cacert=%s --cert=%s --key=%s "
-              .formatted(files.caFile(), files.clientCertFile(), files.clientKeyFile());
-      ManagedChannel channel =
-          NettyChannelBuilder.forAddress(url.getHost(), url.getPort())
-              .sslContext(
-                  GrpcSslContexts.forClient()
-                      .trustManager(files.caFile().toFile())
-                      .keyManager(files.clientCertFile().toFile(), files.clientKeyFile().toFile())
-                      .build())
-              .build();
-      try {
-        BlockingClientCall<WatchRequest, WatchResponse> watch =
-            ClientCalls.blockingBidiStreamingCall(
-                channel, WatchGrpc.getWatchMethod(), CallOptions.DEFAULT);
-        ctl(url.toString(), tls + "put /a/k v");
-        ctl(url.toString(), tls + "policy set --certificate other --keys-only");
-        ctl(url.toString(), tls + "policy set --prefix /a/ --keys-only");
-        assertEquals("", firstValue(watch, "/a/", "/a0"));
-        assertEquals("v", firstValue(watch, "/a/", "/b"));
-        // A new watcher of an open stream gets the current policies.
-        ctl(url.toString(), tls + "policy set --certificate root --keys-only");
-        assertEquals("", firstValue(watch, "/a/", "/b"));
-        ctl(url.toString(), tls + "policy set --certificate root --keys-only=false");
-        assertEquals("v", firstValue(watch, "/a/", "/a0"));
-      } finally {
-        channel.shutdownNow();
-      }
-    }
-  }
-
-  private static String firstValue(
-      BlockingClientCall<WatchRequest, WatchResponse> watch, String key, String rangeEnd)
-      throws Exception {
-    var unused =
-        watch.write(
-            WatchRequest.newBuilder()
-                .setCreateRequest(WatchProbe.request(key, rangeEnd, 1))
-                .build());
-    assertTrue(watch.read(TIMEOUT.toSeconds(), TimeUnit.SECONDS).getCreated());
-    return watch
-        .read(TIMEOUT.toSeconds(), TimeUnit.SECONDS)
-        .getEvents(0)
-        .getKv()
-        .getValue()
-        .toStringUtf8();
   }
 
   @Test
@@ -209,7 +144,8 @@ final class PolicyIT {
         "feature level 2",
         TIMEOUT,
         () ->
-            run(cluster.endpoint(follower), "policy set --prefix old --coalesce").exitCode() == 0);
+            run(cluster.endpoint(follower), "policy set --prefix old --priority low").exitCode()
+                == 0);
     cluster.kill(follower);
     ctl(cluster.endpoint(leader), "policy delete --prefix old");
     setPolicies(cluster.endpoint(leader));

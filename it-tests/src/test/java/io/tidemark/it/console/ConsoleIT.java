@@ -194,11 +194,6 @@ class ConsoleIT {
   private void checkWatchFeed() {
     browserPage.press("4");
     browserPage.awaitText(".status", "Watching: 0 events.");
-    // The feed ignores a policy's watch options.
-    var policies = PoliciesGrpc.newBlockingStub(cluster.client(servingMember).channel());
-    Policy.Builder policy =
-        Policy.newBuilder().setPrefix(ByteString.copyFromUtf8("/live/")).setKeysOnly(true);
-    var unusedSet = policies.set(PolicyRequest.newBuilder().setPolicy(policy).build());
     watchPrefix("/live/");
     fixture.put("/live/a", "one");
     fixture.put("/live/a", "two");
@@ -207,7 +202,6 @@ class ConsoleIT {
     browserPage.awaitTexts(".feed td.key", "/live/a", "/live/a", "/live/a");
     browserPage.awaitTexts(".feed td.text", "two", "two", "one");
     screenshot("watch");
-    var unusedDelete = policies.delete(PolicyRequest.newBuilder().setPolicy(policy).build());
   }
 
   private void watchPrefix(String prefix) {
@@ -242,14 +236,11 @@ class ConsoleIT {
     browserPage.press("8");
     browserPage.awaitText("main .empty", "No policies");
     Policy.Builder policy =
-        Policy.newBuilder()
-            .setPrefix(ByteString.copyFromUtf8("<b>/"))
-            .setPriority("low")
-            .setCoalesce(false);
+        Policy.newBuilder().setPrefix(ByteString.copyFromUtf8("<b>/")).setPriority("low");
     var unused =
         PoliciesGrpc.newBlockingStub(cluster.client(0).channel())
             .set(PolicyRequest.newBuilder().setPolicy(policy).build());
-    browserPage.awaitTexts(".policies td", "prefix", "<b>/", "low", "false", "\u2013");
+    browserPage.awaitTexts(".policies td", "prefix", "<b>/", "low");
     browserPage.awaitText(".clients td.key", "127.0.0.1:");
     for (int member = 0; member < 3; member++) {
       browserPage.awaitText(".clients td:nth-child(2)", "m" + member);

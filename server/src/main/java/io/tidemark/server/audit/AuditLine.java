@@ -62,8 +62,6 @@ final class AuditLine {
           "no_password",
           "certificate",
           "priority",
-          "coalesce",
-          "keys_only",
           "TTL",
           "revision",
           "start_revision",

@@ -5,10 +5,12 @@ import io.grpc.Metadata;
 import io.tidemark.api.flow.ClientAccount;
 import io.tidemark.api.flow.ClientOptions;
 import io.tidemark.api.flow.ClientRegistry;
+import io.tidemark.api.flow.Priority;
 import io.tidemark.server.rpc.CallAttributes;
 import io.tidemark.server.rpc.CallClassifier;
 import io.tidemark.statemachine.auth.AuthState;
 import io.tidemark.statemachine.policy.PolicyTable;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Supplier;
 
@@ -42,17 +44,17 @@ public final class PolicyClassifier implements CallClassifier {
     Supplier<Optional<String>> certificate = () -> CallAttributes.commonName(attributes);
     return new Classification(
         client,
-        range -> resolve(requested, policies.get().options(user, certificate, range), authEnabled));
+        range ->
+            resolve(
+                requested, policies.get().priority(user, certificate, range.key()), authEnabled));
   }
 
   private static ClientOptions resolve(
-      ClientOptions requested, ClientOptions policy, boolean authEnabled) {
-    ClientOptions options = requested.orElse(policy);
-    return authEnabled
-        ? new ClientOptions(
-            options.priorityOrDefault().atMost(policy.priorityOrDefault()),
-            options.coalesce(),
-            options.keysOnly())
-        : options;
+      ClientOptions requested, Priority granted, boolean authEnabled) {
+    Priority priority = Objects.requireNonNullElse(requested.priority(), granted);
+    return new ClientOptions(
+        authEnabled ? priority.atMost(granted) : priority,
+        requested.coalesce(),
+        requested.keysOnly());
   }
 }

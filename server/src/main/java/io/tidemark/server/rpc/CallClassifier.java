@@ -27,8 +27,8 @@ public interface CallClassifier {
   /**
    * The client and the options of a call.
    *
-   * @param options returns the options that are currently in effect for a watcher, given its whole
-   *     range. A policy for a prefix must not coalesce the events of other keys.
+   * @param options returns the options that are currently in effect for a watcher, given its range.
+   *     Only the priority can differ from the requested options.
    */
   record Classification(ClientAccount client, Function<KeyRange, ClientOptions> options) {
     /** Returns the flow of a request, given its first key, which is empty if it has none. */

@@ -25,8 +25,8 @@ public final class OptionHeaders {
   static ClientOptions parse(Metadata headers) {
     return new ClientOptions(
         parse(headers, PRIORITY, Priority::parse),
-        flag(headers, COALESCE),
-        flag(headers, KEYS_ONLY));
+        Boolean.TRUE.equals(flag(headers, COALESCE)),
+        Boolean.TRUE.equals(flag(headers, KEYS_ONLY)));
   }
 
   private static <T> @Nullable T parse(

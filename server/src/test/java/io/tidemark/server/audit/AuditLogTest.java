@@ -195,7 +195,7 @@ final class AuditLogTest {
       call(bob, "Lock/Lock", "name: 'y' lease: 255");
       call(bob, "Lease/LeaseKeepAlive", "ID: 255");
       call(root, "Lease/LeaseRevoke", "ID: 255");
-      call(root, "Policies/Set", "policy {prefix: 'a' priority: 'low' coalesce: false}");
+      call(root, "Policies/Set", "policy {prefix: 'a' priority: 'low'}");
       call(root, "Maintenance/Snapshot", "");
       learner =
           ClusterGrpc.newBlockingStub(root)

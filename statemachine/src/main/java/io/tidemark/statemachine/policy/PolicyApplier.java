@@ -22,14 +22,14 @@ public final class PolicyApplier {
   }
 
   /**
-   * Stores a valid policy or, if it sets no option, deletes the policy of its subject.
+   * Stores a valid policy or, if it sets no priority, deletes the policy of its subject.
    *
    * @return an error, or empty on success
    */
   public Optional<EtcdError> apply(Policy policy) {
     ByteString key = PolicySchema.key(policy);
     boolean exists = txn.tableGet(SystemTable.POLICY, key) != null;
-    if (PolicySchema.hasOptions(policy)) {
+    if (policy.hasPriority()) {
       if (!exists && count() >= PolicySchema.MAX_POLICIES) {
         return Optional.of(EtcdError.TOO_MANY_POLICIES);
       }

@@ -2,7 +2,6 @@ package io.tidemark.statemachine.policy;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnknownFieldSet;
-import io.tidemark.api.flow.ClientOptions;
 import io.tidemark.api.flow.Priority;
 import io.tidemark.api.tidemarkpb.Policy;
 
@@ -19,7 +18,7 @@ public final class PolicySchema {
   private PolicySchema() {}
 
   /**
-   * Checks the subject and the options of a policy, and returns it without unknown fields.
+   * Checks the subject and the priority of a policy, and returns it without unknown fields.
    *
    * @throws IllegalArgumentException with a message for the client, if the policy is invalid
    */
@@ -30,7 +29,9 @@ public final class PolicySchema {
           "a policy needs a user, certificate or prefix of 1 to " + MAX_SUBJECT_BYTES + " bytes");
     }
     try {
-      var unused = options(policy);
+      if (policy.hasPriority()) {
+        var unused = Priority.parse(policy.getPriority());
+      }
     } catch (IllegalArgumentException e) {
       throw new IllegalArgumentException(
           String.format("invalid priority \"%.40s\": %s", policy.getPriority(), e.getMessage()), e);
@@ -38,22 +39,10 @@ public final class PolicySchema {
     return policy.toBuilder().setUnknownFields(UnknownFieldSet.getDefaultInstance()).build();
   }
 
-  /** Returns whether a policy sets any option. Every stored policy does. */
-  public static boolean hasOptions(Policy policy) {
-    return policy.hasPriority() || policy.hasCoalesce() || policy.hasKeysOnly();
-  }
-
   /** Returns the key of a policy's row. */
   public static ByteString key(Policy policy) {
     return ByteString.copyFrom(new byte[] {(byte) policy.getSubjectCase().getNumber()})
         .concat(subject(policy));
-  }
-
-  static ClientOptions options(Policy policy) {
-    return new ClientOptions(
-        policy.hasPriority() ? Priority.parse(policy.getPriority()) : null,
-        policy.hasCoalesce() ? Boolean.valueOf(policy.getCoalesce()) : null,
-        policy.hasKeysOnly() ? Boolean.valueOf(policy.getKeysOnly()) : null);
   }
 
   private static ByteString subject(Policy policy) {

@@ -2,11 +2,10 @@ package io.tidemark.statemachine.policy;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
-import io.tidemark.api.flow.ClientOptions;
+import io.tidemark.api.flow.Priority;
 import io.tidemark.api.tidemarkpb.Policy;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.model.KeyComparator;
-import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.mvcc.model.SystemTable;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -21,46 +20,32 @@ import org.jspecify.annotations.Nullable;
 /** All policies as of one applied entry, indexed for lookups on event loops. Immutable. */
 public final class PolicyTable {
   private final List<Policy> all;
-  private final Map<String, ClientOptions> users = new HashMap<>();
-  private final Map<String, ClientOptions> certificates = new HashMap<>();
+  private final Map<String, Priority> users = new HashMap<>();
+  private final Map<String, Priority> certificates = new HashMap<>();
   private final NavigableMap<ByteString, PrefixPolicy> prefixes =
       new TreeMap<>(KeyComparator::compare);
 
   /**
    * The policy of a prefix.
    *
-   * @param options includes those that are inherited from shorter prefixes
    * @param parent the policy of the next shorter prefix of this one, if any
    */
-  private record PrefixPolicy(KeyRange keys, ClientOptions options, @Nullable PrefixPolicy parent) {
-    boolean covers(KeyRange range) {
-      if (!range.key().startsWith(keys.key())) {
-        return false;
-      }
-      return range.isSingle()
-          || keys.isUnbounded()
-          || (!range.isUnbounded()
-              && KeyComparator.compare(range.rangeEnd(), keys.rangeEnd()) <= 0);
-    }
-  }
+  private record PrefixPolicy(
+      ByteString prefix, Priority priority, @Nullable PrefixPolicy parent) {}
 
   /** The policies must be in the order of their rows, in which a prefix precedes its extensions. */
   private PolicyTable(List<Policy> all) {
     this.all = List.copyOf(all);
     for (Policy policy : all) {
-      ClientOptions options = PolicySchema.options(policy);
+      Priority priority =
+          policy.hasPriority() ? Priority.parse(policy.getPriority()) : Priority.NORMAL;
       if (policy.hasUser()) {
-        users.put(policy.getUser(), options);
+        users.put(policy.getUser(), priority);
       } else if (policy.hasCertificate()) {
-        certificates.put(policy.getCertificate(), options);
+        certificates.put(policy.getCertificate(), priority);
       } else {
-        PrefixPolicy parent = longestPrefix(KeyRange.single(policy.getPrefix()));
-        prefixes.put(
-            policy.getPrefix(),
-            new PrefixPolicy(
-                KeyRange.prefix(policy.getPrefix()),
-                parent == null ? options : options.orElse(parent.options),
-                parent));
+        ByteString prefix = policy.getPrefix();
+        prefixes.put(prefix, new PrefixPolicy(prefix, priority, longestPrefix(prefix)));
       }
     }
   }
@@ -90,30 +75,33 @@ public final class PolicyTable {
   }
 
   /**
-   * Returns the options for a request or a watcher. Each option comes from the first of these
-   * policies that sets it: the user's, the certificate's, and those of the prefixes that contain
-   * the whole range, longest first.
+   * Returns the priority of a request or a watcher. It comes from the first of these policies that
+   * exists: the user's, the certificate's, and that of the longest prefix of the key. The default
+   * is {@code normal}.
    *
    * @param user empty if the call has no authenticated user
    * @param certificate supplies the common name of the client certificate; called only if some
    *     certificate has a policy
+   * @param key the key, or the start of the range
    */
-  public ClientOptions options(
-      String user, Supplier<Optional<String>> certificate, KeyRange range) {
-    ClientOptions options = users.getOrDefault(user, ClientOptions.NONE);
-    if (!certificates.isEmpty()) {
-      options = options.orElse(certificate.get().map(certificates::get).orElse(ClientOptions.NONE));
+  public Priority priority(String user, Supplier<Optional<String>> certificate, ByteString key) {
+    Priority priority = users.get(user);
+    if (priority == null && !certificates.isEmpty()) {
+      priority = certificate.get().map(certificates::get).orElse(null);
     }
-    PrefixPolicy prefix = longestPrefix(range);
-    return prefix == null ? options : options.orElse(prefix.options);
+    if (priority != null) {
+      return priority;
+    }
+    PrefixPolicy prefix = longestPrefix(key);
+    return prefix == null ? Priority.NORMAL : prefix.priority;
   }
 
-  private @Nullable PrefixPolicy longestPrefix(KeyRange range) {
+  private @Nullable PrefixPolicy longestPrefix(ByteString key) {
     // All strings between a key and a prefix of it start with that prefix. Every candidate is
     // therefore the floor entry or one of its ancestors.
-    Map.Entry<ByteString, PrefixPolicy> floor = prefixes.floorEntry(range.key());
+    Map.Entry<ByteString, PrefixPolicy> floor = prefixes.floorEntry(key);
     PrefixPolicy candidate = floor == null ? null : floor.getValue();
-    while (candidate != null && !candidate.covers(range)) {
+    while (candidate != null && !key.startsWith(candidate.prefix)) {
       candidate = candidate.parent;
     }
     return candidate;

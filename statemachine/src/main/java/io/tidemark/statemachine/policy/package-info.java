@@ -1,4 +1,4 @@
-/** The replicated policy table, which gives options to users, certificates and key prefixes. */
+/** The replicated policy table, which gives priorities to users, certificates and key prefixes. */
 @NullMarked
 package io.tidemark.statemachine.policy;
 

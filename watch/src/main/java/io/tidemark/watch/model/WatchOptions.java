@@ -23,10 +23,7 @@ public record WatchOptions(Priority priority, boolean coalesce, boolean keysOnly
   /** Returns the shared instance for a client's options. Thread-safe. */
   public static WatchOptions of(ClientOptions options) {
     return INSTANCES.computeIfAbsent(
-        new WatchOptions(
-            options.priorityOrDefault(),
-            Boolean.TRUE.equals(options.coalesce()),
-            Boolean.TRUE.equals(options.keysOnly())),
+        new WatchOptions(options.priorityOrDefault(), options.coalesce(), options.keysOnly()),
         Function.identity());
   }
 }

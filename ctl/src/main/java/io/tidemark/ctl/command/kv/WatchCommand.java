@@ -60,7 +60,8 @@ public final class WatchCommand implements Callable<Integer> {
 
   @Option(
       names = "--coalesce",
-      description = "While the watch is behind, print only the newest event of each key.")
+      description =
+          "While the watch is behind, print only the newest event and delete of each key.")
   @Nullable Boolean coalesce;
 
   @Option(names = "--keys-only", description = "Receive events without values.")
@@ -159,7 +160,7 @@ public final class WatchCommand implements Callable<Integer> {
     }
   }
 
-  /** Returns the options that were given. A policy may set the others. */
+  /** Returns the options that were given. */
   private Metadata optionHeaders() {
     Metadata headers = new Metadata();
     putIfSet(headers, ClientOptions.COALESCE_HEADER, coalesce);

@@ -33,11 +33,9 @@ import picocli.CommandLine.Option;
 /** The {@code policy set|list|delete} commands. */
 @Command(
     name = "policy",
-    description =
-        "Manage the priorities and watch options of users, certificates and key prefixes.")
+    description = "Manage the priorities of users, certificates and key prefixes.")
 public final class PolicyCommand {
-  private static final List<String> HEADINGS =
-      List.of("kind", "subject", "priority", "coalesce", "keys only");
+  private static final List<String> HEADINGS = List.of("kind", "subject", "priority");
 
   private PolicyCommand() {}
 
@@ -94,12 +92,10 @@ public final class PolicyCommand {
         description = "The priority of requests and watchers.")
     @Nullable String priority;
 
-    @Option(
-        names = "--coalesce",
-        description = "Send only the newest event of each key to a watcher that is behind.")
+    @Option(names = "--coalesce", hidden = true, description = "Not supported.")
     @Nullable Boolean coalesce;
 
-    @Option(names = "--keys-only", description = "Omit the values from watch events.")
+    @Option(names = "--keys-only", hidden = true, description = "Not supported.")
     @Nullable Boolean keysOnly;
 
     SetCommand(CliContext context) {
@@ -109,12 +105,16 @@ public final class PolicyCommand {
     @Override
     public Integer call() {
       Policy.Builder policy = subject.toPolicy();
-      if (priority == null && coalesce == null && keysOnly == null) {
-        throw CommandException.badArguments("give --priority, --coalesce or --keys-only");
+      if (coalesce != null || keysOnly != null) {
+        throw CommandException.badArguments(
+            "a policy cannot set --coalesce or --keys-only; the client must request them, with the"
+                + " gRPC metadata tidemark-watch-coalesce and tidemark-watch-keys-only or with the"
+                + " same options of `tidemarkctl watch`");
       }
-      Optional.ofNullable(priority).ifPresent(policy::setPriority);
-      Optional.ofNullable(coalesce).ifPresent(policy::setCoalesce);
-      Optional.ofNullable(keysOnly).ifPresent(policy::setKeysOnly);
+      if (priority == null) {
+        throw CommandException.badArguments("give --priority");
+      }
+      policy.setPriority(priority);
       change(context, policy, PoliciesBlockingStub::set, "Policy set");
       return 0;
     }
@@ -188,9 +188,7 @@ public final class PolicyCommand {
           policy.hasPrefix()
               ? GoFormat.quote(policy.getPrefix())
               : GoFormat.quote(policy.hasUser() ? policy.getUser() : policy.getCertificate()),
-          policy.hasPriority() ? policy.getPriority() : "-",
-          policy.hasCoalesce() ? String.valueOf(policy.getCoalesce()) : "-",
-          policy.hasKeysOnly() ? String.valueOf(policy.getKeysOnly()) : "-");
+          policy.getPriority());
     }
   }
 }

@@ -17,7 +17,6 @@ import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.rpc.RequestHandler;
 import io.tidemark.server.rpc.Responder;
 import io.tidemark.statemachine.command.Command;
-import io.tidemark.statemachine.policy.PolicySchema;
 
 /** Implements {@code tidemarkpb.Policies}. Thread-safe; no method blocks. */
 public final class PolicyService {
@@ -57,18 +56,15 @@ public final class PolicyService {
   }
 
   private void set(PolicyRequest request, Responder responder) {
-    if (PolicySchema.hasOptions(request.getPolicy())) {
+    if (request.getPolicy().hasPriority()) {
       propose(request.getPolicy(), responder);
     } else {
-      reject(
-          responder, Status.INVALID_ARGUMENT, "a policy must set priority, coalesce or keys_only");
+      reject(responder, Status.INVALID_ARGUMENT, "a policy must set a priority");
     }
   }
 
   private void delete(PolicyRequest request, Responder responder) {
-    propose(
-        request.getPolicy().toBuilder().clearPriority().clearCoalesce().clearKeysOnly().build(),
-        responder);
+    propose(request.getPolicy().toBuilder().clearPriority().build(), responder);
   }
 
   private void propose(Policy policy, Responder responder) {

@@ -8,9 +8,6 @@ const USER_KEY = "tidemark.user";
 // The errors that mean that the auth token is missing, invalid or expired.
 const AUTH_ERRORS = ["etcdserver: user name is empty", "etcdserver: invalid auth token", "etcdserver: authentication failed, invalid auth token"];
 
-// The Watch view must show every event with its value, whichever policies apply.
-const ALL_EVENTS = { "grpc-metadata-tidemark-watch-coalesce": "false", "grpc-metadata-tidemark-watch-keys-only": "false" };
-
 export class ApiError extends Error {
   constructor(message, code) {
     super(message);
@@ -58,7 +55,7 @@ function toApiError(body, fallback, sentToken) {
 }
 
 async function post(path, body, signal, sentToken) {
-  const headers = { "content-type": "application/json", ...ALL_EVENTS };
+  const headers = { "content-type": "application/json" };
   if (sentToken && path !== LOGIN_PATH) headers.authorization = sentToken;
   try {
     return await fetch(path, { method: "POST", headers, body: JSON.stringify(body), signal, cache: "no-store", credentials: "same-origin" });

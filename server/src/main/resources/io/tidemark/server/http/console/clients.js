@@ -44,7 +44,7 @@ function policyRow(policy) {
     {},
     h("td", {}, kind),
     nameCell(kind === "prefix" ? fromBase64(policy.prefix) : UTF8.encode(policy[kind])),
-    ["priority", "coalesce", "keys_only"].map((option) => h("td", {}, String(policy[option] ?? "–"))),
+    h("td", {}, policy.priority),
   );
 }
 
@@ -70,7 +70,7 @@ export function create({ cluster }) {
     const { signal } = aborter;
     try {
       const response = await call("/tidemark/policy/list", {}, signal);
-      if (response.policies) show(policies, table("policies", ["Kind", "Subject", "Priority", "Coalesce", "Keys only"], response.policies.map(policyRow)));
+      if (response.policies) show(policies, table("policies", ["Kind", "Subject", "Priority"], response.policies.map(policyRow)));
       else show(policies, empty("No policies", "Create one with: tidemarkctl policy set."));
     } catch (failure) {
       if (isAbort(failure)) return;

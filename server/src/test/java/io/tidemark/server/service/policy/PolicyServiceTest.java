@@ -87,7 +87,7 @@ final class PolicyServiceTest {
 
   @Test
   void managesPoliciesThroughTheGateway() throws Exception {
-    String policy = "{'prefix':'L2Uv','priority':'low','coalesce':false}";
+    String policy = "{'prefix':'L2Uv','priority':'low'}";
     assertEquals("200 {}", post("/tidemark/policy/set", "{'policy':" + policy + "}"));
     assertEquals("200 {'policies':[" + policy + "]}", post("/tidemark/policy/list", "{}"));
     assertEquals("200 {}", post("/tidemark/policy/delete", "{'policy':" + policy + "}"));
@@ -99,7 +99,7 @@ final class PolicyServiceTest {
         "400 tidemark: invalid priority \"urgent\": the valid values are high, normal and low",
         post("/tidemark/policy/set", "{'policy':{'user':'u','priority':'urgent'}}"));
     assertEquals(
-        "400 tidemark: a policy must set priority, coalesce or keys_only",
+        "400 tidemark: a policy must set a priority",
         post("/tidemark/policy/set", "{'policy':{'user':'u'}}"));
     assertEquals(
         "400 tidemark: a policy needs a user, certificate or prefix of 1 to 1024 bytes",
@@ -166,7 +166,7 @@ final class PolicyServiceTest {
   private static List<Priority> priorities(
       CallClassifier classifier, Metadata headers, String key) {
     return Arrays.asList(null, HIGH, NORMAL, LOW).stream()
-        .map(requested -> new ClientOptions(requested, null, null))
+        .map(requested -> new ClientOptions(requested, false, false))
         .map(options -> classifier.classify(headers, Attributes.EMPTY, options))
         .map(classification -> classification.flow(bytes(key)).priority())
         .toList();
@@ -220,7 +220,7 @@ final class PolicyServiceTest {
       assertEquals(
           "FAILED_PRECONDITION tidemark: changing a policy needs feature level 2; run Tidemark 0.2"
               + " or later on all members, and finish the upgrade with `downgrade cancel`",
-          failure(() -> set(first.channel, Policy.newBuilder().setUser("u").setCoalesce(true))));
+          failure(() -> set(first.channel, Policy.newBuilder().setUser("u").setPriority("low"))));
       assertEquals(
           List.of(), PoliciesGrpc.newBlockingStub(other.channel).list(LIST).getPoliciesList());
     }
