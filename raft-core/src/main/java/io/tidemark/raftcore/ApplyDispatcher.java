@@ -14,6 +14,7 @@ import io.tidemark.raftcore.propose.Proposer;
 import io.tidemark.raftcore.readindex.AppliedIndexTracker;
 import io.tidemark.raftcore.snapshot.Snapshotter;
 import io.tidemark.statemachine.AppliedEntry;
+import io.tidemark.statemachine.command.BatchId;
 import io.tidemark.statemachine.lease.LeaseChanges;
 import io.tidemark.watch.WatchableStore;
 import java.util.Objects;
@@ -75,6 +76,11 @@ final class ApplyDispatcher implements ApplyListener {
 
   private Targets targets() {
     return Objects.requireNonNull(targets);
+  }
+
+  @Override
+  public boolean awaitsResponses(BatchId id) {
+    return targets().proposer.isInFlight(id);
   }
 
   @Override

@@ -1,7 +1,6 @@
 package io.tidemark.raftcore;
 
 import com.codahale.metrics.MetricRegistry;
-import com.google.protobuf.ByteString;
 import io.tidemark.api.concurrent.DaemonThreads;
 import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.raftcore.apply.AppliedEntryDumper;
@@ -543,7 +542,7 @@ public final class RaftMember implements AutoCloseable {
             .setName(config.name())
             .addAllClientURLs(config.clientUrls())
             .build();
-    ByteString command = new Command.PublishMember(member).encode();
+    Command command = new Command.PublishMember(member);
     Futures.logFailure(proposer.propose(command).thenAccept(this::onPublished));
   }
 

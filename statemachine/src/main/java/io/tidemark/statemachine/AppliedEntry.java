@@ -11,7 +11,7 @@ import java.util.List;
  *
  * @param id the ID of the entry's batch
  * @param results one result per command, in order; empty if the entry was skipped, or if it is a
- *     duplicate whose results were too large to store
+ *     duplicate whose results were not stored
  * @param batches the revisions that the entry created, in ascending order; already visible to reads
  * @param compactRevision the new compact revision if this entry changed it, otherwise 0
  * @param leases the entry's lease changes

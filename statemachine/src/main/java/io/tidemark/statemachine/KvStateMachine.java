@@ -135,7 +135,17 @@ public final class KvStateMachine {
    * @throws IllegalStateException if the entry raises the feature level beyond the supported range
    */
   public AppliedEntry apply(long term, long index, ByteString entry) {
-    return tryApply(term, index, entry, Long.MAX_VALUE);
+    return apply(term, index, entry, /* responds= */ true);
+  }
+
+  /**
+   * Applies an entry like {@link #apply(long, long, ByteString)}.
+   *
+   * @param responds whether a client of this member waits for the results. If not, the reads of
+   *     several keys that serve only a response may be skipped. The store is the same either way.
+   */
+  public AppliedEntry apply(long term, long index, ByteString entry, boolean responds) {
+    return tryApply(term, index, entry, Long.MAX_VALUE, responds);
   }
 
   /**
@@ -146,7 +156,7 @@ public final class KvStateMachine {
    * @return whether all commands were applied
    */
   public boolean applyUpTo(long term, long index, ByteString entry, long revision) {
-    AppliedEntry attempt = tryApply(term, index, entry, revision);
+    AppliedEntry attempt = tryApply(term, index, entry, revision, /* responds= */ false);
     if (store.applied().index() >= index) {
       return true;
     }
@@ -162,7 +172,8 @@ public final class KvStateMachine {
   /**
    * Changes nothing if a command exceeds {@code revision}; the results then end with that command.
    */
-  private AppliedEntry tryApply(long term, long index, ByteString entry, long revision) {
+  private AppliedEntry tryApply(
+      long term, long index, ByteString entry, long revision, boolean responds) {
     BatchId id = EntryCodec.peekId(entry);
     if (index <= store.applied().index()) {
       return AppliedEntry.skipped(id);
@@ -196,14 +207,16 @@ public final class KvStateMachine {
       ClusterVersionApplier versionApplier =
           new ClusterVersionApplier(txn, supportedLevels, clusterVersion);
       CommandApplier applier =
-          new CommandApplier(term, txn, leaseTxn, auth, alarmApplier, versionApplier, counters);
+          new CommandApplier(
+              term, txn, leaseTxn, auth, alarmApplier, versionApplier, counters, responds);
       List<CommandResult> results =
           applyCommands(txn, applier, decoded.commands(), timeMillis, revision);
       if (txn.revision() > revision) {
         return new AppliedEntry(id, results, List.of(), 0, LeaseChanges.NONE, false);
       }
       Set<Long> removed = applier.members().removedIds();
-      ProposalDeduplicator.persist(txn, id, results, limits);
+      ProposalDeduplicator.persist(
+          txn, id, applier.hasReplicatedResponses() ? results : null, limits);
       removed.forEach(member -> ProposalDeduplicator.deleteMemberRows(txn, member));
       storeDigest(txn, nextDigest, versionApplier.version());
       auth.publish(authStore);

@@ -94,16 +94,19 @@ public final class ProposalDeduplicator {
 
   /**
    * Writes the batch's ID and, unless they are too large, its results in the entry's transaction.
+   *
+   * @param results null if they must not be stored
    */
-  static void persist(WriteTxn txn, BatchId id, List<CommandResult> results, ApplyLimits limits) {
+  static void persist(
+      WriteTxn txn, BatchId id, @Nullable List<CommandResult> results, ApplyLimits limits) {
     if (id.sequence() < 0) {
       return;
     }
-    int size = CommandResultCodec.size(results);
+    int size = results == null ? 0 : CommandResultCodec.size(results);
     boolean resultsFit = size <= limits.maxStoredResultBytes();
     ByteBuffer row = ByteBuffer.allocate(ROW_HEADER_BYTES + (resultsFit ? size : 0));
     row.putLong(id.incarnation()).putLong(id.sequence());
-    if (resultsFit) {
+    if (results != null && resultsFit) {
       CommandResultCodec.write(results, row);
     }
     txn.tablePut(SystemTable.BATCH, key(id), UnsafeByteOperations.unsafeWrap(row.array()));
@@ -141,8 +144,8 @@ public final class ProposalDeduplicator {
   /**
    * Looks up the results of an applied batch. Blocks on disk I/O.
    *
-   * @return one result per command, an empty list if the results were too large to store, or an
-   *     empty optional if the view has no record of the batch
+   * @return one result per command, an empty list if the results were not stored, or an empty
+   *     optional if the view has no record of the batch
    */
   public static Optional<List<CommandResult>> results(ReadView view, BatchId id) {
     return decodeRow(view.tableGet(SystemTable.BATCH, key(id)), id);

@@ -60,6 +60,7 @@ final class ApplyCorpusLimits {
           Map.entry("max-scanned-keys", ApplyCorpusLimits::scannedKeys),
           Map.entry("max-expired-keys", ApplyCorpusLimits::expiredKeys),
           Map.entry("max-operations", ApplyCorpusLimits::operations),
+          Map.entry("max-visited-keys", ApplyCorpusLimits::visitedKeys),
           Map.entry("max-stored-result-bytes", ApplyCorpusLimits::storedResultBytes),
           Map.entry("max-message-depth", ApplyCorpusLimits::messageDepth),
           Map.entry("deduplication", ApplyCorpusLimits::deduplication));
@@ -132,9 +133,10 @@ final class ApplyCorpusLimits {
     log.accept(
         "the ends of the unsorted ranges", write(sized("k", last)), write(sized("p", last + 1)));
     log.reject(
-        "one range over the limit",
+        "one range over the limit", WRITE_RESPONSE_TOO_LARGE, transaction(op(range("l", "q"))));
+    log.reject(
+        "one deletion with prev_kv over the limit",
         WRITE_RESPONSE_TOO_LARGE,
-        transaction(op(range("l", "q"))),
         remove(delete("l", "q").toBuilder().setPrevKv(true).build()));
     log.accept("one range at the limit", transaction(op(range("k", "p"))));
   }
@@ -280,6 +282,21 @@ final class ApplyCorpusLimits {
     log.accept("the next entry starts from zero", expire(3, 1_000, 0));
   }
 
+  private static void visitedKeys(ApplyCorpusSection log) {
+    List<RequestOp> puts = new ArrayList<>();
+    for (int i = 1; i < log.limits().maxVisitedKeys(); i++) {
+      puts.add(op(put("a" + i, "")));
+    }
+    log.accept("one key less than the limit, and one more", transaction(puts), write("b", ""));
+    log.entry(
+        "one key below the limit a scan starts; at the limit none does, but a put need not wait",
+        List.of(OK, OK, TOO_MANY_REQUESTS, OK),
+        remove(delete("a", "b")),
+        remove(delete("b", "c")),
+        remove(delete("c", "d")),
+        write("d", ""));
+  }
+
   private static void storedResultBytes(ApplyCorpusSection log) {
     // The result of a put with prev_kv takes 38 bytes besides the previous value.
     int value = log.limits().maxStoredResultBytes() - 38;
@@ -290,6 +307,9 @@ final class ApplyCorpusLimits {
     log.entry("results over the limit", new BatchId(5, 1, 1), List.of(OK), overLimit);
     log.entry("duplicate at the limit", new BatchId(5, 1, 0), List.of(OK), atLimit);
     log.entry("duplicate over the limit", new BatchId(5, 1, 1), List.of(NO_RESULTS), overLimit);
+    Command ranged = transaction(op(put("c", "")), op(range("c", "d")));
+    log.entry("results with a range", new BatchId(5, 1, 2), List.of(OK), ranged);
+    log.entry("duplicate with a range", new BatchId(5, 1, 2), List.of(NO_RESULTS), ranged);
   }
 
   private static void messageDepth(ApplyCorpusSection log) {

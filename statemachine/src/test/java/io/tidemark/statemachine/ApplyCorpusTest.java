@@ -43,7 +43,8 @@ final class ApplyCorpusTest {
           "max-expired-keys",
           "max-stored-result-bytes",
           "leases",
-          "max-operations");
+          "max-operations",
+          "max-visited-keys");
 
   /** The sections that write tens of megabytes or more. */
   private static final Set<String> LARGE =
@@ -185,7 +186,8 @@ final class ApplyCorpusTest {
               limits.maxExpiredKeys() + deltas[5],
               limits.maxStoredResultBytes() + deltas[6],
               limits.maxLeaseTtlSeconds() + deltas[7],
-              limits.maxOperations() + deltas[8]);
+              limits.maxOperations() + deltas[8],
+              limits.maxVisitedKeys() + deltas[9]);
       List<FeatureLevel> levels = new ArrayList<>(BUILD.levels());
       levels.set(
           levels.size() - 1,

@@ -38,6 +38,7 @@ public final class FairQueue<T> {
   public static final class Entry<T> {
     private final T item;
     private final long cost;
+    private final long expectedWork;
 
     /** Null once the item has left the queue. */
     private @Nullable FlowQueue<T> owner;
@@ -45,9 +46,10 @@ public final class FairQueue<T> {
     private @Nullable Entry<T> previous;
     private @Nullable Entry<T> next;
 
-    private Entry(T item, long cost) {
+    private Entry(T item, long cost, long expectedWork) {
       this.item = item;
       this.cost = cost;
+      this.expectedWork = expectedWork;
     }
   }
 
@@ -90,7 +92,7 @@ public final class FairQueue<T> {
     /** The virtual time, among the priorities, up to which this one has been served. */
     long servedUntil;
 
-    /** The finish tag of the item that was served last. */
+    /** The virtual time among the flows, at which a flow that was idle starts. */
     long lastFinishTag;
 
     Level(Priority priority) {
@@ -106,6 +108,17 @@ public final class FairQueue<T> {
    * @return the position, for {@link #remove}
    */
   public Entry<T> add(Flow flow, T item, long cost) {
+    return add(flow, item, cost, 0, false);
+  }
+
+  /**
+   * Like {@link #add(Flow, Object, long)}, for an item that causes work besides its cost.
+   *
+   * @param expectedWork counts for the order of service, but not for {@link #admits}, {@link
+   *     #costOf} and {@link #totalCost}
+   * @param first whether the item goes before the other items of its flow
+   */
+  public Entry<T> add(Flow flow, T item, long cost, long expectedWork, boolean first) {
     if (size == 0) {
       // No flow has waited for another, so earlier service does not count.
       virtualTime = 0;
@@ -116,12 +129,17 @@ public final class FairQueue<T> {
       level.servedUntil = Math.max(level.servedUntil, virtualTime);
       level.lastFinishTag = 0;
     }
-    Entry<T> entry = new Entry<>(item, cost);
+    Entry<T> entry = new Entry<>(item, cost, expectedWork);
     FlowQueue<T> queue = level.flows.get(flow.client());
     if (queue == null) {
       queue = new FlowQueue<>(flow.client(), level, entry);
       level.flows.put(flow.client(), queue);
-      schedule(queue, level.lastFinishTag + cost);
+      schedule(queue, level.lastFinishTag + cost + expectedWork);
+    } else if (first) {
+      postpone(queue, cost + expectedWork - queue.first.cost - queue.first.expectedWork);
+      entry.next = queue.first;
+      queue.first.previous = entry;
+      queue.first = entry;
     } else {
       entry.previous = queue.last;
       queue.last.next = entry;
@@ -149,18 +167,25 @@ public final class FairQueue<T> {
     FlowQueue<T> queue = level.byFinishTag.first();
     Entry<T> entry = queue.first;
     virtualTime = level.servedUntil;
-    level.servedUntil += entry.cost * level.stride;
-    level.lastFinishTag = Math.max(level.lastFinishTag, queue.finishTag);
-    Entry<T> next = entry.next;
-    if (next != null) {
-      postpone(queue, next.cost);
-    }
-    remove(entry);
+    level.servedUntil += (entry.cost + entry.expectedWork) * level.stride;
+    // Expected work can be far larger than any cost. It advances the virtual time as if all flows
+    // shared it, or a cheap item that arrives now would wait for a costly one of every flow.
+    level.lastFinishTag =
+        Math.max(level.lastFinishTag, queue.finishTag - entry.expectedWork)
+            + entry.expectedWork / level.flows.size();
+    unlink(entry, 0);
     return entry.item;
   }
 
   /** Removes an item without charging its flow. Does nothing if the item has left the queue. */
   public void remove(Entry<T> entry) {
+    unlink(entry, entry.cost + entry.expectedWork);
+  }
+
+  /**
+   * Removes an item. If it is the first of its flow, {@code refund} is taken off the flow's tag.
+   */
+  private void unlink(Entry<T> entry, long refund) {
     FlowQueue<T> queue = entry.owner;
     if (queue == null) {
       return;
@@ -171,6 +196,7 @@ public final class FairQueue<T> {
       previous.next = next;
     } else if (next != null) {
       queue.first = next;
+      postpone(queue, next.cost + next.expectedWork - refund);
     } else {
       queue.level.flows.remove(queue.client);
       queue.level.byFinishTag.remove(queue);

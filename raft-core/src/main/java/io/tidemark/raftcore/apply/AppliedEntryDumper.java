@@ -49,6 +49,11 @@ public final class AppliedEntryDumper implements ApplyListener {
   }
 
   @Override
+  public boolean awaitsResponses(BatchId id) {
+    return delegate.awaitsResponses(id);
+  }
+
+  @Override
   public void onApplied(AppliedEntry entry, long index, ByteString bytes, long startNanos) {
     write(index, json -> writeEntry(json, entry));
     delegate.onApplied(entry, index, bytes, startNanos);

@@ -84,11 +84,13 @@ public final class LocalReplica implements LocalStore, CheckpointSource, LeaseSt
   /**
    * Applies an entry; its effects are visible to reads on return. Must be called on the apply
    * thread. Any exception is fatal for the member.
+   *
+   * @param responds whether a client of this member waits for the results
    */
-  public AppliedEntry apply(long term, long index, ByteString entry) {
+  public AppliedEntry apply(long term, long index, ByteString entry, boolean responds) {
     ActiveAlarms before = alarms();
     ClusterVersion versionBefore = clusterVersion();
-    AppliedEntry applied = stateMachine.apply(term, index, entry);
+    AppliedEntry applied = stateMachine.apply(term, index, entry, responds);
     logVersionChanges(versionBefore);
     logAlarmChanges(before);
     return applied;

@@ -56,7 +56,7 @@ final class LogReplayer implements OfflineLog.EntryVisitor {
   @Override
   public void onCommandEntry(long term, long index, ByteString entry) {
     requireNoGapBefore(index);
-    replica.apply(term, index, entry);
+    replica.apply(term, index, entry, /* responds= */ false);
   }
 
   @Override

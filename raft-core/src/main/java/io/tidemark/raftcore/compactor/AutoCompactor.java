@@ -1,6 +1,5 @@
 package io.tidemark.raftcore.compactor;
 
-import com.google.protobuf.ByteString;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.CompactionRequest;
 import io.tidemark.raftcore.concurrent.Futures;
@@ -36,14 +35,14 @@ public final class AutoCompactor {
    * @param nanoClock a monotonic clock in nanoseconds
    * @param revision supplies the current revision
    * @param isLeader supplies whether this member is the leader
-   * @param propose proposes an encoded command
+   * @param propose proposes a command
    * @param executor the single thread that runs the compactor
    */
   public record Dependencies(
       LongSupplier nanoClock,
       LongSupplier revision,
       BooleanSupplier isLeader,
-      Function<ByteString, CompletableFuture<ProposalResult>> propose,
+      Function<Command, CompletableFuture<ProposalResult>> propose,
       Executor executor) {}
 
   public AutoCompactor(String member, CompactionSchedule schedule, Dependencies dependencies) {
@@ -74,7 +73,7 @@ public final class AutoCompactor {
     Futures.logFailure(
         dependencies
             .propose
-            .apply(new Command.AutoCompact(request).encode())
+            .apply(new Command.AutoCompact(request))
             .thenAcceptAsync(result -> onResult(revision, result), dependencies.executor));
   }
 

@@ -1,6 +1,5 @@
 package io.tidemark.raftcore.propose;
 
-import io.tidemark.api.flow.Flow;
 import io.tidemark.raftcore.config.RaftLimits;
 import io.tidemark.statemachine.ProposalDeduplicator;
 
@@ -11,10 +10,12 @@ import io.tidemark.statemachine.ProposalDeduplicator;
  * CongestionDetector} reports congestion, only one may be, and the next batch lingers briefly to
  * collect new commands from the clients that just received responses.
  *
- * <p>Entries in flight are applied in FIFO order, so a backlog must wait in the fair queue instead.
- * While the {@link LightClientDetector} reports a client that would wait for it, their total size
- * is therefore limited to a window: what the cluster applies within its base latency plus a short
- * queueing delay, like the bandwidth-delay product in TCP BBR.
+ * <p>All members share one log and apply it in FIFO order, so a backlog must wait in the fair
+ * queues instead. What is in flight is therefore limited to a window: what the cluster applies
+ * within its base latency plus a short queueing delay, like the bandwidth-delay product in TCP BBR.
+ * The window limits both the bytes and the estimated apply time. Since every member keeps to its
+ * window, no queue builds up in the log, and a quiet client is protected on whichever member it
+ * uses.
  *
  * <p>Guarded by the proposer's lock.
  */
@@ -37,7 +38,7 @@ final class BatchingPolicy {
    * The window never makes a batch smaller, or an entry's fixed cost would take most of the
    * throughput.
    */
-  private static final int MIN_BATCH_BYTES = 256 << 10;
+  private static final int MIN_BATCH_BYTES = 512 << 10;
 
   private static final long BASE_LATENCY_LIFETIME_NANOS = 10_000_000_000L;
 
@@ -46,6 +47,9 @@ final class BatchingPolicy {
 
   /** The time by which a backlog may delay the command of another client. */
   private static final double TARGET_QUEUEING_NANOS = 10e6;
+
+  /** The apply time that a batch may always have. Two such batches fit into the window. */
+  static final long BATCH_APPLY_NANOS = (long) TARGET_QUEUEING_NANOS / 2;
 
   /**
    * The number of batches into which the window is divided, so that replication, fsync and apply
@@ -61,7 +65,6 @@ final class BatchingPolicy {
   private final InFlightBatches inFlight;
   private final WriteThrottle throttle;
   private final CongestionDetector congestion = new CongestionDetector();
-  private final LightClientDetector lightClients = new LightClientDetector();
   private double windowBytes;
 
   /** The latency of an entry that waits behind no others. */
@@ -98,8 +101,7 @@ final class BatchingPolicy {
       // slower disk.
       baseLatencyNanos = latencyNanos;
       baseMeasuredNanos = nowNanos;
-    } else if (!lightClients.isPresent()
-        || nowNanos - baseMeasuredNanos > BASE_LATENCY_LIFETIME_NANOS) {
+    } else if (nowNanos - baseMeasuredNanos > BASE_LATENCY_LIFETIME_NANOS) {
       // Drain the backlog to measure the base latency again, as BBR's ProbeRTT does.
       windowBytes = 0;
       baseMeasuredNanos = nowNanos - BASE_LATENCY_LIFETIME_NANOS;
@@ -112,20 +114,19 @@ final class BatchingPolicy {
         (Math.min(target, (double) limits.inFlightBytes()) - windowBytes) / WINDOW_SMOOTHING;
   }
 
-  /** Records that a command was queued at {@code nowNanos}. */
-  void onQueued(Flow flow, long bytes, long nowNanos) {
-    lightClients.record(flow, bytes, nowNanos);
+  private long windowApplyNanos() {
+    return (long) (WINDOW_GAIN * congestion.minLatencyNanos() + TARGET_QUEUEING_NANOS);
   }
 
-  private long effectiveWindowBytes() {
-    return lightClients.isPresent() ? (long) windowBytes : limits.inFlightBytes();
+  /** Returns the maximum estimated apply time of the next batch, unless it has only one command. */
+  long maxBatchApplyNanos() {
+    return Math.max(BATCH_APPLY_NANOS, windowApplyNanos() / BATCHES_PER_WINDOW);
   }
 
   /** Returns the maximum size of the next batch, unless it has only one command. */
   long maxBatchBytes() {
     return Math.min(
-        limits.batchBytes(),
-        Math.max(MIN_BATCH_BYTES, effectiveWindowBytes() / BATCHES_PER_WINDOW));
+        limits.batchBytes(), Math.max(MIN_BATCH_BYTES, (long) windowBytes / BATCHES_PER_WINDOW));
   }
 
   /**
@@ -158,13 +159,13 @@ final class BatchingPolicy {
       // deduplicate a retry of the oldest batch.
       return false;
     }
-    if (inFlight.bytes() + head.size > limits.inFlightBytes()) {
+    if (inFlight.bytes() + head.size > limits.inFlightBytes()
+        || inFlight.applyNanos() >= windowApplyNanos()) {
       return false;
     }
     int active = inFlight.count();
     if (deepQueue) {
-      return active < 2
-          || (active < limits.maxBatchesInFlight() && inFlight.bytes() < effectiveWindowBytes());
+      return active < 2 || (active < limits.maxBatchesInFlight() && inFlight.bytes() < windowBytes);
     }
     return active < 2 && !congestion.shouldWaitForInFlight(System.nanoTime() - oldest.sentNanos);
   }

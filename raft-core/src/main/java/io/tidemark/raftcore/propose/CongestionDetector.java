@@ -61,6 +61,11 @@ final class CongestionDetector {
     return isCongested() ? (long) Math.min(smoothedLatency / LINGER_DIVISOR, MAX_LINGER_NANOS) : 0;
   }
 
+  /** Returns the lowest recent latency of an entry, or 0 before the first. */
+  long minLatencyNanos() {
+    return (long) minLatency;
+  }
+
   private boolean isCongested() {
     return smoothedLatency > CONGESTION_FACTOR * minLatency;
   }

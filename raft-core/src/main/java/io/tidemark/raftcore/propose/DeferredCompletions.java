@@ -5,8 +5,8 @@ import java.util.List;
 import java.util.concurrent.Executor;
 
 /**
- * Collects the futures to complete while the proposer's lock is held, and completes them after it
- * is released.
+ * Collects the futures to complete while the proposer's lock is held, and completes them on an
+ * executor, outside the lock.
  */
 final class DeferredCompletions {
   private final List<Runnable> actions = new ArrayList<>();

@@ -49,6 +49,15 @@ final class InFlightBatches {
     return commands;
   }
 
+  /** Returns the estimated time to apply all batches. */
+  long applyNanos() {
+    long nanos = 0;
+    for (ProposalBatch batch : bySequence.values()) {
+      nanos += batch.applyNanos;
+    }
+    return nanos;
+  }
+
   long bytes() {
     return bytes;
   }

@@ -2,8 +2,11 @@ package io.tidemark.raftcore.propose;
 
 import com.google.protobuf.ByteString;
 import io.tidemark.api.flow.FairQueue;
+import io.tidemark.api.flow.Flow;
+import io.tidemark.statemachine.command.ApplyWork;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,6 +17,14 @@ final class PendingProposal {
   final CompletableFuture<ProposalResult> future = new CompletableFuture<>();
   final long deadlineNanos;
   final int size;
+  final ApplyWork work;
+  final Flow flow;
+
+  /** Tells whether the caller has stopped waiting. */
+  final BooleanSupplier cancelled;
+
+  /** The apply time for which the flow was charged when the command was queued. */
+  long chargedNanos;
 
   /** The executor on which the future completes if the command is applied. */
   final Executor callbackExecutor;
@@ -36,7 +47,16 @@ final class PendingProposal {
    */
   int maxBatchCommands = Integer.MAX_VALUE;
 
-  PendingProposal(ByteString encoded, long deadlineNanos, Executor callbackExecutor) {
+  PendingProposal(
+      ByteString encoded,
+      ApplyWork work,
+      Flow flow,
+      long deadlineNanos,
+      Executor callbackExecutor,
+      BooleanSupplier cancelled) {
+    this.work = work;
+    this.flow = flow;
+    this.cancelled = cancelled;
     this.callbackExecutor = callbackExecutor;
     this.encoded = encoded;
     this.size = encoded.size();

@@ -48,6 +48,9 @@ final class ProposalBatch {
   /** The size of all batches in flight, including this one, when it was formed. */
   long bytesInFlight;
 
+  /** The estimated time to apply the entry. */
+  long applyNanos;
+
   State state = State.WAITING_FOR_LEADER;
 
   /** Whether an earlier attempt may have appended the entry to a log. */

@@ -1,12 +1,15 @@
 package io.tidemark.raftcore.propose;
 
 import com.google.protobuf.ByteString;
+import io.tidemark.api.flow.Flow;
+import io.tidemark.statemachine.command.ApplyWork;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
 
 /**
  * Tracks the deadlines of proposals. All have the same timeout, so arrival order is deadline order.
@@ -26,9 +29,15 @@ final class ProposalDeadlines {
   }
 
   /** Creates and tracks a proposal whose timeout starts now. */
-  PendingProposal register(ByteString encoded, Executor callbackExecutor) {
+  PendingProposal register(
+      ByteString encoded,
+      ApplyWork work,
+      Flow flow,
+      Executor callbackExecutor,
+      BooleanSupplier cancelled) {
     PendingProposal proposal =
-        new PendingProposal(encoded, System.nanoTime() + timeoutNanos, callbackExecutor);
+        new PendingProposal(
+            encoded, work, flow, System.nanoTime() + timeoutNanos, callbackExecutor, cancelled);
     proposals.add(proposal);
     return proposal;
   }

@@ -9,23 +9,25 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The proposals that are not yet in a batch, in a fair order by size. Guarded by the proposer's
- * lock.
+ * The proposals that are not yet in a batch, in a fair order by their size and their estimated
+ * apply time, at a byte per nanosecond. Guarded by the proposer's lock.
  */
 final class ProposalQueue {
   private final FairQueue<PendingProposal> fair = new FairQueue<>();
 
-  /** The proposals that go before all others. */
-  private final Deque<PendingProposal> requeued = new ArrayDeque<>();
+  private final ApplyTimeEstimator estimator = new ApplyTimeEstimator();
 
-  private long requeuedBytes;
+  /** The proposals that go before all others while the {@link WriteThrottle} delays those. */
+  private final Deque<PendingProposal> bypassing = new ArrayDeque<>();
+
+  private long bypassingBytes;
 
   /**
    * Returns whether a command keeps the queue within {@code maxBytes}, and its client within its
    * share of them.
    */
   boolean admits(Flow flow, long size, long maxBytes) {
-    return fair.admits(flow, size, maxBytes - requeuedBytes);
+    return fair.admits(flow, size, maxBytes - bypassingBytes);
   }
 
   /**
@@ -33,26 +35,55 @@ final class ProposalQueue {
    * own flow has.
    */
   long bytesAhead(Flow flow, long size) {
-    return requeuedBytes
+    return bypassingBytes
         + Math.min(fair.totalCost(), (fair.costOf(flow.client()) + size) * fair.flowCount());
   }
 
-  void add(Flow flow, PendingProposal proposal) {
-    proposal.position = fair.add(flow, proposal, proposal.size);
+  void add(PendingProposal proposal) {
+    add(proposal, /* first= */ false);
   }
 
-  /** Puts already admitted proposals back at the head, in the given order. */
-  void requeue(List<PendingProposal> commands) {
-    for (int i = commands.size() - 1; i >= 0; i--) {
-      PendingProposal proposal = commands.get(i);
-      proposal.position = null;
-      requeued.addFirst(proposal);
-      requeuedBytes += proposal.size;
+  private void add(PendingProposal proposal, boolean first) {
+    if (proposal.bypassesThrottle) {
+      if (first) {
+        bypassing.addFirst(proposal);
+      } else {
+        bypassing.addLast(proposal);
+      }
+      bypassingBytes += proposal.size;
+    } else {
+      proposal.chargedNanos = estimator.estimateNanos(proposal);
+      proposal.position =
+          fair.add(proposal.flow, proposal, proposal.size, proposal.chargedNanos, first);
     }
   }
 
+  /** Puts already admitted proposals back at the head of their flows, in the given order. */
+  void requeue(List<PendingProposal> proposals) {
+    for (int i = proposals.size() - 1; i >= 0; i--) {
+      add(proposals.get(i), /* first= */ true);
+    }
+  }
+
+  /** Records how long an entry took to apply, and charges the flows whose scans took too long. */
+  void onApplied(List<PendingProposal> applied, long entryNanos) {
+    long scanNanos = estimator.record(applied, entryNanos);
+    for (PendingProposal proposal : applied) {
+      long excessNanos = proposal.work.scans() * scanNanos - proposal.chargedNanos;
+      // A client with nothing queued pays through the higher estimate of its next command.
+      if (excessNanos > 0 && fair.costOf(proposal.flow.client()) > 0) {
+        fair.charge(proposal.flow, excessNanos);
+      }
+    }
+  }
+
+  /** Returns the current estimate of the time that it takes to apply the proposals. */
+  long estimateNanos(List<PendingProposal> proposals) {
+    return proposals.stream().mapToLong(estimator::estimateNanos).sum();
+  }
+
   @Nullable PendingProposal peek() {
-    return requeued.isEmpty() ? fair.peek() : requeued.peek();
+    return bypassing.isEmpty() ? fair.peek() : bypassing.peek();
   }
 
   /** Removes a proposal whose caller is no longer waiting. */
@@ -60,41 +91,52 @@ final class ProposalQueue {
     if (proposal.position != null) {
       fair.remove(proposal.position);
     } else {
-      requeued.remove(proposal);
-      requeuedBytes -= proposal.size;
+      bypassing.remove(proposal);
+      bypassingBytes -= proposal.size;
     }
   }
 
-  /** Removes the next proposal and as many of the following ones as fit into one batch. */
-  List<PendingProposal> take(long maxBytes, boolean throttled) {
+  /**
+   * Removes the next proposal and as many of the following ones as fit into one batch.
+   *
+   * @param cancelled receives the proposals that were removed because their callers stopped waiting
+   * @return the batch, which is empty if only such proposals were left
+   */
+  List<PendingProposal> take(
+      long maxBytes, long maxApplyNanos, boolean throttled, List<PendingProposal> cancelled) {
     List<PendingProposal> taken = new ArrayList<>();
-    long takenBytes = 0;
+    long bytes = 0;
+    long applyNanos = 0;
     int maxCommands = Integer.MAX_VALUE;
-    for (PendingProposal head = peek();
-        head != null && (taken.isEmpty() || takenBytes + head.size <= maxBytes);
-        head = peek()) {
+    for (PendingProposal head = peek(); head != null; head = peek()) {
+      if (head.cancelled.getAsBoolean()) {
+        remove(head);
+        cancelled.add(head);
+        continue;
+      }
+      bytes += head.size;
+      applyNanos += estimator.estimateNanos(head);
       maxCommands = Math.min(maxCommands, head.maxBatchCommands);
-      if (taken.size() >= maxCommands
-          || (throttled && !taken.isEmpty() && !head.bypassesThrottle)) {
+      boolean fits = bytes <= maxBytes && applyNanos <= maxApplyNanos && taken.size() < maxCommands;
+      if (!taken.isEmpty() && (!fits || (throttled && !head.bypassesThrottle))) {
         break;
       }
-      if (requeued.isEmpty()) {
+      if (bypassing.isEmpty()) {
         fair.poll();
       } else {
         remove(head);
       }
-      takenBytes += head.size;
       taken.add(head);
     }
     return taken;
   }
 
   int size() {
-    return requeued.size() + fair.size();
+    return bypassing.size() + fair.size();
   }
 
   /** Returns the total size of the queued commands. */
   long bytes() {
-    return requeuedBytes + fair.totalCost();
+    return bypassingBytes + fair.totalCost();
   }
 }

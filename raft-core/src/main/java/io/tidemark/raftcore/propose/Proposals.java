@@ -1,10 +1,10 @@
 package io.tidemark.raftcore.propose;
 
-import com.google.protobuf.ByteString;
 import io.tidemark.api.flow.Flow;
 import io.tidemark.statemachine.command.Command;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
 
 /**
  * Proposes commands to Raft. A follower forwards them to the leader.
@@ -13,18 +13,16 @@ import java.util.concurrent.Executor;
  * exceptionally, and by default on a member thread that must not be blocked.
  */
 public interface Proposals {
-  /** Encodes a command and proposes it. */
-  default CompletableFuture<ProposalResult> propose(Command command) {
-    return propose(command.encode());
-  }
-
-  /** Proposes an encoded command. */
-  CompletableFuture<ProposalResult> propose(ByteString encoded);
+  /** Proposes a command of the member itself. */
+  CompletableFuture<ProposalResult> propose(Command command);
 
   /**
-   * Like {@link #propose(ByteString)}, but queues the command in a client's flow instead of the
-   * member's own. If the command is applied, the future completes on {@code callbackExecutor}.
+   * Proposes a command in a client's flow.
+   *
+   * @param callbackExecutor completes the future if the command is applied
+   * @param cancelled tells, on any thread and without blocking, whether the caller has stopped
+   *     waiting. The command is then dropped, unless it is in an entry already.
    */
   CompletableFuture<ProposalResult> propose(
-      ByteString encoded, Flow flow, Executor callbackExecutor);
+      Command command, Flow flow, Executor callbackExecutor, BooleanSupplier cancelled);
 }

@@ -11,12 +11,15 @@ import io.tidemark.raftcore.metrics.WriteMetrics;
 import io.tidemark.raftcore.peer.SubmitResult;
 import io.tidemark.statemachine.AppliedEntry;
 import io.tidemark.statemachine.ProposalDeduplicator;
+import io.tidemark.statemachine.command.ApplyWork;
 import io.tidemark.statemachine.command.BatchId;
+import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.command.CommandResult;
 import io.tidemark.statemachine.command.EntryCodec;
 import io.tidemark.statemachine.feature.FeatureLevel;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
@@ -24,6 +27,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -43,11 +47,11 @@ import org.slf4j.LoggerFactory;
  * otherwise. A command that was rejected only because its entry exceeded the limit on apply work
  * ({@code ApplyBudget}) is proposed again.
  *
- * <p>The queue is fair among clients and bounded in bytes; when a client has filled its share, its
- * proposals are rejected with "too many requests" (backpressure). While RocksDB is behind, the
- * {@link WriteThrottle} delays or rejects key writes, and other commands overtake them.
- * Thread-safe; {@link #propose} does not block. Futures complete in apply order on each executor,
- * which is either the caller's or the completion executor.
+ * <p>The queue is fair among clients by size and apply time, and bounded in bytes; when a client
+ * has filled its share, its proposals are rejected with "too many requests" (backpressure). While
+ * RocksDB is behind, the {@link WriteThrottle} delays or rejects key writes, and other commands
+ * overtake them. Thread-safe; {@link #propose} does not block. Futures complete in apply order on
+ * each executor, which is either the caller's or the completion executor.
  */
 public final class Proposer implements Proposals {
   private static final Logger LOG = LoggerFactory.getLogger(Proposer.class);
@@ -142,13 +146,15 @@ public final class Proposer implements Proposals {
   }
 
   @Override
-  public CompletableFuture<ProposalResult> propose(ByteString encoded) {
-    return propose(encoded, Flow.INTERNAL, completionExecutor);
+  public CompletableFuture<ProposalResult> propose(Command command) {
+    return propose(command, Flow.INTERNAL, completionExecutor, () -> false);
   }
 
   @Override
   public CompletableFuture<ProposalResult> propose(
-      ByteString encoded, Flow flow, Executor callbackExecutor) {
+      Command command, Flow flow, Executor callbackExecutor, BooleanSupplier cancelled) {
+    ByteString encoded = command.encode();
+    ApplyWork work = ApplyWork.of(command);
     lock.lock();
     try {
       if (closed) {
@@ -171,14 +177,10 @@ public final class Proposer implements Proposals {
           return reject(EtcdError.TOO_MANY_REQUESTS);
         }
       }
-      PendingProposal proposal = deadlines.register(encoded, callbackExecutor);
-      if (throttle.isActive() && !throttled) {
-        proposal.bypassesThrottle = true;
-        queue.requeue(List.of(proposal));
-      } else {
-        queue.add(flow, proposal);
-      }
-      batchingPolicy.onQueued(flow, proposal.size, deadlines.startNanos(proposal));
+      PendingProposal proposal =
+          deadlines.register(encoded, work, flow, callbackExecutor, cancelled);
+      proposal.bypassesThrottle = throttle.isActive() && !throttled;
+      queue.add(proposal);
       signalIfReady();
       return proposal.future;
     } finally {
@@ -206,6 +208,23 @@ public final class Proposer implements Proposals {
     }
   }
 
+  /** Returns whether a batch is this proposer's, and a caller still waits for it. */
+  public boolean isInFlight(BatchId id) {
+    if (!isOwn(id)) {
+      return false;
+    }
+    lock.lock();
+    try {
+      return inFlight.get(id.sequence()) != null;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private boolean isOwn(BatchId id) {
+    return id.memberId() == memberId && id.incarnation() == incarnation;
+  }
+
   /**
    * Completes the proposals of an applied entry, if it came from this proposer. Called on the apply
    * thread.
@@ -215,7 +234,7 @@ public final class Proposer implements Proposals {
    */
   public void onApplied(AppliedEntry entry, long startNanos, long endNanos) {
     BatchId id = entry.id();
-    if (id.memberId() != memberId || id.incarnation() != incarnation) {
+    if (!isOwn(id)) {
       return;
     }
     ProposalBatch batch;
@@ -226,7 +245,11 @@ public final class Proposer implements Proposals {
         return;
       }
       batchingPolicy.onApplied(batch, endNanos);
-      queue.requeue(batch.takeOverBudget(entry.results()));
+      List<PendingProposal> overBudget = batch.takeOverBudget(entry.results());
+      queue.onApplied(
+          batch.proposals.stream().filter(proposal -> proposal.batch != null).toList(),
+          endNanos - startNanos);
+      queue.requeue(overBudget);
       finishBatch(batch);
     } finally {
       lock.unlock();
@@ -401,13 +424,29 @@ public final class Proposer implements Proposals {
   }
 
   @GuardedBy("lock")
-  private ProposalBatch formBatch() {
+  private @Nullable ProposalBatch formBatch() {
     long overhead = EntryCodec.overheadBytes();
+    DeferredCompletions dropped = new DeferredCompletions();
+    List<PendingProposal> cancelled = new ArrayList<>();
     List<PendingProposal> proposals =
-        queue.take(batchingPolicy.maxBatchBytes() - overhead, throttle.nanosUntilNextBatch() > 0);
+        queue.take(
+            batchingPolicy.maxBatchBytes() - overhead,
+            batchingPolicy.maxBatchApplyNanos(),
+            throttle.nanosUntilNextBatch() > 0,
+            cancelled);
+    for (PendingProposal proposal : cancelled) {
+      metrics.recordFailedProposal();
+      proposal.done = true;
+      dropped.add(proposal, new ProposalResult.NotStarted(EtcdError.TIMEOUT));
+    }
+    dropped.run(completionExecutor);
+    if (proposals.isEmpty()) {
+      return null;
+    }
     long bytes = overhead + proposals.stream().mapToLong(c -> c.size).sum();
     ProposalBatch batch = new ProposalBatch(nextSequence++, proposals, bytes);
     proposals.forEach(c -> c.batch = batch);
+    batch.applyNanos = queue.estimateNanos(proposals);
     inFlight.add(batch);
     batch.bytesInFlight = inFlight.bytes();
     if (!proposals.get(proposals.size() - 1).bypassesThrottle) {

@@ -10,6 +10,7 @@ import io.tidemark.raftcore.ratis.log.RaftEventListener;
 import io.tidemark.raftcore.ratis.rpc.ShadedByteStrings;
 import io.tidemark.raftcore.snapshot.SnapshotStorage;
 import io.tidemark.statemachine.AppliedEntry;
+import io.tidemark.statemachine.command.EntryCodec;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -206,7 +207,9 @@ final class TidemarkStateMachine extends BaseStateMachine {
       ByteString bytes = ShadedByteStrings.fromRatis(entry.getStateMachineLogEntry().getLogData());
       Failpoint.BEFORE_APPLY_ENTRY.hit();
       long startNanos = System.nanoTime();
-      AppliedEntry applied = replica.apply(entry.getTerm(), index, bytes);
+      AppliedEntry applied =
+          replica.apply(
+              entry.getTerm(), index, bytes, listener.awaitsResponses(EntryCodec.peekId(bytes)));
       Failpoint.AFTER_APPLY_ENTRY.hit();
       setLastAppliedTermIndex(TermIndex.valueOf(entry.getTerm(), index));
       listener.onApplied(applied, index, bytes, startNanos);

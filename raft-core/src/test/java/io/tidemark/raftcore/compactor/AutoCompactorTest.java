@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests that a due compaction is proposed once, and retried if it fails. */
 class AutoCompactorTest {
-  private final List<ByteString> proposed = new ArrayList<>();
+  private final List<Command> proposed = new ArrayList<>();
   private CompletableFuture<ProposalResult> result = new CompletableFuture<>();
   private long revision = 110;
   private boolean isLeader = true;
@@ -28,15 +28,14 @@ class AutoCompactorTest {
           new AutoCompactor.Dependencies(
               () -> 0, () -> revision, () -> isLeader, this::propose, Runnable::run));
 
-  private CompletableFuture<ProposalResult> propose(ByteString command) {
+  private CompletableFuture<ProposalResult> propose(Command command) {
     proposed.add(command);
     result = new CompletableFuture<>();
     return result;
   }
 
-  private static ByteString compaction(long revision) {
-    return new Command.AutoCompact(CompactionRequest.newBuilder().setRevision(revision).build())
-        .encode();
+  private static Command compaction(long revision) {
+    return new Command.AutoCompact(CompactionRequest.newBuilder().setRevision(revision).build());
   }
 
   private static ProposalResult applied(CommandResult commandResult) {
@@ -67,7 +66,7 @@ class AutoCompactorTest {
     compactor.tick();
     result.complete(applied(new CommandResult.Rejected(EtcdError.COMPACTED)));
     compactor.tick();
-    ByteString ten = compaction(10);
+    Command ten = compaction(10);
     assertEquals(
         List.of(ten, ten, ten, ten), proposed, "an already compacted revision counts as success");
   }

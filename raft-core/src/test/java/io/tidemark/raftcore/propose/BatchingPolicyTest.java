@@ -4,10 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
-import io.tidemark.api.flow.ClientAccount;
 import io.tidemark.api.flow.Flow;
-import io.tidemark.api.flow.Priority;
 import io.tidemark.raftcore.config.RaftLimits;
+import io.tidemark.statemachine.command.ApplyWork;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,18 +23,18 @@ class BatchingPolicyTest {
   private final BatchingPolicy policy =
       new BatchingPolicy(
           RaftLimits.defaults(1 << 20), queue, inFlight, new WriteThrottle(Duration.ZERO));
-  private final Flow busy = new Flow(new ClientAccount("busy"), Priority.NORMAL);
-  private Flow other = new Flow(new ClientAccount("other"), Priority.NORMAL);
   private long sequence = 1;
 
-  /** What a second client proposes beside each MiB of the busy one. */
-  private long otherBytes = 100;
+  private PendingProposal proposal() {
+    return deadlines.register(
+        ByteString.EMPTY, new ApplyWork(1, 0), Flow.INTERNAL, Runnable::run, () -> false);
+  }
 
   /** Returns a batch that has just been sent. */
   private ProposalBatch entry(int commands) {
     List<PendingProposal> proposals = new ArrayList<>();
     for (int n = 0; n < commands; n++) {
-      proposals.add(deadlines.register(ByteString.EMPTY, Runnable::run));
+      proposals.add(proposal());
     }
     ProposalBatch batch = new ProposalBatch(sequence++, proposals, 0);
     batch.sentNanos = System.nanoTime();
@@ -57,7 +56,7 @@ class BatchingPolicyTest {
   @Test
   void sendsImmediatelyWithUpToTwoInFlight() {
     assertEquals(BatchingPolicy.BLOCKED, untilNext());
-    queue.add(Flow.INTERNAL, deadlines.register(ByteString.EMPTY, Runnable::run));
+    queue.add(proposal());
     assertEquals(0, untilNext());
     inFlight.add(entry(1));
     assertEquals(0, untilNext());
@@ -68,11 +67,11 @@ class BatchingPolicyTest {
   @Test
   void lingersUnderCongestion() {
     simulateCongestion(2);
-    queue.add(Flow.INTERNAL, deadlines.register(ByteString.EMPTY, Runnable::run));
+    queue.add(proposal());
     long wait = untilNext();
     assertTrue(wait > 15 * MINUTE && wait < 21 * MINUTE, () -> "waits " + wait);
     for (int n = 0; n < 63; n++) {
-      queue.add(Flow.INTERNAL, deadlines.register(ByteString.EMPTY, Runnable::run));
+      queue.add(proposal());
     }
     assertEquals(0, untilNext(), "a deep queue does not linger");
   }
@@ -83,11 +82,8 @@ class BatchingPolicyTest {
    */
   private long settledBatchBytes(long minLatencyNanos, double bytesPerNano) {
     for (int n = 0; n < 64; n++) {
-      queue.add(Flow.INTERNAL, deadlines.register(ByteString.EMPTY, Runnable::run));
+      queue.add(proposal());
     }
-    policy.onQueued(busy, 1 << 20, 0);
-    policy.onQueued(other, otherBytes, 0);
-    policy.onQueued(busy, 1 << 20, 1_000_000_000);
     for (int round = 0; round < 100; round++) {
       ProposalBatch last;
       do {
@@ -104,30 +100,22 @@ class BatchingPolicyTest {
   }
 
   @ParameterizedTest(name = "{0} ms, {1} MB/s")
-  @CsvSource({"1, 10, 262144", "1, 200, 663840", "40, 40, 600000", "1, 2000, 1048576"})
+  @CsvSource({"1, 10, 524288", "1, 200, 827680", "40, 40, 600000", "1, 2000, 1048576"})
   void bytesInFlightFollowTheBandwidthDelayProduct(long millis, double megabytes, double expected) {
     policy.onApplied(new ProposalBatch(0, List.of(), 0), millis * 1_000_000);
     assertEquals(
         expected, (double) settledBatchBytes(millis * 1_000_000, megabytes / 1000), expected / 100);
   }
 
-  @Test
-  void windowDoesNotApplyToEqualClients() {
-    otherBytes = 1 << 19;
-    assertEquals(1 << 20, settledBatchBytes(1_000_000, 0.01));
-  }
-
-  @Test
-  void windowAppliesToAnotherPriorityOfTheSameClient() {
-    other = new Flow(busy.client(), Priority.HIGH);
-    assertEquals(256 << 10, settledBatchBytes(1_000_000, 0.01));
-  }
-
-  @Test
-  void windowEndsWhenTheLightClientHasLeft() {
-    assertEquals(256 << 10, settledBatchBytes(1_000_000, 0.01));
-    policy.onQueued(busy, 1 << 20, MINUTE);
-    assertEquals(1 << 20, policy.maxBatchBytes());
+  @ParameterizedTest(name = "latency {0} ms, {1} ms in flight")
+  @CsvSource({"1, 10, true", "1, 12, false", "80, 100, true", "80, 120, false"})
+  void applyTimeInFlightFollowsTheLatency(long latencyMillis, long applyMillis, boolean sends) {
+    policy.onApplied(new ProposalBatch(0, List.of(), 0), latencyMillis * 1_000_000);
+    ProposalBatch costly = entry(1);
+    costly.applyNanos = applyMillis * 1_000_000;
+    inFlight.add(costly);
+    queue.add(proposal());
+    assertEquals(sends ? 0 : BatchingPolicy.BLOCKED, untilNext());
   }
 
   @Test
@@ -140,7 +128,7 @@ class BatchingPolicyTest {
   @Test
   void allowsOneInFlightUnderCongestion() {
     simulateCongestion(1);
-    queue.add(Flow.INTERNAL, deadlines.register(ByteString.EMPTY, Runnable::run));
+    queue.add(proposal());
     inFlight.add(entry(1));
     assertEquals(BatchingPolicy.BLOCKED, untilNext());
   }

@@ -38,6 +38,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -106,19 +107,22 @@ class ProposerTest {
   void quietClientIsNeitherRejectedNorQueuedBehindABacklog() throws Exception {
     Proposer proposer = start(Duration.ofSeconds(30));
     Flow busy = new Flow(new ClientAccount("busy"), Priority.NORMAL);
-    ByteString large = put("k".repeat(191));
+    Command large = put("k".repeat(191));
     List<SentEntry> inFlight = new ArrayList<>();
     for (int n = 0; n < 2; n++) {
-      var unused = proposer.propose(large, busy, Runnable::run);
+      var unused = proposer.propose(large, busy, Runnable::run, () -> false);
       inFlight.add(fakeLeader.next());
     }
-    while (!proposer.propose(large, busy, Runnable::run).isDone()) {
+    while (!proposer.propose(large, busy, Runnable::run, () -> false).isDone()) {
       assertTrue(proposer.stats().queuedBytes() < 9_000, "a client gets 8/9 of the queue");
     }
 
     CompletableFuture<ProposalResult> quiet =
         proposer.propose(
-            put("quiet"), new Flow(new ClientAccount("quiet"), Priority.NORMAL), Runnable::run);
+            put("quiet"),
+            new Flow(new ClientAccount("quiet"), Priority.NORMAL),
+            Runnable::run,
+            () -> false);
     inFlight.get(0).applyAndRespond(proposer);
     SentEntry next = fakeLeader.next();
     assertEquals(new Command.Put(request("quiet")), next.commandBatch.commands().get(0));
@@ -127,14 +131,44 @@ class ProposerTest {
   }
 
   @Test
+  void dropsQueuedCommandsWhoseCallersHaveCancelled() throws Exception {
+    Proposer proposer = start(Duration.ofSeconds(30));
+    var unused = proposer.propose(put("first"));
+    SentEntry first = fakeLeader.next();
+    unused = proposer.propose(put("second"));
+    SentEntry second = fakeLeader.next();
+    AtomicBoolean cancelled = new AtomicBoolean();
+    CompletableFuture<ProposalResult> dropped =
+        proposer.propose(put("dropped"), Flow.INTERNAL, Runnable::run, cancelled::get);
+    cancelled.set(true);
+    first.applyAndRespond(proposer);
+    second.applyAndRespond(proposer);
+    assertEquals(
+        new ProposalResult.NotStarted(EtcdError.TIMEOUT), dropped.get(5, TimeUnit.SECONDS));
+    assertEquals(new ProposerStats(0, 0), proposer.stats());
+    unused = proposer.propose(put("next"));
+    assertEquals(List.of(put("next")), fakeLeader.next().commandBatch.commands());
+  }
+
+  @Test
+  void onlyItsOwnUnfinishedBatchesAreInFlight() throws Exception {
+    Proposer proposer = start(Duration.ofSeconds(30));
+    var unused = proposer.propose(put("k"));
+    SentEntry entry = fakeLeader.next();
+    BatchId id = entry.commandBatch.id();
+    assertTrue(proposer.isInFlight(id));
+    assertFalse(proposer.isInFlight(new BatchId(7, id.incarnation(), id.sequence())));
+    assertFalse(proposer.isInFlight(new BatchId(id.memberId(), 1, id.sequence())));
+    entry.applyAndRespond(proposer);
+    assertFalse(proposer.isInFlight(id));
+  }
+
+  @Test
   void compactionPressureDelaysAndThenRejectsOnlyKeyWrites() throws Exception {
     Proposer proposer = start(Duration.ofMinutes(2), 100 << 20, 100 << 20);
     ProposalResult rejected = new ProposalResult.NotStarted(EtcdError.TOO_MANY_REQUESTS);
     // At about 1 MiB/s, this put delays the next for half a minute.
-    ByteString large =
-        new Command.Put(
-                PutRequest.newBuilder().setValue(ByteString.copyFrom(new byte[35 << 20])).build())
-            .encode();
+    Command large = putOfSize(35 << 20);
     proposer.setCompactionPressure(0.999);
     var unused = proposer.propose(large);
     fakeLeader.next().applyAndRespond(proposer);
@@ -148,7 +182,7 @@ class ProposerTest {
     assertEquals(List.of(compact), overtaking.commandBatch.commands());
     overtaking.applyAndRespond(proposer);
     assertDone(compacted);
-    assertEquals(new ProposerStats(1, large.size()), proposer.stats());
+    assertEquals(new ProposerStats(1, large.encode().size()), proposer.stats());
 
     proposer.setCompactionPressure(0);
     fakeLeader.next().applyAndRespond(proposer);
@@ -165,15 +199,17 @@ class ProposerTest {
           throw new RejectedExecutionException();
         };
     CompletableFuture<ProposalResult> orphan =
-        proposer.propose(put("first"), Flow.INTERNAL, stopped);
+        proposer.propose(put("first"), Flow.INTERNAL, stopped, () -> false);
     SentEntry first = fakeLeader.next();
     var unused = proposer.propose(put("second"));
     SentEntry second = fakeLeader.next();
     List<Runnable> tasks = new ArrayList<>();
     Executor loop = tasks::add;
-    CompletableFuture<ProposalResult> one = proposer.propose(put("one"), Flow.INTERNAL, loop);
+    CompletableFuture<ProposalResult> one =
+        proposer.propose(put("one"), Flow.INTERNAL, loop, () -> false);
     CompletableFuture<ProposalResult> between = proposer.propose(put("between"));
-    CompletableFuture<ProposalResult> other = proposer.propose(put("other"), Flow.INTERNAL, loop);
+    CompletableFuture<ProposalResult> other =
+        proposer.propose(put("other"), Flow.INTERNAL, loop, () -> false);
     first.applyAndRespond(proposer);
     second.applyAndRespond(proposer);
     fakeLeader.next().applyAndRespond(proposer);
@@ -288,7 +324,7 @@ class ProposerTest {
   @Test
   void appliesBackpressureWhileApplyLags() throws Exception {
     Proposer proposer = start(Duration.ofSeconds(30), 2_500);
-    ByteString command = put("k".repeat(990));
+    Command command = put("k".repeat(990));
     List<CompletableFuture<ProposalResult>> accepted = new ArrayList<>();
     List<SentEntry> unapplied = new ArrayList<>();
     for (int n = 0; n < 2; n++) {
@@ -327,13 +363,13 @@ class ProposerTest {
   void rejectsWhenQueueIsFullOrClosed() throws Exception {
     Proposer proposer = start(Duration.ofSeconds(30));
     fakeLeader.present = false;
-    ByteString large = ByteString.copyFrom(new byte[600]);
+    Command large = putOfSize(600);
     for (int n = 0; n < 40; n++) {
       var unused = proposer.propose(large);
     }
     assertEquals(
         new ProposalResult.NotStarted(EtcdError.TOO_MANY_REQUESTS),
-        proposer.propose(ByteString.copyFrom(new byte[10_001])).get(1, TimeUnit.SECONDS));
+        proposer.propose(putOfSize(10_001)).get(1, TimeUnit.SECONDS));
     proposer.close();
     assertEquals(
         new ProposalResult.NotStarted(EtcdError.STOPPED),
@@ -347,9 +383,9 @@ class ProposerTest {
     int largest = ENTRY_BYTES - EntryCodec.overheadBytes();
     assertEquals(
         new ProposalResult.NotStarted(EtcdError.REQUEST_TOO_LARGE),
-        proposer.propose(ByteString.copyFrom(new byte[largest + 1])).get(1, TimeUnit.SECONDS));
+        proposer.propose(putOfSize(largest + 1)).get(1, TimeUnit.SECONDS));
     assertEquals(new ProposerStats(0, 0), proposer.stats());
-    ByteString fits = put("").concat(ByteString.copyFrom(new byte[largest])).substring(0, largest);
+    Command fits = putOfSize(largest);
     fakeLeader.present = false;
     assertFalse(proposer.propose(fits).isDone());
     assertEquals(1, proposer.stats().commands());
@@ -420,8 +456,15 @@ class ProposerTest {
     }
   }
 
-  private static ByteString put(String key) {
-    return new Command.Put(request(key)).encode();
+  private static Command put(String key) {
+    return new Command.Put(request(key));
+  }
+
+  private static Command putOfSize(int encodedBytes) {
+    int overhead = put("k".repeat(encodedBytes)).encode().size() - encodedBytes;
+    Command put = put("k".repeat(encodedBytes - overhead));
+    assertEquals(encodedBytes, put.encode().size());
+    return put;
   }
 
   private static PutRequest request(String key) {

@@ -18,8 +18,8 @@ import java.util.function.UnaryOperator;
 
 /**
  * Proposes commands to Raft and sends their results to the client. Cancellation or an expired
- * deadline only discards the response: a proposed command is never withdrawn. Compare etcd's {@code
- * processInternalRaftRequestOnce}.
+ * deadline drops a command that is still queued; afterwards it only discards the response. Compare
+ * etcd's {@code processInternalRaftRequestOnce}.
  */
 public final class WriteHandler {
   private final Proposals proposals;
@@ -158,9 +158,10 @@ public final class WriteHandler {
     responder.failOnException(
         proposals
             .propose(
-                command.encode(),
+                command,
                 responder.flow(),
-                CallAttributes.eventLoop(responder.attributes()))
+                CallAttributes.eventLoop(responder.attributes()),
+                responder::isDone)
             .thenAccept(
                 result -> result.accept(new ResultHandler(responder, onSuccess, onRejected))));
   }

@@ -11,10 +11,12 @@ import io.tidemark.statemachine.alarm.AlarmApplier;
 import io.tidemark.statemachine.auth.AuthApplier;
 import io.tidemark.statemachine.auth.AuthInfo;
 import io.tidemark.statemachine.auth.PermissionChecker;
+import io.tidemark.statemachine.command.ApplyWork;
 import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.command.CommandResult;
 import io.tidemark.statemachine.feature.ApplyLimits;
 import io.tidemark.statemachine.feature.ClusterVersionApplier;
+import io.tidemark.statemachine.feature.FeatureLevel;
 import io.tidemark.statemachine.kv.ApplyBudget;
 import io.tidemark.statemachine.kv.KvCounters;
 import io.tidemark.statemachine.kv.KvView;
@@ -48,6 +50,7 @@ public final class CommandApplier implements Command.Visitor<CommandResult> {
    */
   private final KvView boundedView;
 
+  private final FeatureLevel level;
   private final ApplyBudget budget;
   private final LeaseTxn leases;
   private final LeaseApplier leaseApplier;
@@ -60,6 +63,12 @@ public final class CommandApplier implements Command.Visitor<CommandResult> {
   private final KvCounters counters;
   private long compactRevision;
 
+  /**
+   * Creates the applier of one entry.
+   *
+   * @param responds whether this member sends the responses. If not, those that hold several keys
+   *     are incomplete, unless the feature level stores them.
+   */
   public CommandApplier(
       long term,
       WriteTxn txn,
@@ -67,26 +76,30 @@ public final class CommandApplier implements Command.Visitor<CommandResult> {
       AuthApplier auth,
       AlarmApplier alarms,
       ClusterVersionApplier clusterVersion,
-      KvCounters counters) {
-    ApplyLimits limits = clusterVersion.version().level().limits();
+      KvCounters counters,
+      boolean responds) {
+    this.level = clusterVersion.version().level();
+    ApplyLimits limits = level.limits();
     this.clusterVersion = clusterVersion;
-    this.budget = new ApplyBudget(clusterVersion.version().level());
+    this.budget = new ApplyBudget(level);
     this.counters = counters;
     this.txn = txn;
-    this.kvView = new WriteTxnKvView(txn, Long.MAX_VALUE);
-    this.boundedView = new WriteTxnKvView(txn, limits.maxResponseBytes());
+    // Not every member reads the responses, so those reads must not count against the budget.
+    this.kvView = new WriteTxnKvView(txn, Long.MAX_VALUE, new ApplyBudget(level));
+    this.boundedView = new WriteTxnKvView(txn, limits.maxResponseBytes(), budget);
     this.leases = leases;
-    this.leaseApplier = new LeaseApplier(term, limits, leases, kvView, counters);
+    this.leaseApplier = new LeaseApplier(term, limits, leases, kvView, counters, budget);
     this.auth = auth;
     this.alarms = alarms;
     this.members = new MemberApplier(txn);
     this.policies = new PolicyApplier(txn);
-    this.kvApplier = new KvApplier(txn, kvView, leases);
+    this.kvApplier =
+        new KvApplier(txn, kvView, leases, budget, !responds && !level.storesRangeResponses());
   }
 
   /** Applies one command and completes its revision, if it changed any keys. */
   public CommandResult apply(Command command) {
-    if (txn.isFull()) {
+    if (txn.isFull() || (!budget.allowsScans() && ApplyWork.of(command).scans() > 0)) {
       return rejected(EtcdError.TOO_MANY_REQUESTS); // must be retried in a later entry
     }
     CommandResult result = applyAs(AuthInfo.ANONYMOUS, command);
@@ -114,6 +127,11 @@ public final class CommandApplier implements Command.Visitor<CommandResult> {
       }
     }
     return command.accept(this);
+  }
+
+  /** Returns whether every member has computed the same responses, so that they may be stored. */
+  public boolean hasReplicatedResponses() {
+    return level.storesRangeResponses() || !kvApplier.hasRangeResponses();
   }
 
   /** Returns the compact revision set by a command of this entry, or 0 if none did. */
@@ -165,7 +183,7 @@ public final class CommandApplier implements Command.Visitor<CommandResult> {
     if (validationError != null) {
       return rejected(validationError);
     }
-    TxnPlan plan = TxnPlan.of(command.request(), kvView);
+    TxnPlan plan = TxnPlan.of(command.request(), boundedView);
     EtcdError error = TxnValidator.validate(plan, boundedView, leases::exists, budget);
     if (error != null) {
       return rejected(error);

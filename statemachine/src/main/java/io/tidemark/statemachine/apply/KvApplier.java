@@ -8,6 +8,7 @@ import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.mvcc.WriteTxn;
 import io.tidemark.mvcc.model.KeyComparator;
 import io.tidemark.mvcc.model.KeyRange;
+import io.tidemark.statemachine.kv.ApplyBudget;
 import io.tidemark.statemachine.kv.KvView;
 import io.tidemark.statemachine.kv.RangeEvaluator;
 import io.tidemark.statemachine.kv.ResponseEncoder;
@@ -27,6 +28,9 @@ final class KvApplier implements TxnPlan.Step.Visitor<ByteString> {
   private final WriteTxn txn;
   private final KvView kvView;
   private final LeaseTxn leases;
+  private final ApplyBudget budget;
+  private final boolean omitsRangeResponses;
+  private boolean hasRangeResponses;
 
   /** The transaction that is being executed, if any. */
   private @Nullable TxnPlan running;
@@ -37,10 +41,33 @@ final class KvApplier implements TxnPlan.Step.Visitor<ByteString> {
    */
   private @Nullable SortedSet<ByteString> putKeys;
 
-  KvApplier(WriteTxn txn, KvView kvView, LeaseTxn leases) {
+  /**
+   * Creates the applier of one entry.
+   *
+   * @param omitsRangeResponses whether to leave out the responses that hold several keys
+   */
+  KvApplier(
+      WriteTxn txn,
+      KvView kvView,
+      LeaseTxn leases,
+      ApplyBudget budget,
+      boolean omitsRangeResponses) {
+    this.budget = budget;
+    this.omitsRangeResponses = omitsRangeResponses;
     this.txn = txn;
     this.kvView = kvView;
     this.leases = leases;
+  }
+
+  /** Returns whether a step has asked for several keys, whether or not they were omitted. */
+  boolean hasRangeResponses() {
+    return hasRangeResponses;
+  }
+
+  /** Records that a step asks for keys, and returns whether its response must hold them. */
+  private boolean respondsWithKeys(ByteString rangeEnd) {
+    hasRangeResponses |= !rangeEnd.isEmpty();
+    return rangeEnd.isEmpty() || !omitsRangeResponses;
   }
 
   /** Executes a transaction and returns the serialized ResponseOp of each step. */
@@ -54,7 +81,10 @@ final class KvApplier implements TxnPlan.Step.Visitor<ByteString> {
 
   @Override
   public ByteString range(RangeRequest request) {
-    return ResponseEncoder.rangeOp(RangeEvaluator.execute(request, kvView));
+    return ResponseEncoder.rangeOp(
+        respondsWithKeys(request.getRangeEnd())
+            ? RangeEvaluator.execute(request, kvView)
+            : ByteString.EMPTY);
   }
 
   @Override
@@ -95,16 +125,18 @@ final class KvApplier implements TxnPlan.Step.Visitor<ByteString> {
   ByteString applyDeleteRange(DeleteRangeRequest request) {
     KeyRange range = new KeyRange(request.getKey(), request.getRangeEnd());
     ResponseEncoder.PrevKvs previous = new ResponseEncoder.PrevKvs();
+    boolean returnsPrevious = request.getPrevKv() && respondsWithKeys(request.getRangeEnd());
     int deleted =
         txn.deleteRange(
             range,
             this::isPutByRunningTxn,
             kv -> {
               leases.reattachKey(kv.getKey(), kv.getLease(), 0);
-              if (request.getPrevKv()) {
+              if (returnsPrevious) {
                 previous.add(kv);
               }
             });
+    budget.recordScan(range.isSingle() ? 0 : deleted, 0);
     return ResponseEncoder.deleteRange(kvView.revision(), deleted, previous);
   }
 

@@ -9,6 +9,7 @@ import io.tidemark.api.etcdserverpb.LeaseRevokeResponse;
 import io.tidemark.api.etcdserverpb.ResponseHeader;
 import io.tidemark.statemachine.command.CommandResult;
 import io.tidemark.statemachine.feature.ApplyLimits;
+import io.tidemark.statemachine.kv.ApplyBudget;
 import io.tidemark.statemachine.kv.KvCounters;
 import io.tidemark.statemachine.kv.KvView;
 import io.tidemark.statemachine.lease.Lease;
@@ -29,9 +30,17 @@ final class LeaseApplier {
   private final KvView kvView;
 
   private final KvCounters counters;
+  private final ApplyBudget budget;
   private int expiredKeys;
 
-  LeaseApplier(long term, ApplyLimits limits, LeaseTxn leases, KvView kvView, KvCounters counters) {
+  LeaseApplier(
+      long term,
+      ApplyLimits limits,
+      LeaseTxn leases,
+      KvView kvView,
+      KvCounters counters,
+      ApplyBudget budget) {
+    this.budget = budget;
     this.limits = limits;
 
     this.counters = counters;
@@ -68,7 +77,9 @@ final class LeaseApplier {
     if (!leases.exists(id)) {
       return new CommandResult.Rejected(EtcdError.LEASE_NOT_FOUND);
     }
-    counters.countDeletes(leases.revoke(id, false));
+    int deleted = leases.revoke(id, false);
+    counters.countDeletes(deleted);
+    budget.recordScan(deleted, 0);
     return success(LeaseRevokeResponse.newBuilder().setHeader(header()).build().toByteString());
   }
 

@@ -6,6 +6,8 @@ import io.tidemark.mvcc.WriteTxn;
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.mvcc.model.RangeQuery;
 import io.tidemark.mvcc.model.RangeResult;
+import io.tidemark.mvcc.model.ResponseTooLargeException;
+import io.tidemark.statemachine.kv.ApplyBudget;
 import io.tidemark.statemachine.kv.KvView;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -17,9 +19,15 @@ import org.jspecify.annotations.Nullable;
 final class WriteTxnKvView implements KvView {
   private final WriteTxn txn;
   private final long maxResponseBytes;
+  private final ApplyBudget budget;
 
-  /** Creates a view whose range reads throw if the result exceeds {@code maxResponseBytes}. */
-  WriteTxnKvView(WriteTxn txn, long maxResponseBytes) {
+  /**
+   * Creates a view whose range reads throw if the result exceeds {@code maxResponseBytes}.
+   *
+   * @param budget records the reads of several keys
+   */
+  WriteTxnKvView(WriteTxn txn, long maxResponseBytes, ApplyBudget budget) {
+    this.budget = budget;
     this.txn = txn;
     this.maxResponseBytes = maxResponseBytes;
   }
@@ -47,11 +55,30 @@ final class WriteTxnKvView implements KvView {
   public RangeResult range(RangeQuery query) {
     // Halve the limit for sorted ranges: sorting buffers the rows as read, and a large row can
     // occupy twice its size.
-    return txn.range(query, query.isInKeyOrder() ? maxResponseBytes : maxResponseBytes / 2);
+    long maxBytes = query.isInKeyOrder() ? maxResponseBytes : maxResponseBytes / 2;
+    try {
+      RangeResult result = txn.range(query, maxBytes);
+      if (!query.range().isSingle()) {
+        budget.recordScan(
+            query.requiresFullScan() ? result.count() : result.size(), result.kvs().size());
+      }
+      return result;
+    } catch (ResponseTooLargeException e) {
+      budget.recordScan(0, maxBytes);
+      throw e;
+    }
   }
 
   @Override
   public void forEach(KeyRange range, Predicate<KeyValue> visitor) {
-    txn.forEach(range, 0, visitor);
+    txn.forEach(
+        range,
+        0,
+        kv -> {
+          if (!range.isSingle()) {
+            budget.recordScan(1, kv.getValue().size());
+          }
+          return visitor.test(kv);
+        });
   }
 }

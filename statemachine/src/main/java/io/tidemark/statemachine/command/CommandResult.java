@@ -3,7 +3,10 @@ package io.tidemark.statemachine.command;
 import com.google.protobuf.ByteString;
 import io.tidemark.api.errors.EtcdError;
 
-/** The result of applying one command. Identical on every member. */
+/**
+ * The result of applying one command. Identical on every member, except that a response with
+ * several keys is complete only on the member that sends it.
+ */
 public sealed interface CommandResult {
 
   <R> R accept(Visitor<R> visitor);

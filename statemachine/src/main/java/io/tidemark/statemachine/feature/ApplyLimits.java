@@ -20,6 +20,8 @@ package io.tidemark.statemachine.feature;
  * @param maxLeaseTtlSeconds the largest TTL of a lease
  * @param maxOperations the operations and compares of an entry's transactions, including nested
  *     ones. A transaction that exceeds it must be proposed again, unless it is the entry's first.
+ * @param maxVisitedKeys once an entry's scans have visited this many keys, its remaining commands
+ *     with scans must be proposed again, so that other clients' writes can go in between
  */
 public record ApplyLimits(
     long maxResponseBytes,
@@ -30,7 +32,8 @@ public record ApplyLimits(
     int maxExpiredKeys,
     int maxStoredResultBytes,
     long maxLeaseTtlSeconds,
-    int maxOperations) {
+    int maxOperations,
+    long maxVisitedKeys) {
 
   ApplyLimits withMaxLeaseTtlSeconds(long seconds) {
     return new ApplyLimits(
@@ -42,6 +45,7 @@ public record ApplyLimits(
         maxExpiredKeys,
         maxStoredResultBytes,
         seconds,
-        maxOperations);
+        maxOperations,
+        maxVisitedKeys);
   }
 }

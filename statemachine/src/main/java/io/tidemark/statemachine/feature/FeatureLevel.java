@@ -44,7 +44,8 @@ public record FeatureLevel(
               /* maxExpiredKeys= */ 2048,
               /* maxStoredResultBytes= */ 64 << 10,
               /* maxLeaseTtlSeconds= */ 9_000_000_000L,
-              /* maxOperations= */ Integer.MAX_VALUE),
+              /* maxOperations= */ Integer.MAX_VALUE,
+              /* maxVisitedKeys= */ Long.MAX_VALUE),
           /* separatesLargeValues= */ false);
 
   /**
@@ -65,7 +66,8 @@ public record FeatureLevel(
               /* maxExpiredKeys= */ 2048,
               /* maxStoredResultBytes= */ 64 << 10,
               /* maxLeaseTtlSeconds= */ 9_000_000_000L,
-              AdmissionValidator.MAX_NESTED_OPERATIONS),
+              AdmissionValidator.MAX_NESTED_OPERATIONS,
+              /* maxVisitedKeys= */ 2048),
           /* separatesLargeValues= */ true);
 
   public FeatureLevel {
@@ -89,6 +91,14 @@ public record FeatureLevel(
    */
   public boolean boundsRangesAfterWrites() {
     return number >= LEVEL_2.number;
+  }
+
+  /**
+   * Returns whether the results of an entry are stored for deduplication even if they include a
+   * read of several keys. Every member must then compute that response.
+   */
+  public boolean storesRangeResponses() {
+    return number < LEVEL_2.number;
   }
 
   /** Returns the error for a write that exceeds a limit. Level 1 does not name the cause. */

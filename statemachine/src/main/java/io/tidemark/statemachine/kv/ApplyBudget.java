@@ -6,7 +6,8 @@ import io.tidemark.statemachine.feature.FeatureLevel;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Limits the memory that applying one log entry may use. Confined to the apply thread.
+ * Limits the memory that applying one log entry may use, and the keys that it may scan. Confined to
+ * the apply thread.
  *
  * <p>Every member holds an entry's writes and responses in memory until the entry's transaction
  * commits, and replays the entry after a restart. An entry that exceeded the heap would therefore
@@ -21,6 +22,7 @@ public final class ApplyBudget {
   private final ApplyLimits limits;
   private long responseBytes;
   private long operations;
+  private long visitedKeys;
 
   public ApplyBudget(FeatureLevel level) {
     this.level = level;
@@ -29,6 +31,20 @@ public final class ApplyBudget {
 
   FeatureLevel level() {
     return level;
+  }
+
+  /**
+   * Records a scan. Only scans that every member performs may be recorded.
+   *
+   * @param bytes the size of what was read, of which each KiB counts as another key
+   */
+  public void recordScan(long keys, long bytes) {
+    visitedKeys += keys + bytes / 1024;
+  }
+
+  /** Returns whether a further command may scan, or must be proposed again. */
+  public boolean allowsScans() {
+    return visitedKeys < limits.maxVisitedKeys();
   }
 
   /** Reserves the operations of a transaction, or returns false if it must be proposed again. */

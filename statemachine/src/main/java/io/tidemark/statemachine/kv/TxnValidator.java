@@ -149,6 +149,7 @@ public final class TxnValidator implements TxnPlan.Step.Visitor<Boolean> {
     KeyRange range = query.range();
     if (!level.boundsRangesAfterWrites()
         || query.limit() == 0
+        || query.countOnly()
         || query.revision() > 0
         || range.isSingle()
         || range.isEmpty()) {
@@ -219,7 +220,7 @@ public final class TxnValidator implements TxnPlan.Step.Visitor<Boolean> {
       rangeReads++;
     }
     try {
-      responseBytes += before.range(query).kvs().size();
+      responseBytes += query.countOnly() ? 0 : before.range(query).kvs().size();
     } catch (ResponseTooLargeException e) {
       responseBytes = Long.MAX_VALUE / 2;
     }

@@ -256,9 +256,10 @@ final class LocalKvClient {
     lastAuthInfo = authorization.authInfo();
     return proposals
         .propose(
-            authorization.withAuthInfo(command).encode(),
+            authorization.withAuthInfo(command),
             requireCall().flow(),
-            CallAttributes.eventLoop(requireCall().attributes()))
+            CallAttributes.eventLoop(requireCall().attributes()),
+            () -> false) // a cancelled call still has to delete its key
         .thenCompose(
             result ->
                 usedStaleAuthState(authorization, result)

@@ -1,0 +1,153 @@
+package io.tidemark.statemachine;
+
+import static io.tidemark.statemachine.testing.TestRequests.bytes;
+import static io.tidemark.statemachine.testing.TestRequests.delete;
+import static io.tidemark.statemachine.testing.TestRequests.exists;
+import static io.tidemark.statemachine.testing.TestRequests.op;
+import static io.tidemark.statemachine.testing.TestRequests.put;
+import static io.tidemark.statemachine.testing.TestRequests.range;
+import static io.tidemark.statemachine.testing.TestRequests.rangeAt;
+import static io.tidemark.statemachine.testing.TestRequests.txn;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.ByteString;
+import io.tidemark.api.errors.EtcdError;
+import io.tidemark.api.etcdserverpb.LeaseGrantRequest;
+import io.tidemark.api.etcdserverpb.LeaseRevokeRequest;
+import io.tidemark.api.etcdserverpb.RangeRequest;
+import io.tidemark.mvcc.ReadView;
+import io.tidemark.statemachine.command.BatchId;
+import io.tidemark.statemachine.command.Command;
+import io.tidemark.statemachine.command.CommandResult;
+import io.tidemark.statemachine.command.EntryCodec;
+import io.tidemark.statemachine.feature.FeatureLevel;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** Applies commands that touch many keys on a member that responds and on one that does not. */
+final class ScanApplyTest {
+  private static final BatchId ID = new BatchId(9, 1, 1);
+  private static final Command PUT = new Command.Put(put("p", "v"));
+
+  private final StateMachineFixture responding = new StateMachineFixture();
+  private final StateMachineFixture other = new StateMachineFixture();
+
+  @AfterEach
+  void close() {
+    responding.close();
+    other.close();
+  }
+
+  private void fill(FeatureLevel level) {
+    for (StateMachineFixture member : List.of(responding, other)) {
+      if (level.number() > 1) {
+        member.apply(new Command.RaiseFeatureLevel(level.number(), level.release()));
+      }
+      member.apply(
+          new Command.LeaseGrant(LeaseGrantRequest.newBuilder().setID(7).setTTL(60).build()));
+      member.apply(
+          IntStream.range(0, (int) FeatureLevel.LEVEL_2.limits().maxVisitedKeys())
+              .<Command>mapToObj(
+                  n -> new Command.Put(put("k" + n, "v").toBuilder().setLease(7).build()))
+              .toList());
+    }
+  }
+
+  private List<CommandResult> apply(StateMachineFixture member, Command... commands) {
+    ByteString entry = EntryCodec.encode(ID, Stream.of(commands).map(Command::encode).toList());
+    return member
+        .stateMachine()
+        .apply(1, member.index() + 1, entry, member == responding)
+        .results();
+  }
+
+  private static Optional<List<CommandResult>> storedResults(StateMachineFixture member) {
+    try (ReadView view = member.store().view()) {
+      return ProposalDeduplicator.results(view, ID);
+    }
+  }
+
+  private static int responseBytes(List<CommandResult> results) {
+    return assertInstanceOf(CommandResult.Success.class, results.get(0)).response().size();
+  }
+
+  static Stream<Command> rangeResponses() {
+    return Stream.of(
+        new Command.Txn(txn(op(put("a", "v")), op(range("k1", "k11")))),
+        new Command.Txn(txn(op(txn(op(put("a", "v")), op(range("k1", "k11")))))),
+        new Command.DeleteRange(delete("k1", "k11").toBuilder().setPrevKv(true).build()));
+  }
+
+  @ParameterizedTest
+  @MethodSource("rangeResponses")
+  void onlyTheRespondingMemberComputesRangeResponses(Command command) {
+    fill(FeatureLevel.LEVEL_2);
+    assertTrue(responseBytes(apply(responding, command)) > 1000);
+    assertTrue(responseBytes(apply(other, command)) < 100);
+    assertEquals(responding.store().revision(), other.store().revision());
+    assertEquals(Optional.of(List.of()), storedResults(responding));
+    assertEquals(Optional.of(List.of()), storedResults(other));
+  }
+
+  @ParameterizedTest
+  @MethodSource("rangeResponses")
+  void levelOneStoresRangeResponsesOnEveryMember(Command command) {
+    fill(FeatureLevel.LEVEL_1);
+    List<CommandResult> results = apply(responding, command);
+    assertEquals(results, apply(other, command));
+    assertEquals(Optional.of(results), storedResults(other));
+  }
+
+  @Test
+  void singleKeyResponsesAndErrorsAreTheSameOnEveryMember() {
+    fill(FeatureLevel.LEVEL_2);
+    Command get = new Command.Txn(txn(op(put("a", "v")), op(range("k1"))));
+    Command future =
+        new Command.Txn(
+            txn(
+                op(put("b", "v")),
+                op(rangeAt("k", 1 << 20).toBuilder().setRangeEnd(bytes("l")).build())));
+    List<CommandResult> results = apply(responding, get, future);
+    assertEquals(EtcdError.FUTURE_REV, StateMachineFixture.error(results.get(1)));
+    assertEquals(results, apply(other, get, future));
+    assertEquals(Optional.of(results), storedResults(other));
+  }
+
+  static Stream<Command> longScans() {
+    RangeRequest last =
+        range("k", "l").toBuilder()
+            .setLimit(1)
+            .setSortOrder(RangeRequest.SortOrder.DESCEND)
+            .build();
+    return Stream.of(
+        new Command.Txn(txn(op(put("a", "v")), op(last))),
+        new Command.Txn(txn(op(put("a", "v")), op(range("k", "l")))),
+        new Command.Txn(
+            txn(
+                List.of(exists("k").toBuilder().setRangeEnd(bytes("l")).build()),
+                List.of(op(put("a", "v"))),
+                List.of())),
+        new Command.DeleteRange(delete("k", "l")),
+        new Command.LeaseRevoke(LeaseRevokeRequest.newBuilder().setID(7).build()));
+  }
+
+  @ParameterizedTest
+  @MethodSource("longScans")
+  void aLongScanIsTheLastScanOfItsEntry(Command scan) {
+    fill(FeatureLevel.LEVEL_2);
+    for (StateMachineFixture member : List.of(responding, other)) {
+      List<CommandResult> results = apply(member, scan, scan, PUT);
+      assertInstanceOf(CommandResult.Success.class, results.get(0));
+      assertEquals(EtcdError.TOO_MANY_REQUESTS, StateMachineFixture.error(results.get(1)));
+      assertInstanceOf(CommandResult.Success.class, results.get(2));
+    }
+  }
+}
