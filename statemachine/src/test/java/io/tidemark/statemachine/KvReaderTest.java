@@ -24,9 +24,11 @@ import io.tidemark.api.etcdserverpb.TxnResponse;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.model.CompactedException;
 import io.tidemark.mvcc.model.FutureRevisionException;
+import io.tidemark.mvcc.model.RangeResult;
 import io.tidemark.mvcc.model.RevisionException;
 import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.kv.KvCounters;
+import io.tidemark.statemachine.kv.ResponseEncoder;
 import io.tidemark.statemachine.read.KvReader;
 import io.tidemark.statemachine.read.RangeChunkIterator;
 import java.util.ArrayList;
@@ -163,10 +165,10 @@ final class KvReaderTest {
   private List<RangeResponse> stream(RangeRequest request, int chunkBytes) {
     List<RangeResponse> chunks = new ArrayList<>();
     try (ReadView view = fixture.store().view()) {
-      RangeChunkIterator stream = new RangeChunkIterator(view, request, chunkBytes);
+      RangeChunkIterator stream = new RangeChunkIterator(view, request, chunkBytes, 16 << 20);
       ByteString all = ByteString.EMPTY;
       while (stream.hasNext()) {
-        ByteString chunk = stream.next();
+        ByteString chunk = next(stream, view);
         all = all.concat(chunk);
         chunks.add(parse(chunk));
       }
@@ -180,6 +182,14 @@ final class KvReaderTest {
     }
     assertTrue(chunks.get(chunks.size() - 1).hasHeader());
     return chunks;
+  }
+
+  /** Returns the next chunk as RangeStream sends it. */
+  private static ByteString next(RangeChunkIterator stream, ReadView view) {
+    RangeResult chunk = stream.peek();
+    assertEquals(chunk, stream.peek());
+    stream.advance(chunk);
+    return stream.hasNext() ? chunk.kvs() : ResponseEncoder.range(view.revision(), chunk);
   }
 
   private static List<Integer> sizes(List<RangeResponse> chunks) {
@@ -239,12 +249,13 @@ final class KvReaderTest {
     fill(40, 1);
     long revision = fixture.store().revision();
     try (ReadView view = fixture.store().view()) {
-      RangeChunkIterator stream = new RangeChunkIterator(view, range("k", OPEN_END), 1 << 20);
-      ByteString all = stream.next();
+      RangeChunkIterator stream =
+          new RangeChunkIterator(view, range("k", OPEN_END), 1 << 20, 16 << 20);
+      ByteString all = next(stream, view);
       fixture.put("k0039", "changed");
       fixture.put("k9", "new");
       while (stream.hasNext()) {
-        all = all.concat(stream.next());
+        all = all.concat(next(stream, view));
       }
       RangeResponse merged = parse(all);
       assertEquals(40, merged.getKvsCount());
@@ -262,9 +273,9 @@ final class KvReaderTest {
   void aStreamOutOfBoundsFailsAtItsFirstChunk() {
     fixture.put("k", "1");
     try (ReadView view = fixture.store().view()) {
-      RangeChunkIterator stream = new RangeChunkIterator(view, rangeAt("k", 9), 1000);
+      RangeChunkIterator stream = new RangeChunkIterator(view, rangeAt("k", 9), 1000, 16 << 20);
       assertTrue(stream.hasNext());
-      assertThrows(FutureRevisionException.class, stream::next);
+      assertThrows(FutureRevisionException.class, stream::peek);
     }
   }
 }

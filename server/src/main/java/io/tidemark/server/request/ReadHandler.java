@@ -111,14 +111,14 @@ public final class ReadHandler {
    * Waits for a read barrier if one is needed, authorizes the call, runs {@code reader} against a
    * read view on {@code executor}, and sends the result. Does not block. {@code reader} runs again
    * on a new view, possibly on another executor, if its response is too large for this executor or
-   * is dropped under backpressure.
+   * is dropped under backpressure. It returns null if it responds to the call in another way.
    */
   public void read(
       boolean linearizable,
       Executor executor,
       RequiredPermission required,
       Responder responder,
-      Function<ReadView, CompositeMessage> reader) {
+      Function<ReadView, @Nullable CompositeMessage> reader) {
     afterReadBarrier(
         linearizable,
         executor,
@@ -135,7 +135,7 @@ public final class ReadHandler {
       Executor executor,
       RequiredPermission required,
       Responder responder,
-      Function<ReadView, CompositeMessage> reader) {
+      Function<ReadView, @Nullable CompositeMessage> reader) {
     PointRead read = new PointRead(executor, responder, required, reader);
     add(needsBarrier(linearizable, responder), read);
   }
@@ -161,7 +161,7 @@ public final class ReadHandler {
       Executor executor,
       Responder responder,
       RequiredPermission required,
-      Function<ReadView, CompositeMessage> reader)
+      Function<ReadView, @Nullable CompositeMessage> reader)
       implements PendingRead {}
 
   private record OtherRead(Executor executor, Responder responder, Runnable action)
@@ -381,7 +381,7 @@ public final class ReadHandler {
   private void readAndSend(
       RequiredPermission required,
       Responder responder,
-      Function<ReadView, CompositeMessage> reader,
+      Function<ReadView, @Nullable CompositeMessage> reader,
       long maxBytes) {
     responder.enterStage(CallStage.READ);
     CompositeMessage response;
@@ -398,7 +398,7 @@ public final class ReadHandler {
       ReadView view,
       RequiredPermission required,
       Responder responder,
-      Function<ReadView, CompositeMessage> reader,
+      Function<ReadView, @Nullable CompositeMessage> reader,
       long maxBytes) {
     boolean oversize = maxBytes == MAX_OVERSIZE_RESPONSE_BYTES;
     CompositeMessage response;
@@ -416,6 +416,9 @@ public final class ReadHandler {
       }
       rangeMetrics.recordFailure(System.nanoTime() - startNanos);
       throw e;
+    }
+    if (response == null) {
+      return null;
     }
     long elapsedNanos = System.nanoTime() - startNanos;
     rangeMetrics.recordSuccess(elapsedNanos);
@@ -449,7 +452,8 @@ public final class ReadHandler {
     }
   }
 
-  private static void submit(Executor executor, Responder responder, Runnable action) {
+  /** Queues an action as a task of the call, or fails the call if the queue is full. */
+  public static void submit(Executor executor, Responder responder, Runnable action) {
     responder.enterStage(CallStage.THREAD);
     try {
       executor.execute(responder.task(() -> runOrFail(responder, action)));

@@ -29,6 +29,10 @@ public final class CallAttributes {
   public static final Attributes.Key<ResponseLimiter.Factory> RESPONSE_LIMITERS =
       Attributes.Key.create("tidemark-response-limiters");
 
+  /** Writes a response in parts. Absent for the calls of the JSON gateway. */
+  public static final Attributes.Key<MessagePartWriter> PART_WRITER =
+      Attributes.Key.create("tidemark-part-writer");
+
   /** The account of the call's connection. Absent if the call has no network connection. */
   public static final Attributes.Key<ClientAccount> ACCOUNT =
       Attributes.Key.create("tidemark-account");

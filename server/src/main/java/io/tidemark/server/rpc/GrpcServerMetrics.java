@@ -74,6 +74,12 @@ public final class GrpcServerMetrics {
     return new CallMetrics(methodMetrics);
   }
 
+  /** Records a response that is written in parts, which gRPC does not see. */
+  void onMessageSentInParts(String methodName, long bytes) {
+    Objects.requireNonNull(byMethod.get(methodName)).sent.inc();
+    sentBytes.inc(bytes);
+  }
+
   private ClientVersionMetrics forClientVersion(@Nullable String version) {
     ClientVersionMetrics versionMetrics = byClientVersion.get(version == null ? UNKNOWN : version);
     if (versionMetrics != null) {

@@ -11,6 +11,7 @@ import io.grpc.Attributes;
 import io.grpc.HandlerRegistry;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
+import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerMethodDefinition;
@@ -88,6 +89,26 @@ public final class MethodRegistry extends HandlerRegistry {
    */
   public <ReqT extends Message> MethodRegistry add(
       MethodDescriptor<ReqT, ?> method, Parser<ReqT> parser, RequestHandler<ReqT> handler) {
+    return add(method, method.getType(), parser, handler);
+  }
+
+  /**
+   * Like {@link #add}, for a unary method whose handler may {@linkplain Responder#beginMessage send
+   * its response in parts}. gRPC is told that the method streams, which makes no difference on the
+   * wire, or it would insist on sending one message itself.
+   */
+  public <ReqT extends Message> MethodRegistry addWithLargeResponse(
+      MethodDescriptor<ReqT, ?> method, Parser<ReqT> parser, RequestHandler<ReqT> handler) {
+    return add(method, MethodType.SERVER_STREAMING, parser, handler);
+  }
+
+  private <ReqT extends Message> MethodRegistry add(
+      MethodDescriptor<ReqT, ?> method,
+      MethodType grpcType,
+      Parser<ReqT> parser,
+      RequestHandler<ReqT> handler) {
+    boolean timed =
+        method.getType() == MethodType.UNARY && SlowCallLogger.isTimed(method.getFullMethodName());
     String name = method.getFullMethodName();
     Parser<ReqT> discarding = DiscardUnknownFieldsParser.wrap(parser);
     RequestHandler<ReqT> filtered =
@@ -101,7 +122,8 @@ public final class MethodRegistry extends HandlerRegistry {
         };
     return addRaw(
         method,
-        (call, headers) -> new SingleRequestListener<>(discarding, filtered, call, headers));
+        grpcType,
+        (call, headers) -> new SingleRequestListener<>(discarding, filtered, timed, call, headers));
   }
 
   /** Registers a client-streaming or bidirectional method. Its handler must call {@link #audit}. */
@@ -110,6 +132,7 @@ public final class MethodRegistry extends HandlerRegistry {
     String name = method.getFullMethodName();
     return addRaw(
         method,
+        method.getType(),
         (call, headers) -> {
           EtcdError rejection = callFilter.check(name, headers, null);
           try {
@@ -126,10 +149,12 @@ public final class MethodRegistry extends HandlerRegistry {
   }
 
   private MethodRegistry addRaw(
-      MethodDescriptor<?, ?> method, ServerCallHandler<RawRequest, CompositeMessage> handler) {
+      MethodDescriptor<?, ?> method,
+      MethodType grpcType,
+      ServerCallHandler<RawRequest, CompositeMessage> handler) {
     MethodDescriptor<RawRequest, CompositeMessage> descriptor =
-        method.toBuilder(requestMarshaller, responseMarshaller).build();
-    grpcMetrics.register(descriptor);
+        method.toBuilder(requestMarshaller, responseMarshaller).setType(grpcType).build();
+    grpcMetrics.register(method);
     byName.put(
         descriptor.getFullMethodName(),
         ServerMethodDefinition.create(
@@ -249,17 +274,23 @@ public final class MethodRegistry extends HandlerRegistry {
       extends ServerCall.Listener<RawRequest> {
     private final Parser<ReqT> parser;
     private final RequestHandler<ReqT> handler;
+
+    /** False for streams, and for methods that are expected to block, as Lock and Campaign are. */
+    private final boolean timed;
+
     private final Responder responder;
     private @Nullable RawRequest rawRequest;
 
     SingleRequestListener(
         Parser<ReqT> parser,
         RequestHandler<ReqT> handler,
+        boolean timed,
         ServerCall<RawRequest, CompositeMessage> call,
         Metadata headers) {
       this.parser = parser;
       this.handler = handler;
-      this.responder = new Responder(call, headers, slowCallLogger, auditor);
+      this.timed = timed;
+      this.responder = new Responder(call, headers, slowCallLogger, grpcMetrics, auditor);
 
       // Request two messages, to detect a client that sends more than one.
       call.request(2);
@@ -289,7 +320,9 @@ public final class MethodRegistry extends HandlerRegistry {
             classify(responder.headers(), responder.attributes())
                 .flow(RequestKeys.firstKey(message)),
             received.bytes().size());
-        responder.onRequest(message, tracer);
+        if (timed) {
+          responder.onRequest(message, tracer);
+        }
         handler.handle(message, responder);
       } catch (InvalidMessageException e) {
         responder.fail(e.status());

@@ -1,12 +1,12 @@
 package io.tidemark.server.rpc;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import com.google.protobuf.MessageLite;
 import io.grpc.Attributes;
 import io.grpc.InternalMetadata;
 import io.grpc.Metadata;
-import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.tidemark.api.errors.EtcdError;
@@ -16,6 +16,8 @@ import io.tidemark.api.flow.Flow;
 import io.tidemark.api.flow.Priority;
 import io.tidemark.raftcore.concurrent.Futures;
 import io.tidemark.server.transport.limits.ResponseLimiter;
+import java.nio.ByteBuffer;
+import java.util.Objects;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
@@ -44,6 +46,7 @@ public final class Responder extends CallStageTimer {
   private final ServerCall<RawRequest, CompositeMessage> call;
   private final Metadata headers;
   private final SlowCallLogger slowCallLogger;
+  private final GrpcServerMetrics grpcMetrics;
   private final @Nullable CallAuditor auditor;
   private final Object lock = new Object();
 
@@ -80,6 +83,7 @@ public final class Responder extends CallStageTimer {
   private long retainedBytes = FairExecutor.TASK_OVERHEAD_BYTES;
 
   private volatile boolean done;
+  private volatile boolean partUnwritten;
   private volatile @Nullable Runnable readyCallback;
   private final AtomicReference<@Nullable Runnable> doneCallback = new AtomicReference<>();
 
@@ -87,7 +91,9 @@ public final class Responder extends CallStageTimer {
       ServerCall<RawRequest, CompositeMessage> call,
       Metadata headers,
       SlowCallLogger slowCallLogger,
+      GrpcServerMetrics grpcMetrics,
       @Nullable CallAuditor auditor) {
+    this.grpcMetrics = grpcMetrics;
     this.auditor = auditor;
     this.call = call;
     this.headers = headers;
@@ -165,16 +171,9 @@ public final class Responder extends CallStageTimer {
     flow.client().add(Usage.QUEUE_NANOS, nanos);
   }
 
-  /**
-   * Starts timing a unary call, unless its method is expected to block, as Lock and Campaign are.
-   */
+  /** Starts timing a unary call. */
   void onRequest(MessageLite message, CallTracer tracer) {
-    MethodDescriptor<?, ?> method = call.getMethodDescriptor();
-    if (method.getType() != MethodDescriptor.MethodType.UNARY
-        || !SlowCallLogger.isTimed(method.getFullMethodName())) {
-      return;
-    }
-    startTiming(tracer.start(method, headers));
+    startTiming(tracer.start(call.getMethodDescriptor(), headers));
     synchronized (lock) {
       request = message;
     }
@@ -256,6 +255,59 @@ public final class Responder extends CallStageTimer {
     }
   }
 
+  /** Returns whether the transport supports {@link #beginMessage}. */
+  public boolean canSendInParts() {
+    return attributes().get(CallAttributes.PART_WRITER) != null;
+  }
+
+  /**
+   * Starts the only response of a call whose method was registered with {@link
+   * MethodRegistry#addWithLargeResponse}. The caller then sends each {@linkplain #sendPart part}
+   * when the call {@linkplain #isReady is ready}, and after the last one {@linkplain #complete
+   * completes} it.
+   *
+   * @param size the size of the whole message
+   * @param first the first bytes of the message
+   */
+  public void beginMessage(int size, ByteString first) {
+    synchronized (lock) {
+      if (isOpen()) {
+        audit(Status.OK, CompositeMessage.of(first));
+        headersSent = true;
+        call.sendHeaders(new Metadata());
+        grpcMetrics.onMessageSentInParts(call.getMethodDescriptor().getFullMethodName(), size);
+        countSent(size);
+        // gRPC over HTTP/2, "Length-Prefixed-Message": the compression flag, and the length.
+        sendPart(
+            ByteString.copyFrom(ByteBuffer.allocate(5).put((byte) 0).putInt(size).array())
+                .concat(first));
+      }
+    }
+  }
+
+  /** Sends the next bytes of the message. The call is not ready until the socket has taken them. */
+  public void sendPart(ByteString part) {
+    synchronized (lock) {
+      if (isOpen()) {
+        partUnwritten = true;
+        limiter().onUnsent(part.size(), () -> false);
+        Objects.requireNonNull(attributes().get(CallAttributes.PART_WRITER))
+            .write(
+                headers,
+                part,
+                () -> {
+                  partUnwritten = false;
+                  notifyReady();
+                });
+      }
+    }
+  }
+
+  /** Closes the call with OK. */
+  public void complete() {
+    fail(Status.OK);
+  }
+
   public void fail(EtcdError error) {
     synchronized (lock) {
       if (error == EtcdError.TOO_MANY_REQUESTS && isOpen()) {
@@ -302,7 +354,7 @@ public final class Responder extends CallStageTimer {
 
   /** Returns whether the transport can accept more messages without excessive buffering. */
   public boolean isReady() {
-    return call.isReady();
+    return !partUnwritten && call.isReady();
   }
 
   /** Sets the action to run on the event loop each time {@link #isReady} becomes true. */
@@ -324,7 +376,7 @@ public final class Responder extends CallStageTimer {
 
   void notifyReady() {
     synchronized (lock) {
-      if (limiter != null && limiter.hasUnsent() && !closed && call.isReady()) {
+      if (limiter != null && limiter.hasUnsent() && !closed && isReady()) {
         limiter.release();
       }
     }
@@ -381,8 +433,13 @@ public final class Responder extends CallStageTimer {
       call.sendHeaders(new Metadata());
     }
     call.sendMessage(message);
-    sentBytes += message.size();
-    flow.client().add(Usage.SENT_BYTES, message.size());
+    countSent(message.size());
+  }
+
+  @GuardedBy("lock")
+  private void countSent(int bytes) {
+    sentBytes += bytes;
+    flow.client().add(Usage.SENT_BYTES, bytes);
   }
 
   @GuardedBy("lock")

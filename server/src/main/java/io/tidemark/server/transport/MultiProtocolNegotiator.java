@@ -20,6 +20,7 @@ import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.AsciiString;
 import io.tidemark.server.http.HttpHandler;
+import io.tidemark.server.rpc.CallAttributes;
 import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.transport.tls.ServerTlsContext;
 import java.util.Set;
@@ -149,6 +150,7 @@ final class MultiProtocolNegotiator implements InternalProtocolNegotiator.Protoc
     if (ssl == null) { // SslHandler already coalesces writes
       pipeline.addAfter(ctx.name(), null, new WriteCoalescingHandler());
     }
+    attributes.set(CallAttributes.PART_WRITER, new Http2PartWriter(pipeline.context(grpc), grpc));
     grpc.handleProtocolNegotiationCompleted(attributes.build(), null);
     GrpcFlowControl.openConnectionWindow(pipeline.context(grpc), grpc);
     pipeline.remove(ctx.handler());

@@ -34,6 +34,16 @@ public final class KvReader {
     return view.range(RangeEvaluator.toQuery(request));
   }
 
+  /** Returns whether a range may read all its keys, whatever its limit. */
+  public static boolean requiresFullScan(RangeRequest request) {
+    return RangeEvaluator.toQuery(request).requiresFullScan();
+  }
+
+  /** Returns whether a {@link RangeChunkIterator} can read the range in bounded memory. */
+  public static boolean canReadInChunks(RangeRequest request) {
+    return RangeEvaluator.toQuery(request).isInKeyOrder();
+  }
+
   /**
    * Executes a range and returns the serialized {@code RangeResponse}, whose header contains only
    * the view's revision.

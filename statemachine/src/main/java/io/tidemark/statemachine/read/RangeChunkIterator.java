@@ -5,6 +5,7 @@ import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.WireFormat;
 import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.api.etcdserverpb.RangeResponse;
+import io.tidemark.api.memory.MemoryBudget;
 import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.model.KeyRange;
@@ -13,34 +14,23 @@ import io.tidemark.mvcc.model.RangeResult;
 import io.tidemark.mvcc.model.ResponseTooLargeException;
 import io.tidemark.mvcc.model.SortTarget;
 import io.tidemark.statemachine.kv.RangeEvaluator;
-import io.tidemark.statemachine.kv.ResponseEncoder;
 import java.io.IOException;
-import java.util.Iterator;
 import java.util.NoSuchElementException;
 
 /**
- * Reads a range in chunks for RangeStream, all from one snapshot of the store at one revision.
+ * Reads a range in chunks, all from one snapshot of the store at one revision.
  *
- * <p>Each element is a serialized {@code RangeResponse}. Only the last one has the header, {@code
- * more} and {@code count}; merged in order, the chunks equal the unary response. The first chunk
- * has at most 10 key-value pairs, and the limit then doubles or halves to keep chunks near {@code
- * --max-request-bytes}. A range that is not sorted by key is returned as a single chunk, under the
- * size limit of a unary Range.
+ * <p>The {@code kvs} of all chunks, with {@code more} and {@code count} of the last one, equal the
+ * result of the whole range. The first chunk has at most 10 key-value pairs, and the limit then
+ * doubles or halves to keep chunks near a target size. A range that is not sorted by key is
+ * returned as a single chunk, under the size limit of a unary Range.
  *
- * <p>The request must have no revision filters and no explicit sort order other than ascending by
- * key. The caller owns the view and must keep it open until the last element. Confined to the
- * thread that owns the view; each element blocks on disk I/O.
+ * <p>The request must have no explicit sort order other than ascending by key. The caller owns the
+ * view and must keep it open until the last chunk. Confined to the thread that owns the view; each
+ * read blocks on disk I/O.
  */
-public final class RangeChunkIterator implements Iterator<ByteString> {
+public final class RangeChunkIterator {
   private static final long INITIAL_CHUNK_LIMIT = 10;
-
-  /**
-   * A chunk that exceeds this multiple of the target size (or of 1 MiB, if that is larger) is
-   * discarded and read again with fewer keys.
-   */
-  private static final long MAX_CHUNK_SIZE_FACTOR = 16;
-
-  private static final long MIB = 1 << 20;
 
   /** A single zero byte. Appending it to a key gives the key's immediate successor. */
   private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
@@ -48,6 +38,7 @@ public final class RangeChunkIterator implements Iterator<ByteString> {
   private final ReadView view;
   private final RangeQuery query;
   private final long chunkBytes;
+  private final long maxChunkBytes;
 
   private ByteString nextKey;
   private long chunkLimit = INITIAL_CHUNK_LIMIT;
@@ -60,8 +51,11 @@ public final class RangeChunkIterator implements Iterator<ByteString> {
    *
    * @param chunkBytes the target chunk size; the number of keys per chunk is adjusted when a chunk
    *     is under half or over twice this size
+   * @param maxChunkBytes the size above which a chunk is read again with fewer keys
    */
-  public RangeChunkIterator(ReadView view, RangeRequest request, int chunkBytes) {
+  public RangeChunkIterator(
+      ReadView view, RangeRequest request, int chunkBytes, long maxChunkBytes) {
+    this.maxChunkBytes = maxChunkBytes;
     this.view = view;
     this.query = RangeEvaluator.toQuery(request);
     this.chunkBytes = chunkBytes;
@@ -69,39 +63,40 @@ public final class RangeChunkIterator implements Iterator<ByteString> {
     this.remaining = query.limit() == 0 ? Long.MAX_VALUE : query.limit();
   }
 
-  @Override
   public boolean hasNext() {
     return !finished;
   }
 
   /**
-   * Reads the next chunk.
+   * Reads the next chunk without advancing, so that a caller that cannot send it yet need not keep
+   * it. Its {@code count} is that of the whole range.
    *
-   * @throws io.tidemark.mvcc.model.RevisionException on the first call, if the revision is
-   *     compacted or in the future
+   * @throws io.tidemark.mvcc.model.RevisionException if the revision is compacted or in the future
    */
-  @Override
-  public ByteString next() {
+  public RangeResult peek() {
     if (finished) {
       throw new NoSuchElementException("no more chunks");
     }
     if (query.target() != SortTarget.KEY) {
-      finished = true;
-      return ResponseEncoder.range(view.revision(), view.range(query));
+      view.limitResponseBytes(MemoryBudget.Heap.current().largestReadBytes());
+      return view.range(query);
     }
     RangeResult chunk = readChunk();
     if (count < 0) {
       count = chunk.count(); // later queries count only the rest of the range
     }
+    return new RangeResult(chunk.kvs(), chunk.size(), count, chunk.more());
+  }
+
+  /** Moves past the chunk that {@link #peek} has returned. */
+  public void advance(RangeResult chunk) {
     remaining -= chunk.size();
-    finished = query.countOnly() || !chunk.more() || remaining == 0;
-    if (finished) {
-      return ResponseEncoder.range(
-          view.revision(), new RangeResult(chunk.kvs(), chunk.size(), count, chunk.more()));
+    finished =
+        query.target() != SortTarget.KEY || query.countOnly() || !chunk.more() || remaining == 0;
+    if (!finished) {
+      nextKey = lastKey(chunk.kvs()).concat(ZERO);
+      adjustChunkLimit(chunk.kvs().size());
     }
-    nextKey = lastKey(chunk.kvs()).concat(ZERO);
-    adjustChunkLimit(chunk.kvs().size());
-    return chunk.kvs();
   }
 
   /**
@@ -111,8 +106,7 @@ public final class RangeChunkIterator implements Iterator<ByteString> {
   private RangeResult readChunk() {
     while (true) {
       // A single key-value pair is always returned, regardless of its size.
-      view.limitResponseBytes(
-          chunkLimit == 1 ? Long.MAX_VALUE : MAX_CHUNK_SIZE_FACTOR * Math.max(MIB, chunkBytes));
+      view.limitResponseBytes(chunkLimit == 1 ? Long.MAX_VALUE : maxChunkBytes);
       try {
         return view.range(chunkQuery());
       } catch (ResponseTooLargeException e) {

@@ -11,7 +11,6 @@ import io.tidemark.server.request.ReadHandler;
 import io.tidemark.server.rpc.Responder;
 import io.tidemark.statemachine.auth.AuthState;
 import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -47,15 +46,7 @@ final class AuthenticateHandler {
   }
 
   private void submitCheck(Executor executor, AuthenticateRequest request, Responder responder) {
-    try {
-      executor.execute(
-          responder.task(
-              () ->
-                  ReadHandler.runOrFail(
-                      responder, () -> checkPassword(executor, request, responder))));
-    } catch (RejectedExecutionException full) {
-      responder.fail(EtcdError.TOO_MANY_REQUESTS);
-    }
+    ReadHandler.submit(executor, responder, () -> checkPassword(executor, request, responder));
   }
 
   /**

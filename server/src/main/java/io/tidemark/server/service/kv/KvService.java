@@ -10,6 +10,7 @@ import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.api.etcdserverpb.TxnRequest;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.model.RangeResult;
+import io.tidemark.mvcc.model.ResponseTooLargeException;
 import io.tidemark.server.request.Authorizer;
 import io.tidemark.server.request.BackendQuota;
 import io.tidemark.server.request.ReadExecutors;
@@ -74,7 +75,7 @@ public final class KvService {
 
   public void register(MethodRegistry methodRegistry) {
     methodRegistry
-        .add(KVGrpc.getRangeMethod(), RangeRequest.parser(), this::range)
+        .addWithLargeResponse(KVGrpc.getRangeMethod(), RangeRequest.parser(), this::range)
         .add(KVGrpc.getRangeStreamMethod(), RangeRequest.parser(), this::rangeStream)
         .add(KVGrpc.getPutMethod(), PutRequest.parser(), this::put)
         .add(KVGrpc.getDeleteRangeMethod(), DeleteRangeRequest.parser(), this::deleteRange)
@@ -88,7 +89,8 @@ public final class KvService {
     }
     boolean linearizable = !request.getSerializable();
     RequiredPermission required = permissionChecker -> permissionChecker.checkRange(request);
-    Function<ReadView, CompositeMessage> reader = view -> rangeResponse(view, request);
+    Function<ReadView, @Nullable CompositeMessage> reader =
+        view -> rangeResponse(view, request, responder);
     if (request.getRangeEnd().isEmpty()) {
       readHandler.readKey(linearizable, readExecutors.shortReads(), required, responder, reader);
     } else {
@@ -96,8 +98,21 @@ public final class KvService {
     }
   }
 
-  private CompositeMessage rangeResponse(ReadView view, RangeRequest request) {
-    RangeResult result = KvReader.range(view, request);
+  /** Returns the response, or null if it is so large that it is sent in parts. */
+  private @Nullable CompositeMessage rangeResponse(
+      ReadView view, RangeRequest request, Responder responder) {
+    RangeResult result;
+    try {
+      result = KvReader.range(view, request);
+    } catch (ResponseTooLargeException e) {
+      if (!responder.canSendInParts() || !KvReader.canReadInChunks(request)) {
+        throw e;
+      }
+      counters.countRange();
+      ReadHandler.submit(
+          readExecutors.scans(), responder, newChunkedCall(request, responder, 0)::start);
+      return null;
+    }
     counters.countRange();
     return CompositeMessage.of(
         responseHeaders.encodeField(view.revision()),
@@ -115,16 +130,17 @@ public final class KvService {
       return;
     }
     counters.countRange();
-    RangeStreamCall call =
-        new RangeStreamCall(
-            request,
-            responder,
-            readHandler,
-            readExecutors.scans(),
-            responseHeaders,
-            streamChunkBytes);
     readHandler.afterReadBarrier(
-        !request.getSerializable(), readExecutors.scans(), responder, call::start);
+        !request.getSerializable(),
+        readExecutors.scans(),
+        responder,
+        newChunkedCall(request, responder, streamChunkBytes)::start);
+  }
+
+  private ChunkedRangeCall newChunkedCall(
+      RangeRequest request, Responder responder, int chunkBytes) {
+    return new ChunkedRangeCall(
+        request, responder, readHandler, readExecutors.scans(), responseHeaders, chunkBytes);
   }
 
   private void put(PutRequest request, Responder responder) {
@@ -184,9 +200,8 @@ public final class KvService {
 
   private Executor executorFor(RangeRequest request) {
     boolean fewKeys = request.getLimit() > 0 && request.getLimit() <= MAX_SHORT_READ_KEYS;
-    boolean byKey =
-        request.getSortTarget() == RangeRequest.SortTarget.KEY
-            && request.getSortOrder() != RangeRequest.SortOrder.DESCEND;
-    return fewKeys && byKey ? readExecutors.shortReads() : readExecutors.scans();
+    return fewKeys && !KvReader.requiresFullScan(request)
+        ? readExecutors.shortReads()
+        : readExecutors.scans();
   }
 }

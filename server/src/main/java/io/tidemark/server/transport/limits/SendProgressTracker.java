@@ -59,14 +59,17 @@ public final class SendProgressTracker extends Http2FrameListenerDecorator {
     return progress;
   }
 
-  /**
-   * Returns a byte count that grows while the client reads a gRPC call's responses. The call's
-   * HTTP/2 stream is identified by a header that this tracker appends to each request. The last
-   * value wins, so clients cannot forge it.
-   */
+  /** Returns a byte count that grows while the client reads a gRPC call's responses. */
   public LongSupplier forCall(Metadata headers) {
-    String streamId = headers.get(STREAM_ID);
-    return streamId == null ? writtenBytes : forStream(Integer.parseInt(streamId));
+    return forStream(streamId(headers));
+  }
+
+  /**
+   * Returns the ID of a gRPC call's HTTP/2 stream, from a header that this tracker appends to each
+   * request. The last value wins, so clients cannot forge it.
+   */
+  public static int streamId(Metadata headers) {
+    return Integer.parseInt(Objects.requireNonNull(headers.get(STREAM_ID)));
   }
 
   /** Returns a byte count that grows while the client reads the stream's responses. */

@@ -10,11 +10,14 @@ import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.api.etcdserverpb.RangeStreamResponse;
 import io.tidemark.mvcc.ReadView;
+import io.tidemark.mvcc.model.RangeResult;
 import io.tidemark.server.request.ReadHandler;
 import io.tidemark.server.request.ResponseHeaders;
 import io.tidemark.server.rpc.CallAttributes;
+import io.tidemark.server.rpc.CallStage;
 import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.rpc.Responder;
+import io.tidemark.server.rpc.RpcStatus;
 import io.tidemark.statemachine.read.RangeChunkIterator;
 import java.io.IOException;
 import java.util.concurrent.Executor;
@@ -24,16 +27,33 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One RangeStream call. Chunks are read one at a time on a scan thread, and only while the
+ * A range that is sent in chunks: a RangeStream call, or a Range call whose response is too large
+ * to build on the heap. Chunks are read one at a time on a scan thread, and only while the
  * transport is ready (backpressure). A call therefore holds at most one chunk in addition to what
  * the transport has buffered.
  *
+ * <p>A gRPC message starts with its length, so a Range call reads its chunks twice: to add up their
+ * sizes, and to send them as the parts of one message.
+ *
  * <p>The read view is pinned from the first chunk until the call ends. As in etcd, a compaction
- * past the call's revision fails the call at the next chunk. The call is aborted if the client
+ * past the revision of a RangeStream fails it at the next chunk. The call is aborted if the client
  * reads nothing for five minutes, because the data that it pins cannot be reclaimed.
  */
-final class RangeStreamCall {
+final class ChunkedRangeCall {
   private static final long STALL_TIMEOUT_MINUTES = 5;
+
+  /** The target size of a Range response's parts. A part may have up to twice this size. */
+  private static final int PART_BYTES = 512 * 1024;
+
+  /** A message of a RangeStream may have this multiple of its target size, or of 1 MiB. */
+  private static final long MAX_CHUNK_SIZE_FACTOR = 16;
+
+  /** What a call does with the next chunk. */
+  private enum Step {
+    SEND_MESSAGE,
+    MEASURE,
+    SEND_PART
+  }
 
   private final RangeRequest request;
   private final Responder responder;
@@ -55,7 +75,19 @@ final class RangeStreamCall {
   @GuardedBy("this")
   private boolean released;
 
-  RangeStreamCall(
+  @GuardedBy("this")
+  private Step step;
+
+  /** The size of the chunks that have been measured. */
+  @GuardedBy("this")
+  private long measuredBytes;
+
+  /**
+   * Creates the call.
+   *
+   * @param chunkBytes the target size of a RangeStream's messages, or 0 for a Range call
+   */
+  ChunkedRangeCall(
       RangeRequest request,
       Responder responder,
       ReadHandler readHandler,
@@ -68,6 +100,7 @@ final class RangeStreamCall {
     this.executor = executor;
     this.responseHeaders = responseHeaders;
     this.chunkBytes = chunkBytes;
+    this.step = chunkBytes > 0 ? Step.SEND_MESSAGE : Step.MEASURE;
     responder.setOnReadyHandler(this::scheduleNextChunk);
     responder.setOnDoneHandler(this::onCallDone);
   }
@@ -88,7 +121,7 @@ final class RangeStreamCall {
         return;
       }
       view = pinned;
-      chunks = new RangeChunkIterator(pinned, request, chunkBytes);
+      chunks = newIterator(pinned);
     }
     sendNextChunk();
   }
@@ -103,27 +136,69 @@ final class RangeStreamCall {
     if (released || source == null || pinned == null) {
       return;
     }
+    responder.enterStage(CallStage.REPLY);
     if (!responder.isReady()) {
       startStallTimer();
       return;
     }
     cancelStallTimer();
-    if (!responder.reserve(chunkBytes, this::scheduleNextChunk)) {
+    if (!source.hasNext()) { // the last part has been written
+      responder.complete();
+      release();
       return;
     }
     long revision = request.getRevision() > 0 ? request.getRevision() : pinned.revision();
-    if (readHandler.compactRevision() > revision) {
+    if (step == Step.SEND_MESSAGE && readHandler.compactRevision() > revision) {
       responder.fail(EtcdError.COMPACTED);
       return;
     }
-    ByteString chunk = source.next();
-    if (source.hasNext()) {
-      responder.sendMessage(wrapInStreamResponse(CompositeMessage.of(chunk)));
-      scheduleNextChunk();
-    } else {
-      responder.sendAndClose(wrapInStreamResponse(responseHeaders.withHeader(chunk)));
-      release();
+    RangeResult chunk = source.peek();
+    if (step != Step.MEASURE && !responder.reserve(chunk.kvs().size(), this::scheduleNextChunk)) {
+      return;
     }
+    source.advance(chunk);
+    boolean last = !source.hasNext();
+    ByteString bytes =
+        last
+            ? chunk.kvs().concat(RangeResponseSuffix.encode(chunk.more(), chunk.count()))
+            : chunk.kvs();
+    if (step == Step.SEND_PART) {
+      responder.sendPart(bytes);
+      startStallTimer();
+    } else if (step == Step.MEASURE) {
+      measure(pinned, bytes.size(), last);
+    } else if (last) {
+      responder.sendAndClose(
+          wrapInStreamResponse(
+              CompositeMessage.of(responseHeaders.encodeField(pinned.revision()), bytes)));
+      release();
+    } else {
+      responder.sendMessage(wrapInStreamResponse(CompositeMessage.of(bytes)));
+      scheduleNextChunk();
+    }
+  }
+
+  @GuardedBy("this")
+  private void measure(ReadView pinned, int bytes, boolean last) {
+    measuredBytes += bytes;
+    ByteString header = responseHeaders.encodeField(pinned.revision());
+    if (measuredBytes + header.size() > Integer.MAX_VALUE) { // the limit of protobuf
+      responder.fail(RpcStatus.RESPONSE_TOO_LARGE);
+    } else if (last) {
+      step = Step.SEND_PART;
+      chunks = newIterator(pinned);
+      responder.beginMessage((int) measuredBytes + header.size(), header);
+      startStallTimer();
+    } else {
+      scheduleNextChunk();
+    }
+  }
+
+  private RangeChunkIterator newIterator(ReadView pinned) {
+    return chunkBytes > 0
+        ? new RangeChunkIterator(
+            pinned, request, chunkBytes, MAX_CHUNK_SIZE_FACTOR * Math.max(1 << 20, chunkBytes))
+        : new RangeChunkIterator(pinned, request, PART_BYTES, 2 * PART_BYTES);
   }
 
   @GuardedBy("this")
@@ -157,11 +232,7 @@ final class RangeStreamCall {
   }
 
   private void scheduleNextChunk() {
-    try {
-      executor.execute(responder.task(() -> ReadHandler.runOrFail(responder, this::sendNextChunk)));
-    } catch (RejectedExecutionException full) {
-      responder.fail(EtcdError.TOO_MANY_REQUESTS);
-    }
+    ReadHandler.submit(executor, responder, this::sendNextChunk);
   }
 
   /**
