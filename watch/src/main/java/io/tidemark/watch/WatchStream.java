@@ -184,6 +184,11 @@ public final class WatchStream implements AutoCloseable {
     return sendQueue.bytes() > 0;
   }
 
+  /** Returns whether the queued events take memory for which other streams are waiting. */
+  public boolean delaysOtherStreams() {
+    return sendQueue.delaysWaiter();
+  }
+
   /** Closes the stream, cancels all its watchers and immediately frees the queued messages. */
   @Override
   public void close() {

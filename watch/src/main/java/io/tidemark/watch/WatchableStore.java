@@ -261,14 +261,6 @@ public final class WatchableStore implements AutoCloseable {
     return result;
   }
 
-  /**
-   * Returns whether some stream cannot queue events because the memory limit shared by all send
-   * queues is exhausted. Thread-safe.
-   */
-  public boolean isQueueBudgetExhausted() {
-    return queueBudget.hasWaiters();
-  }
-
   /** Returns the current statistics. Thread-safe. */
   public WatchStats stats() {
     int synced = counters.synced();

@@ -252,7 +252,7 @@ final class SlowWatcherTest {
     }
     assertTrue(
         harness.store.stats().queuedBytes() < 71_000, () -> harness.store.stats().toString());
-    assertTrue(harness.store.isQueueBudgetExhausted());
+    assertTrue(holders.get(0).stream().delaysOtherStreams());
     VerifyingWatchClient healthy = harness.newClient();
     healthy.create(WatchTestHarness.watch(B, 0));
     harness.runUntilIdle();
@@ -271,7 +271,7 @@ final class SlowWatcherTest {
 
     harness.checkComplete();
     assertEquals(2, healthy.watcher(0).events.size());
-    assertFalse(harness.store.isQueueBudgetExhausted());
+    assertFalse(holders.get(0).stream().delaysOtherStreams());
   }
 
   @Test

@@ -62,6 +62,10 @@ public final class ClientRegistry {
     return account != null ? account : openAnonymous();
   }
 
+  public boolean isAnonymous(ClientAccount account) {
+    return account == anonymous;
+  }
+
   private synchronized ClientAccount openAnonymous() {
     ClientAccount account = anonymous;
     if (account == null) {

@@ -98,19 +98,17 @@ public record MemoryBudget(long totalBytes, Heap heap, long networkBytes, long s
     return storeBytes - memtableBytes() * 3 / 2;
   }
 
-  /**
-   * Returns the network buffers for partially received requests. Small requests may use 50% more.
-   */
+  /** Returns the network buffers for partially received requests, without their reserve of 25%. */
   public long inboundBytes() {
     return networkBytes / 4;
   }
 
-  /** Returns the network buffers for large responses, which have 25% of spare capacity on top. */
+  /** Returns the network buffers for responses, without their reserve of 25%. */
   public long responseBytes() {
     return networkBytes / 4;
   }
 
-  /** Returns the network buffers for large watch responses. */
+  /** Returns the network buffers for watch responses, without their reserve of 25%. */
   public long watchResponseBytes() {
     return networkBytes / 8;
   }
@@ -128,9 +126,9 @@ public record MemoryBudget(long totalBytes, Heap heap, long networkBytes, long s
       return new Heap(Runtime.getRuntime().maxMemory(), ThreadCounts.current());
     }
 
-    /** Returns the limit for open calls and their headers. */
+    /** Returns the limit for open calls and their headers, without their reserve of 25%. */
     public long callBytes() {
-      return bytes * 3 / 32;
+      return bytes / 12;
     }
 
     /** Returns the limit for the commands that wait to be proposed. */
@@ -188,7 +186,7 @@ public record MemoryBudget(long totalBytes, Heap heap, long networkBytes, long s
       return bytes / 16 / (2L * readThreads());
     }
 
-    /** Returns the largest response to a read. One such response is built at a time. */
+    /** Returns the largest response that is built on the heap. One is built at a time. */
     public long largestReadBytes() {
       return bytes / 8;
     }

@@ -23,15 +23,15 @@ class MemoryBudgetTest {
         assertTrue(budget.unassignedBytes() >= 0, budget::toString);
         assertTrue(budget.blockCacheBytes() >= budget.memtableBytes(), budget::toString);
 
-        // The metrics listeners get another eighth of the limits for calls and network buffers.
-        long clients = budget.inboundBytes() * 3 / 2 + budget.responseBytes() * 5 / 4;
-        long network = clients * 9 / 8 + budget.watchResponseBytes();
+        // The metrics listeners get another sixteenth of the calls, and an eighth of the buffers.
+        long clients = budget.inboundBytes() * 5 / 4 + budget.responseBytes() * 5 / 4;
+        long network = clients * 9 / 8 + budget.watchResponseBytes() * 5 / 4;
         assertTrue(network <= budget.networkBytes() * 9 / 10, budget::toString);
 
         Heap heap = budget.heap();
         assertTrue(heap.readBytes() >= MAX_REQUEST_BYTES, budget::toString);
         long shares =
-            heap.callBytes() * 9 / 8
+            heap.callBytes() * 5 / 4 * 17 / 16
                 + heap.proposalQueueBytes(MAX_REQUEST_BYTES)
                 + heap.logSegmentBytes() * 5 / 2
                 + heap.recentWriteBytes() * 9 / 8

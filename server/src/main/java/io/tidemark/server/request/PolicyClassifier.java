@@ -17,7 +17,8 @@ import java.util.function.Supplier;
 /**
  * Classifies calls by their credentials and the policy table. With authentication enabled, each
  * user is one client, and a call can lower the priority that the policies give it but not raise it.
- * Otherwise each connection is one client, and gets the priority that it requests. Thread-safe.
+ * All calls without a user are together one client of low priority. Otherwise each connection is
+ * one client, and gets the priority that it requests. Thread-safe.
  */
 public final class PolicyClassifier implements CallClassifier {
   private final Authorizer authorizer;
@@ -36,17 +37,21 @@ public final class PolicyClassifier implements CallClassifier {
     AuthorizationResult caller = authorizer.authorize(headers, attributes, RequiredPermission.NONE);
     AuthState state = caller.state();
     String user = caller.authInfo().user();
-    ClientAccount client =
-        state.user(user) == null
-            ? CallAttributes.connectionAccount(attributes)
-            : clients.user(user, name -> state.user(name) != null);
+    boolean anonymous = state.isEnabled() && state.user(user) == null;
+    ClientAccount client = CallAttributes.connectionAccount(attributes);
+    if (state.isEnabled()) {
+      client =
+          anonymous ? clients.anonymous() : clients.user(user, name -> state.user(name) != null);
+    }
     boolean authEnabled = state.isEnabled();
     Supplier<Optional<String>> certificate = () -> CallAttributes.commonName(attributes);
     return new Classification(
         client,
         range ->
             resolve(
-                requested, policies.get().priority(user, certificate, range.key()), authEnabled));
+                requested,
+                anonymous ? Priority.LOW : policies.get().priority(user, certificate, range.key()),
+                authEnabled));
   }
 
   private static ClientOptions resolve(

@@ -71,6 +71,7 @@ final class ClientConnection extends ChannelDuplexHandler {
   private final Budget.Account watchResponses;
   private final StallDetector stallDetector;
   private @Nullable SendProgressTracker progressTracker;
+  private boolean anonymous;
   private long readBytes;
   private long submittedBytes;
 
@@ -94,10 +95,26 @@ final class ClientConnection extends ChannelDuplexHandler {
     ClientConnection connection = new ClientConnection(channel, limiters, methodRegistry);
     channel.attr(KEY).set(connection);
     channel.pipeline().addFirst(connection);
+    connection.anonymous =
+        methodRegistry.clients().isAnonymous(connection.classifyHttp(name -> null).client());
+    if (connection.anonymous) {
+      limiters.anonymousConnections().add(channel);
+    }
     var unused =
         channel
             .closeFuture()
-            .addListener(closed -> methodRegistry.clients().close(connection.client));
+            .addListener(
+                closed -> {
+                  methodRegistry.clients().close(connection.client);
+                  connection.leaveAnonymous();
+                });
+  }
+
+  private void leaveAnonymous() {
+    if (anonymous) {
+      anonymous = false;
+      limiters.anonymousConnections().remove(channel);
+    }
   }
 
   /** Returns the handler of a connection, or of the parent connection of an HTTP/2 stream. */
@@ -157,7 +174,11 @@ final class ClientConnection extends ChannelDuplexHandler {
       }
     }
     try {
-      return methodRegistry.classify(metadata, attributes).flow(ByteString.EMPTY);
+      Flow flow = methodRegistry.classify(metadata, attributes).flow(ByteString.EMPTY);
+      if (!methodRegistry.clients().isAnonymous(flow.client())) {
+        leaveAnonymous();
+      }
+      return flow;
     } catch (MethodRegistry.InvalidMessageException invalidPriority) {
       // The handler reports the error.
       return classify(
@@ -196,6 +217,13 @@ final class ClientConnection extends ChannelDuplexHandler {
     Budget budget = limiters.inboundBytes();
     return declaredBytes <= RequestAdmission.WINDOW_BYTES
         || budget.usedBytes() + declaredBytes <= budget.capacity();
+  }
+
+  /** Returns whether so few bytes of the admitted requests have arrived that others may be read. */
+  boolean mayReadAheadOfAdmission() {
+    Budget admission = limiters.requestBytes();
+    return limiters.inboundBytes().usedBytes() <= admission.capacity() / 2
+        && admission.usedBytes() <= admission.capacity();
   }
 
   /**

@@ -17,7 +17,9 @@ import org.jspecify.annotations.Nullable;
  * KiB of one have arrived, reading continues only when its whole declared size fits into {@link
  * TransportLimits#maxAdmittedBytes}, so that half-received requests cannot deadlock waiting for
  * each other's memory. That size stays counted until the response is sent, or for at most 10 s
- * after the request has arrived, which keeps the proposal queue from overflowing.
+ * after the request has arrived, which keeps the proposal queue from overflowing. While the
+ * admitted requests are mostly declared rather than received, a waiting one is read nevertheless,
+ * so that clients that declare a size and then stop sending delay no other.
  *
  * <p>Confined to the connection's event loop.
  */
@@ -62,7 +64,9 @@ final class RequestAdmission {
   /** Not null while an admitted request is arriving. */
   private StallDetector.@Nullable Transfer transfer;
 
+  private long admissionBytes;
   private boolean waiting;
+  private boolean paused;
   private @Nullable Future<?> expiry;
 
   /**
@@ -118,58 +122,73 @@ final class RequestAdmission {
 
   /** Records how many bytes of the current request have arrived. May pause the reader. */
   void onBytesReceived(long bytes, long declaredBytes) {
-    if (declaredBytes > WINDOW_BYTES && bytes >= ADMISSION_THRESHOLD_BYTES && !isReceiving()) {
+    if (declaredBytes <= WINDOW_BYTES || bytes < ADMISSION_THRESHOLD_BYTES) {
+      return;
+    }
+    if (!isReceiving()) {
       endAdmission();
       Budget.Permit permit = connection.newAdmissionPermit(flow);
       declared = permit;
-      waiting = !permit.acquire(declaredBytes, () -> admit(permit));
-      if (waiting) {
-        reader.pause();
-      } else {
+      admissionBytes = declaredBytes;
+      waiting = true;
+      if (permit.acquire(declaredBytes, () -> admit(permit))) {
         admit(permit);
       }
+    }
+    if (waiting && !paused && !connection.mayReadAheadOfAdmission()) {
+      paused = true;
+      reader.pause();
     }
   }
 
   private void admit(Budget.Permit permit) {
-    if (permit != declared) {
+    if (permit != declared || !waiting) {
       return; // the request has ended meanwhile
     }
     transfer = connection.beginReceiving(permit);
-    if (waiting) {
-      waiting = false;
+    stopWaiting();
+    reader.onAdmitted();
+  }
+
+  private void stopWaiting() {
+    waiting = false;
+    if (paused) {
+      paused = false;
       reader.resume();
     }
-    reader.onAdmitted();
   }
 
   /** Called when the last byte of a request of any size has arrived. */
   void onRequestComplete() {
-    if (waiting) {
-      endAdmission();
-      reader.resume();
-    } else if (transfer != null) {
+    if (declared == null || !isReceiving()) {
+      return;
+    }
+    declared.hold(admissionBytes);
+    stopWaiting();
+    endTransfer();
+    expiry =
+        connection
+            .channel()
+            .eventLoop()
+            .schedule(this::endAdmission, MAX_HOLD_SECONDS, TimeUnit.SECONDS);
+  }
+
+  private void endTransfer() {
+    if (transfer != null) {
       transfer.end();
       transfer = null;
-      expiry =
-          connection
-              .channel()
-              .eventLoop()
-              .schedule(this::endAdmission, MAX_HOLD_SECONDS, TimeUnit.SECONDS);
     }
   }
 
   /** Releases the declared size of the request, whose response has been sent. */
   void endAdmission() {
     waiting = false;
+    paused = false;
     if (declared != null) {
       declared.release();
       declared = null;
     }
-    if (transfer != null) {
-      transfer.end();
-      transfer = null;
-    }
+    endTransfer();
     if (expiry != null) {
       expiry.cancel(false);
       expiry = null;

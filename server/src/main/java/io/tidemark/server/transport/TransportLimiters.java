@@ -1,7 +1,9 @@
 package io.tidemark.server.transport;
 
 import io.tidemark.api.flow.ClientAccount.Usage;
+import io.tidemark.server.transport.limits.AnonymousConnections;
 import io.tidemark.server.transport.limits.Budget;
+import java.util.function.IntSupplier;
 
 /**
  * The budgets that all connections of one {@link TransportServer} share; see {@link
@@ -12,14 +14,16 @@ record TransportLimiters(
     Budget inboundBytes,
     Budget requestBytes,
     Budget responseBytes,
-    Budget watchResponseBytes) {
+    Budget watchResponseBytes,
+    AnonymousConnections anonymousConnections) {
 
-  static TransportLimiters of(TransportLimits limits) {
+  static TransportLimiters of(TransportLimits limits, IntSupplier openConnections) {
     return new TransportLimiters(
         new Budget(limits.maxCallMemoryBytes(), Usage.CALL_BYTES),
         new Budget(limits.maxInboundBytes(), Usage.INBOUND_BYTES),
         new Budget(limits.maxAdmittedBytes(), Usage.ADMITTED_BYTES),
         new Budget(limits.maxResponseBytes(), Usage.RESPONSE_BYTES),
-        new Budget(limits.maxWatchResponseBytes(), Usage.WATCH_RESPONSE_BYTES));
+        new Budget(limits.maxWatchResponseBytes(), Usage.WATCH_RESPONSE_BYTES),
+        new AnonymousConnections(() -> limits.maxConnections() - openConnections.getAsInt()));
   }
 }

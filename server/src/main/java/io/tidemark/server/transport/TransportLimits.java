@@ -58,7 +58,7 @@ public record TransportLimits(
   /** Returns reduced limits for the metrics listeners, which serve only health and metrics. */
   TransportLimits forMetricsPort() {
     return new TransportLimits(
-        maxCallMemoryBytes / 8,
+        maxCallMemoryBytes / 16,
         maxInboundBytes / 8,
         maxAdmittedBytes / 8,
         maxResponseBytes / 8,

@@ -72,7 +72,7 @@ public final class TransportServer implements AutoCloseable {
 
   private TransportServer(TransportEventLoops eventLoops, TransportConfig config) {
     this.eventLoops = eventLoops;
-    this.limiters = TransportLimiters.of(config.limits());
+    this.limiters = TransportLimiters.of(config.limits(), connections::size);
     String listener = config.listenUrls().isEmpty() ? "metrics" : "client";
     this.quota = new ConnectionQuota(listener, config.limits().maxConnections());
     this.limiter = new ConnectionLimiter(quota);

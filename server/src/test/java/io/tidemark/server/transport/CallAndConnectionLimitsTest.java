@@ -19,12 +19,15 @@ import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the limits on the memory of open calls and on the number of connections. */
 @Timeout(30)
@@ -332,6 +335,73 @@ final class CallAndConnectionLimitsTest {
         readUntil(fourth, "hello []");
       }
     }
+  }
+
+  @Test
+  void connectionsWithoutAUserReplaceEachOtherAndLockNoUserOut() throws Exception {
+    server.close();
+    server =
+        TestTransportServer.open(
+            TestTransportServer.limits(1 << 20, 1 << 20, 9), TransportConfig.Timeouts.defaults());
+    server.authEnabled = true;
+    List<Socket> sockets = new ArrayList<>();
+    try (Socket early = connect()) {
+      get(early, "Authorization: root\r\n");
+      for (int i = 0; i < 30; i++) {
+        sockets.add(connect());
+        get(sockets.get(i), "");
+        if (i >= 6) {
+          assertEquals(-1, sockets.get(i - 6).getInputStream().read());
+        }
+        while (server.transport.connectionCount() > 7) {
+          Thread.onSpinWait();
+        }
+      }
+      sockets.add(connect());
+      get(sockets.get(30), "Authorization: root\r\n");
+      get(sockets.get(30), "Authorization: root\r\n");
+      get(early, "Authorization: root\r\n");
+    } finally {
+      for (Socket socket : sockets) {
+        socket.close();
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void streamsOfOneClientOverManyConnectionsLeaveRoomForAnother(boolean loggedIn) throws Exception {
+    server.close();
+    server =
+        TestTransportServer.open(
+            TestTransportServer.limits(MAX_BYTES + 1000, 1 << 20, 100),
+            TransportConfig.Timeouts.defaults());
+    server.authEnabled = true;
+    List<Http2FrameClient> clients = new ArrayList<>();
+    try {
+      for (int i = 0; i <= 2 * MAX_CALLS; i++) {
+        Http2Headers headers = headers(STREAM, "application/grpc");
+        if (i == 2 * MAX_CALLS) {
+          assertEquals(MAX_CALLS, server.streams.size());
+          headers.add("authorization", "root");
+        } else if (loggedIn) {
+          headers.add("authorization", "noisy");
+        }
+        clients.add(Http2FrameClient.connect(server));
+        clients.get(i).openStream(1, headers);
+        clients.get(i).read(Http2FrameClient.HEADERS);
+      }
+      assertEquals(MAX_CALLS + 1, server.streams.size());
+    } finally {
+      for (Http2FrameClient client : clients) {
+        client.close();
+      }
+    }
+  }
+
+  private static void get(Socket socket, String header) throws Exception {
+    send(socket, "GET /hello HTTP/1.1\r\nHost: a\r\n" + header + "\r\n");
+    readUntil(socket, "hello []");
   }
 
   private Socket connect() throws Exception {

@@ -30,7 +30,7 @@ final class PipelinedRequestsTest {
 
   private final List<String> handledPaths = new ArrayList<>();
   private final TransportLimiters limiters =
-      TransportLimiters.of(TestTransportServer.limits(1 << 20, 1 << 20, 1));
+      TransportLimiters.of(TestTransportServer.limits(1 << 20, 1 << 20, 1), () -> 1);
   private final EmbeddedChannel channel = new EmbeddedChannel();
 
   PipelinedRequestsTest() {

@@ -14,10 +14,12 @@ import io.grpc.Status;
 import io.grpc.netty.GrpcSslContexts;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.protobuf.lite.ProtoLiteUtils;
+import io.tidemark.api.flow.ClientRegistry;
 import io.tidemark.api.memory.MemoryBudget;
 import io.tidemark.clusterconfig.tls.TlsConfig;
 import io.tidemark.server.http.ServerHttpRequest;
 import io.tidemark.server.http.ServerHttpResponse;
+import io.tidemark.server.rpc.CallClassifier;
 import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.rpc.RawRequest;
@@ -82,6 +84,9 @@ final class TestTransportServer implements AutoCloseable {
   final AtomicLong floodBytes = new AtomicLong();
   final TransportServer transport;
 
+  /** Whether a call's client is the user that its {@code authorization} header names. */
+  volatile boolean authEnabled;
+
   /** The server side of one ECHO_STREAM call. */
   static final class OpenStream extends ServerCall.Listener<RawRequest> {
     final ServerCall<RawRequest, CompositeMessage> call;
@@ -130,6 +135,18 @@ final class TestTransportServer implements AutoCloseable {
             .add(NEVER, BytesValue.parser(), (request, responder) -> pendingReplies.add(responder))
             .addClientStreaming(ECHO_STREAM, (call, headers) -> openStream(call))
             .addClientStreaming(FLOOD, (call, headers) -> new Flood(call));
+    methodRegistry.setClassifier(
+        (headers, attributes, requested) -> {
+          if (!authEnabled) {
+            return CallClassifier.BY_CONNECTION.classify(headers, attributes, requested);
+          }
+          String user =
+              headers.get(Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER));
+          ClientRegistry clients = methodRegistry.clients();
+          return new CallClassifier.Classification(
+              user == null ? clients.anonymous() : clients.user(user, name -> true),
+              range -> requested);
+        });
     transport = TransportServer.open(config, methodRegistry, this::handleHttp);
   }
 

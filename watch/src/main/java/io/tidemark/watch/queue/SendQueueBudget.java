@@ -24,9 +24,6 @@ public final class SendQueueBudget {
   private final AtomicLong bytes = new AtomicLong();
   private final AtomicLong events = new AtomicLong();
 
-  /** The heap bytes of events that are held back for coalescing. */
-  private final AtomicLong heldBytes = new AtomicLong();
-
   /**
    * The callbacks of each client's blocked streams, at most one per stream. A set is never empty,
    * and changes only within a compute method of the map.
@@ -40,15 +37,6 @@ public final class SendQueueBudget {
   boolean fits(ClientAccount client, long additionalBytes, long additionalEvents) {
     return isWithinShare(
         client, maxBytes - heapBytes() - additionalBytes - EVENT_OVERHEAD_BYTES * additionalEvents);
-  }
-
-  /**
-   * Returns whether a client may hold back more events. They get only the first half of the budget,
-   * so that they cannot block events that are ready to be sent.
-   */
-  boolean mayHold(ClientAccount client, long additionalHeapBytes) {
-    return additionalHeapBytes <= 0
-        || isWithinShare(client, maxBytes / 2 - heapBytes() - additionalHeapBytes);
   }
 
   /**
@@ -101,8 +89,14 @@ public final class SendQueueBudget {
         });
   }
 
+  /** Returns whether a stream is blocked whose client has queued no more than this one. */
+  boolean delaysWaiter(ClientAccount client) {
+    long held = client.get(Usage.WATCH_QUEUE_BYTES);
+    return waiters.keySet().stream().anyMatch(other -> other.get(Usage.WATCH_QUEUE_BYTES) <= held);
+  }
+
   /** Returns whether any stream is blocked on the budget. */
-  public boolean hasWaiters() {
+  boolean hasWaiters() {
     return !waiters.isEmpty();
   }
 
@@ -123,12 +117,7 @@ public final class SendQueueBudget {
   }
 
   private long heapBytes() {
-    return bytes.get() + EVENT_OVERHEAD_BYTES * events.get() + heldBytes.get();
-  }
-
-  void addHeld(ClientAccount client, long additionalHeapBytes) {
-    client.add(Usage.WATCH_QUEUE_BYTES, additionalHeapBytes);
-    heldBytes.addAndGet(additionalHeapBytes);
+    return bytes.get() + EVENT_OVERHEAD_BYTES * events.get();
   }
 
   void add(ClientAccount client, long additionalBytes, long additionalEvents) {

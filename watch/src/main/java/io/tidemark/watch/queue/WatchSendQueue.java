@@ -295,6 +295,11 @@ public final class WatchSendQueue {
     budget.notifyWaiters();
   }
 
+  /** Returns whether this queue holds memory for which another stream is waiting. */
+  public synchronized boolean delaysWaiter() {
+    return lane.bytes() > 0 && budget.delaysWaiter(lane.client);
+  }
+
   public synchronized int controlMessageCount() {
     return control.size();
   }

@@ -253,7 +253,7 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
     // asynchronously, so an earlier message may have filled the transport since.
     boolean notReady = !closed && !call.isReady();
     if (notReady) {
-      limiter.onUnsent(lastSize, this::fillsSendQueues);
+      limiter.onUnsent(lastSize, stream::delaysOtherStreams);
     } else if (!closed && !awaitsCapacity) {
       limiter.release();
     }
@@ -267,13 +267,6 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
   private boolean acquire(long bytes) {
     awaitsCapacity = bytes > WatchLimits.SMALL_BATCH_BYTES && !limiter.acquire(bytes, onCapacity);
     return !awaitsCapacity;
-  }
-
-  /**
-   * Returns whether this stream's queued events take memory for which other streams are waiting.
-   */
-  private boolean fillsSendQueues() {
-    return service.isQueueBudgetExhausted() && stream.hasQueuedEvents();
   }
 
   /**

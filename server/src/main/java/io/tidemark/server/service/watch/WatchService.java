@@ -124,11 +124,6 @@ public final class WatchService implements AutoCloseable {
     return methodRegistry;
   }
 
-  /** Returns whether a stream is waiting for the memory that all send queues share. */
-  boolean isQueueBudgetExhausted() {
-    return watchableStore.isQueueBudgetExhausted();
-  }
-
   private WatchSendScheduler schedulerFor(ScheduledExecutorService eventLoop) {
     return schedulers.computeIfAbsent(eventLoop, key -> new WatchSendScheduler(key, encoder));
   }

@@ -5,6 +5,7 @@ import static io.tidemark.api.flow.Priority.HIGH;
 import static io.tidemark.api.flow.Priority.LOW;
 import static io.tidemark.api.flow.Priority.NORMAL;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import com.google.gson.JsonObject;
@@ -157,8 +158,12 @@ final class PolicyServiceTest {
       assertEquals(List.of(HIGH, HIGH, NORMAL, LOW), priorities(classifier, app, "k"));
       assertEquals(List.of(HIGH, HIGH, NORMAL, LOW), priorities(classifier, app, "e/k"));
       assertEquals(
-          List.of(NORMAL, NORMAL, NORMAL, LOW),
-          priorities(classifier, headers("token", "forged"), "k"));
+          List.of(LOW, LOW, LOW, LOW), priorities(classifier, headers("token", "forged"), "k"));
+      assertSame(
+          classifier.classify(new Metadata(), Attributes.EMPTY, ClientOptions.NONE).client(),
+          classifier
+              .classify(headers("token", "forged"), Attributes.EMPTY, ClientOptions.NONE)
+              .client());
     }
   }
 

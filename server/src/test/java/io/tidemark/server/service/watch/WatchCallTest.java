@@ -374,7 +374,7 @@ final class WatchCallTest {
     stalled.forEach(call -> call.clientReading = false);
     put("a", MIB);
     loop.runAll();
-    assertTrue(store.isQueueBudgetExhausted());
+    assertTrue(store.stats().victims() > 0);
     runStallChecks();
     stalled.forEach(call -> assertTrue(call.isCancelled()));
   }

@@ -1,0 +1,43 @@
+package io.tidemark.server.transport.limits;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.netty.channel.Channel;
+import io.tidemark.api.flow.Priority;
+import java.util.Iterator;
+import java.util.LinkedHashSet;
+import java.util.Set;
+import java.util.function.IntSupplier;
+
+/**
+ * The connections that were opened while authentication was enabled, and on which no user has made
+ * a call. Together they get the share of a low priority client of the limit on connections. Beyond
+ * it, each new one replaces the oldest, so that clients without credentials cannot lock out those
+ * that have some. Thread-safe.
+ */
+public final class AnonymousConnections {
+  private final IntSupplier freeConnections;
+
+  @GuardedBy("this")
+  private final Set<Channel> oldestFirst = new LinkedHashSet<>();
+
+  public AnonymousConnections(IntSupplier freeConnections) {
+    this.freeConnections = freeConnections;
+  }
+
+  /** Adds a new connection, which must be {@linkplain #remove removed} when it closes. */
+  public synchronized void add(Channel connection) {
+    Iterator<Channel> candidates = oldestFirst.iterator();
+    if (candidates.hasNext()
+        && !Priority.LOW.isWithinShare(oldestFirst.size(), freeConnections.getAsInt())) {
+      Channel oldest = candidates.next();
+      candidates.remove();
+      // Bypass the pipeline, because the HTTP/2 handler would wait for open streams to finish.
+      oldest.eventLoop().execute(() -> oldest.unsafe().close(oldest.voidPromise()));
+    }
+    oldestFirst.add(connection);
+  }
+
+  public synchronized void remove(Channel connection) {
+    oldestFirst.remove(connection);
+  }
+}
