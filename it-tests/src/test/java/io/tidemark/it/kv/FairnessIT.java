@@ -1,212 +1,400 @@
 package io.tidemark.it.kv;
 
-import static org.junit.jupiter.api.Assertions.assertEquals;
+import static com.google.protobuf.ByteString.copyFromUtf8;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assertions.fail;
 
-import com.google.common.util.concurrent.ListenableFuture;
-import com.google.protobuf.ByteString;
-import com.google.protobuf.UnsafeByteOperations;
-import io.grpc.Channel;
-import io.grpc.ClientInterceptors;
-import io.grpc.Metadata;
-import io.grpc.Status;
-import io.grpc.stub.MetadataUtils;
-import io.tidemark.api.errors.EtcdError;
+import io.tidemark.api.authpb.Permission;
 import io.tidemark.api.etcdserverpb.AuthEnableRequest;
-import io.tidemark.api.etcdserverpb.AuthGrpc;
+import io.tidemark.api.etcdserverpb.AuthRoleAddRequest;
+import io.tidemark.api.etcdserverpb.AuthRoleGrantPermissionRequest;
 import io.tidemark.api.etcdserverpb.AuthUserAddRequest;
 import io.tidemark.api.etcdserverpb.AuthUserGrantRoleRequest;
 import io.tidemark.api.etcdserverpb.AuthenticateRequest;
-import io.tidemark.api.etcdserverpb.KVGrpc;
-import io.tidemark.api.etcdserverpb.PutRequest;
-import io.tidemark.api.etcdserverpb.RangeRequest;
-import io.tidemark.api.etcdserverpb.TxnRequest;
+import io.tidemark.api.etcdserverpb.LeaseGrantRequest;
+import io.tidemark.api.etcdserverpb.StatusResponse;
+import io.tidemark.it.support.ClustersExtension;
+import io.tidemark.it.support.RequiresEtcd37;
 import io.tidemark.it.support.ResourceIntensive;
 import io.tidemark.tools.client.MemberClient;
-import io.tidemark.tools.client.MemberMetrics;
 import io.tidemark.tools.harness.ClusterSpec;
 import io.tidemark.tools.harness.ProcessCluster;
-import io.tidemark.tools.process.PortAllocator;
-import java.net.URI;
+import io.tidemark.tools.process.Await;
+import io.tidemark.tools.process.MemberProcess;
+import io.tidemark.tools.process.MemberSpec;
+import io.tidemark.tools.process.Product;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
-import java.util.Set;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.LongAdder;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.api.TestFactory;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.function.ThrowingConsumer;
 
 /**
- * Tests that a client that exhausts a queue or a memory budget of a small member gets all the
- * rejections, and another client none.
+ * Runs every {@link Attacker}, with and without a login, against the leader of three members that
+ * have the Helm chart's 1 GiB. Meanwhile, every {@link Victim} uses the leader and a follower.
+ *
+ * <p>{@code -Dfairness.attackers=scans,idle-streams} selects rows, and {@code -Dfairness.rounds}
+ * sets the samples per cell of the comparison with etcd.
  */
-@Tag("long")
 @ResourceIntensive
-@Timeout(value = 5, unit = TimeUnit.MINUTES)
 final class FairnessIT {
-  private static final int QUIET_ROUNDS = 100;
-  private static final Metadata.Key<String> TOKEN =
-      Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
+  private static final int LONG_ROUNDS = Integer.getInteger("fairness.rounds", 200);
+  private static final Schedule SHORT = new Schedule(3, 12, 50);
+  private static final Schedule LONG = new Schedule(3 * LONG_ROUNDS, LONG_ROUNDS, 100);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
-  /** What the noisy client repeats, and over how many concurrent calls. */
-  enum Load {
-    LARGE_PUTS(600),
-    SMALL_PUTS(3000),
-    TINY_PUTS(8000),
-    POINT_READS(8000),
-    SCANS(3000);
+  @RegisterExtension final ClustersExtension clusters = ClustersExtension.perTest();
 
-    final int concurrency;
-
-    Load(int concurrency) {
-      this.concurrency = concurrency;
-    }
+  @TestFactory
+  Stream<DynamicTest> victimsGetNoError() throws Exception {
+    Target tidemark = new Target(Product.TIDEMARK, MemberProcess.JVM_FLAGS, SHORT);
+    return forEachRow(
+        row -> {
+          List<String> failures = new ArrayList<>();
+          tidemark.measure(row, failures);
+          assertNone(row, failures);
+        });
   }
 
-  private final Map<String, LongAdder> noisyErrors = new ConcurrentHashMap<>();
-  private final CountDownLatch rejected = new CountDownLatch(1);
-  private volatile boolean stopped;
-
-  @ParameterizedTest
-  @EnumSource
-  void oneConnectionCannotShutOutAnother(Load load) throws Exception {
-    try (ProcessCluster cluster = ClusterSpec.of(1).flags("--memory-bytes=536870912").start();
-        MemberClient noisy = MemberClient.connect(cluster.member(0).spec().clientUrl().getPort())) {
-      run(load, List.of(noisy.channel()), cluster.client(0));
-      assertTrue(
-          cluster.metrics(0).get("tidemark_client_rejections_total{client=\"127.0.0.1\"}") > 0);
-    }
-  }
-
-  @ParameterizedTest
-  @EnumSource(names = {"SMALL_PUTS", "SCANS"})
-  void userGetsOneShareOverManyConnections(Load load) throws Exception {
-    List<MemberClient> connections = new ArrayList<>();
-    URI metricsUrl = URI.create("http://127.0.0.1:" + PortAllocator.allocate());
-    try (ProcessCluster cluster =
-        ClusterSpec.of(1)
-            .flags("--memory-bytes=536870912", "--listen-metrics-urls=" + metricsUrl)
-            .start()) {
-      AuthGrpc.AuthBlockingStub auth = cluster.client(0).auth();
-      for (String user : List.of("root", "noisy")) {
-        var added =
-            auth.userAdd(
-                AuthUserAddRequest.newBuilder().setName(user).setPassword("secret").build());
-        var granted =
-            auth.userGrantRole(
-                AuthUserGrantRoleRequest.newBuilder().setUser(user).setRole("root").build());
-      }
-      var enabled = auth.authEnable(AuthEnableRequest.getDefaultInstance());
-      Metadata token = new Metadata();
-      token.put(
-          TOKEN,
-          auth.authenticate(
-                  AuthenticateRequest.newBuilder().setName("noisy").setPassword("secret").build())
-              .getToken());
-      List<Channel> channels = new ArrayList<>();
-      for (int i = 0; i < 200; i++) {
-        connections.add(MemberClient.connect(cluster.member(0).spec().clientUrl().getPort()));
-        channels.add(
-            ClientInterceptors.intercept(
-                connections.get(i).channel(), MetadataUtils.newAttachHeadersInterceptor(token)));
-        var first =
-            KVGrpc.newBlockingStub(channels.get(i))
-                .range(RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("k")).build());
-      }
-      run(load, channels, cluster.client(0).login("root", "secret"));
-      MemberMetrics metrics = MemberMetrics.of(metricsUrl);
-      assertTrue(metrics.get("tidemark_client_rejections_total{client=\"user:noisy\"}") > 0);
-      assertEquals(0, metrics.get("tidemark_client_rejections_total{client=\"user:root\"}"));
-    } finally {
-      connections.forEach(MemberClient::close);
-    }
-  }
-
-  private void run(Load load, List<Channel> channels, MemberClient quiet)
-      throws InterruptedException {
-    for (int i = 0; i < 20; i++) {
-      TxnRequest.Builder fill = TxnRequest.newBuilder();
-      for (int key = 0; key < 100; key++) {
-        fill.addSuccessBuilder()
-            .getRequestPutBuilder()
-            .setKey(ByteString.copyFromUtf8("scan/" + i + "/" + key));
-      }
-      quiet.txn(fill.build()).orThrow();
-    }
-    try {
-      for (int i = 0; i < load.concurrency; i++) {
-        repeat(load, KVGrpc.newFutureStub(channels.get(i % channels.size())));
-      }
-      rejected.await();
-      long slowestNanos = 0;
-      for (int i = 0; i < QUIET_ROUNDS; i++) {
-        long startNanos = System.nanoTime();
-        quiet.put("quiet", "v" + i).orThrow();
-        assertEquals("v" + i, quiet.get("quiet").orThrow().getKvs(0).getValue().toStringUtf8());
-        assertEquals(2000, quiet.range(scan()).orThrow().getCount());
-        slowestNanos = Math.max(slowestNanos, System.nanoTime() - startNanos);
-      }
-      System.out.println(
-          load + ": slowest round " + slowestNanos / 1_000_000 + " ms; " + noisyErrors);
-      assertEquals(Set.of(EtcdError.TOO_MANY_REQUESTS.message()), noisyErrors.keySet());
-    } finally {
-      stopped = true;
-    }
-  }
-
-  private static String describe(Status status) {
-    return status.getDescription() + (status.getCause() == null ? "" : ": " + status.getCause());
-  }
-
-  private static RangeRequest scan() {
-    return RangeRequest.newBuilder()
-        .setKey(ByteString.copyFromUtf8("scan/"))
-        .setRangeEnd(ByteString.copyFromUtf8("scan0"))
-        .setSortTarget(RangeRequest.SortTarget.MOD)
-        .setLimit(1)
-        .build();
-  }
-
-  private static PutRequest put(int valueBytes) {
-    return PutRequest.newBuilder()
-        .setKey(ByteString.copyFromUtf8("noisy"))
-        .setValue(UnsafeByteOperations.unsafeWrap(new byte[valueBytes]))
-        .build();
-  }
-
-  private void repeat(Load load, KVGrpc.KVFutureStub kv) {
-    if (stopped) {
-      return;
-    }
-    ListenableFuture<?> call =
-        switch (load) {
-          case LARGE_PUTS -> kv.put(put(100_000));
-          case SMALL_PUTS -> kv.put(put(30_000));
-          case TINY_PUTS -> kv.put(put(1));
-          case POINT_READS ->
-              kv.range(RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("k")).build());
-          case SCANS -> kv.range(scan());
-        };
-    call.addListener(
-        () -> {
-          try {
-            call.get();
-            repeat(load, kv);
-          } catch (ExecutionException | InterruptedException e) {
-            noisyErrors
-                .computeIfAbsent(describe(Status.fromThrowable(e)), absent -> new LongAdder())
-                .increment();
-            rejected.countDown();
-            CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS).execute(() -> repeat(load, kv));
+  @TestFactory
+  @Tag("long")
+  @RequiresEtcd37
+  Stream<DynamicTest> victimsAreNoSlowerThanOnEtcd() throws Exception {
+    // Latencies are compared with the JVM flags of production.
+    Target tidemark = new Target(Product.TIDEMARK, "", LONG);
+    Target etcd = new Target(Product.ETCD, "", LONG);
+    Path report = Product.repositoryRoot().resolve("it-tests/target/fairness.txt");
+    String columns = "%-31s %-25s %26s %26s%n";
+    String header =
+        columns.formatted(
+            "attacker", "victim", "Tidemark p50/p99 ms/errors", "etcd p50/p99 ms/errors");
+    Files.writeString(report, header);
+    return forEachRow(
+        row -> {
+          List<String> failures = new ArrayList<>();
+          List<Cell> actual = tidemark.measure(row, failures);
+          List<Cell> reference = etcd.measure(row, failures);
+          StringBuilder table = new StringBuilder();
+          for (int i = 0; i < actual.size(); i++) {
+            Cell cell = actual.get(i);
+            table.append(columns.formatted(row, cell.name, cell, reference.get(i)));
+            double p99 = cell.millis(99);
+            double limit = reference.get(i).millis(99);
+            if (p99 > limit) {
+              failures.add(
+                  "%s: p99 of %.1f ms, etcd's is %.1f ms".formatted(cell.name, p99, limit));
+            }
           }
-        },
-        Runnable::run);
+          System.out.print(header + table);
+          Files.writeString(report, table, StandardOpenOption.APPEND);
+          assertNone(row, failures);
+        });
+  }
+
+  private static Stream<DynamicTest> forEachRow(ThrowingConsumer<Row> test) {
+    String selected = System.getProperty("fairness.attackers", "");
+    Stream<Attacker> attackers =
+        selected.isEmpty()
+            ? Arrays.stream(Attacker.values())
+            : Arrays.stream(selected.toUpperCase(Locale.ROOT).replace('-', '_').split(",", -1))
+                .map(Attacker::valueOf);
+    return DynamicTest.stream(
+        attackers.flatMap(attacker -> Stream.of(new Row(attacker, true), new Row(attacker, false))),
+        Row::toString,
+        test);
+  }
+
+  private static void assertNone(Row row, List<String> failures) {
+    if (!failures.isEmpty()) {
+      fail(row + ":\n  " + String.join("\n  ", failures));
+    }
+  }
+
+  /** In one round, every victim takes one sample. */
+  private record Schedule(int warmUpRounds, int rounds, long periodMillis) {}
+
+  private record Row(Attacker attacker, boolean loggedIn) {
+    @Override
+    public String toString() {
+      return attacker + (loggedIn ? " with login" : " without login");
+    }
+  }
+
+  /** The samples of one victim on one member. Thread-safe. */
+  private static final class Cell {
+    final String name;
+    final Victim victim;
+    final Victim.Session session;
+    final Queue<Long> nanos = new ConcurrentLinkedQueue<>();
+    final Queue<String> errors = new ConcurrentLinkedQueue<>();
+
+    Cell(Victim victim, String member, Victim.Session session) {
+      this.name = victim + ", " + member;
+      this.victim = victim;
+      this.session = session;
+    }
+
+    /**
+     * Takes a sample. A failure counts as a timeout, so that failing fast does not lower the p99.
+     */
+    void sample(int round) {
+      long start = System.nanoTime();
+      try {
+        victim.run(session, round);
+        nanos.add(System.nanoTime() - start);
+      } catch (Exception | AssertionError e) {
+        errors.add("round %d: %.160s".formatted(round, e.toString().replace('\n', ' ')));
+        nanos.add(Math.max(System.nanoTime() - start, Victim.TIMEOUT.toNanos()));
+      }
+    }
+
+    double millis(int percentile) {
+      List<Long> sorted = nanos.stream().sorted().toList();
+      return sorted.get((sorted.size() * percentile - 1) / 100) / 1e6;
+    }
+
+    @Override
+    public String toString() {
+      return "%8.1f %8.1f %6d".formatted(millis(50), millis(99), errors.size());
+    }
+  }
+
+  /** A cluster with authentication and the keys of both users, which all rows share. */
+  private final class Target {
+    private final ProcessCluster cluster;
+    private final Schedule schedule;
+    private final String rootToken;
+    private final String attackerToken;
+    private final String victimToken;
+    private final long lease;
+
+    Target(Product product, String jvmFlags, Schedule schedule) throws Exception {
+      this.schedule = schedule;
+      ClusterSpec spec =
+          ClusterSpec.of(3, product)
+              .flags("--quota-backend-bytes=" + (8L << 30), "--auth-token-ttl=86400");
+      if (product == Product.TIDEMARK) {
+        spec = spec.flags("--memory-bytes=" + (1 << 30));
+      }
+      cluster =
+          clusters.register(
+              spec.start(member -> member.withEnvironment(Map.of("TIDEMARK_JVM_FLAGS", jvmFlags))));
+      MemberClient client = cluster.client(cluster.awaitLeader());
+      Attacker.writeKeys(client);
+      Victim.writeKeys(client);
+      lease =
+          client.lease().leaseGrant(LeaseGrantRequest.newBuilder().setTTL(86400).build()).getID();
+      enableAuth(client, Attacker.USER, Victim.USER);
+      rootToken = login(client, "root");
+      attackerToken = login(client, Attacker.USER);
+      victimToken = login(client, Victim.USER);
+      // Warms up the members, and shows that the victims succeed without an attack.
+      for (int member = 0; member < cluster.size(); member++) {
+        try (Victim.Session session = session(member)) {
+          for (int round = 0; round < schedule.warmUpRounds(); round++) {
+            for (Victim victim : Victim.values()) {
+              victim.run(session, round);
+            }
+          }
+        }
+      }
+    }
+
+    /** Runs one attack. Adds any failure of it, and the errors of Tidemark's victims, to a list. */
+    List<Cell> measure(Row row, List<String> failures) throws Exception {
+      int leader = Await.value("a leader", TIMEOUT, this::leader);
+      List<Cell> cells = new ArrayList<>();
+      try (Victim.Session same = session(leader);
+          Victim.Session other = session(cluster.otherThan(leader));
+          Attack attack =
+              new Attack(
+                  cluster.member(leader).spec().clientPort(),
+                  Attacker.CONNECTIONS,
+                  row.loggedIn() ? attackerToken : null)) {
+        for (Victim victim : Victim.values()) {
+          cells.add(new Cell(victim, "same member", same));
+          cells.add(new Cell(victim, "other member", other));
+        }
+        same.openStreams();
+        other.openStreams();
+        attack.awaitDelivery();
+        row.attacker().start(attack);
+        attack.awaitDelivery();
+        awaitActive(row, attack);
+        runVictims(cells, () -> awaitActive(row, attack));
+        System.out.println(
+            cluster.product() + ", " + row + ": " + attack.progress() + " " + attack.errors);
+      } finally {
+        try {
+          awaitRelease();
+        } catch (AssertionError | UncheckedIOException e) {
+          failures.add(cluster.product() + " did not recover: " + e);
+        }
+      }
+      for (Cell cell : cells) {
+        if (cluster.product() == Product.TIDEMARK && !cell.errors.isEmpty()) {
+          failures.add(
+              "%s: %d of %d failed, such as %s"
+                  .formatted(cell.name, cell.errors.size(), cell.nanos.size(), cell.errors.peek()));
+        }
+      }
+      return cells;
+    }
+
+    /** Finds the leader with a token, which {@link ProcessCluster#awaitLeader} does not send. */
+    private @Nullable Integer leader() {
+      for (int i = 0; i < cluster.size(); i++) {
+        StatusResponse status = cluster.client(i).withToken(rootToken).status().orThrow();
+        if (status.getLeader() == status.getHeader().getMemberId()) {
+          return i;
+        }
+      }
+      return null;
+    }
+
+    private Victim.Session session(int member) {
+      return new Victim.Session(cluster.member(member).spec(), victimToken, lease);
+    }
+
+    /**
+     * Starts rounds of samples at a fixed rate, whether or not earlier ones have ended. Runs a
+     * check after half of the rounds, and continues at least until it has returned.
+     */
+    private void runVictims(List<Cell> cells, Runnable check) throws InterruptedException {
+      ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
+      ExecutorService samplers = Executors.newCachedThreadPool();
+      AtomicInteger started = new AtomicInteger();
+      Runnable startRound =
+          () -> {
+            int round = started.getAndIncrement();
+            cells.forEach(cell -> samplers.execute(() -> cell.sample(round)));
+          };
+      int rounds = schedule.rounds();
+      Duration timeout = TIMEOUT.plusMillis(rounds * schedule.periodMillis());
+      try {
+        var unused =
+            timer.scheduleAtFixedRate(startRound, 0, schedule.periodMillis(), MILLISECONDS);
+        Await.until("half of the rounds", timeout, () -> started.get() >= rounds / 2);
+        check.run();
+        Await.until("all rounds", timeout, () -> started.get() >= rounds);
+      } finally {
+        timer.shutdown();
+        assertTrue(timer.awaitTermination(TIMEOUT.toMillis(), MILLISECONDS));
+        samplers.shutdown();
+        assertTrue(samplers.awaitTermination(TIMEOUT.toMillis(), MILLISECONDS));
+      }
+    }
+
+    private void awaitActive(Row row, Attack attack) {
+      Attack.Progress before = attack.progress();
+      Await.until(
+          "%s to be active on %s after %s %s"
+              .formatted(row, cluster.product(), before, attack.errors),
+          TIMEOUT,
+          () -> row.attacker().isActive(row.loggedIn(), before, attack.progress()));
+    }
+
+    /** Waits until every member has applied all writes, and holds no call, stream or proposal. */
+    private void awaitRelease() {
+      for (int i = 0; i < cluster.size(); i++) {
+        MemberSpec member = cluster.member(i).spec();
+        assertTrue(
+            cluster.member(i).isAlive(), () -> member.name() + " has exited:\n" + cluster.logs());
+        MemberClient client = cluster.client(i).withToken(victimToken);
+        Await.until(
+            "a read on " + member.name(), TIMEOUT, () -> client.get("victim/put").isSuccess());
+        for (String gauge :
+            List.of("etcd_debugging_mvcc_watch_stream_total", "etcd_server_proposals_pending")) {
+          Await.until(
+              gauge + " of 0 on " + member.name(), TIMEOUT, () -> sum(scrape(member), gauge) == 0);
+        }
+        Await.until(
+            "the end of all calls on " + member.name(),
+            TIMEOUT,
+            () -> {
+              List<String> metrics = scrape(member);
+              return sum(metrics, "grpc_server_started_total")
+                  == sum(metrics, "grpc_server_handled_total");
+            });
+      }
+    }
+  }
+
+  /**
+   * Adds root and users who may use the keys below their name. Each password is the user's name.
+   */
+  static void enableAuth(MemberClient client, String... users) {
+    for (String name : Stream.concat(Stream.of("root"), Stream.of(users)).toList()) {
+      Permission.Builder permission =
+          Permission.newBuilder()
+              .setPermType(Permission.Type.READWRITE)
+              .setKey(copyFromUtf8(name + "/"))
+              .setRangeEnd(copyFromUtf8(name + "0"));
+      var auth = client.auth();
+      var role = auth.roleAdd(AuthRoleAddRequest.newBuilder().setName(name).build());
+      var permitted =
+          auth.roleGrantPermission(
+              AuthRoleGrantPermissionRequest.newBuilder()
+                  .setName(name)
+                  .setPerm(permission)
+                  .build());
+      var user =
+          auth.userAdd(AuthUserAddRequest.newBuilder().setName(name).setPassword(name).build());
+      var granted =
+          auth.userGrantRole(
+              AuthUserGrantRoleRequest.newBuilder().setUser(name).setRole(name).build());
+    }
+    var enabled = client.auth().authEnable(AuthEnableRequest.getDefaultInstance());
+  }
+
+  /** Returns a new token of a user. */
+  static String login(MemberClient client, String user) {
+    return client
+        .auth()
+        .authenticate(AuthenticateRequest.newBuilder().setName(user).setPassword(user).build())
+        .getToken();
+  }
+
+  private static List<String> scrape(MemberSpec member) {
+    try {
+      var http = member.clientUrl().resolve("/metrics").toURL().openConnection();
+      http.setReadTimeout((int) TIMEOUT.toMillis());
+      try (InputStream in = http.getInputStream()) {
+        return new String(in.readAllBytes(), StandardCharsets.UTF_8).lines().toList();
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /** Returns the sum of a metric over all its labels. */
+  private static double sum(List<String> metrics, String name) {
+    return metrics.stream()
+        .filter(line -> line.startsWith(name + " ") || line.startsWith(name + "{"))
+        .map(line -> Double.valueOf(line.substring(line.lastIndexOf(' ') + 1)))
+        .reduce(Double::sum)
+        .orElseThrow(() -> new AssertionError("no such metric: " + name));
   }
 }

@@ -49,7 +49,9 @@ final class LimitReference {
     return Markdown.row("Memory budget", budgets)
         + "|---".repeat(BUDGETS.size() + 1)
         + "|\n"
-        + row("Response to one range", heap -> bytes(heap.largestReadBytes()))
+        + row(
+            "Response to a sorted range, a read-only transaction or the JSON gateway",
+            heap -> bytes(heap.largestReadBytes()))
         + row(
             "One revision, for a watch without fragments",
             heap -> bytes(heap.largestRevisionBytes()))
