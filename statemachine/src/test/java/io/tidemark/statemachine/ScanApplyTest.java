@@ -17,6 +17,7 @@ import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.LeaseGrantRequest;
 import io.tidemark.api.etcdserverpb.LeaseRevokeRequest;
 import io.tidemark.api.etcdserverpb.RangeRequest;
+import io.tidemark.api.etcdserverpb.TxnResponse;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.statemachine.command.BatchId;
 import io.tidemark.statemachine.command.Command;
@@ -119,6 +120,26 @@ final class ScanApplyTest {
     assertEquals(EtcdError.FUTURE_REV, StateMachineFixture.error(results.get(1)));
     assertEquals(results, apply(other, get, future));
     assertEquals(Optional.of(results), storedResults(other));
+  }
+
+  @Test
+  void respondingMemberReturnsTheResultOfALongSearch() throws Exception {
+    fill(FeatureLevel.LEVEL_2);
+    RangeRequest last =
+        range("k", "l").toBuilder()
+            .setLimit(1)
+            .setSortOrder(RangeRequest.SortOrder.DESCEND)
+            .build();
+    Command search = new Command.Txn(txn(op(put("a", "v")), op(last), op(last)));
+    TxnResponse response =
+        TxnResponse.parseFrom(
+            assertInstanceOf(CommandResult.Success.class, apply(responding, search).get(0))
+                .response());
+    for (int i = 1; i <= 2; i++) {
+      assertEquals(bytes("k999"), response.getResponses(i).getResponseRange().getKvs(0).getKey());
+    }
+    assertTrue(responseBytes(apply(other, search)) < 30);
+    assertEquals(responding.store().revision(), other.store().revision());
   }
 
   static Stream<Command> longScans() {

@@ -43,6 +43,10 @@ public final class TxnValidator implements TxnPlan.Step.Visitor<Boolean> {
   /** The cost of counting the keys between two deleted ranges, in scanned keys. */
   private static final long GAP_SCAN_COST = 16;
 
+  /** What a key that is not read counts toward the responses: the default limit on a request. */
+  private static final long UNREAD_KV_BYTES = 1536 << 10;
+
+  private final ApplyBudget budget;
   private final FeatureLevel level;
   private final ApplyLimits limits;
   private final KvView before;
@@ -67,8 +71,9 @@ public final class TxnValidator implements TxnPlan.Step.Visitor<Boolean> {
 
   private @Nullable EtcdError error;
 
-  private TxnValidator(FeatureLevel level, KvView before, LongPredicate leaseExists) {
-    this.level = level;
+  private TxnValidator(ApplyBudget budget, KvView before, LongPredicate leaseExists) {
+    this.budget = budget;
+    this.level = budget.level();
     this.limits = level.limits();
     this.before = before;
     this.leaseExists = leaseExists;
@@ -84,7 +89,7 @@ public final class TxnValidator implements TxnPlan.Step.Visitor<Boolean> {
    */
   public static @Nullable EtcdError validate(
       TxnPlan plan, KvView before, LongPredicate leaseExists, ApplyBudget budget) {
-    TxnValidator validator = new TxnValidator(budget.level(), before, leaseExists);
+    TxnValidator validator = new TxnValidator(budget, before, leaseExists);
     if (validator.nested(plan)) {
       validator.checkReplacedBytes();
     }
@@ -98,7 +103,26 @@ public final class TxnValidator implements TxnPlan.Step.Visitor<Boolean> {
     RevisionException revisionError = RangeEvaluator.checkRevisionInTxn(request, before);
     error = revisionError == null ? null : RangeEvaluator.toEtcdError(revisionError);
     RangeQuery query = RangeEvaluator.toQuery(request);
-    return error == null && checkScanLimit(query) && checkResponseSize(widen(query));
+    return error == null
+        && checkScanLimit(query)
+        && (skipsLongSearch(query) || checkResponseSize(widen(query)));
+  }
+
+  /**
+   * Skips the scan of a range that searches many keys for one, as etcd's locks and queues do. Its
+   * size is bounded without reading it, so only the member that responds has to. It ends the
+   * entry's scans, so an entry holds at most one such key.
+   */
+  private boolean skipsLongSearch(RangeQuery query) {
+    if (query.limit() != 1
+        || !query.requiresFullScan()
+        || scannedKeys < limits.maxVisitedKeys()
+        || !budget.allowsScans()) {
+      return false;
+    }
+    budget.recordScan(scannedKeys, 0);
+    responseBytes += UNREAD_KV_BYTES;
+    return true;
   }
 
   @Override
