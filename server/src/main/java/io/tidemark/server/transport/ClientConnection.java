@@ -14,6 +14,7 @@ import io.netty.channel.EventLoop;
 import io.netty.handler.codec.http2.Http2ConnectionHandler;
 import io.netty.util.AttributeKey;
 import io.tidemark.api.flow.ClientAccount;
+import io.tidemark.api.flow.ClientAccount.Usage;
 import io.tidemark.api.flow.ClientOptions;
 import io.tidemark.api.flow.Flow;
 import io.tidemark.server.rpc.CallAttributes;
@@ -194,6 +195,15 @@ final class ClientConnection extends ChannelDuplexHandler {
         Attributes.newBuilder().set(CallAttributes.ACCOUNT, client).build());
   }
 
+  /**
+   * Returns whether a call has a token that this member does not accept. Such a call is essential
+   * too, because its error makes the client log in again.
+   */
+  boolean hasInvalidToken(Flow flow, Function<String, @Nullable CharSequence> header) {
+    return methodRegistry.clients().isAnonymous(flow.client())
+        && (header.apply("token") != null || header.apply("authorization") != null);
+  }
+
   /** Returns whether the gRPC method at a path takes a stream of requests. */
   boolean isClientStreaming(CharSequence path) {
     var method = methodRegistry.find(path.toString().substring(Math.min(1, path.length())));
@@ -219,10 +229,14 @@ final class ClientConnection extends ChannelDuplexHandler {
         || budget.usedBytes() + declaredBytes <= budget.capacity();
   }
 
-  /** Returns whether so few bytes of the admitted requests have arrived that others may be read. */
-  boolean mayReadAheadOfAdmission() {
+  /**
+   * Returns whether a client that has no admitted request may send one that waits, because so few
+   * bytes of the admitted ones have arrived.
+   */
+  boolean mayReadAheadOfAdmission(Flow flow) {
     Budget admission = limiters.requestBytes();
-    return limiters.inboundBytes().usedBytes() <= admission.capacity() / 2
+    return flow.client().get(Usage.ADMITTED_BYTES) == 0
+        && limiters.inboundBytes().usedBytes() <= admission.capacity() / 2
         && admission.usedBytes() <= admission.capacity();
   }
 

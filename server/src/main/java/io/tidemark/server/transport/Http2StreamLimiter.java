@@ -143,7 +143,8 @@ final class Http2StreamLimiter extends Http2FrameListenerDecorator {
     Function<String, @Nullable CharSequence> header = name -> headers.get(AsciiString.of(name));
     Flow flow = grpc ? connection.classify(header, attributes) : connection.classifyHttp(header);
     CharSequence path = Objects.requireNonNullElse(headers.path(), "");
-    boolean essential = ClientConnection.isEssential(path);
+    boolean essential =
+        ClientConnection.isEssential(path) || connection.hasInvalidToken(flow, header);
     Budget.Permit permit = connection.newCallPermit(flow, essential);
     if (!permit.tryAdd(ClientConnection.CALL_OVERHEAD_BYTES + headerBytes(headers))) {
       flow.client().add(Usage.REJECTIONS, 1);

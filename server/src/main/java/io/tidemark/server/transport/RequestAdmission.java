@@ -135,7 +135,7 @@ final class RequestAdmission {
         admit(permit);
       }
     }
-    if (waiting && !paused && !connection.mayReadAheadOfAdmission()) {
+    if (waiting && !paused && !connection.mayReadAheadOfAdmission(flow)) {
       paused = true;
       reader.pause();
     }

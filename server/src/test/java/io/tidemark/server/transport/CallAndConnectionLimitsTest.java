@@ -399,6 +399,26 @@ final class CallAndConnectionLimitsTest {
     }
   }
 
+  @Test
+  void callWithAnExpiredTokenReachesItsHandlerWhenTheBudgetIsExhausted() throws Exception {
+    server.close();
+    server =
+        TestTransportServer.open(
+            TestTransportServer.limits(0, 0, 10), TransportConfig.Timeouts.defaults());
+    server.authEnabled = true;
+    try (Http2FrameClient client = Http2FrameClient.connect(server)) {
+      client.openStream(1, headers(STREAM, "application/grpc"));
+      assertEquals(
+          "8",
+          client
+              .decodeHeaders(client.read(Http2FrameClient.HEADERS))
+              .get("grpc-status")
+              .toString());
+      client.openStream(3, headers(STREAM, "application/grpc").add("token", "expired"));
+      server.streams.take();
+    }
+  }
+
   private static void get(Socket socket, String header) throws Exception {
     send(socket, "GET /hello HTTP/1.1\r\nHost: a\r\n" + header + "\r\n");
     readUntil(socket, "hello []");
