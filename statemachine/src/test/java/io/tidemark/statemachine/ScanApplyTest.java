@@ -17,6 +17,7 @@ import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.LeaseGrantRequest;
 import io.tidemark.api.etcdserverpb.LeaseRevokeRequest;
 import io.tidemark.api.etcdserverpb.RangeRequest;
+import io.tidemark.api.etcdserverpb.TxnRequest;
 import io.tidemark.api.etcdserverpb.TxnResponse;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.statemachine.command.BatchId;
@@ -31,6 +32,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Applies commands that touch many keys on a member that responds and on one that does not. */
@@ -140,6 +142,29 @@ final class ScanApplyTest {
     }
     assertTrue(responseBytes(apply(other, search)) < 30);
     assertEquals(responding.store().revision(), other.store().revision());
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1, k, l, true", "2, k, l, false", "2, big, '', false", "2, k1, '', true"})
+  void comparesOfATransactionAreLimited(int level, String key, String rangeEnd, boolean succeeds) {
+    fill(level == 1 ? FeatureLevel.LEVEL_1 : FeatureLevel.LEVEL_2);
+    responding.apply(new Command.Put(put("big", "v".repeat(2 << 20))));
+    TxnRequest.Builder nested = TxnRequest.newBuilder();
+    TxnRequest.Builder all = txn(op(put("a", "v"))).toBuilder();
+    for (int i = 0; i < 23; i++) {
+      nested.addCompare(exists(key).toBuilder().setRangeEnd(bytes(rangeEnd)));
+    }
+    for (int i = 0; i < 23; i++) {
+      all.addSuccess(op(nested.build()));
+    }
+    long revision = responding.store().revision();
+
+    CommandResult result = apply(responding, new Command.Txn(all.build())).get(0);
+
+    assertEquals(succeeds ? revision + 1 : revision, responding.store().revision());
+    if (!succeeds) {
+      assertEquals(EtcdError.TXN_SCANS_TOO_MUCH, StateMachineFixture.error(result));
+    }
   }
 
   static Stream<Command> longScans() {

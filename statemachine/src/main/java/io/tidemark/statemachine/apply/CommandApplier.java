@@ -183,7 +183,12 @@ public final class CommandApplier implements Command.Visitor<CommandResult> {
     if (validationError != null) {
       return rejected(validationError);
     }
-    TxnPlan plan = TxnPlan.of(command.request(), boundedView);
+    TxnPlan plan;
+    try {
+      plan = TxnPlan.of(command.request(), boundedView, budget.newCompareCounter());
+    } catch (ApplyBudget.ScanLimitException e) {
+      return rejected(EtcdError.TXN_SCANS_TOO_MUCH);
+    }
     EtcdError error = TxnValidator.validate(plan, boundedView, leases::exists, budget);
     if (error != null) {
       return rejected(error);

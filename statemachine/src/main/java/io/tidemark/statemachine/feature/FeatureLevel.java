@@ -62,7 +62,7 @@ public record FeatureLevel(
               /* maxSupersededBytes= */ 4L << 20,
               /* maxReplacedBytes= */ 512L << 20,
               /* maxKeptValueBytes= */ 4L << 20,
-              /* maxScannedKeys= */ 4_000_000,
+              /* maxScannedKeys= */ 1_000_000,
               /* maxExpiredKeys= */ 2048,
               /* maxStoredResultBytes= */ 64 << 10,
               /* maxLeaseTtlSeconds= */ 9_000_000_000L,
@@ -99,6 +99,11 @@ public record FeatureLevel(
    */
   public boolean storesRangeResponses() {
     return number < LEVEL_2.number;
+  }
+
+  /** Returns whether {@link ApplyLimits#maxScannedKeys} also limits a transaction's compares. */
+  public boolean limitsCompares() {
+    return number >= LEVEL_2.number;
   }
 
   /** Returns the error for a write that exceeds a limit. Level 1 does not name the cause. */

@@ -1,8 +1,10 @@
 package io.tidemark.statemachine.kv;
 
 import io.tidemark.api.errors.EtcdError;
+import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.statemachine.feature.ApplyLimits;
 import io.tidemark.statemachine.feature.FeatureLevel;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,6 +42,29 @@ public final class ApplyBudget {
    */
   public void recordScan(long keys, long bytes) {
     visitedKeys += keys + bytes / 1024;
+  }
+
+  /** Thrown when the compares of a transaction exceed {@link ApplyLimits#maxScannedKeys}. */
+  public static final class ScanLimitException extends RuntimeException {
+    private static final long serialVersionUID = 1;
+
+    private ScanLimitException() {
+      super(null, null, false, false);
+    }
+  }
+
+  /**
+   * Returns a counter for the keys that the compares of one transaction read, each KiB of a value
+   * counting as another key. It throws {@link ScanLimitException} above the limit.
+   */
+  public Consumer<KeyValue> newCompareCounter() {
+    long[] remaining = {level.limitsCompares() ? limits.maxScannedKeys() : Long.MAX_VALUE};
+    return kv -> {
+      remaining[0] -= 1 + kv.getValue().size() / 1024;
+      if (remaining[0] < 0) {
+        throw new ScanLimitException();
+      }
+    };
   }
 
   /** Returns whether a further command may scan, or must be proposed again. */

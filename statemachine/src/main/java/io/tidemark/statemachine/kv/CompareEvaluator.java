@@ -6,6 +6,7 @@ import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.mvcc.model.KeyRange;
 import java.util.Comparator;
 import java.util.List;
+import java.util.function.Consumer;
 
 /** Evaluates the compares of a transaction, like etcd's {@code applyCompares}. */
 final class CompareEvaluator {
@@ -15,22 +16,31 @@ final class CompareEvaluator {
   private CompareEvaluator() {}
 
   /** Returns true if every compare succeeds or the list is empty. */
-  static boolean evaluateAll(KvView view, List<Compare> compares) {
+  static boolean evaluateAll(KvView view, List<Compare> compares, Consumer<KeyValue> onCompared) {
     for (Compare compare : compares) {
-      if (!evaluate(view, compare)) {
+      if (!evaluate(view, compare, onCompared)) {
         return false;
       }
     }
     return true;
   }
 
-  private static boolean evaluate(KvView view, Compare compare) {
+  private static boolean evaluate(KvView view, Compare compare, Consumer<KeyValue> onCompared) {
     if (compare.getRangeEnd().isEmpty()) {
       KeyValue kv = view.get(compare.getKey());
-      return kv == null ? matchesMissingKey(compare) : matches(compare, kv);
+      if (kv == null) {
+        return matchesMissingKey(compare);
+      }
+      onCompared.accept(kv);
+      return matches(compare, kv);
     }
     RangeComparison comparison = new RangeComparison(compare);
-    view.forEach(new KeyRange(compare.getKey(), compare.getRangeEnd()), comparison::visit);
+    view.forEach(
+        new KeyRange(compare.getKey(), compare.getRangeEnd()),
+        kv -> {
+          onCompared.accept(kv);
+          return comparison.visit(kv);
+        });
     return comparison.seen ? comparison.allMatch : matchesMissingKey(compare);
   }
 

@@ -5,8 +5,10 @@ import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.api.etcdserverpb.RequestOp;
 import io.tidemark.api.etcdserverpb.TxnRequest;
+import io.tidemark.api.mvccpb.KeyValue;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 
 /**
  * A transaction whose branches, including nested ones, have all been selected. The counterpart of
@@ -30,11 +32,20 @@ public record TxnPlan(boolean succeeded, List<Step> steps) {
    * @param before the state before the transaction
    */
   public static TxnPlan of(TxnRequest request, KvView before) {
-    boolean succeeded = CompareEvaluator.evaluateAll(before, request.getCompareList());
+    return of(request, before, kv -> {});
+  }
+
+  /**
+   * Like {@link #of(TxnRequest, KvView)}.
+   *
+   * @param onCompared receives each key that a compare reads, and may throw to abort
+   */
+  public static TxnPlan of(TxnRequest request, KvView before, Consumer<KeyValue> onCompared) {
+    boolean succeeded = CompareEvaluator.evaluateAll(before, request.getCompareList(), onCompared);
     List<RequestOp> branch = succeeded ? request.getSuccessList() : request.getFailureList();
     List<Step> steps = new ArrayList<>(branch.size());
     for (RequestOp operation : branch) {
-      steps.add(toStep(operation, before));
+      steps.add(toStep(operation, before, onCompared));
     }
     return new TxnPlan(succeeded, steps);
   }
@@ -48,12 +59,12 @@ public record TxnPlan(boolean succeeded, List<Step> steps) {
     return results;
   }
 
-  private static Step toStep(RequestOp operation, KvView before) {
+  private static Step toStep(RequestOp operation, KvView before, Consumer<KeyValue> onCompared) {
     return switch (operation.getRequestCase()) {
       case REQUEST_RANGE -> new Step.Range(operation.getRequestRange());
       case REQUEST_PUT -> new Step.Put(operation.getRequestPut());
       case REQUEST_DELETE_RANGE -> new Step.DeleteRange(operation.getRequestDeleteRange());
-      case REQUEST_TXN -> new Step.Nested(of(operation.getRequestTxn(), before));
+      case REQUEST_TXN -> new Step.Nested(of(operation.getRequestTxn(), before, onCompared));
       case REQUEST_NOT_SET ->
           throw new IllegalArgumentException("operation without a request passed validation");
     };
