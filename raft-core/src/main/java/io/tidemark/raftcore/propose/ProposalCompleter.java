@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /** Completes the futures of applied proposals, in apply order. Thread-safe. */
 final class ProposalCompleter {
@@ -23,20 +24,33 @@ final class ProposalCompleter {
    * Completes the proposals of a batch whose entry has been applied.
    *
    * @param results one per command, or empty if the results are unknown
+   * @param onCompleted runs after the callbacks of all proposals
    */
-  void complete(ProposalBatch batch, List<CommandResult> results, ProposalTimestamps timestamps) {
+  void complete(
+      ProposalBatch batch,
+      List<CommandResult> results,
+      ProposalTimestamps timestamps,
+      Runnable onCompleted) {
 
     metrics.recordCommitted(timestamps.applyStartNanos() - timestamps.sentNanos());
     Set<Executor> executors = new HashSet<>();
-    for (PendingProposal proposal : batch.proposals) {
-      if (executors.add(proposal.callbackExecutor)) {
-        Runnable task =
-            () -> completeOn(proposal.callbackExecutor, batch.proposals, results, timestamps);
-        try {
-          proposal.callbackExecutor.execute(task);
-        } catch (RejectedExecutionException stopped) {
-          completionExecutor.execute(task);
-        }
+    batch.proposals.forEach(proposal -> executors.add(proposal.callbackExecutor));
+    AtomicInteger remaining = new AtomicInteger(executors.size());
+    for (Executor executor : executors) {
+      Runnable task =
+          () -> {
+            try {
+              completeOn(executor, batch.proposals, results, timestamps);
+            } finally {
+              if (remaining.decrementAndGet() == 0) {
+                onCompleted.run();
+              }
+            }
+          };
+      try {
+        executor.execute(task);
+      } catch (RejectedExecutionException stopped) {
+        completionExecutor.execute(task);
       }
     }
   }

@@ -56,6 +56,9 @@ import org.slf4j.LoggerFactory;
 public final class Proposer implements Proposals {
   private static final Logger LOG = LoggerFactory.getLogger(Proposer.class);
 
+  /** While responses of this size wait for their callers' threads, no batch is formed. */
+  private static final int LARGE_RESPONSES_BYTES = 4 << 20;
+
   private final long memberId;
   private final long incarnation;
   private final RaftLimits limits;
@@ -94,6 +97,10 @@ public final class Proposer implements Proposals {
 
   @GuardedBy("lock")
   private long nextSequence = 1;
+
+  /** The applied entries whose large responses have not reached their callers yet. */
+  @GuardedBy("lock")
+  private int undeliveredEntries;
 
   @GuardedBy("lock")
   private boolean closed;
@@ -237,6 +244,7 @@ public final class Proposer implements Proposals {
     if (!isOwn(id)) {
       return;
     }
+    boolean large = responseBytes(entry.results()) >= LARGE_RESPONSES_BYTES;
     ProposalBatch batch;
     lock.lock();
     try {
@@ -244,6 +252,7 @@ public final class Proposer implements Proposals {
       if (batch == null) {
         return;
       }
+      undeliveredEntries += large ? 1 : 0;
       batchingPolicy.onApplied(batch, endNanos);
       List<PendingProposal> overBudget = batch.takeOverBudget(entry.results());
       queue.onApplied(
@@ -255,7 +264,28 @@ public final class Proposer implements Proposals {
       lock.unlock();
     }
     completer.complete(
-        batch, entry.results(), new ProposalTimestamps(batch.sentNanos, startNanos, endNanos));
+        batch,
+        entry.results(),
+        new ProposalTimestamps(batch.sentNanos, startNanos, endNanos),
+        large ? this::onDelivered : () -> {});
+  }
+
+  private static long responseBytes(List<CommandResult> results) {
+    long bytes = 0;
+    for (CommandResult result : results) {
+      bytes += result instanceof CommandResult.Success success ? success.response().size() : 0;
+    }
+    return bytes;
+  }
+
+  private void onDelivered() {
+    lock.lock();
+    try {
+      undeliveredEntries--;
+      signalIfReady();
+    } finally {
+      lock.unlock();
+    }
   }
 
   /**
@@ -286,7 +316,7 @@ public final class Proposer implements Proposals {
                 }
                 long now = System.nanoTime();
                 completer.complete(
-                    batch, results, new ProposalTimestamps(batch.sentNanos, now, now));
+                    batch, results, new ProposalTimestamps(batch.sentNanos, now, now), () -> {});
               });
     }
   }
@@ -392,13 +422,20 @@ public final class Proposer implements Proposals {
         return batch;
       }
     }
-    return batchingPolicy.nanosUntilNextBatch(nextSequence) == 0 ? formBatch() : null;
+    return nanosUntilNextBatch() == 0 ? formBatch() : null;
+  }
+
+  @GuardedBy("lock")
+  private long nanosUntilNextBatch() {
+    return undeliveredEntries > 0
+        ? BatchingPolicy.BLOCKED
+        : batchingPolicy.nanosUntilNextBatch(nextSequence);
   }
 
   /** Blocks until there may be something to send. */
   @GuardedBy("lock")
   private void awaitWork() throws InterruptedException {
-    long nanos = batchingPolicy.nanosUntilNextBatch(nextSequence);
+    long nanos = nanosUntilNextBatch();
     if (nanos == BatchingPolicy.BLOCKED) {
       workAvailable.await();
       return;
@@ -417,7 +454,7 @@ public final class Proposer implements Proposals {
    */
   @GuardedBy("lock")
   private void signalIfReady() {
-    long nanos = batchingPolicy.nanosUntilNextBatch(nextSequence);
+    long nanos = nanosUntilNextBatch();
     if (nanos == 0 || (nanos != BatchingPolicy.BLOCKED && !lingering)) {
       workAvailable.signal();
     }

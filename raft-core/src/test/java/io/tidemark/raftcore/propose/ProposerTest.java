@@ -224,6 +224,34 @@ class ProposerTest {
   }
 
   @Test
+  void sendsNothingWhileLargeResponsesWaitForTheirExecutor() throws Exception {
+    Proposer proposer = start(Duration.ofSeconds(30));
+    List<Runnable> tasks = new ArrayList<>();
+    var unused = proposer.propose(put("large"), Flow.INTERNAL, tasks::add, () -> false);
+    CommandResult large = new CommandResult.Success(ByteString.copyFrom(new byte[4 << 20]), 1);
+    long now = System.nanoTime();
+    proposer.onApplied(
+        new AppliedEntry(
+            fakeLeader.next().commandBatch.id(),
+            List.of(large),
+            List.of(),
+            0,
+            LeaseChanges.NONE,
+            false),
+        now,
+        now);
+    List<Command> later = List.of(put("a"), put("b"), put("c"));
+    for (Command command : later) {
+      unused = proposer.propose(command);
+    }
+    assertNull(fakeLeader.sent.poll(100, TimeUnit.MILLISECONDS));
+
+    tasks.get(0).run();
+
+    assertEquals(later, fakeLeader.next().commandBatch.commands());
+  }
+
+  @Test
   void anEntryIsSentAgainUntilItIsApplied() throws Exception {
     Proposer proposer = start(Duration.ofSeconds(30));
     CompletableFuture<ProposalResult> rejected = proposer.propose(put("rejected"));
