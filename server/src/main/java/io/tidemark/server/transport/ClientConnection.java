@@ -11,6 +11,7 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOutboundBuffer;
 import io.netty.channel.ChannelPromise;
 import io.netty.channel.EventLoop;
+import io.netty.channel.MaxMessagesRecvByteBufAllocator;
 import io.netty.handler.codec.http2.Http2ConnectionHandler;
 import io.netty.util.AttributeKey;
 import io.tidemark.api.flow.ClientAccount;
@@ -95,6 +96,12 @@ final class ClientConnection extends ChannelDuplexHandler {
   static void install(Channel channel, TransportLimiters limiters, MethodRegistry methodRegistry) {
     ClientConnection connection = new ClientConnection(channel, limiters, methodRegistry);
     channel.attr(KEY).set(connection);
+    // One read can hold thousands of calls, so the connections of an event loop take turns after
+    // each.
+    channel
+        .config()
+        .<MaxMessagesRecvByteBufAllocator>getRecvByteBufAllocator()
+        .maxMessagesPerRead(1);
     channel.pipeline().addFirst(connection);
     connection.anonymous =
         methodRegistry.clients().isAnonymous(connection.classifyHttp(name -> null).client());

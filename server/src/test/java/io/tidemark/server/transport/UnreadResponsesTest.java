@@ -120,7 +120,8 @@ final class UnreadResponsesTest {
     }
     assertEquals(0, stream.messages.size());
     unread.listener.onCancel();
-    assertEquals(stream.messages.take().size(), responses.usedBytes());
+    assertTrue(stream.messages.take().size() > LARGE_BYTES);
+    assertEquals(LARGE_BYTES * 2 / 3, responses.usedBytes());
     stream.listener.onComplete();
     assertEquals(0, responses.usedBytes());
   }

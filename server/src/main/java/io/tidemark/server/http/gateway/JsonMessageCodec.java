@@ -21,6 +21,11 @@ final class JsonMessageCodec {
       JsonFormat.printer().preservingProtoFieldNames().omittingInsignificantWhitespace();
   private static final JsonFormat.Parser PARSER = JsonFormat.parser().ignoringUnknownFields();
 
+  /**
+   * Protobuf's parser builds a tree first, in which each value takes some hundred bytes of heap.
+   */
+  private static final int MAX_VALUES = 65_536;
+
   private JsonMessageCodec() {}
 
   /** Encodes a message as JSON, between an ASCII prefix and suffix. */
@@ -43,6 +48,12 @@ final class JsonMessageCodec {
    * @param prototype any instance of the message type
    */
   static Message decode(String json, Message prototype) throws BadRequestException {
+    // Every value but the first follows one of these characters, none of which occurs in base64.
+    if (json.chars().filter(c -> c == ',' || c == ';' || c == '[' || c == '{').count()
+        > MAX_VALUES) {
+      throw new BadRequestException(
+          "request has more than " + MAX_VALUES + " JSON values: split it, or use gRPC");
+    }
     JsonNumberValidator.validate(json, prototype.getDescriptorForType());
     Message.Builder message = prototype.newBuilderForType();
     try {

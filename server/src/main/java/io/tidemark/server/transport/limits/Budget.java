@@ -288,6 +288,10 @@ public final class Budget {
       }
     }
 
+    public long budgetCapacity() {
+      return capacity;
+    }
+
     public long bytes() {
       synchronized (Budget.this) {
         return bytes;

@@ -33,10 +33,14 @@ public final class ResponseLimiter {
     this.progress = progress;
   }
 
-  /** Acquires the bytes of the next response, or waits; see {@link Budget.Permit#acquire}. */
+  /**
+   * Acquires the bytes of the next response, or waits; see {@link Budget.Permit#acquire}. A
+   * response counts as at most two thirds of the budget. That admits one huge response at a time,
+   * and leaves room for other clients while it is unread.
+   */
   public boolean acquire(long bytes, Runnable onGranted) {
     inUse = true;
-    return permit.acquire(bytes, onGranted);
+    return permit.acquire(Math.min(bytes, Math.max(1, permit.budgetCapacity() * 2 / 3)), onGranted);
   }
 
   /**
@@ -57,7 +61,9 @@ public final class ResponseLimiter {
   public void onUnsent(long bytes, BooleanSupplier delaysOthers) {
     if (transfer == null) {
       inUse = true;
-      permit.hold(bytes);
+      if (permit.bytes() == 0) {
+        permit.hold(bytes);
+      }
       transfer =
           stallDetector.begin(
               bytes, progress, () -> permit.delaysWaiter() || delaysOthers.getAsBoolean());

@@ -14,6 +14,7 @@ import io.tidemark.api.etcdserverpb.RequestOp;
 import io.tidemark.api.etcdserverpb.ResponseHeader;
 import io.tidemark.api.etcdserverpb.StatusResponse;
 import io.tidemark.api.etcdserverpb.TxnRequest;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -45,6 +46,18 @@ class JsonMessageCodecTest {
                 .setKey(ByteString.copyFrom(new byte[] {0, -1, -2}))
                 .setSortOrder(RangeRequest.SortOrder.DESCEND)
                 .build()));
+  }
+
+  @Test
+  void requestWithTooManyValuesIsRejectedBeforeItIsParsed() {
+    for (String values : List.of("{},", "0,", "0;", "[", "{a:")) {
+      String json = "{\"unknown\":[" + values.repeat(100_000);
+      assertEquals(
+          "request has more than 65536 JSON values: split it, or use gRPC",
+          assertThrows(
+                  BadRequestException.class, () -> read(json, RangeRequest.getDefaultInstance()))
+              .text());
+    }
   }
 
   @Test
