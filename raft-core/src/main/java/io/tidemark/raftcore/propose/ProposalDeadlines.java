@@ -4,10 +4,9 @@ import com.google.protobuf.ByteString;
 import io.tidemark.api.flow.Flow;
 import io.tidemark.statemachine.command.ApplyWork;
 import java.time.Duration;
-import java.util.ArrayDeque;
-import java.util.ArrayList;
-import java.util.Deque;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 
@@ -17,7 +16,7 @@ import java.util.function.BooleanSupplier;
  */
 final class ProposalDeadlines {
   private final long timeoutNanos;
-  private final Deque<PendingProposal> proposals = new ArrayDeque<>();
+  private final Set<PendingProposal> proposals = new LinkedHashSet<>();
 
   ProposalDeadlines(Duration timeout) {
     this.timeoutNanos = timeout.toNanos();
@@ -42,28 +41,26 @@ final class ProposalDeadlines {
     return proposal;
   }
 
+  /** Stops tracking a completed proposal, which would otherwise retain its response. */
+  void remove(PendingProposal proposal) {
+    proposals.remove(proposal);
+  }
+
   /**
-   * Removes and returns the timed-out proposals, and drops completed ones from the head of the
-   * queue.
+   * Removes and returns the timed-out proposals.
    *
    * @param nowNanos the current {@link System#nanoTime}
    */
   List<PendingProposal> takeExpired(long nowNanos) {
-    List<PendingProposal> expired = new ArrayList<>();
-    for (PendingProposal head = proposals.peek();
-        head != null && (head.done || head.deadlineNanos - nowNanos <= 0);
-        head = proposals.peek()) {
-      proposals.remove();
-      if (!head.done) {
-        expired.add(head);
-      }
-    }
+    List<PendingProposal> expired =
+        proposals.stream().takeWhile(head -> head.deadlineNanos - nowNanos <= 0).toList();
+    expired.forEach(proposals::remove);
     return expired;
   }
 
   /** Removes and returns all incomplete proposals, oldest first. */
   List<PendingProposal> takeAll() {
-    List<PendingProposal> all = proposals.stream().filter(proposal -> !proposal.done).toList();
+    List<PendingProposal> all = List.copyOf(proposals);
     proposals.clear();
     return all;
   }

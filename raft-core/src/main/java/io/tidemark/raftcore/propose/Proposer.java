@@ -578,7 +578,10 @@ public final class Proposer implements Proposals {
     batch.entry = null;
     for (PendingProposal proposal : batch.proposals) {
       // A proposal that was requeued no longer belongs to this batch and stays pending.
-      proposal.done |= proposal.batch == batch;
+      if (proposal.batch == batch) {
+        proposal.done = true;
+        deadlines.remove(proposal);
+      }
     }
     signalIfReady();
   }
@@ -587,6 +590,7 @@ public final class Proposer implements Proposals {
   private void expire(PendingProposal proposal, DeferredCompletions completions, EtcdError error) {
     metrics.recordFailedProposal();
     proposal.done = true;
+    deadlines.remove(proposal);
     ProposalBatch batch = proposal.batch;
     if (batch == null) {
       queue.remove(proposal);

@@ -27,6 +27,7 @@ import io.tidemark.statemachine.command.CommandResult;
 import io.tidemark.statemachine.command.EntryCodec;
 import io.tidemark.statemachine.feature.FeatureLevel;
 import io.tidemark.statemachine.lease.LeaseChanges;
+import java.lang.ref.WeakReference;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -249,6 +250,21 @@ class ProposerTest {
     tasks.get(0).run();
 
     assertEquals(later, fakeLeader.next().commandBatch.commands());
+  }
+
+  @Test
+  void responseIsNotRetainedBehindAnOlderProposal() throws Exception {
+    Proposer proposer = start(Duration.ofHours(1));
+    var unused = proposer.propose(put("older"));
+    fakeLeader.next();
+    WeakReference<?> result = new WeakReference<>(proposer.propose(put("newer")));
+    fakeLeader.next().applyAndRespond(proposer);
+    unused = proposer.propose(put("next")); // replaces what the proposer's thread refers to
+    fakeLeader.next();
+    while (result.get() != null) {
+      assertFalse(Thread.interrupted());
+      System.gc();
+    }
   }
 
   @Test
