@@ -58,6 +58,10 @@ public final class Budget {
   @GuardedBy("this")
   private int holders;
 
+  /** The bytes that {@link Permit#tryOverdraw} has added beyond the capacity. */
+  @GuardedBy("this")
+  private long overdraft;
+
   private record Holder(Flow flow, Account account) {}
 
   /**
@@ -86,7 +90,7 @@ public final class Budget {
 
   /** Returns the bytes that all permits hold, including those of the reserve. */
   public synchronized long usedBytes() {
-    return used + usedReserve;
+    return used + usedReserve + overdraft;
   }
 
   /** Returns the number of waiting permits. */
@@ -154,6 +158,9 @@ public final class Budget {
 
     /** The part of {@link #bytes} that is from the reserve. */
     private long reserveBytes;
+
+    /** The part of {@link #bytes} that is in the overdraft. */
+    private long overdraftBytes;
 
     private long awaitedBytes;
 
@@ -252,6 +259,9 @@ public final class Budget {
       synchronized (Budget.this) {
         dequeue();
         onGranted = null;
+        used += overdraftBytes;
+        overdraft -= overdraftBytes;
+        overdraftBytes = 0;
         long freedReserve = Math.max(0, Math.min(reserveBytes, bytes - size));
         add(size - bytes, -freedReserve);
         grantWaiters(null);
@@ -312,12 +322,23 @@ public final class Budget {
     }
 
     /**
-     * Returns whether {@link #hold} has taken the budget to more than twice its capacity, and this
-     * permit's client holds a considerable part of that.
+     * Adds bytes that cannot wait. They leave a third of the capacity to other clients; the rest
+     * goes into an overdraft.
+     *
+     * @return false if twice the capacity is in use, and this client holds a considerable part of
+     *     it
      */
-    public boolean isOverdrawn() {
+    public boolean tryOverdraw(long additional) {
       synchronized (Budget.this) {
-        return used > 2 * capacity && clientBytes() > capacity / 8;
+        if (used + overdraft > 2 * capacity && clientBytes() > capacity / 8) {
+          return false;
+        }
+        long excess = Math.max(0, Math.min(additional, used + additional - capacity * 2 / 3));
+        add(additional, 0);
+        used -= excess;
+        overdraft += excess;
+        overdraftBytes += excess;
+        return true;
       }
     }
 

@@ -50,7 +50,7 @@ public final class ResponseLimiter {
    */
   public boolean acquireNow(long bytes) {
     inUse = true;
-    return permit.bytes() > 0 || permit.tryAdd(bytes) || !permit.isOverdrawn();
+    return permit.bytes() > 0 || permit.tryAdd(bytes) || permit.tryOverdraw(bytes);
   }
 
   /**

@@ -179,6 +179,21 @@ final class BudgetTest {
   }
 
   @Test
+  void overdraftIsBoundedAndLeavesRoomForOthers() {
+    Flow flow = client(Priority.NORMAL);
+    List<Budget.Permit> unread =
+        Stream.generate(() -> connection().newPermit(flow)).limit(4).toList();
+    assertEquals(
+        List.of(true, true, true, false),
+        unread.stream().map(permit -> permit.tryOverdraw(90)).toList());
+    Budget.Permit other = acquire("other", 30);
+    assertEquals(List.of("other"), granted);
+    unread.forEach(this::release);
+    release(other);
+    assertEquals(0, budget.usedBytes());
+  }
+
+  @Test
   void grantDoesNotCoverAMuchLargerMessage() {
     budget = new Budget(1 << 20, Usage.CALL_BYTES);
     acquire("other", 900_000);
