@@ -101,8 +101,11 @@ public record FeatureLevel(
     return number < LEVEL_2.number;
   }
 
-  /** Returns whether {@link ApplyLimits#maxScannedKeys} also limits a transaction's compares. */
-  public boolean limitsCompares() {
+  /**
+   * Returns whether {@link ApplyLimits#maxScannedKeys} also limits a transaction's compares, and an
+   * entry's transactions end with the first response that does not fit.
+   */
+  public boolean limitsTxnReads() {
     return number >= LEVEL_2.number;
   }
 

@@ -25,6 +25,7 @@ public final class ApplyBudget {
   private long responseBytes;
   private long operations;
   private long visitedKeys;
+  private boolean responseRejected;
 
   public ApplyBudget(FeatureLevel level) {
     this.level = level;
@@ -58,7 +59,7 @@ public final class ApplyBudget {
    * counting as another key. It throws {@link ScanLimitException} above the limit.
    */
   public Consumer<KeyValue> newCompareCounter() {
-    long[] remaining = {level.limitsCompares() ? limits.maxScannedKeys() : Long.MAX_VALUE};
+    long[] remaining = {level.limitsTxnReads() ? limits.maxScannedKeys() : Long.MAX_VALUE};
     return kv -> {
       remaining[0] -= 1 + kv.getValue().size() / 1024;
       if (remaining[0] < 0) {
@@ -72,9 +73,14 @@ public final class ApplyBudget {
     return visitedKeys < limits.maxVisitedKeys();
   }
 
-  /** Reserves the operations of a transaction, or returns false if it must be proposed again. */
+  /**
+   * Reserves the operations of a transaction, or returns false if it must be proposed again. It
+   * must be if an earlier command's responses did not fit, because finding that out may take
+   * megabytes of reads each time.
+   */
   public boolean tryReserveOperations(int count) {
-    if (operations > 0 && operations + count > limits.maxOperations()) {
+    if ((responseRejected && level.limitsTxnReads())
+        || (operations > 0 && operations + count > limits.maxOperations())) {
       return false;
     }
     operations += count;
@@ -86,6 +92,7 @@ public final class ApplyBudget {
    * reject the command.
    */
   public @Nullable EtcdError tryReserve(long bytes) {
+    responseRejected |= responseBytes + bytes > limits.maxResponseBytes();
     if (bytes > limits.maxResponseBytes()) {
       return level.tooLarge(EtcdError.WRITE_RESPONSE_TOO_LARGE);
     }

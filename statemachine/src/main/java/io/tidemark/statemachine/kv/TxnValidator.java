@@ -93,9 +93,11 @@ public final class TxnValidator implements TxnPlan.Step.Visitor<Boolean> {
     if (validator.nested(plan)) {
       validator.checkReplacedBytes();
     }
-    return validator.error != null
-        ? validator.error
-        : budget.tryReserve(validator.responseBytes + validator.rangeReads * validator.putBytes);
+    EtcdError error = validator.error;
+    long bytes = validator.responseBytes + validator.rangeReads * validator.putBytes;
+    return error == null || error == EtcdError.WRITE_RESPONSE_TOO_LARGE
+        ? budget.tryReserve(bytes)
+        : error;
   }
 
   @Override
