@@ -58,6 +58,7 @@ import org.junit.jupiter.api.function.ThrowingConsumer;
  * <p>{@code -Dfairness.attackers=scans,idle-streams} selects rows, and {@code -Dfairness.rounds}
  * sets the samples per cell of the comparison with etcd.
  */
+@Tag("kv")
 @ResourceIntensive
 final class FairnessIT {
   private static final int LONG_ROUNDS = Integer.getInteger("fairness.rounds", 200);
