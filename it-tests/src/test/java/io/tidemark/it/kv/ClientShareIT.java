@@ -61,7 +61,7 @@ final class ClientShareIT {
   }
 
   @ParameterizedTest
-  @EnumSource(names = {"SMALL_PUTS", "SCANS"})
+  @EnumSource(names = {"LARGE_PUTS", "SCANS"})
   void userGetsOneShareOverManyConnections(Load load) throws Exception {
     URI metricsUrl = URI.create("http://127.0.0.1:" + PortAllocator.allocate());
     try (ProcessCluster cluster =
