@@ -41,27 +41,23 @@ final class ProposalDeadlines {
     return proposal;
   }
 
-  /** Stops tracking a completed proposal, which would otherwise retain its response. */
-  void remove(PendingProposal proposal) {
+  /** Marks a proposal as done and stops tracking it, so that its response is not retained. */
+  void finish(PendingProposal proposal) {
+    proposal.done = true;
     proposals.remove(proposal);
   }
 
   /**
-   * Removes and returns the timed-out proposals.
+   * Returns the timed-out proposals.
    *
    * @param nowNanos the current {@link System#nanoTime}
    */
-  List<PendingProposal> takeExpired(long nowNanos) {
-    List<PendingProposal> expired =
-        proposals.stream().takeWhile(head -> head.deadlineNanos - nowNanos <= 0).toList();
-    expired.forEach(proposals::remove);
-    return expired;
+  List<PendingProposal> expired(long nowNanos) {
+    return proposals.stream().takeWhile(head -> head.deadlineNanos - nowNanos <= 0).toList();
   }
 
-  /** Removes and returns all incomplete proposals, oldest first. */
-  List<PendingProposal> takeAll() {
-    List<PendingProposal> all = List.copyOf(proposals);
-    proposals.clear();
-    return all;
+  /** Returns all incomplete proposals, oldest first. */
+  List<PendingProposal> all() {
+    return List.copyOf(proposals);
   }
 }

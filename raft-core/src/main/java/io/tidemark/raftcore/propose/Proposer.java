@@ -354,7 +354,7 @@ public final class Proposer implements Proposals {
     long now = System.nanoTime();
     lock.lock();
     try {
-      for (PendingProposal expired : deadlines.takeExpired(now)) {
+      for (PendingProposal expired : deadlines.expired(now)) {
         expire(expired, completions, EtcdError.TIMEOUT);
       }
     } finally {
@@ -381,7 +381,7 @@ public final class Proposer implements Proposals {
     try {
       closed = true;
       stopped = true;
-      for (PendingProposal proposal : deadlines.takeAll()) {
+      for (PendingProposal proposal : deadlines.all()) {
         expire(proposal, completions, EtcdError.STOPPED);
       }
       workAvailable.signalAll();
@@ -473,7 +473,7 @@ public final class Proposer implements Proposals {
             cancelled);
     for (PendingProposal proposal : cancelled) {
       metrics.recordFailedProposal();
-      proposal.done = true;
+      deadlines.finish(proposal);
       dropped.add(proposal, new ProposalResult.NotStarted(EtcdError.TIMEOUT));
     }
     dropped.run(completionExecutor);
@@ -579,8 +579,7 @@ public final class Proposer implements Proposals {
     for (PendingProposal proposal : batch.proposals) {
       // A proposal that was requeued no longer belongs to this batch and stays pending.
       if (proposal.batch == batch) {
-        proposal.done = true;
-        deadlines.remove(proposal);
+        deadlines.finish(proposal);
       }
     }
     signalIfReady();
@@ -589,8 +588,7 @@ public final class Proposer implements Proposals {
   @GuardedBy("lock")
   private void expire(PendingProposal proposal, DeferredCompletions completions, EtcdError error) {
     metrics.recordFailedProposal();
-    proposal.done = true;
-    deadlines.remove(proposal);
+    deadlines.finish(proposal);
     ProposalBatch batch = proposal.batch;
     if (batch == null) {
       queue.remove(proposal);

@@ -10,6 +10,7 @@ import com.codahale.metrics.MetricRegistry;
 import com.google.protobuf.ByteString;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.CompactionRequest;
+import io.tidemark.api.etcdserverpb.LeaseGrantRequest;
 import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.flow.ClientAccount;
 import io.tidemark.api.flow.Flow;
@@ -149,6 +150,19 @@ class ProposerTest {
     assertEquals(new ProposerStats(0, 0), proposer.stats());
     unused = proposer.propose(put("next"));
     assertEquals(List.of(put("next")), fakeLeader.next().commandBatch.commands());
+  }
+
+  @Test
+  void droppedCommandDoesNotExpireASecondTime() throws Exception {
+    Proposer proposer = start(Duration.ofSeconds(30));
+    proposer.setCompactionPressure(0.5);
+    Command grant =
+        new Command.LeaseGrant(LeaseGrantRequest.newBuilder().setID(1).setTTL(60).build());
+    assertEquals(
+        new ProposalResult.NotStarted(EtcdError.TIMEOUT),
+        proposer.propose(grant, Flow.INTERNAL, Runnable::run, () -> true).get(5, TimeUnit.SECONDS));
+    proposer.stop();
+    assertEquals(new ProposerStats(0, 0), proposer.stats());
   }
 
   @Test
