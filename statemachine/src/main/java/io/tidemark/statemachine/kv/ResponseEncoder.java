@@ -125,7 +125,7 @@ public final class ResponseEncoder {
   }
 
   /** Serializes the fields that follow {@code kvs} in a {@code RangeResponse}. */
-  static ByteString rangeTail(boolean more, long count) {
+  public static ByteString rangeTail(boolean more, long count) {
     return RangeResponse.newBuilder().setMore(more).setCount(count).build().toByteString();
   }
 

@@ -18,6 +18,7 @@ import io.tidemark.server.rpc.CallStage;
 import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.rpc.Responder;
 import io.tidemark.server.rpc.RpcStatus;
+import io.tidemark.statemachine.kv.ResponseEncoder;
 import io.tidemark.statemachine.read.RangeChunkIterator;
 import java.io.IOException;
 import java.util.concurrent.Executor;
@@ -160,7 +161,7 @@ final class ChunkedRangeCall {
     boolean last = !source.hasNext();
     ByteString bytes =
         last
-            ? chunk.kvs().concat(RangeResponseSuffix.encode(chunk.more(), chunk.count()))
+            ? chunk.kvs().concat(ResponseEncoder.rangeTail(chunk.more(), chunk.count()))
             : chunk.kvs();
     if (step == Step.SEND_PART) {
       responder.sendPart(bytes);

@@ -23,6 +23,7 @@ import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.rpc.Responder;
 import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.kv.KvCounters;
+import io.tidemark.statemachine.kv.ResponseEncoder;
 import io.tidemark.statemachine.read.KvReader;
 import io.tidemark.statemachine.request.AdmissionValidator;
 import java.util.concurrent.Executor;
@@ -117,7 +118,7 @@ public final class KvService {
     return CompositeMessage.of(
         responseHeaders.encodeField(view.revision()),
         result.kvs(),
-        RangeResponseSuffix.encode(result.more(), result.count()));
+        ResponseEncoder.rangeTail(result.more(), result.count()));
   }
 
   private void rangeStream(RangeRequest request, Responder responder) {
