@@ -1,6 +1,7 @@
 package io.tidemark.raftcore;
 
 import com.google.protobuf.ByteString;
+import io.tidemark.api.concurrent.OnDemandTimer;
 import io.tidemark.raftcore.apply.ApplyLatencyRecorder;
 import io.tidemark.raftcore.apply.ApplyListener;
 import io.tidemark.raftcore.apply.LocalReplica;
@@ -47,7 +48,8 @@ final class ApplyDispatcher implements ApplyListener {
       Lessor lessor,
       Proposer proposer,
       Snapshotter snapshotter,
-      BackgroundTasks backgroundTasks) {}
+      BackgroundTasks backgroundTasks,
+      OnDemandTimer diskSpaceTimer) {}
 
   ApplyDispatcher(
       LocalReplica replica,
@@ -112,6 +114,7 @@ final class ApplyDispatcher implements ApplyListener {
     }
 
     targets().snapshotter.onApplied(bytes.size());
+    targets().diskSpaceTimer.arm();
   }
 
   private void onMembersChanged() {

@@ -1,5 +1,6 @@
 package io.tidemark.raftcore;
 
+import io.tidemark.api.concurrent.OnDemandTimer;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.AlarmMember;
 import io.tidemark.api.etcdserverpb.AlarmType;
@@ -32,6 +33,7 @@ import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.feature.SupportedLevels;
 import io.tidemark.statemachine.member.MemberChange;
 import java.net.URI;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -47,7 +49,7 @@ import java.util.function.Consumer;
  */
 public final class BackgroundTasks {
   private static final long PROMOTION_CHECK_MILLIS = 1_000;
-  private static final long FEATURE_LEVEL_CHECK_MILLIS = 500;
+  private static final Duration FEATURE_LEVEL_CHECK_INTERVAL = Duration.ofMillis(500);
   private static final long RPC_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final RaftMemberConfig config;
@@ -59,6 +61,9 @@ public final class BackgroundTasks {
   private final MemberExecutors executors;
   private final BackgroundHasher hasher;
   private final FeatureLevelMonitor levelMonitor;
+  private final OnDemandTimer levelTimer;
+  private final CorruptionChecker corruptionChecker;
+  private final OnDemandTimer corruptionTimer;
   private final JoinCoordinator joinCoordinator;
   private final HashCheckContext hashCheckContext = new MemberHashCheckContext();
 
@@ -96,14 +101,16 @@ public final class BackgroundTasks {
                 statusReporter::clusterStatus,
                 proposer::propose,
                 executors.timer));
+    this.levelTimer =
+        new OnDemandTimer(executors.timer, FEATURE_LEVEL_CHECK_INTERVAL, this::tickLevelMonitor);
+    this.corruptionChecker =
+        new CorruptionChecker(
+            config.name(), config.backgroundTasks(), hashCheckContext, System::nanoTime);
+    this.corruptionTimer =
+        new OnDemandTimer(executors.timer, CorruptionChecker.TICK, this::tickCorruptionChecker);
   }
 
   void start() {
-    executors.schedulePeriodic(FEATURE_LEVEL_CHECK_MILLIS, levelMonitor::tick);
-    CorruptionChecker checker =
-        new CorruptionChecker(
-            config.name(), config.backgroundTasks(), hashCheckContext, System::nanoTime);
-    executors.schedulePeriodic(CorruptionChecker.TICK.toMillis(), checker::tick);
     CompactionSchedule.of(config.backgroundTasks(), System.nanoTime(), replica.revision())
         .ifPresent(this::startAutoCompactor);
     if (config.backgroundTasks().autoPromoteLearners()) {
@@ -116,6 +123,24 @@ public final class BackgroundTasks {
               executors.timer);
       executors.schedulePeriodic(PROMOTION_CHECK_MILLIS, promoter::tick);
     }
+  }
+
+  /** Starts the checks that only a leader runs. They end by themselves on any other member. */
+  void onLeaderEvent() {
+    levelTimer.arm();
+    corruptionTimer.arm();
+  }
+
+  private void tickLevelMonitor() {
+    if (levelMonitor.needsTick()) {
+      levelMonitor.tick();
+      levelTimer.arm();
+    }
+  }
+
+  private void tickCorruptionChecker() {
+    corruptionChecker.tick();
+    corruptionChecker.untilNextTick().ifPresent(corruptionTimer::armAfter);
   }
 
   /**

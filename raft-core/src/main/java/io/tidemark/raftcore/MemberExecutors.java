@@ -23,11 +23,11 @@ import org.slf4j.LoggerFactory;
  * The executors of one member, each with a single thread.
  *
  * <p>{@code completion} completes callers' futures in order; its queue holds at most one task per
- * waiting caller or awaited entry. {@code timer} runs periodic tasks and handles leadership events;
+ * waiting caller or awaited entry. {@code timer} runs timed tasks and handles leadership events;
  * its tasks must not block. {@code lease} runs the {@link io.tidemark.raftcore.lease.Lessor}; its
- * queue holds at most one task per applied entry that grants a lease, plus three. {@code
- * background} runs long tasks one at a time. {@code hash} hashes the store in slices; its queue
- * holds one task. {@code disk} checks the free disk space.
+ * queue holds at most one task per applied entry that grants a lease, plus four. {@code background}
+ * runs long tasks one at a time. {@code hash} hashes the store in slices; its queue holds one task.
+ * {@code disk} checks the free disk space.
  *
  * <p>An {@link Error} thrown by a task is passed to the error handler, because it would otherwise
  * go unnoticed and silently cancel a periodic task. Any other exception is logged as an error.
@@ -45,7 +45,7 @@ final class MemberExecutors implements AutoCloseable {
   final ExecutorService background;
   final ScheduledThreadPoolExecutor lease;
   final ScheduledThreadPoolExecutor hash;
-  private final ScheduledThreadPoolExecutor disk;
+  final ScheduledThreadPoolExecutor disk;
 
   private final Consumer<Error> errorHandler;
 
@@ -72,11 +72,6 @@ final class MemberExecutors implements AutoCloseable {
    */
   void schedulePeriodic(long millis, Runnable task) {
     schedulePeriodic(timer, millis, task);
-  }
-
-  /** Like {@link #schedulePeriodic(long, Runnable)}, but runs the task on the lease thread. */
-  void schedulePeriodicLeaseTask(long millis, Runnable task) {
-    schedulePeriodic(lease, millis, task);
   }
 
   /** Like {@link #schedulePeriodic(long, Runnable)}, for a task that may block on a file system. */

@@ -1,6 +1,7 @@
 package io.tidemark.raftcore;
 
 import com.google.protobuf.ByteString;
+import io.tidemark.api.concurrent.OnDemandTimer;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.api.peerpb.DescribeClusterRequest;
@@ -51,7 +52,7 @@ import org.jspecify.annotations.Nullable;
  * <p>The table is loaded on the apply thread. All other methods may be called from any thread.
  */
 final class MembershipManager implements ClusterAdmin {
-  private static final long TICK_MILLIS = 100;
+  private static final Duration TICK = Duration.ofMillis(100);
   private static final long RPC_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final RaftMemberConfig config;
@@ -60,6 +61,7 @@ final class MembershipManager implements ClusterAdmin {
   private final RatisNode node;
   private final PeerClient peerClient;
   private final MemberExecutors executors;
+  private final OnDemandTimer timer;
   private final ReplicationGroup group;
   private final PeerHealthTracker health;
   private final ConfStateReconciler reconciler;
@@ -70,6 +72,7 @@ final class MembershipManager implements ClusterAdmin {
   private final FeatureLevelFile levelFile;
   private final MembershipLogger log;
   private volatile List<Member> members = List.of();
+  private volatile List<Long> peerIds = List.of();
   private volatile Set<Long> readReplicas = Set.of();
 
   /**
@@ -99,6 +102,7 @@ final class MembershipManager implements ClusterAdmin {
     this.node = node;
     this.peerClient = peerClient;
     this.executors = executors;
+    this.timer = new OnDemandTimer(executors.timer, TICK, this::tick);
     this.timelineFile = timelineFile;
     this.group = node.group();
     this.health = new PeerHealthTracker(group, config.electionTimeout(), System::nanoTime);
@@ -121,16 +125,13 @@ final class MembershipManager implements ClusterAdmin {
             group,
             reconciler::isChangeInProgress,
             removalMonitor::isOutOfConfiguration,
+            timer::arm,
             executors.timer,
             executors.completion);
     this.log = new MembershipLogger(config.clusterId(), self);
     load();
     log.logRecovered(members);
     propagate();
-  }
-
-  void start() {
-    executors.schedulePeriodic(TICK_MILLIS, this::tick);
   }
 
   /**
@@ -150,6 +151,11 @@ final class MembershipManager implements ClusterAdmin {
       node.setReadReplicas(readReplicas);
       members = MemberTable.members(view);
     }
+    Stream<Long> ids =
+        members.isEmpty()
+            ? file.members().stream().map(PeerInfo::id)
+            : members.stream().map(Member::getID);
+    peerIds = ids.filter(id -> id != config.memberId()).toList();
     for (Member member : members) {
       if (member.getID() == config.memberId()) {
         learner = member.getIsLearner();
@@ -175,7 +181,7 @@ final class MembershipManager implements ClusterAdmin {
           members.stream().flatMap(MembershipManager::toPeerInfo).toList());
     }
     file.members().forEach(m -> node.addressBook().put(RatisNode.peerId(m.id()), m.peerUrls()));
-    executors.timer.execute(reconciler::tick);
+    executors.timer.execute(this::reconcile);
   }
 
   private static Stream<PeerInfo> toPeerInfo(Member member) {
@@ -252,7 +258,11 @@ final class MembershipManager implements ClusterAdmin {
     } else if (leader.equals(node.id())) {
       response = validateAsLeader(change, deadlineNanos - System.nanoTime());
     } else {
-      response = peerClient.validateMemberChange(leader, encode(change), RPC_TIMEOUT_NANOS);
+      // A reverse stream times out its requests promptly only while reads or writes are pending.
+      response =
+          peerClient
+              .validateMemberChange(leader, encode(change), RPC_TIMEOUT_NANOS)
+              .orTimeout(RPC_TIMEOUT_NANOS, TimeUnit.NANOSECONDS);
     }
     Futures.whenComplete(
         response,
@@ -382,9 +392,27 @@ final class MembershipManager implements ClusterAdmin {
     confChangeWaiter.close();
   }
 
-  private void tick() {
-    health.sample(peerIds(), node.leader() != null);
+  /** Records outages, for which Ratis has no events. Called on the timer thread. */
+  void sample() {
+    health.sample(peerIds, node.leader() != null);
+    if (removalMonitor.needsTick()) {
+      timer.arm();
+    }
+  }
+
+  /**
+   * On the leader, changes the Raft configuration until it matches the member table. Called on the
+   * timer thread when the table or the leader changes.
+   */
+  void reconcile() {
     reconciler.tick();
+    if (!reconciler.isSettled()) {
+      timer.arm();
+    }
+  }
+
+  private void tick() {
+    reconcile();
     removalMonitor.tick();
     confChangeWaiter.tick();
   }
@@ -394,11 +422,7 @@ final class MembershipManager implements ClusterAdmin {
    * loaded.
    */
   List<Long> peerIds() {
-    List<Long> ids =
-        members.isEmpty()
-            ? file.members().stream().map(PeerInfo::id).toList()
-            : members.stream().map(Member::getID).toList();
-    return ids.stream().filter(id -> id != config.memberId()).toList();
+    return peerIds;
   }
 
   /** Returns the members with their peer URLs, including this one. */

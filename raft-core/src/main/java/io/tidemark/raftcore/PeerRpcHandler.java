@@ -1,6 +1,7 @@
 package io.tidemark.raftcore;
 
 import com.google.protobuf.ByteString;
+import io.tidemark.api.concurrent.OnDemandTimer;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.peerpb.DescribeClusterRequest;
 import io.tidemark.api.peerpb.DescribeClusterResponse;
@@ -57,6 +58,7 @@ final class PeerRpcHandler implements PeerHandler {
       BackgroundTasks backgroundTasks,
       StatusReporter statusReporter,
       PeerProber prober,
+      OnDemandTimer requestTimer,
       Executor completionExecutor) {}
 
   /**
@@ -87,7 +89,12 @@ final class PeerRpcHandler implements PeerHandler {
 
   @Override
   public CompletableFuture<Long> readIndex(ReadIndexRequest request) {
-    return targets().node.readIndexCoordinator().readIndex(request.getPeerId(), request.getTerm());
+    CompletableFuture<Long> index =
+        targets().node.readIndexCoordinator().readIndex(request.getPeerId(), request.getTerm());
+    if (!index.isDone()) {
+      targets().requestTimer.arm(); // the round's heartbeats may have to be repeated
+    }
+    return index;
   }
 
   @Override

@@ -2,6 +2,7 @@ package io.tidemark.raftcore;
 
 import com.codahale.metrics.MetricRegistry;
 import io.tidemark.api.concurrent.DaemonThreads;
+import io.tidemark.api.concurrent.OnDemandTimer;
 import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.raftcore.apply.AppliedEntryDumper;
 import io.tidemark.raftcore.apply.ApplyLatencyRecorder;
@@ -95,6 +96,8 @@ public final class RaftMember implements AutoCloseable {
 
   private final RaftMemberConfig config;
   private final MemberExecutors executors;
+  private final OnDemandTimer requestTimer;
+  private final OnDemandTimer leaseTimer;
   private final LocalReplica replica;
   private final WatchableStore watchableStore;
   private final AppliedIndexTracker appliedIndex;
@@ -158,6 +161,11 @@ public final class RaftMember implements AutoCloseable {
         resources.add(
             "executors",
             new MemberExecutors(config.name(), e -> onFatalError("running a background task", e)));
+    this.requestTimer =
+        new OnDemandTimer(
+            executors.timer, Duration.ofMillis(tickMillis(config)), this::tickRequests);
+    this.leaseTimer =
+        new OnDemandTimer(executors.lease, Duration.ofMillis(Lessor.TICK_MILLIS), this::tickLessor);
     this.replica =
         resources.add(
             "store",
@@ -238,6 +246,7 @@ public final class RaftMember implements AutoCloseable {
             config.electionTimeout(),
             incarnationId,
             executors.leaseExecutor(),
+            leaseTimer::arm,
             leaseMetrics);
     LeaderClient leaderClient = new LeaderClient(node, peerClient, lessor, config.requestTimeout());
     this.keepAliveBatcher =
@@ -245,6 +254,7 @@ public final class RaftMember implements AutoCloseable {
             leaderClient,
             () -> node.leader() != null,
             config.requestTimeout(),
+            requestTimer::arm,
             executors.completion);
     this.leaderContact =
         new LeaderContactMonitor(config.name(), config.electionTimeout().multipliedBy(3));
@@ -255,8 +265,10 @@ public final class RaftMember implements AutoCloseable {
             config.limits(),
             RaftLimits.MAX_ENTRY_BYTES,
             () -> replica.clusterVersion().level(),
+            () -> replica.store().compactionPressure(),
             config.requestTimeout(),
             leaderClient,
+            requestTimer::arm,
             executors.completion,
             writeMetrics,
             e -> onFatalError("proposing", e));
@@ -265,7 +277,11 @@ public final class RaftMember implements AutoCloseable {
             config, replica, proposer, snapshotter::triggerAtNextEntry, node::isReadReplica);
     this.readIndexBatcher =
         new ReadIndexBatcher(
-            leaderClient, appliedIndex, config.requestTimeout(), executors.completion);
+            leaderClient,
+            appliedIndex,
+            config.requestTimeout(),
+            requestTimer::arm,
+            executors.completion);
     this.membership =
         new MembershipManager(
             config,
@@ -319,7 +335,13 @@ public final class RaftMember implements AutoCloseable {
             executors,
             e -> onFatalError("hashing the store", e));
     applyDispatcher.bind(
-        new ApplyDispatcher.Targets(membership, lessor, proposer, snapshotter, backgroundTasks));
+        new ApplyDispatcher.Targets(
+            membership,
+            lessor,
+            proposer,
+            snapshotter,
+            backgroundTasks,
+            new OnDemandTimer(executors.disk, DiskSpaceMonitor.WRITE_DELAY, diskSpace::tick)));
     peerHandler.bind(
         new PeerRpcHandler.Targets(
             node,
@@ -329,6 +351,7 @@ public final class RaftMember implements AutoCloseable {
             backgroundTasks,
             statusReporter,
             prober,
+            requestTimer,
             executors.completion));
   }
 
@@ -469,6 +492,11 @@ public final class RaftMember implements AutoCloseable {
     return node;
   }
 
+  /** Lets tests inspect the timers. */
+  MemberExecutors executors() {
+    return executors;
+  }
+
   /** Returns the bound peer port, or -1 for a Unix domain socket. */
   public int peerPort() {
     return node.peerPort();
@@ -578,21 +606,13 @@ public final class RaftMember implements AutoCloseable {
     watchableStore.start();
     proposer.start();
     StorageOpener.openLog(config, node);
-    long tick = Math.max(20, Math.min(100, config.electionTimeout().toMillis() / 10));
-    executors.schedulePeriodic(tick, this::tick);
-    membership.start();
+    executors.schedulePeriodic(
+        Math.min(tickMillis(config), config.heartbeatInterval().toMillis()),
+        this::sampleLeadership);
     backgroundTasks.start();
-    executors.schedulePeriodicLeaseTask(Lessor.TICK_MILLIS, lessor::tick);
-    executors.schedulePeriodic(
-        config.heartbeatInterval().toMillis(), node.leadershipTransfers()::checkQuorum);
-    executors.schedulePeriodic(
-        config.heartbeatInterval().toMillis(), node.leadershipTransfers()::checkLogStall);
-    executors.schedulePeriodic(
-        config.electionTimeout().toMillis() / 2, node::reconnectIfLeaderless);
     executors.timer.execute(this::probeWhileBootstrapping);
     executors.schedulePeriodic(PeerProber.INTERVAL.toMillis(), prober::tick);
-    executors.schedulePeriodic(
-        config.electionTimeout().toMillis() / 2, this::maintainReverseStreams);
+    executors.schedulePeriodic(config.electionTimeout().toMillis() / 2, this::maintainConnections);
     executors.schedulePeriodicDiskTask(DiskSpaceMonitor.INTERVAL.toMillis(), diskSpace::tick);
     executors.schedule(DEFERRED_WORK_DELAY, this::startDeferredWork);
   }
@@ -653,16 +673,33 @@ public final class RaftMember implements AutoCloseable {
     } // Otherwise leave the store open: the apply thread may still be using its files.
   }
 
-  private void tick() {
+  private static long tickMillis(RaftMemberConfig config) {
+    return Math.max(20, Math.min(100, config.electionTimeout().toMillis() / 10));
+  }
+
+  /** Polls what Ratis has no events for: a lost leader, silent followers and a stalled log. */
+  private void sampleLeadership() {
+    node.leadershipTransfers().checkQuorum();
+    node.leadershipTransfers().checkLogStall();
     electionLogger.sample(node);
     leaderContact.check(
         node.leaderCommitTracker().observe().age(), appliedIndex.get(), replica.revision());
-    node.readIndexCoordinator().tick();
+    membership.sample();
+  }
+
+  /** Times out and retries requests. Each component arms the timer again while it has any. */
+  private void tickRequests() {
+    if (node.readIndexCoordinator().tick()) {
+      requestTimer.arm();
+    }
     peerClient.tick();
-    proposer.setCompactionPressure(replica.store().compactionPressure());
     proposer.tick();
     readIndexBatcher.tick();
     keepAliveBatcher.tick();
+  }
+
+  private void tickLessor() {
+    lessor.tick();
   }
 
   private void probeWhileBootstrapping() {
@@ -684,7 +721,9 @@ public final class RaftMember implements AutoCloseable {
     return node.addressBook().contains(peerId);
   }
 
-  private void maintainReverseStreams() {
+  private void maintainConnections() {
+    node.reconnectIfLeaderless();
+    peerClient.tick();
     reverseDialer.maintain(
         membership.peerIds().stream().map(RatisNode::peerId).toList(), node.isLeader());
   }
@@ -698,6 +737,8 @@ public final class RaftMember implements AutoCloseable {
     readIndexBatcher.onLeaderEvent();
     lessor.wakeUp();
     keepAliveBatcher.onLeaderEvent();
+    backgroundTasks.onLeaderEvent();
+    membership.reconcile();
   }
 
   private final class RaftEvents implements RaftEventListener {

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
+import io.tidemark.api.concurrent.OnDemandTimer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -38,7 +39,8 @@ class MemberExecutorsTest {
         };
     List<Runnable> submissions = new ArrayList<>(oneOffSubmissions(failing));
     submissions.add(() -> executors.schedulePeriodic(1, failing));
-    submissions.add(() -> executors.schedulePeriodicLeaseTask(1, failing));
+    submissions.add(() -> executors.schedulePeriodicDiskTask(1, failing));
+    submissions.add(new OnDemandTimer(executors.lease, Duration.ofMillis(1), failing)::arm);
     for (Runnable submission : submissions) {
       submission.run();
       assertEquals(error, errors.poll(5, TimeUnit.SECONDS));
@@ -82,6 +84,19 @@ class MemberExecutorsTest {
     } finally {
       logger.detachAppender(appender);
     }
+    assertEquals(0, errors.size());
+  }
+
+  @Test
+  void onDemandTimerRunsAgainAfterException() throws InterruptedException {
+    CountDownLatch runs = new CountDownLatch(3);
+    Runnable failing =
+        () -> {
+          runs.countDown();
+          throw new IllegalStateException("on purpose");
+        };
+    new OnDemandTimer(executors.timer, Duration.ofMillis(1), failing).arm();
+    assertEquals(true, runs.await(5, TimeUnit.SECONDS));
     assertEquals(0, errors.size());
   }
 

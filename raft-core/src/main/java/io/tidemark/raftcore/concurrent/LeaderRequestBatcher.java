@@ -83,6 +83,7 @@ public abstract class LeaderRequestBatcher<R, W extends LeaderRequestBatcher.Wai
 
   private final Limits limits;
   private final long timeoutNanos;
+  private final Runnable requestTick;
   private final LongAdder failed = new LongAdder();
 
   @GuardedBy("this")
@@ -101,9 +102,18 @@ public abstract class LeaderRequestBatcher<R, W extends LeaderRequestBatcher.Wai
   @GuardedBy("this")
   private boolean closed;
 
-  /** Creates a batcher whose operations fail after {@code timeout}. */
+  /**
+   * Creates a batcher whose operations fail after {@code timeout}.
+   *
+   * @param requestTick arranges for a call of {@link #tick} within a fraction of a second
+   */
   protected LeaderRequestBatcher(
-      Limits limits, Duration timeout, Executor completionExecutor, LongSupplier nanoClock) {
+      Limits limits,
+      Duration timeout,
+      Runnable requestTick,
+      Executor completionExecutor,
+      LongSupplier nanoClock) {
+    this.requestTick = requestTick;
     this.limits = limits;
     this.timeoutNanos = timeout.toNanos();
     this.completionExecutor = completionExecutor;
@@ -140,6 +150,7 @@ public abstract class LeaderRequestBatcher<R, W extends LeaderRequestBatcher.Wai
       unsent.add(waiter);
       byDeadline.add(waiter);
     }
+    requestTick.run();
     maybeSend(false);
     return waiter.future;
   }
@@ -156,7 +167,8 @@ public abstract class LeaderRequestBatcher<R, W extends LeaderRequestBatcher.Wai
   }
 
   /**
-   * Fails timed-out operations and retries failed or slow requests. Called several times a second.
+   * Fails timed-out operations and retries failed or slow requests. Requests another tick while any
+   * operation or request is pending.
    */
   public final void tick() {
     long now = nanoClock.getAsLong();
@@ -170,6 +182,9 @@ public abstract class LeaderRequestBatcher<R, W extends LeaderRequestBatcher.Wai
       }
       if (!expired.isEmpty()) {
         unsent.removeIf(waiter -> waiter.isDoneOrExpired(now));
+      }
+      if (!byDeadline.isEmpty() || !unsent.isEmpty() || !inFlight.isEmpty()) {
+        requestTick.run();
       }
     }
     fail(expired, timeoutError());

@@ -4,10 +4,13 @@ import io.tidemark.api.peerpb.PeerHashKvRequest;
 import io.tidemark.raftcore.concurrent.Futures;
 import io.tidemark.raftcore.config.BackgroundTasksConfig;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -23,9 +26,7 @@ import org.slf4j.LoggerFactory;
  * <p>See also etcd's {@code CompactHashCheck}.
  */
 public final class CorruptionChecker {
-  /**
-   * The interval between calls to {@link #tick}. It only determines how promptly a check starts.
-   */
+  /** The shortest interval between calls to {@link #tick}. */
   public static final Duration TICK = Duration.ofMillis(200);
 
   private static final Logger LOG = LoggerFactory.getLogger(CorruptionChecker.class);
@@ -71,6 +72,21 @@ public final class CorruptionChecker {
         && (periodicDue || request.getCompactRevision() > lastCheckedCompactRevision)) {
       startCheck(request, members);
     }
+  }
+
+  /** Returns when {@link #tick} is next needed, or empty if not before a change of leader. */
+  public Optional<Duration> untilNextTick() {
+    long now = nanoClock.getAsLong();
+    return Stream.concat(
+            untilDue(config.corruptCheckInterval(), now, lastPeriodicCheckNanos),
+            untilDue(config.compactHashCheckInterval(), now, lastCompactCheckNanos))
+        .min(Comparator.naturalOrder())
+        .filter(delay -> context.isLeader())
+        .map(delay -> delay.compareTo(TICK) < 0 ? TICK : delay);
+  }
+
+  private static Stream<Duration> untilDue(Duration period, long now, long last) {
+    return period.isZero() ? Stream.of() : Stream.of(period.minusNanos(now - last));
   }
 
   private static boolean isDue(Duration period, long now, long last) {

@@ -37,8 +37,9 @@ public final class KeepAliveBatcher
       RenewalTransport transport,
       BooleanSupplier hasLeader,
       Duration timeout,
+      Runnable requestTick,
       Executor completionExecutor) {
-    super(LIMITS, timeout, completionExecutor, System::nanoTime);
+    super(LIMITS, timeout, requestTick, completionExecutor, System::nanoTime);
     this.transport = transport;
     this.hasLeader = hasLeader;
   }

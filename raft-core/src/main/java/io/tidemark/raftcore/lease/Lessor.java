@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  * <p>At most one entry is in flight. A renewal is proposed immediately if there is none, and
  * otherwise joins the next entry, so commit latency bounds the entry rate. An expiry is therefore
  * always evaluated against a table that holds every renewal this leader has logged. Within an
- * entry, renewals precede expiries. On a follower, the lessor only polls for leadership.
+ * entry, renewals precede expiries. The lessor requests ticks only on a leader that has leases.
  *
  * <p>Unlike etcd's {@code Promote}, a leader change does not refresh the leases: the new leader
  * resumes the logged lease clock, and defers expiries briefly so that clients can reach it.
@@ -98,6 +98,7 @@ public final class Lessor {
   private final long stallNanos;
   private final BatchId incarnationId;
   private final LeaseExecutor executor;
+  private final Runnable requestTick;
   private final LeaseMetrics metrics;
   private final RenewalQueue renewalQueue = new RenewalQueue();
   private final AtomicBoolean pollScheduled = new AtomicBoolean();
@@ -121,11 +122,16 @@ public final class Lessor {
   private boolean moreExpired;
 
   private long lastLoggedClock;
+
+  /** Whether ticks are due. Otherwise a long gap between two steps is not a stall. */
+  private boolean ticking;
+
   private long lastStepNanos;
   private long noExpiryUntilNanos;
 
   /**
-   * Creates a lessor, which stays idle until {@link #tick} finds that this member is the leader.
+   * Creates a lessor, which stays idle until a {@link #wakeUp} finds that this member is the
+   * leader.
    *
    * @param electionTimeout determines two grace periods without expiries: one election timeout (at
    *     most 1 s) after becoming leader, and half of one after the lease thread has stalled for
@@ -133,6 +139,7 @@ public final class Lessor {
    * @param incarnationId identifies this member and this run of its process in the lessor's
    *     entries; its sequence number is ignored, as lessor entries use negative ones
    * @param executor the thread to which the lessor is confined
+   * @param requestTick arranges for a call of {@link #tick} within {@link #TICK_MILLIS}
    * @param metrics counts renewals
    */
   public Lessor(
@@ -142,6 +149,7 @@ public final class Lessor {
       Duration electionTimeout,
       BatchId incarnationId,
       LeaseExecutor executor,
+      Runnable requestTick,
       LeaseMetrics metrics) {
     this.log = log;
     this.state = state;
@@ -150,6 +158,7 @@ public final class Lessor {
     this.stallNanos = Math.max(electionTimeout.toNanos() / 2, MIN_STALL_NANOS);
     this.incarnationId = incarnationId;
     this.executor = executor;
+    this.requestTick = requestTick;
     this.metrics = metrics;
     this.lastStepNanos = clock.nanos();
     this.noExpiryUntilNanos = lastStepNanos;
@@ -202,7 +211,7 @@ public final class Lessor {
 
   private void step() {
     long now = clock.nanos();
-    if (now - lastStepNanos > stallNanos) {
+    if (ticking && now - lastStepNanos > stallNanos) {
       // This process stalled, and so did incoming keep-alives. Let them arrive before expiring
       // leases.
       deferExpiries(stallNanos);
@@ -217,6 +226,10 @@ public final class Lessor {
     } else if (inFlight == null) {
       pruneExpiryQueue();
       maybeSubmitEntry();
+    }
+    ticking = term != NOT_LEADER && (inFlight != null || state.leases().size() > 0);
+    if (ticking) {
+      requestTick.run();
     }
   }
 
@@ -274,6 +287,11 @@ public final class Lessor {
           unloggedGrants.add(new Renewal(id, clock.now()));
           scheduleExpiry(id, lease);
         }
+      }
+      if (!ticking) {
+        ticking = true;
+        lastStepNanos = clock.nanos();
+        requestTick.run();
       }
     }
     InFlightEntry current = inFlight;

@@ -22,6 +22,7 @@ public final class ConfChangeWaiter {
   private final BooleanSupplier selfRemoved;
   private final long self;
   private final BooleanSupplier changeInProgress;
+  private final Runnable requestTick;
   private final Executor timer;
   private final Executor completions;
 
@@ -36,6 +37,7 @@ public final class ConfChangeWaiter {
    *
    * @param changeInProgress whether this member is currently changing the configuration
    * @param selfRemoved whether this member has left the configuration
+   * @param requestTick arranges for a call of {@link #tick} within a fraction of a second
    * @param timer the thread that calls {@link #tick}
    * @param completions completes the futures
    */
@@ -44,12 +46,14 @@ public final class ConfChangeWaiter {
       ReplicationGroup group,
       BooleanSupplier changeInProgress,
       BooleanSupplier selfRemoved,
+      Runnable requestTick,
       Executor timer,
       Executor completions) {
     this.self = self;
     this.group = group;
     this.changeInProgress = changeInProgress;
     this.selfRemoved = selfRemoved;
+    this.requestTick = requestTick;
     this.timer = timer;
     this.completions = completions;
   }
@@ -85,6 +89,8 @@ public final class ConfChangeWaiter {
       boolean committed = isInEffect(waiter.change());
       if (committed || now - waiter.deadlineNanos() > 0) {
         complete(waiter, committed);
+      } else {
+        requestTick.run();
       }
     }
   }

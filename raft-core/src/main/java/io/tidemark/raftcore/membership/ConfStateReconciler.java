@@ -60,6 +60,21 @@ public final class ConfStateReconciler {
     return changeInProgress;
   }
 
+  /**
+   * Returns whether {@link #tick} has nothing to do until the member table or the leader changes.
+   */
+  public boolean isSettled() {
+    if (!group.isLeaderReady()) {
+      return true;
+    }
+    ConfState current = group.confState();
+    return !changeInProgress
+        && current.isStable()
+        && ConfChangeStep.next(self, current, memberTable.get(), running)
+            instanceof ConfChangeStep.AwaitMembers awaitMembers
+        && awaitMembers.absent().isEmpty();
+  }
+
   /** Starts the next step, if one is needed and none is in progress. */
   public void tick() {
     if (!group.isLeaderReady()) {

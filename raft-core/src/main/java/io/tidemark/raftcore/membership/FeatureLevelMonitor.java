@@ -53,6 +53,12 @@ public final class FeatureLevelMonitor {
     this.dependencies = dependencies;
   }
 
+  /** Returns whether this member is the leader and supports a higher level than the cluster's. */
+  public boolean needsTick() {
+    return dependencies.isLeader.getAsBoolean()
+        && supported.find(dependencies.clusterVersion.get().level().number() + 1).isPresent();
+  }
+
   /** Starts a check, unless one is in flight. Does not block. */
   public void tick() {
     if (lastCheck.isDone()) {

@@ -95,6 +95,11 @@ public final class SelfRemovalMonitor {
     return removed;
   }
 
+  /** Returns whether {@link #tick} has anything to do or to time. */
+  public boolean needsTick() {
+    return removed || leaderlessSinceNanos != -1 || leaderless.getAsBoolean();
+  }
+
   /** Returns whether this member has left the Raft configuration. */
   public boolean isOutOfConfiguration() {
     return outOfConfiguration;

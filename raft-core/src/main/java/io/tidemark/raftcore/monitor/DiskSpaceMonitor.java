@@ -28,8 +28,11 @@ import org.slf4j.LoggerFactory;
  * <p>{@link #tick} is confined to one thread, and blocks on the file system.
  */
 public final class DiskSpaceMonitor {
-  /** The interval between calls of {@link #tick}. */
-  public static final Duration INTERVAL = Duration.ofMillis(100);
+  /** How soon {@link #tick} follows an applied entry, so that writes cannot outrun the reserve. */
+  public static final Duration WRITE_DELAY = Duration.ofMillis(100);
+
+  /** The interval between the other calls, which notice what other processes have written. */
+  public static final Duration INTERVAL = Duration.ofSeconds(1);
 
   private static final Logger LOG = LoggerFactory.getLogger(DiskSpaceMonitor.class);
   private static final Duration SNAPSHOT_INTERVAL = Duration.ofSeconds(10);

@@ -169,7 +169,8 @@ public final class PeerClient implements AutoCloseable {
   /**
    * Times out the requests on reverse streams, which the peers opened to this member. Once a peer
    * has opened one, also fails the requests in flight on this member's own connection to it, which
-   * may be blocked, so that their callers retry on the stream. Called several times a second.
+   * may be blocked, so that their callers retry on the stream. Called several times a second while
+   * reads or writes are pending, and otherwise twice per election timeout.
    */
   public void tick() {
     reverseStreams.tick();

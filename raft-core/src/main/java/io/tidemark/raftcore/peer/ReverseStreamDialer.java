@@ -30,6 +30,7 @@ public final class ReverseStreamDialer {
   private final PeerClient peerClient;
   private final List<BoundMethod<?, ?>> leaderMethods;
   private final Map<Key, Stream> streams = new HashMap<>();
+  private boolean pingDue;
 
   private record Key(String peerId, BoundMethod<?, ?> method) {}
 
@@ -46,14 +47,15 @@ public final class ReverseStreamDialer {
   }
 
   /**
-   * Opens missing streams, pings all streams, and cancels those to removed members. Must be called
-   * twice per election timeout.
+   * Opens missing streams and cancels those to removed members. Must be called twice per election
+   * timeout. Every second call pings all streams, which is three times per idle timeout.
    *
    * @param peerIds all other members
    * @param leader whether this member is the leader; only the leader overrides gRPC's reconnect
    *     backoff
    */
   public void maintain(Collection<String> peerIds, boolean leader) {
+    pingDue = !pingDue;
     streams.forEach(
         (key, stream) -> {
           if (!peerIds.contains(key.peerId())) {
@@ -76,7 +78,7 @@ public final class ReverseStreamDialer {
           streams.put(key, stream);
           stream.start(ping);
           reopened = true;
-        } else {
+        } else if (pingDue) {
           stream.ping(ping);
         }
       }

@@ -90,10 +90,13 @@ public final class ReverseStreamRegistry {
   @Nullable CompletableFuture<ByteString> call(
       String peerId, MethodDescriptor<?, ?> method, Message request, long timeoutNanos) {
     Stream stream = streams.get(new Key(peerId, method.getFullMethodName()));
-    return stream == null ? null : stream.call(request.toByteString(), timeoutNanos);
+    // An idle member may not have closed a dead stream yet.
+    return stream == null || stream.isSilent(System.nanoTime())
+        ? null
+        : stream.call(request.toByteString(), timeoutNanos);
   }
 
-  /** Fails overdue requests and closes dead streams. Called several times a second. */
+  /** Fails overdue requests and closes dead streams. */
   void tick() {
     long now = System.nanoTime();
     streams.values().forEach(stream -> stream.expire(now));
@@ -172,13 +175,17 @@ public final class ReverseStreamRegistry {
       }
     }
 
+    boolean isSilent(long now) {
+      return now - lastPingNanos > idleTimeoutNanos;
+    }
+
     void expire(long now) {
       List<Call> expired = new ArrayList<>();
       synchronized (this) {
         inFlight.values().removeIf(call -> now - call.deadlineNanos() >= 0 && expired.add(call));
       }
       fail(expired, Status.DEADLINE_EXCEEDED);
-      if (now - lastPingNanos > idleTimeoutNanos || (!expired.isEmpty() && !out.isReady())) {
+      if (isSilent(now) || (!expired.isEmpty() && !out.isReady())) {
         close(Status.UNAVAILABLE.withDescription("the stream has stalled"));
       }
     }

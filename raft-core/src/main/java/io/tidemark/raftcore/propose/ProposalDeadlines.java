@@ -56,6 +56,10 @@ final class ProposalDeadlines {
     return proposals.stream().takeWhile(head -> head.deadlineNanos - nowNanos <= 0).toList();
   }
 
+  boolean isEmpty() {
+    return proposals.isEmpty();
+  }
+
   /** Returns all incomplete proposals, oldest first. */
   List<PendingProposal> all() {
     return List.copyOf(proposals);

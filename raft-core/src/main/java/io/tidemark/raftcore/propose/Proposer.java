@@ -29,6 +29,7 @@ import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.DoubleSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -64,7 +65,9 @@ public final class Proposer implements Proposals {
   private final RaftLimits limits;
   private final long maxEntryBytes;
   private final Supplier<FeatureLevel> featureLevel;
+  private final DoubleSupplier compactionPressure;
   private final ProposalTransport transport;
+  private final Runnable requestTick;
   private final Executor completionExecutor;
   private final WriteMetrics metrics;
   private final ProposalCompleter completer;
@@ -117,6 +120,8 @@ public final class Proposer implements Proposals {
    * @param maxEntryBytes the size of the largest entry that a leader accepts
    * @param featureLevel supplies the applied feature level. The level is never lowered, so an entry
    *     that uses its features follows the raise in the log.
+   * @param compactionPressure supplies how far RocksDB compactions are behind, from 0 to 1
+   * @param requestTick arranges for a call of {@link #tick} within a fraction of a second
    * @param errorHandler notified if the proposer thread dies; later commands are accepted but never
    *     sent
    */
@@ -126,8 +131,10 @@ public final class Proposer implements Proposals {
       RaftLimits limits,
       long maxEntryBytes,
       Supplier<FeatureLevel> featureLevel,
+      DoubleSupplier compactionPressure,
       Duration timeout,
       ProposalTransport transport,
+      Runnable requestTick,
       Executor completionExecutor,
       WriteMetrics metrics,
       Consumer<Throwable> errorHandler) {
@@ -139,7 +146,9 @@ public final class Proposer implements Proposals {
     this.deadlines = new ProposalDeadlines(timeout);
     this.throttle = new WriteThrottle(timeout);
     this.batchingPolicy = new BatchingPolicy(limits, queue, inFlight, throttle);
+    this.compactionPressure = compactionPressure;
     this.transport = transport;
+    this.requestTick = requestTick;
     this.completionExecutor = completionExecutor;
     this.metrics = metrics;
     this.completer = new ProposalCompleter(completionExecutor, metrics);
@@ -176,6 +185,7 @@ public final class Proposer implements Proposals {
       if (!featureLevel.get().allows(encoded)) {
         return reject(EtcdError.NOT_CAPABLE);
       }
+      throttle.setPressure(compactionPressure.getAsDouble());
       boolean throttled = throttle.isActive() && EntryCodec.isKvWrite(encoded);
       if (throttled) {
         boolean admitted = throttle.admits(queue.bytesAhead(flow, encoded.size()));
@@ -188,19 +198,9 @@ public final class Proposer implements Proposals {
           deadlines.register(encoded, work, flow, callbackExecutor, cancelled);
       proposal.bypassesThrottle = throttle.isActive() && !throttled;
       queue.add(proposal);
+      requestTick.run();
       signalIfReady();
       return proposal.future;
-    } finally {
-      lock.unlock();
-    }
-  }
-
-  /** Sets how far this member's RocksDB compactions are behind, from 0 to 1. */
-  public void setCompactionPressure(double pressure) {
-    lock.lock();
-    try {
-      throttle.setPressure(pressure);
-      signalIfReady();
     } finally {
       lock.unlock();
     }
@@ -348,7 +348,10 @@ public final class Proposer implements Proposals {
     }
   }
 
-  /** Fails timed-out proposals and retries rejected batches. Called several times a second. */
+  /**
+   * Fails timed-out proposals and retries rejected batches. Requests another tick while any
+   * proposal is pending.
+   */
   public void tick() {
     DeferredCompletions completions = new DeferredCompletions();
     long now = System.nanoTime();
@@ -356,6 +359,10 @@ public final class Proposer implements Proposals {
     try {
       for (PendingProposal expired : deadlines.expired(now)) {
         expire(expired, completions, EtcdError.TIMEOUT);
+      }
+      throttle.setPressure(compactionPressure.getAsDouble());
+      if (!deadlines.isEmpty()) {
+        requestTick.run();
       }
     } finally {
       lock.unlock();

@@ -49,17 +49,19 @@ public final class ReadIndexBatcher
       ReadIndexSource source,
       AppliedIndexTracker appliedIndex,
       Duration timeout,
+      Runnable requestTick,
       Executor completionExecutor) {
-    this(source, appliedIndex, timeout, completionExecutor, System::nanoTime);
+    this(source, appliedIndex, timeout, requestTick, completionExecutor, System::nanoTime);
   }
 
   ReadIndexBatcher(
       ReadIndexSource source,
       AppliedIndexTracker appliedIndex,
       Duration timeout,
+      Runnable requestTick,
       Executor completionExecutor,
       LongSupplier nanoClock) {
-    super(LIMITS, timeout, completionExecutor, nanoClock);
+    super(LIMITS, timeout, requestTick, completionExecutor, nanoClock);
     this.source = source;
     this.appliedIndex = appliedIndex;
   }

@@ -134,15 +134,17 @@ public final class ReadIndexCoordinator {
 
   /**
    * Triggers heartbeats to the followers that have not acknowledged the current round, or fails the
-   * round if leadership was lost. Called periodically.
+   * round if leadership was lost. Called several times a second while a round is in flight.
+   *
+   * @return whether there was a round, in which case another tick is needed
    */
-  public void tick() {
+  public boolean tick() {
     DeferredResults results = new DeferredResults();
     List<HeartbeatTarget> unacknowledged = new ArrayList<>();
     synchronized (this) {
       Round round = current;
       if (round == null) {
-        return;
+        return false;
       }
       if (!leadershipView.isLeaderReady() || leadershipView.term() != round.term) {
         failAll(results);
@@ -157,6 +159,7 @@ public final class ReadIndexCoordinator {
     }
     results.run();
     unacknowledged.forEach(HeartbeatTarget::triggerHeartbeat);
+    return true;
   }
 
   @GuardedBy("this")

@@ -26,7 +26,7 @@ class KeepAliveBatcherTest {
           responses.add(response);
           return response;
         };
-    return new KeepAliveBatcher(leader, () -> true, timeout, Runnable::run);
+    return new KeepAliveBatcher(leader, () -> true, timeout, () -> {}, Runnable::run);
   }
 
   private List<CompletableFuture<KeepAliveResult>> request(int from, int to) {

@@ -47,6 +47,7 @@ final class LessorHarness implements LeaderLog, LeaseExecutor, LeaseState, AutoC
   private final Deque<Runnable> tasks = new ArrayDeque<>();
   private final List<DelayedTask> delayed = new ArrayList<>();
   private long nanos = 1_000_000_000L;
+  private boolean tickRequested;
   private long term = -1;
   private long index = -1;
 
@@ -58,7 +59,16 @@ final class LessorHarness implements LeaderLog, LeaseExecutor, LeaseState, AutoC
     store = MvccStore.open(directory, MvccLimits.defaults());
     stateMachine = new KvStateMachine(store, new InitialCluster(1, List.of()), new AuthStore());
     clock = new LeaseClock(() -> nanos, stateMachine.leases().clock());
-    lessor = new Lessor(this, this, clock, electionTimeout, new BatchId(7, 8, 0), this, metrics);
+    lessor =
+        new Lessor(
+            this,
+            this,
+            clock,
+            electionTimeout,
+            new BatchId(7, 8, 0),
+            this,
+            () -> tickRequested = true,
+            metrics);
   }
 
   /** An entry that the lessor has submitted. */
@@ -91,10 +101,16 @@ final class LessorHarness implements LeaderLog, LeaseExecutor, LeaseState, AutoC
     }
   }
 
-  /** Advances the clock in one jump, as in a process pause, and then ticks. */
+  /**
+   * Advances the clock in one jump, as in a process pause, and then ticks if the lessor has asked
+   * for it.
+   */
   void stall(long millis) {
     advanceClock(millis);
-    tasks.add(lessor::tick);
+    if (tickRequested) {
+      tickRequested = false;
+      tasks.add(lessor::tick);
+    }
     runTasks();
   }
 

@@ -53,6 +53,8 @@ class ProposerTest {
   private final BlockingQueue<Throwable> errors = new LinkedBlockingQueue<>();
   private @Nullable Proposer proposer;
   private FeatureLevel level = FeatureLevel.LEVEL_1;
+  private volatile double compactionPressure;
+  private final AtomicBoolean tickRequested = new AtomicBoolean();
 
   @AfterEach
   void stop() {
@@ -155,7 +157,7 @@ class ProposerTest {
   @Test
   void droppedCommandDoesNotExpireASecondTime() throws Exception {
     Proposer proposer = start(Duration.ofSeconds(30));
-    proposer.setCompactionPressure(0.5);
+    compactionPressure = 0.5;
     Command grant =
         new Command.LeaseGrant(LeaseGrantRequest.newBuilder().setID(1).setTTL(60).build());
     assertEquals(
@@ -184,13 +186,13 @@ class ProposerTest {
     ProposalResult rejected = new ProposalResult.NotStarted(EtcdError.TOO_MANY_REQUESTS);
     // At about 1 MiB/s, this put delays the next for half a minute.
     Command large = putOfSize(35 << 20);
-    proposer.setCompactionPressure(0.999);
+    compactionPressure = 0.999;
     var unused = proposer.propose(large);
     fakeLeader.next().applyAndRespond(proposer);
     CompletableFuture<ProposalResult> delayed = proposer.propose(large);
     assertEquals(rejected, proposer.propose(put("would wait too long")).get());
 
-    proposer.setCompactionPressure(1);
+    compactionPressure = 1;
     Command compact = new Command.Compact(CompactionRequest.getDefaultInstance());
     CompletableFuture<ProposalResult> compacted = proposer.propose(compact);
     SentEntry overtaking = fakeLeader.next();
@@ -199,10 +201,11 @@ class ProposerTest {
     assertDone(compacted);
     assertEquals(new ProposerStats(1, large.encode().size()), proposer.stats());
 
-    proposer.setCompactionPressure(0);
+    compactionPressure = 0;
+    proposer.tick();
     fakeLeader.next().applyAndRespond(proposer);
     assertDone(delayed);
-    proposer.setCompactionPressure(1);
+    compactionPressure = 1;
     assertEquals(rejected, proposer.propose(put("queue is empty")).get());
   }
 
@@ -490,8 +493,10 @@ class ProposerTest {
             limits,
             entryBytes,
             () -> level,
+            () -> compactionPressure,
             timeout,
             fakeLeader,
+            () -> tickRequested.set(true),
             Runnable::run,
             new WriteMetrics(new MetricRegistry()),
             errors::add);
@@ -506,10 +511,12 @@ class ProposerTest {
     assertEquals(SentEntry.DONE, applied.commandResult());
   }
 
-  private static void awaitDone(Proposer proposer, CompletableFuture<?> result) {
+  private void awaitDone(Proposer proposer, CompletableFuture<?> result) {
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(5);
     while (!result.isDone() && System.nanoTime() - deadline < 0) {
-      proposer.tick();
+      if (tickRequested.getAndSet(false)) {
+        proposer.tick();
+      }
       Thread.onSpinWait();
     }
   }

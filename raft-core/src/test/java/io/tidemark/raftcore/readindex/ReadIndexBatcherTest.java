@@ -16,9 +16,15 @@ class ReadIndexBatcherTest {
   private final List<CompletableFuture<Long>> requests = new ArrayList<>();
   private final AppliedIndexTracker applied = new AppliedIndexTracker(4, Runnable::run);
   private long nanos = -7;
+  private boolean tickRequested;
   private final ReadIndexBatcher batcher =
       new ReadIndexBatcher(
-          this::readIndex, applied, Duration.ofMinutes(1), Runnable::run, () -> nanos);
+          this::readIndex,
+          applied,
+          Duration.ofMinutes(1),
+          () -> tickRequested = true,
+          Runnable::run,
+          () -> nanos);
 
   private CompletableFuture<Long> readIndex() {
     CompletableFuture<Long> request = new CompletableFuture<>();
@@ -55,7 +61,10 @@ class ReadIndexBatcherTest {
 
   private void tickAfter(int millis) {
     nanos += TimeUnit.MILLISECONDS.toNanos(millis);
-    batcher.tick();
+    if (tickRequested) {
+      tickRequested = false;
+      batcher.tick();
+    }
   }
 
   @Test

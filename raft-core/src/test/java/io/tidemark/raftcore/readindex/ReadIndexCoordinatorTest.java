@@ -88,12 +88,13 @@ class ReadIndexCoordinatorTest {
   void tickFailsAllRoundsAfterLeadershipLoss() {
     CompletableFuture<Long> running = coordinator.readIndex();
     CompletableFuture<Long> queued = coordinator.readIndex();
-    coordinator.tick();
+    assertTrue(coordinator.tick());
     assertFalse(running.isDone());
     leadership.ready = false;
     coordinator.tick();
     assertTrue(running.isCompletedExceptionally());
     assertTrue(queued.isCompletedExceptionally());
+    assertFalse(coordinator.tick());
   }
 
   private final class FakeLeadership implements LeadershipView {
