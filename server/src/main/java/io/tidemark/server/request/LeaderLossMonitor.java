@@ -3,13 +3,14 @@ package io.tidemark.server.request;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.tidemark.api.concurrent.DaemonThreads;
+import io.tidemark.api.concurrent.OnDemandTimer;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.server.rpc.RpcStatus;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -17,7 +18,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Terminates streams that require a leader ({@code hasleader} metadata) when this member has had no
  * leader at three consecutive checks, one election timeout apart. Corresponds to etcd's {@code
- * monitorLeader}.
+ * monitorLeader}. It checks only while there are such streams.
  *
  * <p>Thread-safe. Owns the thread {@code tidemark-<member>-leader-check}.
  */
@@ -28,6 +29,7 @@ public final class LeaderLossMonitor implements AutoCloseable {
   private final BooleanSupplier hasLeader;
   private final Set<TerminableStream> streams = ConcurrentHashMap.newKeySet();
   private final ScheduledThreadPoolExecutor scheduler;
+  private final OnDemandTimer timer;
 
   /** The number of consecutive checks that found no leader. Confined to the scheduler thread. */
   private int missedChecks;
@@ -36,10 +38,10 @@ public final class LeaderLossMonitor implements AutoCloseable {
     this.hasLeader = hasLeader;
     this.scheduler =
         new ScheduledThreadPoolExecutor(
-            1, DaemonThreads.factory("tidemark-" + member + "-leader-check"));
-    long millis = electionTimeout.toMillis();
-    var unused =
-        scheduler.scheduleWithFixedDelay(this::check, millis, millis, TimeUnit.MILLISECONDS);
+            1,
+            DaemonThreads.factory("tidemark-" + member + "-leader-check"),
+            new ThreadPoolExecutor.DiscardPolicy());
+    this.timer = new OnDemandTimer(scheduler, electionTimeout, this::check);
   }
 
   /** A long-lived stream that the server can terminate. */
@@ -52,6 +54,7 @@ public final class LeaderLossMonitor implements AutoCloseable {
   public void register(TerminableStream terminableStream, Metadata headers) {
     if (RequireLeaderFilter.requiresLeader(headers)) {
       streams.add(terminableStream);
+      timer.arm();
     }
   }
 
@@ -66,6 +69,11 @@ public final class LeaderLossMonitor implements AutoCloseable {
   }
 
   private void check() {
+    if (streams.isEmpty()) {
+      missedChecks = 0;
+      return;
+    }
+    timer.arm();
     missedChecks = hasLeader.getAsBoolean() ? 0 : missedChecks + 1;
     if (missedChecks >= MAX_MISSED_CHECKS) {
       Status noLeader = RpcStatus.of(EtcdError.NO_LEADER);
@@ -73,7 +81,7 @@ public final class LeaderLossMonitor implements AutoCloseable {
         try {
           terminableStream.terminate(noLeader);
         } catch (RuntimeException e) {
-          // An uncaught exception would silently cancel the periodic check.
+          // An uncaught exception would go unnoticed and leave the other streams open.
           LOG.error("failed to terminate a stream that requires a leader", e);
         }
       }
