@@ -1,5 +1,6 @@
 package io.tidemark.tools.compare;
 
+import io.tidemark.tools.bench.report.BenchPhases;
 import io.tidemark.tools.bench.workload.BenchKeySpace;
 import io.tidemark.tools.bench.workload.BenchWorkload;
 import io.tidemark.tools.bench.workload.ClusterEvent;
@@ -18,23 +19,24 @@ import org.jspecify.annotations.Nullable;
  *
  * @param description the text for the results table; {@code %s} stands for the value size
  * @param keySpace derives the row's keys and values from those of the command line
- * @param freshWarmup if not null, every run starts a cluster of its own, and is measured after the
- *     workload has run for this time
- * @param warmupWorkload the workload for the warm-up: the same one, or a smaller one if it takes
- *     minutes
+ * @param freshPhases if not null, every run starts a cluster of its own, and has these phases
+ * @param warmupWorkload the workload for the warm-up: the same one, a smaller one if it takes
+ *     minutes, or a faster one if it is too slow to warm up the client
  */
 record BenchCase(
     String name,
     String description,
     LoadGeneratorKind generator,
     UnaryOperator<BenchKeySpace> keySpace,
-    @Nullable Duration freshWarmup,
+    @Nullable BenchPhases freshPhases,
     Routing routing,
     BiFunction<BenchCluster, Integer, BenchWorkload> workload,
     BiFunction<BenchCluster, Integer, BenchWorkload> warmupWorkload) {
   /** The rows of docs/performance/index.md, in the syntax of {@code --rows}. */
   static final List<String> DEFAULTS =
       List.of(
+          "cold-steady@spread",
+          "steady@spread",
           "kubernetes-4k@spread",
           "kubernetes-32k@spread",
           "put-1mb-16@spread",
@@ -51,6 +53,8 @@ record BenchCase(
   private static final int LARGE_VALUE_BYTES = 16 * 1024;
   private static final int KUBERNETES_CLIENTS = 64;
   private static final int KUBERNETES_OBJECTS = 5_000;
+  private static final int STEADY_RATE = 100;
+  private static final int STEADY_KEYS = 2_000;
   private static final int PAGE_SIZE = 500;
   private static final int FANOUT_STREAMS = 1_000;
   private static final int FANOUT_WRITERS = 4;
@@ -93,15 +97,15 @@ record BenchCase(
         description,
         generator,
         keySpace,
-        freshWarmup,
+        freshPhases,
         routing,
         warmupWorkload,
         warmupWorkload);
   }
 
-  private BenchCase withWarmup(BenchCase smaller) {
+  private BenchCase withWarmup(BenchCase other) {
     return new BenchCase(
-        name, description, generator, keySpace, freshWarmup, routing, workload, smaller.workload);
+        name, description, generator, keySpace, freshPhases, routing, workload, other.workload);
   }
 
   /** Returns the workload for a cluster whose leader has the index {@code leader}. */
@@ -111,22 +115,25 @@ record BenchCase(
 
   BenchCase withDescription(String text) {
     return new BenchCase(
-        name, text, generator, keySpace, freshWarmup, routing, workload, warmupWorkload);
+        name, text, generator, keySpace, freshPhases, routing, workload, warmupWorkload);
   }
 
   private BenchCase withDescription(String text, int clients) {
     return withDescription(text + ", " + clients + (clients == 1 ? " client" : " clients"));
   }
 
-  /** Returns a copy that runs on freshly started clusters, after {@code warmup}. */
-  private BenchCase onFreshClusters(Duration warmup) {
+  /**
+   * Returns a copy that runs on freshly started clusters, and is measured between these seconds.
+   */
+  private BenchCase onFreshClusters(int from, int to) {
+    BenchPhases phases = BenchPhases.of(Duration.ofSeconds(from), Duration.ofSeconds(to - from));
     return new BenchCase(
-        name, description, generator, keySpace, warmup, routing, workload, warmupWorkload);
+        name, description, generator, keySpace, phases, routing, workload, warmupWorkload);
   }
 
   private BenchCase withKeys(UnaryOperator<BenchKeySpace> other) {
     return new BenchCase(
-        name, description, generator, other, freshWarmup, routing, workload, warmupWorkload);
+        name, description, generator, other, freshPhases, routing, workload, warmupWorkload);
   }
 
   private BenchCase withValueBytes(int bytes) {
@@ -150,12 +157,22 @@ record BenchCase(
 
   BenchCase withRouting(Routing other) {
     return new BenchCase(
-        name, description, generator, keySpace, freshWarmup, other, workload, warmupWorkload);
+        name, description, generator, keySpace, freshPhases, other, workload, warmupWorkload);
   }
 
   /** Returns the name in the syntax of {@code --rows}, such as {@code put-1@leader}. */
   String fullName() {
     return name + "@" + routing.name().toLowerCase(Locale.ROOT);
+  }
+
+  /** Returns whether this is a row of the steady load, whose throughput is fixed. */
+  boolean isSteady() {
+    return name.endsWith("steady");
+  }
+
+  /** Returns whether the idle cluster is also measured after the load. */
+  boolean measuresIdleCpu() {
+    return name.equals("steady");
   }
 
   String title() {
@@ -204,6 +221,8 @@ record BenchCase(
    */
   private static List<BenchCase> freshClusterCases(Routing routing) {
     List<BenchCase> cases = new ArrayList<>();
+    cases.add(steady("cold-steady", routing).onFreshClusters(0, 10));
+    cases.add(steady("steady", routing).onFreshClusters(50, 65));
     for (int kib : List.of(4, 32)) {
       cases.add(
           fixed(
@@ -212,20 +231,27 @@ record BenchCase(
                   new BenchWorkload.Kubernetes(KUBERNETES_CLIENTS, Duration.ofSeconds(3)))
               .withDescription("Kubernetes load, objects of %s", KUBERNETES_CLIENTS)
               .withKeys(keys -> new BenchKeySpace(keys.prefix(), KUBERNETES_OBJECTS, kib * 1024, 1))
-              .onFreshClusters(Duration.ofSeconds(50)));
+              .onFreshClusters(50, 60));
     }
     cases.add(
         fixed("put-1mb-16", routing, new BenchWorkload.Put(16))
             .withDescription("puts of %s", 16)
             .withValueBytes(1_000_000)
-            .onFreshClusters(Duration.ofSeconds(10)));
+            .onFreshClusters(10, 20));
     for (int n : List.of(1, HIGH_CONCURRENCY)) {
       cases.add(
           fixed("cold-put-" + n, routing, new BenchWorkload.Put(n))
               .withDescription("puts of %s", n)
-              .onFreshClusters(Duration.ZERO));
+              .onFreshClusters(0, 10));
     }
     return cases;
+  }
+
+  private static BenchCase steady(String name, Routing routing) {
+    return fixed(name, routing, new BenchWorkload.Steady(STEADY_RATE))
+        .withWarmup(fixed(name, routing, new BenchWorkload.Steady(HALF_LOAD_RATE)))
+        .withDescription(STEADY_RATE + " puts and " + STEADY_RATE + " gets of %s per second")
+        .withKeys(keys -> new BenchKeySpace(keys.prefix(), STEADY_KEYS, 4 * 1024, 1));
   }
 
   private static List<BenchCase> byEtcdBenchmark(Routing routing) {
@@ -260,7 +286,7 @@ record BenchCase(
         description,
         LoadGeneratorKind.BENCHMARK,
         keySpace,
-        freshWarmup,
+        freshPhases,
         routing,
         workload,
         warmupWorkload);

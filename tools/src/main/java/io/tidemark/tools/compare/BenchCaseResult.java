@@ -39,6 +39,8 @@ record BenchCaseResult(
     metrics.put("ready_cpu_seconds", ofFootprint(Footprint::readyCpuSeconds));
     metrics.put("idle_rss_mebibytes", ofFootprint(each -> each.idleRssBytes() / 1048576.0));
     metrics.put("write_amplification", ofFootprint(Footprint::writeAmplification));
+    metrics.put("millicores", ofFootprint(Footprint::millicores));
+    metrics.put("idle_millicores", ofFootprint(Footprint::idleMillicores));
     return metrics;
   }
 
@@ -94,13 +96,33 @@ record BenchCaseResult(
     return json;
   }
 
-  /**
-   * Returns a row of the summary table. It includes error counts, because errors distort
-   * throughput.
-   */
+  /** Returns the description with any error counts, because errors distort the results. */
+  private String label() {
+    return description + (errors(etcd) + errors(tidemark) == 0 ? "" : " (" + errorCounts() + ")");
+  }
+
+  /** Returns this case's rows of the table of the steady load. */
+  List<String> toSteadyRows() {
+    String loaded =
+        tableRow(
+            label(),
+            formatMedians("p50_ms", 1),
+            formatMedians("p99_ms", 1),
+            formatMedians("millicores", 0),
+            formatMedians("rss_mebibytes", 0));
+    if (!benchCase.measuresIdleCpu()) {
+      return List.of(loaded);
+    }
+    return List.of(
+        loaded,
+        tableRow("idle, before the load", "-", "-", "-", formatMedians("idle_rss_mebibytes", 0)),
+        tableRow("idle, after the load", "-", "-", formatMedians("idle_millicores", 0), "-"));
+  }
+
+  /** Returns a row of the throughput table. */
   String toSummary() {
     return tableRow(
-        description + (errors(etcd) + errors(tidemark) == 0 ? "" : " (" + errorCounts() + ")"),
+        label(),
         benchCase.generator().toMarkdown(),
         formatMedians("operations_per_second", 0),
         formatRatio("operations_per_second"),
@@ -114,7 +136,6 @@ record BenchCaseResult(
     return tableRow(
         description,
         formatMedians("write_amplification", 1),
-        formatMedians("idle_rss_mebibytes", 0),
         formatMedians("rss_mebibytes", 0),
         formatMedians("ready_cpu_seconds", 2));
   }

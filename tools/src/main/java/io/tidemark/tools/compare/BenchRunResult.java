@@ -32,8 +32,15 @@ record BenchRunResult(
    * @param idleRssBytes the resident memory before the workload
    * @param writeAmplification the bytes written to disk per value byte, during the warm-up and the
    *     measurement window
+   * @param millicores the CPU usage in the measurement window, in thousandths of a core
+   * @param idleMillicores the CPU usage after the workload; NaN if it was not measured
    */
-  record Footprint(double readyCpuSeconds, long idleRssBytes, double writeAmplification) {}
+  record Footprint(
+      double readyCpuSeconds,
+      long idleRssBytes,
+      double writeAmplification,
+      double millicores,
+      double idleMillicores) {}
 
   BenchRunResult withFootprint(Footprint measured) {
     return new BenchRunResult(

@@ -72,8 +72,8 @@ final class CompareCommand implements Callable<Integer> {
       defaultValue = "36s",
       converter = DurationConverter.class,
       description =
-          "JIT warm-up time per row for Tidemark, before the measured pairs (default:"
-              + " ${DEFAULT-VALUE}).")
+          "JIT warm-up time per row for Tidemark, and once for the client before the first new"
+              + " cluster (default: ${DEFAULT-VALUE}).")
   private Duration jitWarmup = Duration.ZERO;
 
   @Option(
@@ -85,17 +85,16 @@ final class CompareCommand implements Callable<Integer> {
 
   @Option(
       names = "--fresh-duration",
-      defaultValue = "10s",
       converter = DurationConverter.class,
-      description = "--duration for those rows (default: ${DEFAULT-VALUE}).")
-  private Duration freshDuration = Duration.ZERO;
+      description = "--duration for those rows (default: 15s for steady, otherwise 10s).")
+  private @Nullable Duration freshDuration;
 
   @Option(
       names = "--fresh-warmup",
       converter = DurationConverter.class,
       description =
-          "Time under load before those rows are measured (default: 50s for kubernetes-*, 10s for"
-              + " put-1mb-16, 0s for cold-*).")
+          "Time under load before those rows are measured (default: 50s for steady and kubernetes-*,"
+              + " 10s for put-1mb-16, 0s for cold-*).")
   private @Nullable Duration freshWarmup;
 
   @Option(
@@ -282,7 +281,7 @@ final class CompareCommand implements Callable<Integer> {
           spec.commandLine(),
           "etcd's benchmark does not accept the self-signed certificates of --secured; choose other rows with --rows");
     }
-    if (pairs < 1 || freshPairs < 1 || jitWarmup.isZero() || freshDuration.isZero()) {
+    if (pairs < 1 || freshPairs < 1 || jitWarmup.isZero() || Duration.ZERO.equals(freshDuration)) {
       throw new ParameterException(
           spec.commandLine(),
           "--pairs, --fresh-pairs, --jit-warmup and --fresh-duration must be above 0");
@@ -361,13 +360,18 @@ final class CompareCommand implements Callable<Integer> {
       List<BenchCase> warmCases = new ArrayList<>();
       // Fresh clusters run first, so that they have the machine to themselves.
       for (BenchCase benchCase : cases) {
-        Duration rowWarmup = benchCase.freshWarmup();
-        if (rowWarmup == null) {
+        BenchPhases defaults = benchCase.freshPhases();
+        if (defaults == null) {
           warmCases.add(benchCase);
           continue;
         }
         BenchPhases phases =
-            BenchPhases.of(Objects.requireNonNullElse(freshWarmup, rowWarmup), freshDuration);
+            BenchPhases.of(
+                Objects.requireNonNullElse(freshWarmup, defaults.warmup()),
+                Objects.requireNonNullElse(freshDuration, defaults.measured()));
+        if (results.isEmpty()) {
+          runner.warmUpClient(benchCase, jitWarmup);
+        }
         results.add(runner.runFresh(benchCase, freshPairs, phases));
         // Saves after every row, so that an aborted comparison leaves partial results.
         save(new ComparisonReport(conditions, results, List.of()));

@@ -2,7 +2,9 @@ package io.tidemark.tools.compare;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Renders the results of a comparison as Markdown.
@@ -17,6 +19,11 @@ record ComparisonReport(
           + " throughput divided by etcd's: the median over the pairs, with the range in"
           + " parentheses. Server CPU is the total over all members; memory is the resident memory of one.";
 
+  private static final String STEADY_HEADER =
+      """
+      | Steady load | Put p50, ms | Put p99, ms | CPU of a member, millicores | Memory, MiB |
+      |---|---|---|---|---|""";
+
   private static final String SUMMARY_HEADER =
       """
       | Workload | Client | Operations/s | Ratio | p50 latency, ms | Server CPU, µs/op | Memory, MiB |
@@ -24,8 +31,8 @@ record ComparisonReport(
 
   private static final String FOOTPRINT_HEADER =
       """
-      | One member of a freshly started cluster | Bytes written to disk per value byte | Memory when idle, MiB | Memory under load, MiB | CPU until ready, s |
-      |---|---|---|---|---|""";
+      | One member of a freshly started cluster | Bytes written to disk per value byte | Memory under load, MiB | CPU until ready, s |
+      |---|---|---|---|""";
 
   private static final String DETAILS_HEADER =
       """
@@ -37,19 +44,19 @@ record ComparisonReport(
     failovers = List.copyOf(failovers);
   }
 
-  /** Returns the summary table, as published in docs/performance/index.md. */
+  /** Returns the summary tables, as published in docs/performance/index.md. */
   String summary() {
-    List<String> lines = new ArrayList<>(List.of(conditions, LEGEND, "", SUMMARY_HEADER));
-    cases.forEach(benchCase -> lines.add(benchCase.toSummary()));
-    List<String> footprints =
-        cases.stream()
-            .filter(each -> each.benchCase().freshWarmup() != null)
-            .map(BenchCaseResult::toFootprint)
-            .toList();
-    if (!footprints.isEmpty()) {
-      lines.addAll(List.of("", FOOTPRINT_HEADER));
-      lines.addAll(footprints);
-    }
+    List<String> lines = new ArrayList<>(List.of(conditions, LEGEND));
+    addTable(
+        lines,
+        STEADY_HEADER,
+        where(BenchCase::isSteady).flatMap(each -> each.toSteadyRows().stream()));
+    addTable(
+        lines, SUMMARY_HEADER, where(each -> !each.isSteady()).map(BenchCaseResult::toSummary));
+    addTable(
+        lines,
+        FOOTPRINT_HEADER,
+        where(each -> each.freshPhases() != null).map(BenchCaseResult::toFootprint));
     if (!failovers.isEmpty()) {
       lines.add("");
       lines.add(
@@ -62,6 +69,18 @@ record ComparisonReport(
                       ".")));
     }
     return String.join("\n", lines) + "\n";
+  }
+
+  private Stream<BenchCaseResult> where(Predicate<BenchCase> condition) {
+    return cases.stream().filter(each -> condition.test(each.benchCase()));
+  }
+
+  /** Appends a table to {@code lines}, unless it has no rows. */
+  private static void addTable(List<String> lines, String header, Stream<String> rows) {
+    String body = rows.collect(Collectors.joining("\n"));
+    if (!body.isEmpty()) {
+      lines.addAll(List.of("", header, body));
+    }
   }
 
   /**

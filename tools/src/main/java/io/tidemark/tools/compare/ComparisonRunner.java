@@ -26,6 +26,11 @@ final class ComparisonRunner implements AutoCloseable {
   /** etcd gets a shorter warm-up, because it needs no JIT compilation. */
   static final Duration ETCD_WARMUP = Duration.ofSeconds(2);
 
+  /** The time for members to finish the background work that follows their start or a load. */
+  private static final Duration SETTLE_TIME = Duration.ofSeconds(5);
+
+  private static final Duration IDLE_WINDOW = Duration.ofSeconds(10);
+
   private final List<SystemUnderTest> systems;
   private final Path directory;
   private final BenchClusterConfig config;
@@ -36,8 +41,6 @@ final class ComparisonRunner implements AutoCloseable {
 
   /** The long-running clusters, in the order of {@link #systems}. */
   private final List<BenchCluster> clusters = new ArrayList<>();
-
-  private boolean clientWarm;
 
   ComparisonRunner(
       List<SystemUnderTest> systems,
@@ -123,14 +126,24 @@ final class ComparisonRunner implements AutoCloseable {
         system -> measure(benchCase, clusters.get(systems.indexOf(system)), benchPhases));
   }
 
+  /**
+   * Runs a case on a cluster that is then discarded, so that the JIT compilation of the client is
+   * not charged to the first measured cluster.
+   */
+  void warmUpClient(BenchCase benchCase, Duration duration)
+      throws IOException, InterruptedException {
+    try (BenchCluster cluster = BenchCluster.start(systems.get(0), directory, config)) {
+      // New connections and another rate invalidate compiled code, so both occur in the warm-up.
+      for (BenchCase each : List.of(benchCase.forWarmup(), benchCase.forWarmup(), benchCase)) {
+        warmUp(each, cluster, duration.dividedBy(3));
+      }
+      cluster.deleteData();
+    }
+  }
+
   /** Measures a case with a freshly started cluster for every run. */
   BenchCaseResult runFresh(BenchCase benchCase, int pairs, BenchPhases phases)
       throws IOException, InterruptedException {
-    if (!clientWarm) {
-      // The JIT compilation of the client must not be charged to the first cluster.
-      measureFresh(benchCase, systems.get(0), benchPhases);
-      clientWarm = true;
-    }
     String window =
         ", **seconds %d to %d of a new cluster**"
             .formatted(
@@ -142,11 +155,13 @@ final class ComparisonRunner implements AutoCloseable {
         system -> measureFresh(benchCase, system, phases));
   }
 
-  @CanIgnoreReturnValue
   private BenchRunResult measureFresh(
       BenchCase benchCase, SystemUnderTest system, BenchPhases phases)
       throws IOException, InterruptedException {
     try (BenchCluster cluster = BenchCluster.start(system, directory, config)) {
+      if (benchCase.isSteady()) {
+        Thread.sleep(SETTLE_TIME.toMillis());
+      }
       cluster.awaitIdle();
       long idleRssBytes = cluster.memberRssBytes();
       long diskBytesBefore = cluster.memberDiskWriteBytes();
@@ -156,11 +171,28 @@ final class ComparisonRunner implements AutoCloseable {
       double valueBytes =
           (double) (cluster.revision() - revisionBefore) * benchCase.keys(keys).valueBytes();
       long diskBytes = cluster.memberDiskWriteBytes() - diskBytesBefore;
+      double idleMillicores = benchCase.measuresIdleCpu() ? idleMillicores(cluster) : Double.NaN;
       cluster.deleteData();
       return result.withFootprint(
           new BenchRunResult.Footprint(
-              cluster.readyCpuSeconds(), idleRssBytes, diskBytes / Math.max(1, valueBytes)));
+              cluster.readyCpuSeconds(),
+              idleRssBytes,
+              diskBytes / Math.max(1, valueBytes),
+              millicores(result.serverCpuSeconds(), result.report().seconds()),
+              idleMillicores));
     }
+  }
+
+  private double idleMillicores(BenchCluster cluster) throws InterruptedException {
+    Thread.sleep(SETTLE_TIME.toMillis());
+    double before = cluster.usage().cpuSeconds();
+    Thread.sleep(IDLE_WINDOW.toMillis());
+    return millicores(cluster.usage().cpuSeconds() - before, IDLE_WINDOW.toSeconds());
+  }
+
+  /** Returns the mean CPU usage of one member, in thousandths of a core. */
+  private double millicores(double clusterCpuSeconds, double seconds) {
+    return 1000 * clusterCpuSeconds / seconds / config.members();
   }
 
   private interface Run {

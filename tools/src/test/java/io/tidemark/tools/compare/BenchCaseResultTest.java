@@ -105,26 +105,62 @@ final class BenchCaseResultTest {
 
   @Test
   void onlyRowsOfFreshClustersHaveAFootprint() {
-    BenchCase kubernetes =
-        BenchCase.all(Routing.SPREAD, 500).stream()
-            .filter(each -> each.name().equals("kubernetes-32k"))
-            .findFirst()
-            .orElseThrow();
+    BenchCase kubernetes = named("kubernetes-32k");
     BenchRunResult run = runResult(2000, 4, 0.2);
     BenchCaseResult fresh =
         new BenchCaseResult(
             kubernetes,
             kubernetes.describe(new BenchKeySpace("k/", 10, 256, 1)),
-            List.of(run.withFootprint(new BenchRunResult.Footprint(0.06, 1 << 20, 4.2))),
-            List.of(run.withFootprint(new BenchRunResult.Footprint(1.5, 2 << 20, 2.1))));
+            List.of(
+                run.withFootprint(
+                    new BenchRunResult.Footprint(0.06, 1 << 20, 4.2, 30, Double.NaN))),
+            List.of(
+                run.withFootprint(
+                    new BenchRunResult.Footprint(1.5, 2 << 20, 2.1, 90, Double.NaN))));
     List<String> lines =
         new ComparisonReport("", List.of(fresh, result), List.of()).summary().lines().toList();
     assertEquals(
         List.of(
-            "| Kubernetes load, objects of 32 KiB, 64 clients, all members | 4.2 / 2.1 | 1 / 2 | 3 / 3 | 0.06 / 1.50 |"),
+            "| Kubernetes load, objects of 32 KiB, 64 clients, all members | 4.2 / 2.1 | 3 / 3 | 0.06 / 1.50 |"),
         lines.subList(10, lines.size()));
     assertTrue(fresh.toJson().containsKey("write_amplification"));
     assertFalse(result.toJson().containsKey("write_amplification"));
+    assertFalse(fresh.toJson().containsKey("idle_millicores"));
+  }
+
+  @Test
+  void steadyLoadComesFirstAndIsFollowedByTheIdleRows() {
+    List<BenchCaseResult> cases =
+        List.of(result, steadyResult("cold-steady"), steadyResult("steady"));
+    List<String> lines = new ComparisonReport("", cases, List.of()).summary().lines().toList();
+    assertEquals(
+        List.of(
+            "| cold-steady | 1.0 / 1.0 | 4.0 / 8.0 | 30 / 90 | 3 / 3 |",
+            "| steady | 1.0 / 1.0 | 4.0 / 8.0 | 30 / 90 | 3 / 3 |",
+            "| idle, before the load | - | - | - | 1 / 2 |",
+            "| idle, after the load | - | - | 5 / 7 | - |",
+            ""),
+        lines.subList(5, 10));
+    assertEquals(List.of(result.toSummary(), ""), lines.subList(12, 14));
+  }
+
+  private static BenchCaseResult steadyResult(String name) {
+    return new BenchCaseResult(
+        named(name),
+        name,
+        List.of(
+            runResult(200, 4, 0.2)
+                .withFootprint(new BenchRunResult.Footprint(0, 1 << 20, 0, 30, 5))),
+        List.of(
+            runResult(200, 8, 0.2)
+                .withFootprint(new BenchRunResult.Footprint(0, 2 << 20, 0, 90, 7))));
+  }
+
+  private static BenchCase named(String name) {
+    return BenchCase.all(Routing.SPREAD, 500).stream()
+        .filter(each -> each.name().equals(name))
+        .findFirst()
+        .orElseThrow();
   }
 
   @Test
@@ -151,13 +187,16 @@ final class BenchCaseResultTest {
   }
 
   @Test
-  void longCasesWarmUpWithSmallerWorkload() {
-    List<String> smaller =
+  void longAndSlowCasesWarmUpWithAnotherWorkload() {
+    List<String> names =
         BenchCase.all(Routing.LEADER, 500).stream()
             .map(benchCase -> benchCase.withRouting(Routing.SPREAD))
             .filter(benchCase -> !benchCase.forWarmup().workload().equals(benchCase.workload()))
             .map(BenchCase::name)
             .toList();
-    assertEquals(List.of("watch-move-100k", "watch-behind-1m", "watch-behind-rare-1m"), smaller);
+    assertEquals(
+        List.of(
+            "watch-move-100k", "watch-behind-1m", "watch-behind-rare-1m", "cold-steady", "steady"),
+        names);
   }
 }

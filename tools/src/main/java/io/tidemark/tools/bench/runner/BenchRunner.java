@@ -20,6 +20,7 @@ import io.tidemark.tools.bench.workload.BenchWorkload;
 import io.tidemark.tools.report.ReportJson;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
@@ -54,6 +55,9 @@ public final class BenchRunner {
   // log entry and one fsync.
   private static final int MAX_FILL_TXNS_IN_FLIGHT = 16;
   private static final Duration FILL_TIMEOUT = Duration.ofSeconds(20);
+
+  /** The most puts, and the most gets, that the steady load has in flight. */
+  private static final int STEADY_CLIENTS = 100;
 
   private final BenchConfig config;
 
@@ -117,6 +121,11 @@ public final class BenchRunner {
                         i ->
                             new BenchOperations.Mixed(
                                 config.keys(), config.keys().random(i), mixed));
+              }
+
+              @Override
+              public WorkloadTask visitSteady(BenchWorkload.Steady steady) {
+                return () -> runSteady(steady, recorder);
               }
 
               @Override
@@ -263,6 +272,39 @@ public final class BenchRunner {
       BenchReport report = BenchReport.of(workload.name(), measurement, recorder);
       long unfinished = loops.stop(config.benchPhases().grace().toNanos());
       return unfinished == 0 ? report : report.withNote(UNFINISHED, unfinished);
+    }
+  }
+
+  private BenchReport runSteady(BenchWorkload.Steady workload, LatencyRecorder puts)
+      throws InterruptedException {
+    BenchKeySpace keys = config.keys().halfCompressible(0);
+    BenchWorkload.Range get = new BenchWorkload.Range(STEADY_CLIENTS, false, 0);
+    List<BenchOperation> writers = new ArrayList<>();
+    List<BenchOperation> readers = new ArrayList<>();
+    for (int i = 0; i < STEADY_CLIENTS; i++) {
+      writers.add(new BenchOperations.Put(keys, keys.random(i)));
+      readers.add(new BenchOperations.Range(keys, keys.random(STEADY_CLIENTS + i), get));
+    }
+    try (BenchChannelPool pool =
+        new BenchChannelPool(new BenchTarget(config.benchTarget().endpoints(), 1, 1))) {
+      // The measurement does not reset this recorder, so a watch lost in the warm-up is an error.
+      LatencyRecorder events = new LatencyRecorder();
+      new FanOutWatches(events, 1).open(pool, CountingWatch.prefixRequest(keys).setPrevKv(true), 1);
+      LatencyRecorder gets = new LatencyRecorder();
+      ClientLoops putLoops = new ClientLoops(pool, puts, writers, workload.rate());
+      ClientLoops getLoops = new ClientLoops(pool, gets, readers, workload.rate());
+      Measurement measurement =
+          new Measurement(config.benchPhases(), config.listener(), List.of(puts, gets));
+      // The gets start half an interval later, or each would compete with a put.
+      pool.schedule(getLoops::start, 1_000_000_000L / workload.rate() / 2);
+      putLoops.start();
+      measurement.run();
+      long graceNanos = config.benchPhases().grace().toNanos();
+      return BenchReport.of(workload.name(), measurement, puts)
+          .withErrors(gets.errors())
+          .withErrors(events.errors())
+          .withNote("get_latency_ms", gets.latency().toJson())
+          .withNote(UNFINISHED, putLoops.stop(graceNanos) + getLoops.stop(graceNanos));
     }
   }
 

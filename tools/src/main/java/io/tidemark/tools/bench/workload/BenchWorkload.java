@@ -21,6 +21,8 @@ public sealed interface BenchWorkload {
 
     R visitMixed(Mixed mixed);
 
+    R visitSteady(Steady steady);
+
     R visitKubernetes(Kubernetes kubernetes);
 
     R visitPagedList(PagedList pagedList);
@@ -153,6 +155,29 @@ public sealed interface BenchWorkload {
     @Override
     public <R> R accept(Visitor<R> visitor) {
       return visitor.visitMixed(this);
+    }
+  }
+
+  /**
+   * One application that alternates between puts of half-compressible values and linearizable gets
+   * in an open loop, and watches the prefix with {@code prev_kv}. The operations and latency are
+   * those of the puts.
+   *
+   * @param rate puts per second, and also gets per second
+   */
+  record Steady(int rate) implements BenchWorkload {
+    public Steady {
+      requirePositive(rate, "rate");
+    }
+
+    @Override
+    public String name() {
+      return "steady";
+    }
+
+    @Override
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.visitSteady(this);
     }
   }
 

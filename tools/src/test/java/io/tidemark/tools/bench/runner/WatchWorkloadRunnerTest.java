@@ -75,6 +75,16 @@ final class WatchWorkloadRunnerTest {
   }
 
   @Test
+  void steadyLoadHoldsOnePrefixWatchWithPreviousValues() throws InterruptedException {
+    BenchReport report = run(new BenchWorkload.Steady(100));
+    assertEquals(Map.of(), report.errors());
+    assertTrue(report.operations() > 0, report::toText);
+    assertEquals(0L, report.notes().get(BenchRunner.UNFINISHED));
+    assertEquals(
+        List.of(CountingWatch.prefixRequest(KEYS).setPrevKv(true).build()), store.created());
+  }
+
+  @Test
   void moveReopensSameWatches() throws InterruptedException {
     BenchEndpoint destination = new BenchEndpoint("127.0.0.1", server.getPort());
     BenchReport report = run(new BenchWorkload.WatchMove(List.of(destination), 25, 4, 100));
