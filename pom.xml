@@ -36,6 +36,7 @@
     <module>mvcc</module>
     <module>watch</module>
     <module>statemachine</module>
+    <module>raft-core/ratis</module>
     <module>raft-core</module>
     <module>backup</module>
     <module>backup-s3</module>
@@ -113,8 +114,6 @@
     <!-- The newest one published for Linux; stubs of an older generator run on a newer gRPC. -->
     <protoc-gen-grpc.version>1.83.1</protoc-gen-grpc.version>
     <ratis.version>3.3.0</ratis.version>
-    <!-- The version Ratis is built against. -->
-    <ratis-thirdparty.version>1.1.0</ratis-thirdparty.version>
     <rocksdb.version>11.8.1</rocksdb.version>
     <slf4j.version>2.0.18</slf4j.version>
     <snakeyaml.version>2.5</snakeyaml.version>
@@ -161,46 +160,6 @@
         <version>${junit.version}</version>
         <type>pom</type>
         <scope>import</scope>
-      </dependency>
-      <dependency>
-        <groupId>org.apache.ratis</groupId>
-        <artifactId>ratis-common</artifactId>
-        <version>${ratis.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>org.apache.ratis</groupId>
-        <artifactId>ratis-proto</artifactId>
-        <version>${ratis.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>org.apache.ratis</groupId>
-        <artifactId>ratis-client</artifactId>
-        <version>${ratis.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>org.apache.ratis</groupId>
-        <artifactId>ratis-server-api</artifactId>
-        <version>${ratis.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>org.apache.ratis</groupId>
-        <artifactId>ratis-server</artifactId>
-        <version>${ratis.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>org.apache.ratis</groupId>
-        <artifactId>ratis-grpc</artifactId>
-        <version>${ratis.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>org.apache.ratis</groupId>
-        <artifactId>ratis-metrics-api</artifactId>
-        <version>${ratis.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>org.apache.ratis</groupId>
-        <artifactId>ratis-thirdparty-misc</artifactId>
-        <version>${ratis-thirdparty.version}</version>
       </dependency>
       <dependency>
         <groupId>org.rocksdb</groupId>
@@ -422,6 +381,11 @@
       <dependency>
         <groupId>io.tidemark</groupId>
         <artifactId>tidemark-statemachine</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.tidemark</groupId>
+        <artifactId>tidemark-ratis</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

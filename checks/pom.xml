@@ -93,6 +93,10 @@
       <artifactId>grpc-stub</artifactId>
     </dependency>
     <dependency>
+      <groupId>io.grpc</groupId>
+      <artifactId>grpc-util</artifactId>
+    </dependency>
+    <dependency>
       <groupId>io.netty</groupId>
       <artifactId>netty-pkitesting</artifactId>
     </dependency>
@@ -101,12 +105,8 @@
       <artifactId>netty-transport-classes-epoll</artifactId>
     </dependency>
     <dependency>
-      <groupId>org.apache.ratis</groupId>
-      <artifactId>ratis-grpc</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.apache.ratis</groupId>
-      <artifactId>ratis-server</artifactId>
+      <groupId>io.tidemark</groupId>
+      <artifactId>tidemark-ratis</artifactId>
     </dependency>
     <dependency>
       <groupId>org.bouncycastle</groupId>

@@ -87,7 +87,6 @@
           <argLine>${test.jvm.args} @{coverage.agent} --add-opens java.base/java.lang=ALL-UNNAMED</argLine>
           <systemPropertyVariables>
             <io.netty.transport.noNative>true</io.netty.transport.noNative>
-            <org.apache.ratis.thirdparty.io.netty.transport.noNative>true</org.apache.ratis.thirdparty.io.netty.transport.noNative>
           </systemPropertyVariables>
         </configuration>
       </plugin>

@@ -52,7 +52,6 @@
       <useProjectArtifact>false</useProjectArtifact>
       <includes>
         <include>org.rocksdb:rocksdbjni</include>
-        <include>org.apache.ratis:ratis-thirdparty-misc</include>
         <include>io.netty:netty-transport-native-epoll</include>
       </includes>
       <unpack>true</unpack>

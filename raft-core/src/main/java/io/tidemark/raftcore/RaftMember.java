@@ -148,7 +148,8 @@ public final class RaftMember implements AutoCloseable {
     // Run the steps that a wrong flag can fail before writing the identity file, which all later
     // starts must match.
     StorageOpener.probePeerPort(config);
-    this.transport = resources.add("peer transport", new PeerTransport(config));
+    this.transport =
+        resources.add("peer transport", new PeerTransport(config.name(), config.peerTls()));
     this.wal = WalDirectory.lock(config);
     if (wal != null) {
       resources.add("WAL directory", wal);
@@ -212,7 +213,7 @@ public final class RaftMember implements AutoCloseable {
     this.node =
         new RatisNode(
             config,
-            new PeerAddressBook(self, timelineFile::timeline, environment.addressMapper()),
+            new PeerAddressBook(timelineFile::timeline, environment.addressMapper()),
             raft,
             stagingDir,
             replica,

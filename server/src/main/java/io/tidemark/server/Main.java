@@ -63,11 +63,6 @@ public final class Main {
    */
   private static final long SHUTDOWN_TIMEOUT_MILLIS = 1_800;
 
-  private static final String RATIS_NETTY_PREFIX = "org.apache.ratis.thirdparty.io.netty.";
-
-  /** The system property prefixes of Netty and of the Netty copy shaded into Ratis. */
-  private static final List<String> NETTY_PREFIXES = List.of("io.netty.", RATIS_NETTY_PREFIX);
-
   private Main() {}
 
   public static void main(String[] args) {
@@ -86,12 +81,9 @@ public final class Main {
    */
   public static void setDefaultProperties() {
     ThreadCounts threads = ThreadCounts.current();
-    for (String netty : NETTY_PREFIXES) {
-      // Registering JFR events costs a tenth of the startup CPU time.
-      setDefault(netty + "jfr.enabled", false);
-      setDefault(netty + "leakDetection.level", "disabled");
-    }
-    setDefault(RATIS_NETTY_PREFIX + "eventLoopThreads", threads.peerEventLoops());
+    // Registering JFR events costs a tenth of the startup CPU time.
+    setDefault("io.netty.jfr.enabled", false);
+    setDefault("io.netty.leakDetection.level", "disabled");
     // Use at least 2: with a parallelism of 1, CompletableFuture starts a thread for each task.
     setDefault(
         "java.util.concurrent.ForkJoinPool.common.parallelism", Math.max(2, threads.processors()));
@@ -243,10 +235,8 @@ public final class Main {
   private static void loadNativeLibraries(MemberConfig config) throws IOException {
     DataDirValidator.validate(config); // first, so that nothing is written to etcd's data directory
     String directory = RocksDbLibrary.load(config.dataDir()).toAbsolutePath().toString();
-    for (String netty : NETTY_PREFIXES) {
-      // Netty extracts its libraries there, and deletes them once loaded.
-      setDefault(netty + "native.workdir", directory);
-    }
+    // Netty extracts its libraries there, and deletes them once loaded.
+    setDefault("io.netty.native.workdir", directory);
   }
 
   private static int run(MemberConfig config, Logger log) {

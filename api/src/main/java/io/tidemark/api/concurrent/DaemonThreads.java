@@ -1,6 +1,10 @@
 package io.tidemark.api.concurrent;
 
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
@@ -20,6 +24,15 @@ public final class DaemonThreads {
   /** Returns a factory whose threads all have the same name. */
   public static ThreadFactory factory(String name) {
     return task -> create(name, task);
+  }
+
+  /**
+   * Returns a pool for blocking tasks, with one thread for each running task. Idle threads exit
+   * after 5 s, so that a pool shared by the JVM leaves none behind a closed member.
+   */
+  public static ExecutorService cachedPool(String name) {
+    return new ThreadPoolExecutor(
+        0, Integer.MAX_VALUE, 5, TimeUnit.SECONDS, new SynchronousQueue<>(), factory(name));
   }
 
   /** Returns a factory whose threads are named {@code prefix} followed by 0, 1, 2 and so on. */

@@ -77,11 +77,7 @@ class NativeLibrariesIT {
       running.output().awaitLine("ready", line -> line.contains("ready to serve client"), TIMEOUT);
       Path process = Path.of("/proc", Long.toString(running.process().pid()));
       String maps = Files.readString(process.resolve("maps"));
-      for (String library :
-          List.of(
-              "/librocksdbjni",
-              "/libnetty_transport_native_epoll",
-              "/liborg_apache_ratis_thirdparty_netty_transport_native_epoll")) {
+      for (String library : List.of("/librocksdbjni", "/libnetty_transport_native_epoll")) {
         assertTrue(maps.contains(library), library);
       }
       assertEquals(List.of(), names(process.resolve("cwd/tmp")));

@@ -79,7 +79,7 @@ public final class ForceNewCluster {
         // The change is irreversible, so check first that the peer port and TLS flags allow a
         // start.
         StorageOpener.probePeerPort(config);
-        new PeerTransport(config).close();
+        new PeerTransport(config.name(), config.peerTls()).close();
         LocalReplica replica =
             LogReplayer.openStore(directory, initialCluster, config.mvccLimits(), config.name());
         AppliedPosition position = replayAndRemovePeers(log, config, replica);

@@ -1,5 +1,8 @@
 package io.tidemark.raftcore.bootstrap;
 
+import io.grpc.Channel;
+import io.grpc.ManagedChannel;
+import io.grpc.Status;
 import io.tidemark.api.peerpb.DescribeClusterRequest;
 import io.tidemark.api.peerpb.DescribeClusterResponse;
 import io.tidemark.api.peerpb.JoinRequest;
@@ -27,9 +30,6 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
-import org.apache.ratis.thirdparty.io.grpc.Channel;
-import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
-import org.apache.ratis.thirdparty.io.grpc.Status;
 
 /**
  * Sends requests to the other members of {@code --initial-cluster} before this member has an
@@ -47,7 +47,7 @@ final class InitialClusterClient implements AutoCloseable {
 
   InitialClusterClient(RaftMemberConfig config, PeerAddressMapper addressMapper)
       throws IOException {
-    this.transport = new PeerTransport(config);
+    this.transport = new PeerTransport(config.name(), config.peerTls());
     this.addressMapper = addressMapper;
     this.peers =
         config.initialMembers().stream()

@@ -10,7 +10,7 @@ import io.tidemark.raftcore.datadir.RecoveryAdvice;
 import io.tidemark.raftcore.metrics.PeerMetrics;
 import io.tidemark.raftcore.peer.PeerClient;
 import io.tidemark.raftcore.ratis.RatisNode;
-import io.tidemark.raftcore.ratis.transport.TimelineInterceptor;
+import io.tidemark.raftcore.ratis.transport.TimelineHeader;
 import io.tidemark.raftcore.timeline.TimelineMonitor;
 import java.time.Duration;
 import java.util.Collections;
@@ -206,8 +206,7 @@ public final class PeerProber {
                 + Long.toHexString(response.getMemberId()));
       } else if (timeline().isEmpty()
           || !DirectoryIdentity.of(response).timeline().equals(timeline())) {
-        onFailure(
-            TimelineInterceptor.mismatch(DirectoryIdentity.of(response).timeline(), timeline()));
+        onFailure(TimelineHeader.mismatch(DirectoryIdentity.of(response).timeline(), timeline()));
       } else {
         lastContactNanos = System.nanoTime();
         if (peer.setActive(true)) {

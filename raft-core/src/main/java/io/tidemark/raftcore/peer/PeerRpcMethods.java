@@ -2,6 +2,7 @@ package io.tidemark.raftcore.peer;
 
 import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
+import io.grpc.MethodDescriptor;
 import io.tidemark.api.peerpb.DescribeClusterRequest;
 import io.tidemark.api.peerpb.DescribeClusterResponse;
 import io.tidemark.api.peerpb.ForwardRequest;
@@ -23,11 +24,10 @@ import io.tidemark.api.tidemarkpb.MemberStatus;
 import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
-import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor;
 
 /**
  * The methods of {@code peer.proto} for one Raft group. The generated gRPC stubs cannot be used,
- * because the peer port runs on Ratis's shaded gRPC and the service names contain the group.
+ * because the service names contain the group.
  */
 final class PeerRpcMethods {
   static final String FORWARD = "Forward";

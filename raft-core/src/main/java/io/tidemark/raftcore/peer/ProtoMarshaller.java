@@ -6,20 +6,20 @@ import com.google.protobuf.DiscardUnknownFieldsParser;
 import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
 import com.google.protobuf.UnsafeByteOperations;
+import io.grpc.Drainable;
+import io.grpc.KnownLength;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
 import java.io.ByteArrayInputStream;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
-import org.apache.ratis.thirdparty.io.grpc.Drainable;
-import org.apache.ratis.thirdparty.io.grpc.KnownLength;
-import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor;
-import org.apache.ratis.thirdparty.io.grpc.Status;
-import org.apache.ratis.thirdparty.io.grpc.StatusRuntimeException;
 
 /**
- * Marshals a protobuf message for Ratis's shaded gRPC, whose own marshaller accepts only messages
- * of the shaded protobuf. A malformed message fails the call with INTERNAL.
+ * Marshals a peer message with fewer copies than gRPC's own marshaller, and without unknown fields.
+ * A malformed message fails the call with INTERNAL.
  */
 final class ProtoMarshaller<T extends Message> implements MethodDescriptor.Marshaller<T> {
   private final Parser<T> parser;

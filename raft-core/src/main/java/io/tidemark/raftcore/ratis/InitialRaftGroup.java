@@ -20,17 +20,17 @@ final class InitialRaftGroup {
 
   /**
    * Returns the initial members, or an empty list for a joining member, which therefore does not
-   * campaign. Ratis never updates the address of a peer, so the addresses are targets that resolve
-   * through this member's {@link PeerAddressBook}.
+   * campaign.
    */
-  static List<RaftPeer> peers(RaftMemberConfig config, PeerAddressBook addresses) {
+  static List<RaftPeer> peers(RaftMemberConfig config) {
     if (!config.isInitialMember()) {
       return List.of();
     }
     List<RaftPeer> peers = new ArrayList<>();
     for (PeerInfo initialMember : config.initialMembers()) {
       String peerId = RatisNode.peerId(initialMember.id());
-      peers.add(RaftPeer.newBuilder().setId(peerId).setAddress(addresses.target(peerId)).build());
+      peers.add(
+          RaftPeer.newBuilder().setId(peerId).setAddress(PeerAddressBook.target(peerId)).build());
     }
     return peers;
   }

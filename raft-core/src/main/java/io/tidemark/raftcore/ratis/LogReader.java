@@ -1,7 +1,6 @@
 package io.tidemark.raftcore.ratis;
 
 import com.google.protobuf.ByteString;
-import io.tidemark.raftcore.ratis.rpc.ShadedByteStrings;
 import java.io.IOException;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.server.RaftServer;
@@ -42,7 +41,7 @@ public final class LogReader {
     return new Entry(
         entry.getTerm(),
         entry.hasStateMachineLogEntry()
-            ? ShadedByteStrings.fromRatis(entry.getStateMachineLogEntry().getLogData())
+            ? entry.getStateMachineLogEntry().getLogData()
             : ByteString.EMPTY);
   }
 }

@@ -4,8 +4,7 @@ import com.google.protobuf.ByteString;
 import io.tidemark.mvcc.model.AppliedPosition;
 import io.tidemark.raftcore.ratis.config.RatisProperties;
 import io.tidemark.raftcore.ratis.log.TornWriteRepair;
-import io.tidemark.raftcore.ratis.rpc.ShadedByteStrings;
-import io.tidemark.raftcore.ratis.transport.PeerNameResolverProvider;
+import io.tidemark.raftcore.ratis.transport.PeerAddressBook;
 import io.tidemark.raftcore.snapshot.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -96,7 +95,7 @@ public final class OfflineLog implements AutoCloseable {
 
   private static void visit(LogEntryProto entry, EntryVisitor visitor) {
     if (entry.hasStateMachineLogEntry()) {
-      ByteString bytes = ShadedByteStrings.fromRatis(entry.getStateMachineLogEntry().getLogData());
+      ByteString bytes = entry.getStateMachineLogEntry().getLogData();
       visitor.onCommandEntry(entry.getTerm(), entry.getIndex(), bytes);
     } else {
       visitor.onRatisEntry(entry.getTerm(), entry.getIndex());
@@ -115,10 +114,7 @@ public final class OfflineLog implements AutoCloseable {
     }
     String peerId = RatisNode.peerId(memberId);
     RaftPeer peer =
-        RaftPeer.newBuilder()
-            .setId(peerId)
-            .setAddress(PeerNameResolverProvider.sharedTarget(peerId))
-            .build();
+        RaftPeer.newBuilder().setId(peerId).setAddress(PeerAddressBook.target(peerId)).build();
     // Ratis only logs a failure of this write, so the result is read back below.
     storage.writeRaftConfiguration(
         LogEntryProto.newBuilder()

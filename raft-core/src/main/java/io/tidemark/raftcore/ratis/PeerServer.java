@@ -1,134 +1,91 @@
 package io.tidemark.raftcore.ratis;
 
+import io.grpc.DecompressorRegistry;
+import io.grpc.Metadata;
+import io.grpc.Server;
+import io.grpc.ServerCall;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.netty.InternalProtocolNegotiator.ProtocolNegotiator;
+import io.grpc.netty.NettyServerBuilder;
+import io.grpc.util.MutableHandlerRegistry;
+import io.netty.buffer.ByteBufAllocator;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.ServerChannel;
+import io.netty.channel.epoll.Epoll;
+import io.netty.channel.epoll.EpollServerDomainSocketChannel;
+import io.netty.channel.epoll.EpollServerSocketChannel;
+import io.netty.channel.socket.nio.NioServerSocketChannel;
+import io.netty.channel.unix.DomainSocketAddress;
+import io.tidemark.api.concurrent.DaemonThreads;
 import io.tidemark.clusterconfig.types.HostPort;
 import io.tidemark.clusterconfig.types.Urls;
-import io.tidemark.raftcore.config.DirectoryIdentity;
 import io.tidemark.raftcore.config.RaftMemberConfig;
-import io.tidemark.raftcore.metrics.PeerMetrics;
-import io.tidemark.raftcore.ratis.config.RatisProperties;
-import io.tidemark.raftcore.ratis.election.PreVoteThrottle;
-import io.tidemark.raftcore.ratis.election.VoteFsyncInterceptor;
-import io.tidemark.raftcore.ratis.election.VoteLogInterceptor;
-import io.tidemark.raftcore.ratis.replication.DivergenceInterceptor;
-import io.tidemark.raftcore.ratis.replication.DurableMatchIndexInterceptor;
-import io.tidemark.raftcore.ratis.replication.LeaderContactInterceptor;
+import io.tidemark.raftcore.metrics.ConnectionQuota;
+import io.tidemark.raftcore.ratis.handler.RaftService;
 import io.tidemark.raftcore.ratis.rpc.PeerCompression;
-import io.tidemark.raftcore.ratis.rpc.PeerTrafficInterceptor;
-import io.tidemark.raftcore.ratis.rpc.RaftHeaderInterceptor;
-import io.tidemark.raftcore.ratis.rpc.TermFenceInterceptor;
-import io.tidemark.raftcore.ratis.snapshot.SnapshotMetricsInterceptor;
-import io.tidemark.raftcore.ratis.snapshot.SnapshotReceiver;
-import io.tidemark.raftcore.ratis.transport.InlineCallExecutorSupplier;
-import io.tidemark.raftcore.ratis.transport.PeerAddressBook;
 import io.tidemark.raftcore.ratis.transport.PeerConnectionLimiter;
 import io.tidemark.raftcore.ratis.transport.PeerTransport;
-import io.tidemark.raftcore.ratis.transport.TimelineInterceptor;
-import io.tidemark.raftcore.ratis.workaround.CommitNotificationInterceptor;
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.net.URI;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.UUID;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
-import java.util.function.LongPredicate;
 import org.apache.ratis.grpc.server.GrpcServices;
-import org.apache.ratis.server.RaftServer;
-import org.apache.ratis.thirdparty.io.grpc.DecompressorRegistry;
-import org.apache.ratis.thirdparty.io.grpc.Server;
-import org.apache.ratis.thirdparty.io.grpc.ServerServiceDefinition;
-import org.apache.ratis.thirdparty.io.grpc.netty.InternalProtocolNegotiator.ProtocolNegotiator;
-import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
-import org.apache.ratis.thirdparty.io.netty.channel.ChannelOption;
-import org.apache.ratis.thirdparty.io.netty.channel.EventLoopGroup;
-import org.apache.ratis.thirdparty.io.netty.channel.ServerChannel;
-import org.apache.ratis.thirdparty.io.netty.channel.epoll.Epoll;
-import org.apache.ratis.thirdparty.io.netty.channel.epoll.EpollEventLoopGroup;
-import org.apache.ratis.thirdparty.io.netty.channel.epoll.EpollServerDomainSocketChannel;
-import org.apache.ratis.thirdparty.io.netty.channel.epoll.EpollServerSocketChannel;
-import org.apache.ratis.thirdparty.io.netty.channel.socket.nio.NioServerSocketChannel;
-import org.apache.ratis.thirdparty.io.netty.channel.unix.DomainSocketAddress;
-import org.apache.ratis.util.NettyUtils;
+import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Configures the gRPC server of the peer port, which serves Ratis's server protocol and Tidemark's
- * peer RPCs, and installs the interceptors of incoming Raft messages.
+ * The gRPC server of the peer port, which serves Ratis's server protocol and Tidemark's peer RPCs.
+ * Ratis starts and stops it.
  *
- * <p>Ratis always starts its client and admin services too, and any client that reached them could
- * append raw entries or change the configuration. They cannot be disabled, only moved to separate
- * ports, so this class replaces each of those servers with an empty one on a free loopback port.
+ * <p>Ratis also offers its client and admin services, through which anyone could append raw entries
+ * or change the configuration. This class leaves them out.
  *
  * <p>Compare etcd's {@code rafthttp}.
  */
 final class PeerServer implements GrpcServices.Customizer, AutoCloseable {
-
   private final List<URI> urls;
   private final boolean unix;
   private final PeerConnectionLimiter connectionLimiter;
-  private final PeerMetrics peerMetrics;
-  private final RemovedMemberInterceptor removedMembers;
-  private final RaftHeaderInterceptor headerValidator;
-  private final TimelineInterceptor timelineValidator;
-  private final PreVoteThrottle preVoteThrottle;
-  private final SnapshotReceiver snapshotReceiver;
-  private final VoteFsyncInterceptor voteFsync;
-  private final DivergenceInterceptor divergence;
-  private final CommitNotificationInterceptor commitNotifications =
-      new CommitNotificationInterceptor();
-  private final DurableMatchIndexInterceptor durableMatchIndex = new DurableMatchIndexInterceptor();
-  private final TermFenceInterceptor termFence = new TermFenceInterceptor();
-  private final LeaderContactInterceptor leaderContact = new LeaderContactInterceptor();
   private final PeerCompression compression;
   private final EventLoopGroup eventLoop;
   private final ExecutorService blockingExecutor;
-  private volatile List<ServerServiceDefinition> services = List.of();
-  private volatile LongPredicate isFollowerInTerm = term -> false;
 
-  PeerServer(
-      String id,
-      RaftMemberConfig config,
-      SnapshotReceiver snapshotReceiver,
-      VoteFsyncInterceptor voteFsync,
-      DivergenceInterceptor divergence,
-      PeerTransport transport,
-      PeerAddressBook addressBook,
-      PeerMetrics peerMetrics,
-      LongPredicate removedMembers) {
+  // Ratis builds the server before the division that the handlers need, and starts it afterwards.
+  private final MutableHandlerRegistry services = new MutableHandlerRegistry();
+  private volatile @Nullable ServerServiceDefinition ratisService;
+  private volatile @Nullable RaftService raftService;
+
+  PeerServer(String id, RaftMemberConfig config, PeerTransport transport, ConnectionQuota quota) {
     this.urls = config.listenPeerUrls();
     this.unix = config.listensOnUnixSockets();
     UUID group = RatisNode.group(config.clusterId());
-    this.connectionLimiter =
-        new PeerConnectionLimiter(negotiators(transport), peerMetrics.connectionQuota(), group);
+    this.connectionLimiter = new PeerConnectionLimiter(negotiators(transport), quota, group);
     this.compression = new PeerCompression(group);
-    this.peerMetrics = peerMetrics;
-    this.removedMembers = new RemovedMemberInterceptor(id, removedMembers);
-    this.headerValidator = new RaftHeaderInterceptor(group, id, addressBook::contains);
-    this.timelineValidator =
-        new TimelineInterceptor(
-            addressBook::timeline, DirectoryIdentity.ofFirstRelease(config.clusterId()).timeline());
-    this.preVoteThrottle = new PreVoteThrottle(config.electionTimeout());
-    this.snapshotReceiver = snapshotReceiver;
-    this.voteFsync = voteFsync;
-    this.divergence = divergence;
-    this.eventLoop =
-        NettyUtils.newEventLoopGroup("tidemark-" + id + "-peer-io", 1, Epoll.isAvailable());
-    this.blockingExecutor = InlineCallExecutorSupplier.newCachedPool("tidemark-" + id + "-peer");
+    this.eventLoop = PeerTransport.newEventLoops("tidemark-" + id + "-peer-io", 1);
+    this.blockingExecutor = DaemonThreads.cachedPool("tidemark-" + id + "-peer");
   }
 
-  /** Sets Tidemark's peer services. Must be called before the server is built. */
-  void setServices(ServerServiceDefinition... definitions) {
-    this.services = List.of(definitions);
+  /** Returns the executor of the calls that may block. */
+  Executor blockingExecutor() {
+    return blockingExecutor;
   }
 
-  /** Returns the nanoseconds since this member last received a message from a leader. */
-  long leaderSilenceNanos() {
-    return leaderContact.silenceNanos();
+  /** Sets the services. Must be called after the server is built and before it is started. */
+  void setServices(RaftService raft, ServerServiceDefinition... others) {
+    raftService = raft;
+    services.addService(raft.wrap(Objects.requireNonNull(ratisService)));
+    Arrays.stream(others).forEach(services::addService);
   }
 
   /** Returns whether the server listens on Unix domain sockets. */
@@ -136,92 +93,51 @@ final class PeerServer implements GrpcServices.Customizer, AutoCloseable {
     return unix;
   }
 
-  /**
-   * Connects the interceptors to the Ratis division (this member's server for its Raft group) once
-   * it has started.
-   */
-  void onDivisionStarted(RaftServer.Division division) {
-    durableMatchIndex.attach(division.getRaftLog());
-    commitNotifications.attach(division);
-    termFence.attach(division.getInfo()::getCurrentTerm);
-  }
-
-  /**
-   * Sets the test for whether this member follows the leader of a given term, in which case that
-   * leader's AppendEntries requests may run on the event loop.
-   */
-  void setFollowerCheck(LongPredicate followerCheck) {
-    this.isFollowerInTerm = followerCheck;
-  }
-
   @Override
   public NettyServerBuilder customize(
       NettyServerBuilder ratisBuilder, EnumSet<GrpcServices.Type> types) {
-    if (!types.contains(GrpcServices.Type.SERVER)) {
-      return withEventLoops(
-          NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0)),
-          false);
+    // Nothing can be removed from a builder, so take the one service from a server that never
+    // starts.
+    Server unstarted = withEventLoop(ratisBuilder).build();
+    ratisService =
+        unstarted.getServices().stream()
+            .filter(
+                service ->
+                    service
+                        .getServiceDescriptor()
+                        .getName()
+                        .equals(RaftServerProtocolServiceGrpc.SERVICE_NAME))
+            .findFirst()
+            .orElseThrow();
+    unstarted.shutdown();
+
+    NettyServerBuilder builder = NettyServerBuilder.forAddress(address(urls.get(0)));
+    urls.stream().skip(1).forEach(url -> builder.addListenAddress(address(url)));
+    if (unix) {
+      builder.withChildOption(ChannelOption.SO_KEEPALIVE, null); // avoids a Netty warning
     }
-    if (types.size() > 1) {
-      throw new IllegalStateException("client or admin services on the peer port: " + types);
-    }
-    NettyServerBuilder builder = unix ? rebuildOnUnixSocket(ratisBuilder) : ratisBuilder;
-    for (URI url : urls.subList(1, urls.size())) { // the builder already has the first URL
-      builder.addListenAddress(address(url));
-    }
-    // Reject the standard encodings, with which any client could bypass the limits on wire bytes.
-    builder.decompressorRegistry(DecompressorRegistry.emptyInstance().with(compression, false));
-    services.forEach(builder::addService);
-    InlineCallExecutorSupplier inlineCalls =
-        new InlineCallExecutorSupplier(term -> isFollowerInTerm.test(term), blockingExecutor);
-    builder.executor(blockingExecutor).callExecutor(inlineCalls);
-    // The last interceptor runs first. Header validation must precede the interceptors that keep
-    // state per sender.
-    return withEventLoops(
-        builder
-            .intercept(durableMatchIndex)
-            .intercept(commitNotifications)
-            .intercept(inlineCalls)
-            .intercept(termFence)
-            .intercept(snapshotReceiver)
-            .intercept(preVoteThrottle)
-            .intercept(voteFsync)
-            .intercept(new VoteLogInterceptor())
-            .intercept(new SnapshotMetricsInterceptor(peerMetrics))
-            .intercept(divergence)
-            .intercept(removedMembers)
-            .intercept(leaderContact)
-            .intercept(timelineValidator)
-            .intercept(new PeerTrafficInterceptor(peerMetrics))
-            .intercept(headerValidator),
-        unix);
+    return withEventLoop(builder)
+        .withChildOption(ChannelOption.ALLOCATOR, ByteBufAllocator.DEFAULT)
+        .protocolNegotiator(connectionLimiter)
+        .maxInboundMessageSize(PeerTransport.MAX_MESSAGE_BYTES)
+        .flowControlWindow(PeerTransport.FLOW_CONTROL_WINDOW_BYTES)
+        // Reject the standard encodings, with which any client could bypass the limits on wire
+        // bytes.
+        .decompressorRegistry(DecompressorRegistry.emptyInstance().with(compression, false))
+        .fallbackHandlerRegistry(services)
+        .executor(blockingExecutor)
+        .callExecutor(this::executorOf);
   }
 
-  /**
-   * Shuts down the threads gracefully. Ratis has closed its servers, but some calls may still be
-   * finishing.
-   */
+  private <Q, R> Executor executorOf(ServerCall<Q, R> call, Metadata metadata) {
+    return Objects.requireNonNull(raftService).getExecutor(call, metadata);
+  }
+
+  /** Shuts down the threads gracefully. Ratis has closed the server, but calls may be finishing. */
   @Override
   public void close() {
-    var unused = eventLoop.shutdownGracefully(200, 2000, TimeUnit.MILLISECONDS);
+    PeerTransport.shutDown(eventLoop);
     blockingExecutor.shutdown();
-  }
-
-  /**
-   * Returns a builder that listens on the Unix socket instead of Ratis's TCP address. An address
-   * cannot be removed from a builder, so the services are copied to a new builder through a server
-   * that is never started.
-   */
-  private NettyServerBuilder rebuildOnUnixSocket(NettyServerBuilder ratisBuilder) {
-    Server unstarted = withEventLoops(ratisBuilder, false).build();
-    NettyServerBuilder builder =
-        NettyServerBuilder.forAddress(address(urls.get(0)))
-            .addServices(unstarted.getServices())
-            .withChildOption(ChannelOption.SO_KEEPALIVE, null) // avoids a Netty warning
-            .maxInboundMessageSize(RatisProperties.MAX_MESSAGE_BYTES)
-            .flowControlWindow(RatisProperties.FLOW_CONTROL_WINDOW_BYTES);
-    unstarted.shutdown();
-    return builder;
   }
 
   /**
@@ -254,16 +170,16 @@ final class PeerServer implements GrpcServices.Customizer, AutoCloseable {
     return new InetSocketAddress(address.host(), address.port());
   }
 
-  private ServerChannel newTcpListener() {
-    return eventLoop instanceof EpollEventLoopGroup
-        ? new EpollServerSocketChannel()
-        : new NioServerSocketChannel();
+  private ServerChannel newListener() {
+    if (unix) {
+      return new EpollServerDomainSocketChannel();
+    }
+    return Epoll.isAvailable() ? new EpollServerSocketChannel() : new NioServerSocketChannel();
   }
 
-  private NettyServerBuilder withEventLoops(NettyServerBuilder builder, boolean unixSocket) {
+  private NettyServerBuilder withEventLoop(NettyServerBuilder builder) {
     return builder
-        .channelFactory(unixSocket ? EpollServerDomainSocketChannel::new : this::newTcpListener)
-        .protocolNegotiator(connectionLimiter)
+        .channelFactory(this::newListener)
         .bossEventLoopGroup(eventLoop)
         .workerEventLoopGroup(eventLoop);
   }

@@ -4,7 +4,7 @@ import io.tidemark.raftcore.membership.ConfState;
 import io.tidemark.raftcore.membership.ReplicationGroup;
 import io.tidemark.raftcore.ratis.election.LeadershipTransferResult;
 import io.tidemark.raftcore.ratis.replication.LogAppenderRegistry;
-import io.tidemark.raftcore.ratis.transport.PeerNameResolverProvider;
+import io.tidemark.raftcore.ratis.transport.PeerAddressBook;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -111,7 +111,7 @@ final class RatisGroup implements ReplicationGroup {
       peers.add(
           RaftPeer.newBuilder()
               .setId(peerId)
-              .setAddress(PeerNameResolverProvider.sharedTarget(peerId))
+              .setAddress(PeerAddressBook.target(peerId))
               .setStartupRole(role)
               .build());
     }

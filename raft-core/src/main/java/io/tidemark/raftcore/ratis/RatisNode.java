@@ -1,10 +1,14 @@
 package io.tidemark.raftcore.ratis;
 
 import com.google.protobuf.ByteString;
+import io.grpc.ManagedChannel;
+import io.grpc.ServerInterceptors;
+import io.tidemark.api.concurrent.DaemonThreads;
 import io.tidemark.api.peerpb.DescribeClusterRequest;
 import io.tidemark.api.peerpb.DescribeClusterResponse;
 import io.tidemark.raftcore.apply.ApplyListener;
 import io.tidemark.raftcore.apply.LocalReplica;
+import io.tidemark.raftcore.config.DirectoryIdentity;
 import io.tidemark.raftcore.config.PeerInfo;
 import io.tidemark.raftcore.config.RaftMemberConfig;
 import io.tidemark.raftcore.config.WrongClusterException;
@@ -20,31 +24,38 @@ import io.tidemark.raftcore.peer.SubmitResult;
 import io.tidemark.raftcore.ratis.config.RatisProperties;
 import io.tidemark.raftcore.ratis.config.TidemarkRpcFactory;
 import io.tidemark.raftcore.ratis.election.LeadershipTransferManager;
-import io.tidemark.raftcore.ratis.election.VoteFsyncInterceptor;
+import io.tidemark.raftcore.ratis.election.PreVoteThrottle;
+import io.tidemark.raftcore.ratis.handler.AppendEntriesHandler;
+import io.tidemark.raftcore.ratis.handler.RaftRequestValidator;
+import io.tidemark.raftcore.ratis.handler.RaftService;
+import io.tidemark.raftcore.ratis.handler.SnapshotHandler;
+import io.tidemark.raftcore.ratis.handler.VoteHandler;
 import io.tidemark.raftcore.ratis.log.DivisionLog;
 import io.tidemark.raftcore.ratis.log.DurableIndexFile;
 import io.tidemark.raftcore.ratis.log.LogFlushTracker;
 import io.tidemark.raftcore.ratis.log.LogPurger;
 import io.tidemark.raftcore.ratis.log.RaftEventListener;
-import io.tidemark.raftcore.ratis.replication.DivergenceInterceptor;
+import io.tidemark.raftcore.ratis.replication.DivergenceDetector;
 import io.tidemark.raftcore.ratis.replication.DivisionLeadership;
 import io.tidemark.raftcore.ratis.replication.LeaderCommitTracker;
 import io.tidemark.raftcore.ratis.replication.LeaderHistory;
 import io.tidemark.raftcore.ratis.replication.LogAppenderRegistry;
-import io.tidemark.raftcore.ratis.replication.PeerReconnector;
 import io.tidemark.raftcore.ratis.rpc.LocalRequestFactory;
-import io.tidemark.raftcore.ratis.rpc.ShadedByteStrings;
+import io.tidemark.raftcore.ratis.rpc.TermFence;
 import io.tidemark.raftcore.ratis.snapshot.SnapshotReceiver;
-import io.tidemark.raftcore.ratis.transport.InlineCallExecutorSupplier;
 import io.tidemark.raftcore.ratis.transport.PeerAddressBook;
 import io.tidemark.raftcore.ratis.transport.PeerTransport;
+import io.tidemark.raftcore.ratis.transport.RaftTransport;
+import io.tidemark.raftcore.ratis.transport.TimelineHeader;
 import io.tidemark.raftcore.ratis.workaround.RatisServerCloser;
 import io.tidemark.raftcore.ratis.workaround.SegmentFileChannel;
 import io.tidemark.raftcore.ratis.workaround.TruncationFlushIndexGuard;
 import io.tidemark.raftcore.readindex.ReadIndexCoordinator;
+import io.tidemark.raftcore.snapshot.DurableFiles;
 import io.tidemark.raftcore.snapshot.SnapshotPins;
 import io.tidemark.raftcore.snapshot.SnapshotStorage;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -56,7 +67,6 @@ import java.util.concurrent.ExecutorService;
 import java.util.stream.Collectors;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.grpc.GrpcConfigKeys;
-import org.apache.ratis.grpc.GrpcTlsConfig;
 import org.apache.ratis.protocol.RaftClientAsynchronousProtocol;
 import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.protocol.RaftClientRequest;
@@ -69,7 +79,6 @@ import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.server.storage.RaftStorageDirectory;
-import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
 import org.apache.ratis.util.ExitUtils;
 import org.apache.ratis.util.LifeCycle;
 import org.jspecify.annotations.Nullable;
@@ -103,11 +112,18 @@ public final class RatisNode implements LeaderLog {
   private final LocalRequestFactory requests;
   private final LeadershipTransferManager leadershipTransfers;
   private final LeaderCommitTracker leaderCommitTracker;
-  private final PeerReconnector reconnector;
+  private final AppendEntriesHandler appendEntries;
   private final ExecutorService snapshotFsyncExecutor;
   private final boolean fsync;
   private final long maxReplicaSilenceNanos;
   private volatile boolean readReplica;
+
+  /**
+   * When this member last received entries, a heartbeat or a snapshot chunk. A voter notices the
+   * loss of its leader through its election timer, but Ratis keeps the last leader of a non-voter
+   * forever.
+   */
+  private volatile long leaderContactNanos = System.nanoTime();
 
   /**
    * Builds the Ratis server without starting it or binding the peer port.
@@ -149,14 +165,13 @@ public final class RatisNode implements LeaderLog {
     this.fsync = config.wal().fsync();
     this.maxReplicaSilenceNanos = 2 * config.electionTimeout().toNanos();
     LeaderHistory leaderHistory = new LeaderHistory(storageDir.resolveSibling("."));
-    DivergenceInterceptor divergence =
-        new DivergenceInterceptor(
+    DivergenceDetector divergence =
+        new DivergenceDetector(
             leaderHistory,
             replica::applied,
             error -> events.onFatalError("replicating", new WrongClusterException(error)));
     this.appenders = new LogAppenderRegistry(peerMetrics, leaderHistory);
-    this.snapshotFsyncExecutor =
-        InlineCallExecutorSupplier.newCachedPool("tidemark-" + id + "-snapshot-sync");
+    this.snapshotFsyncExecutor = DaemonThreads.cachedPool("tidemark-" + id + "-snapshot-sync");
     SnapshotReceiver snapshotReceiver =
         new SnapshotReceiver(
             groupDirectory,
@@ -167,26 +182,11 @@ public final class RatisNode implements LeaderLog {
             fsync ->
                 snapshotFsyncExecutor.execute(
                     () -> peerMetrics.snapshotFsyncSeconds().time(fsync)));
-    VoteFsyncInterceptor voteFsync =
-        new VoteFsyncInterceptor(
-            groupDirectory.resolve(RaftStorageDirectory.CURRENT_DIR_NAME), events);
-    stateMachine.beforeEachLeaderChange(voteFsync::fsync);
+    Path logDirectory = groupDirectory.resolve(RaftStorageDirectory.CURRENT_DIR_NAME);
+    Runnable fsyncVote = () -> fsyncVote(logDirectory, events);
+    stateMachine.beforeEachLeaderChange(fsyncVote);
     this.addressBook = addressBook;
-    this.peerServer =
-        new PeerServer(
-            id,
-            config,
-            snapshotReceiver,
-            voteFsync,
-            divergence,
-            transport,
-            addressBook,
-            peerMetrics,
-            peerHandler::rejectsMessagesFrom);
-    peerServer.setServices(
-        PeerService.define(groupUuid, peerHandler),
-        PeerService.defineDiscovery(peerHandler::describe, peerHandler::join),
-        reverseStreams.service());
+    this.peerServer = new PeerServer(id, config, transport, peerMetrics.connectionQuota());
     for (PeerInfo initialMember : config.initialMembers()) {
       addressBook.put(peerId(initialMember.id()), initialMember.peerUrls());
     }
@@ -196,14 +196,12 @@ public final class RatisNode implements LeaderLog {
     parameters.put(
         TidemarkRpcFactory.HEARTBEAT_INTERVAL_KEY, config.heartbeatInterval(), Duration.class);
     GrpcConfigKeys.Server.setServicesCustomizer(parameters, peerServer);
-    GrpcTlsConfig tls = transport.ratisTlsConfig();
-    if (tls != null) {
-      GrpcConfigKeys.TLS.setConf(parameters, tls);
-    }
+    parameters.put(
+        TidemarkRpcFactory.CHANNELS_KEY, this::openChannel, RaftTransport.ChannelFactory.class);
     RaftServer.Builder builder =
         RaftServer.newBuilder()
             .setServerId(peerId)
-            .setGroup(RaftGroup.valueOf(groupId, InitialRaftGroup.peers(config, addressBook)))
+            .setGroup(RaftGroup.valueOf(groupId, InitialRaftGroup.peers(config)))
             .setStateMachine(stateMachine)
             .setProperties(
                 RatisProperties.of(
@@ -212,14 +210,13 @@ public final class RatisNode implements LeaderLog {
             .setOption(RaftStorage.StartupOption.RECOVER);
     this.server = buildServer(builder);
     this.division = division(groupId);
-    divergence.attach(division);
-    this.durableIndexFile =
-        new DurableIndexFile(groupDirectory.resolve(RaftStorageDirectory.CURRENT_DIR_NAME));
+
+    this.durableIndexFile = new DurableIndexFile(logDirectory);
     this.truncationGuard =
         new TruncationFlushIndexGuard(division, events, durableIndexFile, flushTracker);
     stateMachine.beforeEachTruncate(truncationGuard::onTruncateQueued);
     this.leadership = new DivisionLeadership(division, appenders);
-    peerServer.setFollowerCheck(leadership::isFollowerInTerm);
+
     this.requests = new LocalRequestFactory(peerId, groupId);
     this.leadershipTransfers =
         new LeadershipTransferManager(
@@ -232,11 +229,53 @@ public final class RatisNode implements LeaderLog {
             config.electionTimeout());
     this.leaderCommitTracker =
         new LeaderCommitTracker(division, leadership, this::replicaSilenceNanos);
-    this.reconnector = new PeerReconnector(server, leadership);
+
     this.readIndexCoordinator = new ReadIndexCoordinator(leadership);
     this.ratisGroup = new RatisGroup(this, division, appenders, config.electionTimeout());
     appenders.attach(readIndexCoordinator);
     this.log = new DivisionLog(division, snapshots, groupDirectory);
+
+    TimelineHeader timeline =
+        new TimelineHeader(
+            addressBook::timeline, DirectoryIdentity.ofFirstRelease(config.clusterId()).timeline());
+    RaftRequestValidator validator =
+        new RaftRequestValidator(
+            groupUuid,
+            id,
+            addressBook::contains,
+            sender -> peerHandler.rejectsMessagesFrom(memberId(sender)),
+            timeline,
+            peerMetrics);
+    TermFence fence = new TermFence();
+    Runnable onLeaderContact = () -> leaderContactNanos = System.nanoTime();
+    this.appendEntries =
+        new AppendEntriesHandler(
+            validator, fence, divergence, division, leadership, onLeaderContact);
+    peerServer.setServices(
+        new RaftService(
+            validator,
+            appendEntries,
+            new VoteHandler(
+                validator, fence, new PreVoteThrottle(config.electionTimeout()), fsyncVote),
+            new SnapshotHandler(validator, fence, snapshotReceiver, this::term, onLeaderContact),
+            peerServer.blockingExecutor()),
+        ServerInterceptors.intercept(PeerService.define(groupUuid, peerHandler), timeline),
+        ServerInterceptors.intercept(reverseStreams.service(), timeline),
+        PeerService.defineDiscovery(peerHandler::describe, peerHandler::join));
+  }
+
+  /**
+   * Makes the term and vote durable; etcd persists them as the {@code HardState}. Ratis renames
+   * their file without an fsync of its directory, so after a power failure the old file may
+   * reappear, and the member could vote twice in a term.
+   */
+  private static void fsyncVote(Path directory, RaftEventListener events) {
+    try {
+      DurableFiles.fsyncDirectory(directory);
+    } catch (IOException e) {
+      events.onFatalError("persisting the term and vote", e);
+      throw new UncheckedIOException(e);
+    }
   }
 
   private RaftServer buildServer(RaftServer.Builder builder) throws IOException {
@@ -292,10 +331,10 @@ public final class RatisNode implements LeaderLog {
 
   /** Binds the peer port, opens the log and joins the group. */
   public void start() throws IOException {
-    addressBook.register();
+
     log.open(server::start);
     truncationGuard.install();
-    peerServer.onDivisionStarted(division);
+    appendEntries.onStarted();
     Runnable insertChannel =
         SegmentFileChannel.installer(division.getRaftLog(), fsync, log::recordWrite);
     stateMachine.beforeEachFlush(
@@ -355,7 +394,8 @@ public final class RatisNode implements LeaderLog {
   }
 
   private long replicaSilenceNanos() {
-    return readReplica ? peerServer.leaderSilenceNanos() : 0;
+    long lastContactNanos = leaderContactNanos;
+    return readReplica ? System.nanoTime() - lastContactNanos : 0;
   }
 
   /**
@@ -419,10 +459,15 @@ public final class RatisNode implements LeaderLog {
     return leadershipTransfers;
   }
 
-  /** Resets the connection backoff to the other voters if there is no leader. Call periodically. */
+  /**
+   * Resets the connection backoff to the other voters if there is no leader. Call periodically.
+   * gRPC's backoff grows to two minutes, which would delay the first election after a long outage.
+   */
   public void reconnectIfLeaderless() {
     if (leader() == null) {
-      reconnector.reconnect();
+      for (String voter : leadership.otherVoters()) {
+        RaftTransport.channels(server, RaftPeerId.valueOf(voter)).resetConnectBackoff();
+      }
     }
   }
 
@@ -439,7 +484,7 @@ public final class RatisNode implements LeaderLog {
   public CompletableFuture<SubmitResult> submit(ByteString entry) {
     long callId = requests.nextCallId();
     AppendAttempt attempt = stateMachine.registerAttempt(callId);
-    RaftClientRequest request = requests.newWriteRequest(callId, ShadedByteStrings.toRatis(entry));
+    RaftClientRequest request = requests.newWriteRequest(callId, entry);
     try {
       // Call the group's server (Ratis's "division") directly: RaftServer's method would switch to
       // a thread pool and block there.
@@ -495,7 +540,7 @@ public final class RatisNode implements LeaderLog {
     expectClose();
     boolean logClosed =
         new RatisServerCloser(division, server, stateMachine::logWorker, peerServer::close).run();
-    addressBook.close();
+
     snapshotFsyncExecutor.shutdown();
     durableIndexFile.close();
     return logClosed;

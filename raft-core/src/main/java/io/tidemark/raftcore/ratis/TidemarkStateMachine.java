@@ -7,7 +7,6 @@ import io.tidemark.raftcore.apply.LocalReplica;
 import io.tidemark.raftcore.failpoint.Failpoint;
 import io.tidemark.raftcore.ratis.log.LogRecovery;
 import io.tidemark.raftcore.ratis.log.RaftEventListener;
-import io.tidemark.raftcore.ratis.rpc.ShadedByteStrings;
 import io.tidemark.raftcore.snapshot.SnapshotStorage;
 import io.tidemark.statemachine.AppliedEntry;
 import io.tidemark.statemachine.command.EntryCodec;
@@ -204,7 +203,7 @@ final class TidemarkStateMachine extends BaseStateMachine {
       return APPLIED;
     }
     try {
-      ByteString bytes = ShadedByteStrings.fromRatis(entry.getStateMachineLogEntry().getLogData());
+      ByteString bytes = entry.getStateMachineLogEntry().getLogData();
       Failpoint.BEFORE_APPLY_ENTRY.hit();
       long startNanos = System.nanoTime();
       AppliedEntry applied =

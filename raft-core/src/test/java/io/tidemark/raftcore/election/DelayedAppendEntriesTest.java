@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.grpc.Status;
 import io.tidemark.raftcore.config.RaftLimits;
 import io.tidemark.raftcore.testing.FakeRaftPeer;
 import io.tidemark.raftcore.testing.TestCluster;
@@ -16,16 +17,15 @@ import org.apache.ratis.grpc.server.GrpcServicesImpl;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
-import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.apache.ratis.util.CodeInjectionForTesting;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests the race that {@code TermFenceInterceptor} prevents. A previously silent leader sends entry
- * 2 to a real member that has started to campaign. The member accepts the entry, but appends it
- * only after its election has ended, and the next term starts in between.
+ * Tests the race that {@code TermFence} prevents. A previously silent leader sends entry 2 to a
+ * real member that has started to campaign. The member accepts the entry, but appends it only after
+ * its election has ended, and the next term starts in between.
  */
 @Timeout(120)
 final class DelayedAppendEntriesTest {

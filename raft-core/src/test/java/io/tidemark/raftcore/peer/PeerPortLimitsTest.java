@@ -6,6 +6,14 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.protobuf.ByteString;
+import io.grpc.CallOptions;
+import io.grpc.ManagedChannel;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServiceDescriptor;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.grpc.netty.NettyChannelBuilder;
 import io.tidemark.api.peerpb.DescribeClusterRequest;
 import io.tidemark.api.peerpb.DescribeClusterResponse;
 import io.tidemark.api.peerpb.ReverseRequest;
@@ -16,6 +24,7 @@ import io.tidemark.raftcore.testing.TestCluster;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.OutputStream;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -36,16 +45,12 @@ import org.apache.ratis.proto.RaftProtos.RaftGroupIdProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.ReadIndexRequestProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
+import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
+import org.apache.ratis.proto.grpc.AdminProtocolServiceGrpc;
+import org.apache.ratis.proto.grpc.RaftClientProtocolServiceGrpc;
 import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
 import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc.RaftServerProtocolServiceBlockingStub;
 import org.apache.ratis.protocol.RaftGroupId;
-import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
-import org.apache.ratis.thirdparty.io.grpc.CallOptions;
-import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
-import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor;
-import org.apache.ratis.thirdparty.io.grpc.Status;
-import org.apache.ratis.thirdparty.io.grpc.StatusRuntimeException;
-import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -196,7 +201,19 @@ final class PeerPortLimitsTest {
     assertRejected(unknown, () -> preVote(header(group, "not hex", id(0))));
     ReadIndexRequestProto readIndex =
         ReadIndexRequestProto.newBuilder().setServerRequest(header(group, huge, id(0))).build();
-    assertRejected(unknown, () -> stub().readIndex(readIndex));
+    assertEquals(
+        Status.Code.UNIMPLEMENTED,
+        assertThrows(StatusRuntimeException.class, () -> stub().readIndex(readIndex))
+            .getStatus()
+            .getCode());
+    assertRejected(
+        unknown,
+        () ->
+            stub()
+                .startLeaderElection(
+                    StartLeaderElectionRequestProto.newBuilder()
+                        .setServerRequest(header(group, huge, id(0)))
+                        .build()));
     assertRejected(
         "member ID mismatch: the peer URL leads to member " + id(0),
         () -> preVote(header(group, id(1), huge)));
@@ -212,6 +229,27 @@ final class PeerPortLimitsTest {
     assertAcceptsEntries();
     Set<String> series = cluster.member(0).peerMetrics().peerIds();
     assertEquals(64, series.stream().filter(id -> !Set.of(id(1), id(2)).contains(id)).count());
+  }
+
+  /** Through these services, anyone could append raw entries or change the configuration. */
+  @Test
+  void servesNeitherClientsNorAdministratorsOfRatis() {
+    for (ServiceDescriptor service :
+        List.of(
+            RaftClientProtocolServiceGrpc.getServiceDescriptor(),
+            AdminProtocolServiceGrpc.getServiceDescriptor())) {
+      for (MethodDescriptor<?, ?> method : service.getMethods()) {
+        CompletableFuture<?> response = callWithEmptyRequest(method);
+        Status status = Status.fromThrowable(assertThrows(ExecutionException.class, response::get));
+        assertEquals(Status.Code.UNIMPLEMENTED, status.getCode(), method.getFullMethodName());
+      }
+    }
+  }
+
+  private <Q> CompletableFuture<?> callWithEmptyRequest(MethodDescriptor<Q, ?> method) {
+    return PeerClient.unaryCall(
+        channel.newCall(method, CallOptions.DEFAULT),
+        method.parseRequest(InputStream.nullInputStream()));
   }
 
   /** Without a leader, a linearizable request waits for two seconds. */

@@ -38,8 +38,6 @@ public final class LoggingConfigurator {
       Map.of(
           "org.apache.ratis",
           Level.WARN,
-          "org.apache.ratis.thirdparty.io.grpc",
-          Level.ERROR,
           "io.grpc",
           Level.ERROR,
           "io.netty",

@@ -26,9 +26,7 @@ class LoggingConfiguratorTest {
         List.of(
             "io.grpc.netty.NettyServerHandler",
             "io.grpc.netty.NettyClientHandler",
-            "io.netty.handler.codec.http2.Http2FrameLogger",
-            "org.apache.ratis.thirdparty.io.grpc.netty.NettyServerHandler",
-            "org.apache.ratis.thirdparty.io.netty.handler.codec.http2.Http2FrameLogger")) {
+            "io.netty.handler.codec.http2.Http2FrameLogger")) {
       assertFalse(context.getLogger(library).isDebugEnabled(), library);
     }
   }

@@ -1,9 +1,9 @@
 package io.tidemark.raftcore.ratis.config;
 
-import io.tidemark.clusterconfig.types.HostPort;
 import io.tidemark.raftcore.config.RaftLimits;
 import io.tidemark.raftcore.config.RaftMemberConfig;
-import io.tidemark.raftcore.ratis.rpc.TermFenceInterceptor;
+import io.tidemark.raftcore.ratis.rpc.TermFence;
+import io.tidemark.raftcore.ratis.transport.PeerTransport;
 import java.io.File;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -37,17 +37,6 @@ public final class RatisProperties {
    */
   public static final int MAX_RECORD_BYTES = RaftLimits.MAX_ENTRY_BYTES + 1024;
 
-  /**
-   * The maximum size of a gRPC message between members. Ratis requires at least 1 MiB more than a
-   * record.
-   */
-  public static final int MAX_MESSAGE_BYTES = MAX_RECORD_BYTES + (2 << 20);
-
-  /**
-   * The HTTP/2 flow control window. An entry larger than the window needs additional round trips.
-   */
-  public static final int FLOW_CONTROL_WINDOW_BYTES = 4 << 20;
-
   private RatisProperties() {}
 
   /**
@@ -72,8 +61,8 @@ public final class RatisProperties {
     configureLog(p, config);
     configureReplication(p, config);
     configureSnapshots(p);
-    configureTransport(p, config);
-    TermFenceInterceptor.checkProperties(p);
+    configureTransport(p);
+    TermFence.checkProperties(p);
     return p;
   }
 
@@ -108,7 +97,7 @@ public final class RatisProperties {
   private static void configureLog(RaftProperties p, RaftMemberConfig config) {
     RaftLimits limits = config.limits();
     RaftServerConfigKeys.Log.setLogMetadataEnabled(p, false);
-    // Required for safety: otherwise Ratis appends on another thread, where TermFenceInterceptor
+    // Required for safety: otherwise Ratis appends on another thread, where TermFence
     // cannot keep messages of different terms apart.
     RaftServerConfigKeys.Log.setAppendEntriesComposeEnabled(p, false);
     RaftServerConfigKeys.Log.setForceSyncNum(p, 1024);
@@ -149,24 +138,11 @@ public final class RatisProperties {
     RaftServerConfigKeys.Log.Appender.setSnapshotChunkSizeMax(p, size(MIB));
   }
 
-  private static void configureTransport(RaftProperties p, RaftMemberConfig config) {
+  private static void configureTransport(RaftProperties p) {
     RaftConfigKeys.Rpc.setType(p, new TidemarkRpcType());
-    // Ratis needs a TCP address. With Unix sockets PeerServer replaces it, so it is never bound.
-    HostPort peerAddress =
-        config.listensOnUnixSockets()
-            ? new HostPort("127.0.0.1", 4)
-            : HostPort.of(config.listenPeerUrls().get(0));
-    GrpcConfigKeys.Server.setHost(p, peerAddress.host());
-    GrpcConfigKeys.Server.setPort(p, peerAddress.port());
-    // These ports only have to differ from the peer port: PeerServer replaces both servers.
-    GrpcConfigKeys.Admin.setHost(p, "127.0.0.1");
-    GrpcConfigKeys.Admin.setPort(p, peerAddress.port() == 1 ? 3 : 1);
-    GrpcConfigKeys.Client.setHost(p, "127.0.0.1");
-    GrpcConfigKeys.Client.setPort(p, peerAddress.port() == 2 ? 3 : 2);
-    GrpcConfigKeys.setFlowControlWindow(p, size(FLOW_CONTROL_WINDOW_BYTES));
-    GrpcConfigKeys.setMessageSizeMax(p, size(MAX_MESSAGE_BYTES));
-    // Size 0 disables Ratis's own event loop groups, each of which would delay shutdown by 2 s.
-    // PeerServer provides the server's event loop, and clients use gRPC's shared one.
+    // PeerServer replaces the settings of Ratis's gRPC server, but Ratis still validates this one.
+    GrpcConfigKeys.setMessageSizeMax(p, size(PeerTransport.MAX_MESSAGE_BYTES));
+    // Size 0 disables Ratis's own event loop groups.
     GrpcConfigKeys.Server.setBossGroupSize(p, 0);
     GrpcConfigKeys.Server.setWorkerGroupSize(p, 0);
     GrpcConfigKeys.Client.setWorkerGroupSize(p, 0);

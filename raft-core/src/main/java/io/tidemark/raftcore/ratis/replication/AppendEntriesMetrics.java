@@ -1,11 +1,9 @@
 package io.tidemark.raftcore.ratis.replication;
 
 import io.tidemark.raftcore.metrics.PeerMetrics;
-import io.tidemark.raftcore.ratis.workaround.RatisGrpcInternals;
 import org.apache.ratis.metrics.LongCounter;
 import org.apache.ratis.metrics.RatisMetricRegistry;
 import org.apache.ratis.metrics.Timekeeper;
-import org.apache.ratis.server.leader.LogAppender;
 
 /** The metrics of the AppendEntries requests to one follower. Thread-safe. */
 record AppendEntriesMetrics(
@@ -13,9 +11,8 @@ record AppendEntriesMetrics(
     Timekeeper entries,
     Timekeeper heartbeats,
     LongCounter commitNotifications) {
-  static AppendEntriesMetrics of(LogAppender appender, PeerMetrics peerMetrics) {
-    String follower = appender.getFollowerId().toString();
-    RatisMetricRegistry registry = RatisGrpcInternals.metricRegistry(appender);
+  static AppendEntriesMetrics of(
+      String follower, RatisMetricRegistry registry, PeerMetrics peerMetrics) {
     return new AppendEntriesMetrics(
         peerMetrics.peer(follower),
         registry.timer(follower + "_latency"),

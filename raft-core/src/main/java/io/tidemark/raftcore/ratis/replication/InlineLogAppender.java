@@ -1,36 +1,42 @@
 package io.tidemark.raftcore.ratis.replication;
 
+import io.grpc.ManagedChannel;
 import io.tidemark.clusterconfig.types.GoDuration;
 import io.tidemark.raftcore.metrics.SnapshotTransferMetrics;
 import io.tidemark.raftcore.ratis.rpc.PeerCompression;
 import io.tidemark.raftcore.ratis.snapshot.SnapshotRetryPolicy;
 import io.tidemark.raftcore.ratis.snapshot.SnapshotSender;
+import io.tidemark.raftcore.ratis.transport.RaftTransport;
+import io.tidemark.raftcore.ratis.transport.RaftTransport.Channels;
 import io.tidemark.raftcore.ratis.workaround.FollowerProgressFix;
 import io.tidemark.raftcore.ratis.workaround.InlineCommitAdvancer;
-import io.tidemark.raftcore.ratis.workaround.RatisGrpcInternals;
-import io.tidemark.raftcore.ratis.workaround.RatisGrpcInternals.ProtocolClient;
 import io.tidemark.raftcore.snapshot.SnapshotPins;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
-import org.apache.ratis.grpc.server.GrpcLogAppender;
+import org.apache.ratis.grpc.metrics.GrpcServerMetrics;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
+import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
 import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc.RaftServerProtocolServiceStub;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.leader.FollowerInfo;
 import org.apache.ratis.server.leader.LeaderState;
+import org.apache.ratis.server.leader.LogAppenderBase;
 import org.apache.ratis.statemachine.SnapshotInfo;
+import org.apache.ratis.util.LifeCycle;
 import org.apache.ratis.util.Timestamp;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Replicates the log to one follower, using Ratis's messages and channels (ADR 11).
+ * Replicates the log to one follower, using Ratis's gRPC protocol (ADR 11).
  *
  * <p>Ratis's own appender wakes its thread for every append, reply and commit, and the wake-up
  * costs more than sending the request. While the follower keeps up, this class therefore sends
@@ -38,7 +44,7 @@ import org.slf4j.LoggerFactory;
  * appender thread handles only slow or periodic work: connecting, heartbeats, older entries and
  * snapshots. It also does all sending to a read replica, which must not delay a commit.
  */
-public final class InlineLogAppender extends GrpcLogAppender {
+public final class InlineLogAppender extends LogAppenderBase {
   private static final Logger LOGGER = LoggerFactory.getLogger(InlineLogAppender.class);
 
   /**
@@ -49,6 +55,8 @@ public final class InlineLogAppender extends GrpcLogAppender {
 
   private static final int MAX_INLINE_LAG_ENTRIES = 8;
 
+  private final Channels channels;
+  private final GrpcServerMetrics grpcMetrics;
   private final StickySignal signal;
   private final LogAppenderRegistry appenders;
   private final FollowerProgressFix progressFix;
@@ -83,6 +91,8 @@ public final class InlineLogAppender extends GrpcLogAppender {
       SnapshotPins snapshotPins,
       Duration heartbeatInterval) {
     super(division, leader, follower);
+    this.channels = RaftTransport.channels(division.getRaftServer(), follower.getId());
+    this.grpcMetrics = new GrpcServerMetrics(division.getMemberId().toString());
     this.signal = new StickySignal(follower.getName());
     this.appenders = appenders;
     this.progressFix = progressFix;
@@ -94,7 +104,9 @@ public final class InlineLogAppender extends GrpcLogAppender {
   public void run() throws IOException {
     AppendEntriesRequestFactory requests =
         new AppendEntriesRequestFactory(this, progressFix, appenders.leaderHistory());
-    AppendEntriesMetrics metrics = AppendEntriesMetrics.of(this, appenders.peerMetrics());
+    AppendEntriesMetrics metrics =
+        AppendEntriesMetrics.of(
+            getFollowerId().toString(), grpcMetrics.getRegistry(), appenders.peerMetrics());
     ReplicationStream current = new ReplicationStream(this, requests, metrics);
     try {
       while (isRunning()) {
@@ -119,23 +131,26 @@ public final class InlineLogAppender extends GrpcLogAppender {
     }
   }
 
-  private ProtocolClient client() throws IOException {
-    return RatisGrpcInternals.client(getServer().getRaftServer(), getFollowerId());
+  @Override
+  public CompletableFuture<LifeCycle.State> stopAsync() {
+    grpcMetrics.unregister();
+    return super.stopAsync();
   }
 
   boolean isReadReplica() {
     return appenders.isReadReplica(getFollowerId().toString());
   }
 
-  RaftServerProtocolServiceStub compressingStub(ProtocolClient client) {
-    return new PeerCompression(getServer().getMemberId().getGroupId().getUuid())
-        .applyTo(client.asyncStub());
+  RaftServerProtocolServiceStub stub(ManagedChannel channel, boolean compressed) {
+    RaftServerProtocolServiceStub stub = RaftServerProtocolServiceGrpc.newStub(channel);
+    return compressed
+        ? new PeerCompression(getServer().getMemberId().getGroupId().getUuid()).applyTo(stub)
+        : stub;
   }
 
-  private void connect(ReplicationStream newStream) throws IOException {
-    ProtocolClient client = client();
-    client.resetConnectBackoff();
-    newStream.open(client);
+  private void connect(ReplicationStream newStream) {
+    channels.resetConnectBackoff();
+    newStream.open(channels);
     stream = newStream;
     nextProbeNanos = System.nanoTime();
   }
@@ -219,10 +234,10 @@ public final class InlineLogAppender extends GrpcLogAppender {
     try {
       SnapshotSender sender =
           new SnapshotSender(CHUNK_TIMEOUT, this::isRunning, this::onChunkReply);
-      var stub = isReadReplica() ? compressingStub(client()) : client().asyncStub();
+
       sender.send(
           newInstallSnapshotRequests(UUID.randomUUID().toString(), snapshot),
-          stub.installSnapshot(sender));
+          stub(channels.entries(), isReadReplica()).installSnapshot(sender));
       getFollower().setSnapshotIndex(snapshot.getIndex());
       snapshotRetries.recordSuccess();
       sent = true;
@@ -396,5 +411,10 @@ public final class InlineLogAppender extends GrpcLogAppender {
   @Override
   public long getCallId() {
     return callIds.get();
+  }
+
+  @Override
+  public Comparator<Long> getCallIdComparator() {
+    return Comparator.naturalOrder();
   }
 }

@@ -1,8 +1,11 @@
 package io.tidemark.raftcore.ratis.replication;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.tidemark.raftcore.ratis.workaround.CommitNotificationInterceptor;
-import io.tidemark.raftcore.ratis.workaround.RatisGrpcInternals.ProtocolClient;
+import io.grpc.ManagedChannel;
+import io.grpc.stub.CallStreamObserver;
+import io.grpc.stub.StreamObserver;
+import io.tidemark.raftcore.ratis.transport.RaftTransport.Channels;
+import io.tidemark.raftcore.ratis.workaround.CommitNotifications;
 import java.io.EOFException;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -16,8 +19,6 @@ import org.apache.ratis.server.leader.FollowerInfo;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.raftlog.RaftLogIOException;
-import org.apache.ratis.thirdparty.io.grpc.stub.CallStreamObserver;
-import org.apache.ratis.thirdparty.io.grpc.stub.StreamObserver;
 import org.apache.ratis.util.CodeInjectionForTesting;
 import org.jspecify.annotations.Nullable;
 
@@ -100,18 +101,18 @@ final class ReplicationStream implements StreamObserver<AppendEntriesReplyProto>
     return toReadReplica;
   }
 
-  /** Opens the streams on Ratis's client for the follower. Does not wait for a connection. */
-  synchronized void open(ProtocolClient client) {
-    if (!toReadReplica) {
-      streams = new Streams(client.appendEntries(this, false), client.appendEntries(this, true));
-      return;
-    }
-    var stub = appender.compressingStub(client);
+  /** Opens the streams. Does not wait for a connection. */
+  synchronized void open(Channels channels) {
     streams =
         new Streams(
-            (CallStreamObserver<AppendEntriesRequestProto>) stub.appendEntries(this),
-            (CallStreamObserver<AppendEntriesRequestProto>) stub.appendEntries(this));
+            open(channels.entries()),
+            open(toReadReplica ? channels.entries() : channels.heartbeats()));
     streams.heartbeats().setMessageCompression(false);
+  }
+
+  private CallStreamObserver<AppendEntriesRequestProto> open(ManagedChannel channel) {
+    return (CallStreamObserver<AppendEntriesRequestProto>)
+        appender.stub(channel, toReadReplica).appendEntries(this);
   }
 
   synchronized boolean isOpen() {
@@ -176,20 +177,20 @@ final class ReplicationStream implements StreamObserver<AppendEntriesReplyProto>
       return;
     }
     AppendEntriesRequestProto notification =
-        requests.buildWithCallId(
-            requests.newHeartbeat(committed), CommitNotificationInterceptor.CALL_ID);
+        requests.buildWithCallId(requests.newHeartbeat(committed), CommitNotifications.CALL_ID);
     synchronized (this) {
       if (streams != null && index > notifiedCommitIndex) {
         notifiedCommitIndex = index;
         metrics.commitNotifications().inc();
-        send(streams.entries(), notification);
+        // On the other connection, it would wait for the entries in flight to be transferred.
+        send(inflights.isEmpty() ? streams.entries() : streams.heartbeats(), notification);
       }
     }
   }
 
   /**
-   * Sends a heartbeat that also probes the follower's match index; see {@link
-   * DurableMatchIndexInterceptor}.
+   * Sends a heartbeat that also probes the follower's match index; see {@code
+   * AppendEntriesHandler}.
    */
   void sendProbe() {
     long next = follower.getNextIndex();
@@ -241,8 +242,7 @@ final class ReplicationStream implements StreamObserver<AppendEntriesReplyProto>
   @Override
   public void onNext(AppendEntriesReplyProto reply) {
     metrics.peerMetrics().recordReceived(reply.getSerializedSize());
-    if (reply.getServerReply().getCallId() != CommitNotificationInterceptor.CALL_ID
-        && recordReply(reply)) {
+    if (reply.getServerReply().getCallId() != CommitNotifications.CALL_ID && recordReply(reply)) {
       appender.onReply(reply);
     }
   }

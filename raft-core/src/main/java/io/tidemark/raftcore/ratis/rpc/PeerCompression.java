@@ -1,14 +1,14 @@
 package io.tidemark.raftcore.ratis.rpc;
 
+import io.grpc.Codec;
+import io.grpc.CompressorRegistry;
+import io.grpc.stub.AbstractStub;
 import io.tidemark.api.io.FastGzipOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.util.UUID;
 import java.util.zip.GZIPInputStream;
-import org.apache.ratis.thirdparty.io.grpc.Codec;
-import org.apache.ratis.thirdparty.io.grpc.CompressorRegistry;
-import org.apache.ratis.thirdparty.io.grpc.stub.AbstractStub;
 
 /**
  * The gRPC message encoding of the log and the snapshots that are sent to a read replica: gzip at
@@ -28,8 +28,8 @@ public final class PeerCompression implements Codec {
   }
 
   /**
-   * Returns a stub that compresses its requests. Ratis's channels use gRPC's default registry,
-   * which therefore keeps one small entry for each cluster with a read replica in this JVM.
+   * Returns a stub that compresses its requests. Channels use gRPC's default registry, which
+   * therefore keeps one small entry for each cluster with a read replica in this JVM.
    */
   public <S extends AbstractStub<S>> S applyTo(S stub) {
     CompressorRegistry.getDefaultInstance().register(this);

@@ -19,34 +19,26 @@ import java.util.function.Consumer;
 import java.util.function.IntSupplier;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto.SnapshotChunkProto;
-import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.storage.RaftStorageDirectory;
-import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
-import org.apache.ratis.thirdparty.io.grpc.Metadata;
-import org.apache.ratis.thirdparty.io.grpc.ServerCall;
-import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
-import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
 
 /**
  * Fsyncs an incoming snapshot chunk by chunk, and cleans up after failed transfers.
  *
  * <p>Ratis writes the chunks without an fsync. Gigabytes of dirty pages would accumulate until the
- * final fsync, which would then stall every other user of the disk. This interceptor makes each
- * chunk wait for the fsync of the previous one, which also applies backpressure to the sender. The
- * wait is limited, because a leader that gets no responses steps down and its successor restarts
- * the transfer.
+ * final fsync, which would then stall every other user of the disk. This class makes each chunk
+ * wait for the fsync of the previous one, which also applies backpressure to the sender. The wait
+ * is limited, because a leader that gets no responses steps down and its successor restarts the
+ * transfer.
  *
  * <p>Ratis writes each transfer to its own temporary directory and never deletes that of an aborted
- * transfer, so this interceptor does when the next transfer starts. If Ratis fails to move a
- * complete snapshot into place, it leaves the state machine paused permanently; this interceptor
- * reports that as a fatal error.
+ * transfer, so this class does when the next transfer starts. If Ratis fails to move a complete
+ * snapshot into place, it leaves the state machine paused permanently; this class reports that as a
+ * fatal error.
  *
  * <p>Compare etcd's {@code snapshotHandler}.
  */
-public final class SnapshotReceiver implements ServerInterceptor {
-  private static final String INSTALL_SNAPSHOT =
-      RaftServerProtocolServiceGrpc.getInstallSnapshotMethod().getFullMethodName();
+public final class SnapshotReceiver {
 
   /**
    * With this many 1 MiB chunks not yet fsynced, the next chunk waits for the fsync however long it
@@ -94,83 +86,88 @@ public final class SnapshotReceiver implements ServerInterceptor {
     this.fsyncExecutor = fsyncExecutor;
   }
 
-  @Override
-  public <ReqT, RespT> ServerCall.Listener<ReqT> interceptCall(
-      ServerCall<ReqT, RespT> call, Metadata headers, ServerCallHandler<ReqT, RespT> next) {
-    ServerCall.Listener<ReqT> delegate = next.startCall(call, headers);
-    if (!call.getMethodDescriptor().getFullMethodName().equals(INSTALL_SNAPSHOT)) {
-      return delegate; // keep other RPCs free of this overhead
+  /** Starts to receive the chunks of one call. */
+  public Transfer newTransfer() {
+    return new Transfer();
+  }
+
+  /** The chunks of one call, which arrive one at a time. */
+  public final class Transfer {
+    /**
+     * Set after an I/O failure, to drop all later chunks of the call. The kernel reports a
+     * writeback error only once, so a later fsync could falsely succeed.
+     */
+    private boolean fsyncFailed;
+
+    /** The fsyncs of all chunks so far, in order. Fails with the first failure. */
+    private CompletableFuture<Void> fsyncChain = CompletableFuture.completedFuture(null);
+
+    private int unsyncedChunks;
+
+    private Transfer() {}
+
+    /**
+     * Receives one request. Blocks on disk I/O.
+     *
+     * @param ratis lets Ratis process the request
+     * @throws UncheckedIOException if the disk failed; the call must then fail, and the sender
+     *     retries
+     */
+    public void receive(InstallSnapshotRequestProto request, Runnable ratis) {
+      if (fsyncFailed) {
+        return;
+      }
+      if (!request.hasSnapshotChunk()) {
+        ratis.run();
+        return;
+      }
+      SnapshotChunkProto snapshotChunk = request.getSnapshotChunk();
+      Path tempDir =
+          groupDir
+              .resolve(RaftStorageDirectory.TMP_DIR_NAME)
+              .resolve("snapshot-" + snapshotChunk.getRequestId());
+      try {
+        // The last chunk moves the snapshot into place, so it waits for all earlier fsyncs.
+        awaitFsync(snapshotChunk.getDone() || unsyncedChunks == MAX_UNSYNCED_CHUNKS);
+        // Before the install, truncate log entries that conflict with the snapshot, but only if
+        // Ratis has accepted this transfer's earlier chunks, which created the directory.
+        if (snapshotChunk.getDone() && Files.exists(tempDir)) {
+          logTruncator.truncateConflicting(TermIndex.valueOf(snapshotChunk.getTermIndex()));
+        }
+        if (snapshotChunk.getDone()) {
+          Failpoint.BEFORE_SAVE_SNAPSHOT.hit();
+        }
+        handleChunk(snapshotChunk, tempDir, ratis);
+        if (snapshotChunk.getDone()) {
+          Failpoint.AFTER_SAVE_SNAPSHOT.hit();
+        }
+        unsyncedChunks++;
+        // Capture only the paths, so that the chunk can be garbage collected.
+        List<Path> files = chunkFiles(snapshotChunk, tempDir);
+        fsyncChain = fsyncChain.thenRunAsync(() -> fsync(files), fsyncExecutor);
+      } catch (IOException e) {
+        fsyncFailed = true;
+        throw new UncheckedIOException(e);
+      }
     }
-    return new SimpleForwardingServerCallListener<>(delegate) {
-      /**
-       * Set after an I/O failure, to drop all later chunks of the call. The kernel reports a
-       * writeback error only once, so a later fsync could falsely succeed.
-       */
-      private boolean fsyncFailed;
 
-      /** The fsyncs of all chunks so far, in order. Fails with the first failure. */
-      private CompletableFuture<Void> fsyncChain = CompletableFuture.completedFuture(null);
-
-      private int unsyncedChunks;
-
-      @Override
-      public void onMessage(ReqT message) {
-        if (fsyncFailed) {
-          return;
+    private void awaitFsync(boolean withoutTimeout) throws IOException {
+      try {
+        if (withoutTimeout) {
+          fsyncChain.get();
+        } else {
+          fsyncChain.get(fsyncWaitTimeout.toNanos(), TimeUnit.NANOSECONDS);
         }
-        if (!(message instanceof InstallSnapshotRequestProto request)
-            || !request.hasSnapshotChunk()) {
-          super.onMessage(message);
-          return;
-        }
-        SnapshotChunkProto snapshotChunk = request.getSnapshotChunk();
-        Path tempDir =
-            groupDir
-                .resolve(RaftStorageDirectory.TMP_DIR_NAME)
-                .resolve("snapshot-" + snapshotChunk.getRequestId());
-        try {
-          // The last chunk moves the snapshot into place, so it waits for all earlier fsyncs.
-          awaitFsync(snapshotChunk.getDone() || unsyncedChunks == MAX_UNSYNCED_CHUNKS);
-          // Before the install, truncate log entries that conflict with the snapshot, but only if
-          // Ratis has accepted this transfer's earlier chunks, which created the directory.
-          if (snapshotChunk.getDone() && Files.exists(tempDir)) {
-            logTruncator.truncateConflicting(TermIndex.valueOf(snapshotChunk.getTermIndex()));
-          }
-          if (snapshotChunk.getDone()) {
-            Failpoint.BEFORE_SAVE_SNAPSHOT.hit();
-          }
-          handleChunk(snapshotChunk, tempDir, () -> super.onMessage(message));
-          if (snapshotChunk.getDone()) {
-            Failpoint.AFTER_SAVE_SNAPSHOT.hit();
-          }
-          unsyncedChunks++;
-          // Capture only the paths, so that the chunk can be garbage collected.
-          List<Path> files = chunkFiles(snapshotChunk, tempDir);
-          fsyncChain = fsyncChain.thenRunAsync(() -> fsync(files), fsyncExecutor);
-        } catch (IOException e) {
-          fsyncFailed = true;
-          throw new UncheckedIOException(e); // fails the call; the sender retries
-        }
+        unsyncedChunks = 0;
+      } catch (TimeoutException e) {
+        // Continue without the fsync, so that the leader gets a response in time.
+      } catch (ExecutionException e) {
+        throw new IOException("failed to fsync a received snapshot", e.getCause());
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+        throw new InterruptedIOException();
       }
-
-      private void awaitFsync(boolean withoutTimeout) throws IOException {
-        try {
-          if (withoutTimeout) {
-            fsyncChain.get();
-          } else {
-            fsyncChain.get(fsyncWaitTimeout.toNanos(), TimeUnit.NANOSECONDS);
-          }
-          unsyncedChunks = 0;
-        } catch (TimeoutException e) {
-          // Continue without the fsync, so that the leader gets a response in time.
-        } catch (ExecutionException e) {
-          throw new IOException("failed to fsync a received snapshot", e.getCause());
-        } catch (InterruptedException e) {
-          Thread.currentThread().interrupt();
-          throw new InterruptedIOException();
-        }
-      }
-    };
+    }
   }
 
   /**

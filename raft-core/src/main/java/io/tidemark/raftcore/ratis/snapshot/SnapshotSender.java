@@ -1,6 +1,7 @@
 package io.tidemark.raftcore.ratis.snapshot;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.grpc.stub.StreamObserver;
 import java.io.EOFException;
 import java.io.IOException;
 import java.time.Duration;
@@ -9,7 +10,6 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
-import org.apache.ratis.thirdparty.io.grpc.stub.StreamObserver;
 import org.jspecify.annotations.Nullable;
 
 /**

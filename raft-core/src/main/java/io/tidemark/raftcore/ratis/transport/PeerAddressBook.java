@@ -7,6 +7,7 @@ import java.net.URI;
 import java.net.URISyntaxException;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -16,41 +17,36 @@ import org.slf4j.LoggerFactory;
 /**
  * Maps member IDs to their current peer URLs, for one member.
  *
- * <p>Ratis never updates the address of a peer, so it would keep dialing the old URL after a member
- * update. It is therefore given a symbolic {@link #target} instead. Ratis's channels and Tidemark's
- * resolve the target in this address book through {@link PeerNameResolverProvider}, and see a
- * change immediately. Thread-safe.
+ * <p>Ratis never updates the address of a peer, so its configuration holds only a symbolic {@link
+ * #target}. Each {@link PeerChannel} looks its peer up here, and sees a change immediately.
+ * Thread-safe.
  */
-public final class PeerAddressBook implements AutoCloseable {
+public final class PeerAddressBook {
+  static final String TARGET_SCHEME = "member";
+
   private static final Logger LOG = LoggerFactory.getLogger(PeerAddressBook.class);
 
-  private final String localMemberId;
+  private final Set<PeerNameResolver> resolvers = ConcurrentHashMap.newKeySet();
   private final Supplier<String> timeline;
   private final PeerAddressMapper addressMapper;
   private final Map<String, List<URI>> urls = new ConcurrentHashMap<>();
 
   /**
-   * Creates an empty address book. Channels use it only after {@link #register}.
+   * Creates an empty address book.
    *
    * @param timeline supplies the timeline that the local member names in its calls
    */
-  public PeerAddressBook(
-      String localMemberId, Supplier<String> timeline, PeerAddressMapper addressMapper) {
+  public PeerAddressBook(Supplier<String> timeline, PeerAddressMapper addressMapper) {
     this.timeline = timeline;
-    this.localMemberId = localMemberId;
-    this.addressMapper = addressMapper;
-  }
 
-  /** Makes the local member's targets resolve through this address book. */
-  public void register() {
-    PeerNameResolverProvider.register(this);
+    this.addressMapper = addressMapper;
   }
 
   /** Sets a member's peer URLs and notifies open channels of a change. */
   public void put(String memberId, List<URI> peerUrls) {
     List<URI> previous = urls.put(memberId, List.copyOf(peerUrls));
     if (!peerUrls.equals(previous)) {
-      PeerNameResolverProvider.notifyChanged(this, memberId);
+      resolvers.forEach(resolver -> resolver.onUrlsChanged(memberId));
     }
   }
 
@@ -62,25 +58,24 @@ public final class PeerAddressBook implements AutoCloseable {
     return addressMapper;
   }
 
-  String localMemberId() {
-    return localMemberId;
+  /** Returns the resolvers of the open channels, which add and remove themselves. */
+  Set<PeerNameResolver> resolvers() {
+    return resolvers;
   }
 
-  /** Returns the gRPC target with which the local member dials a member. */
-  public String target(String memberId) {
-    return PeerNameResolverProvider.SCHEME + "://" + localMemberId + "/" + memberId;
+  /** Returns a member's address in the Raft configuration. Release 0.1.0 dials it. */
+  public static String target(String memberId) {
+    return TARGET_SCHEME + ":///" + memberId;
   }
 
-  /** Returns the endpoints of a member's peer URLs; empty if the member is unknown. */
-  List<PeerNameResolver.Endpoint> endpoints(String memberId) {
-    return urls.getOrDefault(memberId, List.of()).stream()
-        .map(url -> PeerNameResolver.Endpoint.of(url, addressMapper))
-        .toList();
+  /** Returns a member's peer URLs; empty if the member is unknown. */
+  List<URI> urls(String memberId) {
+    return urls.getOrDefault(memberId, List.of());
   }
 
   /** Returns the schemes of a member's peer URLs; empty if the member is unknown. */
   List<PeerScheme> schemes(String memberId) {
-    return PeerScheme.allOf(urls.getOrDefault(memberId, List.of()));
+    return PeerScheme.allOf(urls(memberId));
   }
 
   /** Returns whether the ID belongs to a known current or former member. */
@@ -112,11 +107,5 @@ public final class PeerAddressBook implements AutoCloseable {
       LOG.warn("ignoring invalid peer URL {}: {}", text, e.getReason());
       return URI.create("");
     }
-  }
-
-  /** Unregisters this address book from name resolution. */
-  @Override
-  public void close() {
-    PeerNameResolverProvider.unregister(this);
   }
 }

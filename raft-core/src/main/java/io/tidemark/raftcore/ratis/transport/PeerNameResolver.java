@@ -1,5 +1,13 @@
 package io.tidemark.raftcore.ratis.transport;
 
+import io.grpc.Attributes;
+import io.grpc.EquivalentAddressGroup;
+import io.grpc.NameResolver;
+import io.grpc.Status;
+import io.grpc.StatusOr;
+import io.netty.channel.unix.DomainSocketAddress;
+import io.netty.util.NetUtil;
+import io.tidemark.api.concurrent.DaemonThreads;
 import io.tidemark.clusterconfig.types.HostPort;
 import io.tidemark.clusterconfig.types.Urls;
 import io.tidemark.raftcore.config.PeerAddressMapper;
@@ -14,14 +22,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Executor;
-import java.util.function.Supplier;
-import org.apache.ratis.thirdparty.io.grpc.Attributes;
-import org.apache.ratis.thirdparty.io.grpc.EquivalentAddressGroup;
-import org.apache.ratis.thirdparty.io.grpc.NameResolver;
-import org.apache.ratis.thirdparty.io.grpc.Status;
-import org.apache.ratis.thirdparty.io.grpc.StatusOr;
-import org.apache.ratis.thirdparty.io.netty.channel.unix.DomainSocketAddress;
-import org.apache.ratis.thirdparty.io.netty.util.NetUtil;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,18 +34,17 @@ import org.jspecify.annotations.Nullable;
  * lookup fails keeps its last addresses, so that members can reconnect during a DNS outage.
  *
  * <p>A channel gets only the addresses of URLs with the scheme that it dials, so a TLS URL is never
- * dialed in plaintext. {@link SchemeRedirectInterceptor} provides the channels for other schemes.
+ * dialed in plaintext. {@link PeerChannel} provides the channels for other schemes.
  *
  * <p>All state is confined to the channel's synchronization context.
  */
-class PeerNameResolver extends NameResolver {
-  private static final Executor DNS_EXECUTOR =
-      InlineCallExecutorSupplier.newCachedPool("tidemark-peer-dns");
+final class PeerNameResolver extends NameResolver {
+  private static final Executor DNS_EXECUTOR = DaemonThreads.cachedPool("tidemark-peer-dns");
 
-  private final String authority;
-  private final Supplier<List<Endpoint>> endpoints;
+  private final PeerAddressBook addressBook;
+  private final String peerId;
+  private final PeerScheme scheme;
   private final Executor syncContext;
-  private final SchemeRedirectInterceptor.@Nullable Target redirectTarget;
   private final Map<String, List<InetAddress>> resolved = new HashMap<>();
   private final Set<String> inFlight = new HashSet<>();
   private @Nullable Listener2 listener;
@@ -57,11 +56,8 @@ class PeerNameResolver extends NameResolver {
    * @param socket the Unix socket, if the URL names one; {@code hostPort} is then unused
    * @param attributes for a TLS URL, the name that the peer's certificate must match
    */
-  record Endpoint(
-      PeerScheme scheme,
-      HostPort hostPort,
-      @Nullable DomainSocketAddress socket,
-      Attributes attributes) {
+  private record Endpoint(
+      HostPort hostPort, @Nullable DomainSocketAddress socket, Attributes attributes) {
     static Endpoint of(URI url, PeerAddressMapper addressMapper) {
       HostPort address = HostPort.of(url);
       Attributes.Builder attributes = Attributes.newBuilder();
@@ -69,47 +65,59 @@ class PeerNameResolver extends NameResolver {
         attributes.set(EquivalentAddressGroup.ATTR_AUTHORITY_OVERRIDE, Urls.serverName(url));
       }
       return Urls.isUnix(url)
-          ? new Endpoint(
-              PeerScheme.of(url),
-              address,
-              new DomainSocketAddress(Urls.address(url)),
-              attributes.build())
-          : new Endpoint(PeerScheme.of(url), addressMapper.map(address), null, attributes.build());
+          ? new Endpoint(address, new DomainSocketAddress(Urls.address(url)), attributes.build())
+          : new Endpoint(addressMapper.map(address), null, attributes.build());
     }
   }
 
-  /**
-   * Creates a resolver.
-   *
-   * @param endpoints called on each refresh; must not block
-   * @param schemes returns the schemes of the endpoints; called for each RPC, and must not block
-   */
-  PeerNameResolver(
-      String authority,
-      Supplier<List<Endpoint>> endpoints,
-      Supplier<List<PeerScheme>> schemes,
-      Args args) {
-    this.authority = authority;
-    PeerScheme dialed = SchemeRedirectInterceptor.schemeOf(args);
-    this.endpoints = () -> endpoints.get().stream().filter(e -> e.scheme().equals(dialed)).toList();
-    this.syncContext = args.getSynchronizationContext();
-    this.redirectTarget = SchemeRedirectInterceptor.attach(args, schemes);
+  private PeerNameResolver(
+      PeerAddressBook addressBook, String peerId, PeerScheme scheme, Executor syncContext) {
+    this.addressBook = addressBook;
+    this.peerId = peerId;
+    this.scheme = scheme;
+    this.syncContext = syncContext;
+  }
+
+  /** Returns the factory for a channel that dials one scheme of one peer. */
+  static NameResolver.Factory factory(
+      PeerAddressBook addressBook, String peerId, PeerScheme scheme) {
+    return new NameResolver.Factory() {
+      @Override
+      public NameResolver newNameResolver(URI target, Args args) {
+        return new PeerNameResolver(addressBook, peerId, scheme, args.getSynchronizationContext());
+      }
+
+      @Override
+      public String getDefaultScheme() {
+        return PeerAddressBook.TARGET_SCHEME;
+      }
+    };
+  }
+
+  private List<Endpoint> endpoints() {
+    return addressBook.urls(peerId).stream()
+        .filter(url -> PeerScheme.of(url).equals(scheme))
+        .map(url -> Endpoint.of(url, addressBook.addressMapper()))
+        .toList();
   }
 
   @Override
   public String getServiceAuthority() {
-    return authority;
+    return peerId;
   }
 
   @Override
   public void start(Listener2 newListener) {
     listener = newListener;
+    addressBook.resolvers().add(this);
     refresh();
   }
 
-  /** Schedules a refresh. May be called on any thread. */
-  final void onEndpointsChanged() {
-    syncContext.execute(this::refresh);
+  /** Schedules a refresh if the URLs of this resolver's peer changed. Called on any thread. */
+  void onUrlsChanged(String changedPeerId) {
+    if (changedPeerId.equals(peerId)) {
+      syncContext.execute(this::refresh);
+    }
   }
 
   @Override
@@ -117,7 +125,7 @@ class PeerNameResolver extends NameResolver {
     if (listener == null) {
       return;
     }
-    List<Endpoint> current = endpoints.get();
+    List<Endpoint> current = endpoints();
     List<String> hosts =
         current.stream()
             .filter(endpoint -> endpoint.socket() == null)
@@ -137,9 +145,7 @@ class PeerNameResolver extends NameResolver {
   @Override
   public void shutdown() {
     listener = null;
-    if (redirectTarget != null) {
-      redirectTarget.close();
-    }
+    addressBook.resolvers().remove(this);
   }
 
   private void lookUpAndPublish(String host) {
@@ -148,7 +154,7 @@ class PeerNameResolver extends NameResolver {
         () -> {
           inFlight.remove(host);
           record.run();
-          publish(endpoints.get());
+          publish(endpoints());
         });
   }
 
@@ -186,6 +192,6 @@ class PeerNameResolver extends NameResolver {
   private Status unresolvedStatus() {
     String reason =
         lastFailure == null ? "no peer URL with this scheme is known" : lastFailure.getMessage();
-    return Status.UNAVAILABLE.withDescription("cannot resolve peer " + authority + ": " + reason);
+    return Status.UNAVAILABLE.withDescription("cannot resolve peer " + peerId + ": " + reason);
   }
 }

@@ -1,17 +1,17 @@
 package io.tidemark.raftcore.ratis.transport;
 
+import io.grpc.netty.GrpcHttp2ConnectionHandler;
+import io.grpc.netty.InternalProtocolNegotiator;
+import io.grpc.netty.InternalProtocolNegotiators;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandler;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.handler.ssl.NotSslRecordException;
+import io.netty.handler.ssl.SslContext;
+import io.netty.handler.ssl.SslHandler;
+import io.netty.util.AsciiString;
 import io.tidemark.clusterconfig.tls.HandshakeFailureLogger;
-import org.apache.ratis.thirdparty.io.grpc.netty.GrpcHttp2ConnectionHandler;
-import org.apache.ratis.thirdparty.io.grpc.netty.InternalProtocolNegotiator;
-import org.apache.ratis.thirdparty.io.grpc.netty.InternalProtocolNegotiators;
-import org.apache.ratis.thirdparty.io.netty.channel.Channel;
-import org.apache.ratis.thirdparty.io.netty.channel.ChannelHandler;
-import org.apache.ratis.thirdparty.io.netty.channel.ChannelHandlerContext;
-import org.apache.ratis.thirdparty.io.netty.channel.ChannelInboundHandlerAdapter;
-import org.apache.ratis.thirdparty.io.netty.handler.ssl.NotSslRecordException;
-import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContext;
-import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslHandler;
-import org.apache.ratis.thirdparty.io.netty.util.AsciiString;
 
 /**
  * Wraps gRPC's server-side TLS negotiation to log failed handshakes; gRPC itself only closes the

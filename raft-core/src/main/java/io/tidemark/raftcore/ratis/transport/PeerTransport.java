@@ -1,74 +1,88 @@
 package io.tidemark.raftcore.ratis.transport;
 
+import io.grpc.ManagedChannel;
+import io.grpc.MethodDescriptor;
+import io.grpc.netty.GrpcSslContexts;
+import io.grpc.netty.InternalProtocolNegotiator.ProtocolNegotiator;
+import io.grpc.netty.InternalProtocolNegotiators;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.epoll.Epoll;
+import io.netty.channel.epoll.EpollIoHandler;
+import io.netty.channel.nio.NioIoHandler;
+import io.netty.handler.ssl.ClientAuth;
+import io.netty.handler.ssl.SslContext;
+import io.netty.handler.ssl.SslContextBuilder;
+import io.netty.handler.ssl.SslProvider;
+import io.netty.util.concurrent.DefaultThreadFactory;
+import io.tidemark.api.concurrent.DaemonThreads;
+import io.tidemark.api.concurrent.ThreadCounts;
 import io.tidemark.clusterconfig.tls.CertificateReloader;
 import io.tidemark.clusterconfig.tls.ClientTls;
 import io.tidemark.clusterconfig.tls.LoggingReloadListener;
 import io.tidemark.clusterconfig.tls.TlsConfig;
 import io.tidemark.clusterconfig.types.Urls;
 import io.tidemark.raftcore.config.PeerAddressMapper;
-import io.tidemark.raftcore.config.RaftMemberConfig;
-import io.tidemark.raftcore.ratis.config.RatisProperties;
+import io.tidemark.raftcore.config.RaftLimits;
+import io.tidemark.raftcore.peer.PeerService;
 import java.io.IOException;
 import java.net.URI;
 import java.security.GeneralSecurityException;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import javax.net.ssl.KeyManagerFactory;
-import org.apache.ratis.grpc.GrpcTlsConfig;
-import org.apache.ratis.grpc.GrpcUtil;
-import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
-import org.apache.ratis.thirdparty.io.grpc.netty.GrpcSslContexts;
-import org.apache.ratis.thirdparty.io.grpc.netty.InternalProtocolNegotiator.ProtocolNegotiator;
-import org.apache.ratis.thirdparty.io.grpc.netty.InternalProtocolNegotiators;
-import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
-import org.apache.ratis.thirdparty.io.netty.handler.ssl.ClientAuth;
-import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContext;
-import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContextBuilder;
-import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslProvider;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Provides the TLS settings of all peer connections: incoming and outgoing, Ratis's and Tidemark's.
- * The scheme of a URL decides whether a connection uses them. Certificates are reloaded when their
+ * Opens a member's channels to its peers, and provides the TLS settings of all peer connections.
+ * The scheme of a URL decides whether a connection uses TLS. Certificates are reloaded when their
  * files change.
+ *
+ * <p>Outgoing connections have event loops of their own, so that neither clients nor strangers on
+ * the peer port can delay a leader's heartbeats and acknowledgements.
  *
  * <p>With TLS, the dialing member verifies the peer's certificate against the trusted CAs and the
  * host of the peer URL, and presents its own certificate. Thread-safe.
  */
 public final class PeerTransport implements AutoCloseable {
-  static {
-    InlineResponseInterceptor.install();
-  }
+  /** The limit of a message on the peer port. Ratis requires 1 MiB more than its largest record. */
+  public static final int MAX_MESSAGE_BYTES = RaftLimits.MAX_ENTRY_BYTES + 1024 + (2 << 20);
+
+  /** An entry that is larger than this window needs additional round trips. */
+  public static final int FLOW_CONTROL_WINDOW_BYTES = 4 << 20;
 
   private static final Logger LOG = LoggerFactory.getLogger(PeerTransport.class);
 
   private final @Nullable CertificateReloader certificates;
-  private final @Nullable GrpcTlsConfig ratisConfig;
+
   private final @Nullable SslContext clientContext;
   private final @Nullable SslContext serverContext;
+  private final EventLoopGroup eventLoops;
+  private final Set<PeerChannel> channels = ConcurrentHashMap.newKeySet();
+  private volatile boolean closed;
 
   /**
    * Loads the TLS files, if any are configured. Blocks on disk I/O.
    *
    * @throws IOException if the TLS files are unreadable or invalid
    */
-  public PeerTransport(RaftMemberConfig config) throws IOException {
-    TlsConfig tls = config.peerTls();
+  public PeerTransport(String name, @Nullable TlsConfig tls) throws IOException {
     this.certificates =
         tls == null || !tls.files().enabled()
             ? null
             : new CertificateReloader(
-                "tidemark-" + config.name() + "-peer-tls",
+                "tidemark-" + name + "-peer-tls",
                 tls.files(),
                 new LoggingReloadListener("peer port"));
     try {
       List<String> suites = tls == null ? List.of() : tls.enabledCipherSuites();
-      this.ratisConfig = tls == null ? null : newRatisConfig(certificates, tls, suites);
-      this.clientContext =
-          ratisConfig == null ? null : GrpcUtil.buildSslContextForClient(ratisConfig);
+      this.clientContext = tls == null ? null : newClientContext(certificates, tls, suites);
       this.serverContext =
           tls == null || certificates == null ? null : newServerContext(certificates, tls, suites);
     } catch (GeneralSecurityException | IOException | RuntimeException e) {
@@ -77,28 +91,48 @@ public final class PeerTransport implements AutoCloseable {
       }
       throw new IOException("TLS files of the peer port: " + e.getMessage(), e);
     }
+    this.eventLoops =
+        newEventLoops("tidemark-" + name + "-peer-out", ThreadCounts.current().peerEventLoops());
   }
 
-  /** Opens a channel from the member of an address book to one of its peers. */
+  /** Creates event loops that use epoll where it is available, and NIO otherwise. */
+  public static EventLoopGroup newEventLoops(String name, int threads) {
+    return new MultiThreadIoEventLoopGroup(
+        threads,
+        new DefaultThreadFactory(name, true),
+        Epoll.isAvailable() ? EpollIoHandler.newFactory() : NioIoHandler.newFactory());
+  }
+
+  /** Shuts event loops down in the background, once the calls on them have finished. */
+  public static void shutDown(EventLoopGroup eventLoops) {
+    var unused = eventLoops.shutdownGracefully(200, 2000, TimeUnit.MILLISECONDS);
+  }
+
+  /** Returns whether writes or reads wait for an RPC, whose messages then skip the thread pools. */
+  public static boolean isOnCriticalPath(MethodDescriptor<?, ?> method) {
+    return method.equals(RaftServerProtocolServiceGrpc.getAppendEntriesMethod())
+        || PeerService.INLINE_METHODS.contains(method.getBareMethodName());
+  }
+
+  /** Opens a channel from the member of an address book to one of its peers. Does not block. */
   public ManagedChannel openChannel(PeerAddressBook addressBook, String peerId) {
-    return buildChannel(
-        NettyChannelBuilder.forTarget(addressBook.target(peerId))
-            .intercept(TimelineInterceptor.forPeerCalls(addressBook::timeline)));
+    PeerChannel channel = new PeerChannel(this, addressBook, peerId, eventLoops.next());
+    channels.add(channel);
+    return closed ? channel.shutdownNow() : channel;
   }
 
-  /** Opens a channel to a fixed peer URL. May block on disk I/O, but not on DNS. */
+  /** Opens a channel for discovery calls to a fixed URL. May block on disk I/O, but not on DNS. */
   public ManagedChannel openChannel(URI peerUrl, PeerAddressMapper addressMapper) {
-    if (clientContext == null && Urls.isTls(peerUrl)) {
-      var unused = defaultClientContext().join(); // or the first call would fail
+    if (Urls.isTls(peerUrl)) {
+      var unused = clientContext().join(); // or the first call would fail
     }
-    return buildChannel(
-        PeerNameResolverProvider.channelBuilderFor(peerUrl, addressMapper)
-            .overrideAuthority(Urls.serverName(peerUrl)));
+    PeerAddressBook addressBook = new PeerAddressBook(() -> "", addressMapper);
+    addressBook.put("url", List.of(peerUrl));
+    return openChannel(addressBook, "url");
   }
 
-  /** Returns the TLS configuration for Ratis's channels, or null if there is none. */
-  public @Nullable GrpcTlsConfig ratisTlsConfig() {
-    return ratisConfig;
+  void onShutdown(PeerChannel channel) {
+    channels.remove(channel);
   }
 
   /** Returns the negotiator for incoming connections to a listen URL. */
@@ -108,35 +142,32 @@ public final class PeerTransport implements AutoCloseable {
         : InternalProtocolNegotiators.serverPlaintext();
   }
 
+  /** Closes all channels. */
   @Override
   public void close() {
+    closed = true;
+    channels.forEach(PeerChannel::shutdownNow);
+    shutDown(eventLoops);
     if (certificates != null) {
       certificates.close();
     }
   }
 
-  private ManagedChannel buildChannel(NettyChannelBuilder builder) {
-    builder
-        .proxyDetector(address -> null)
-        .disableRetry()
-        .maxInboundMessageSize(RatisProperties.MAX_MESSAGE_BYTES);
-    return (clientContext == null ? builder.usePlaintext() : builder.sslContext(clientContext))
-        .build();
-  }
-
   /**
-   * Returns the context with which a member without peer TLS flags dials a TLS URL. As in etcd, it
-   * trusts the system's CAs and presents no certificate. The first call starts to load the CAs.
+   * Returns the context with which this member dials a TLS URL. As in etcd, a member without peer
+   * TLS flags trusts the system's CAs and presents no certificate; the first call starts to load
+   * those CAs.
    */
-  static CompletableFuture<SslContext> defaultClientContext() {
-    return DefaultClientContext.CONTEXT;
+  CompletableFuture<SslContext> clientContext() {
+    return clientContext == null
+        ? DefaultClientContext.CONTEXT
+        : CompletableFuture.completedFuture(clientContext);
   }
 
   private static final class DefaultClientContext {
     static final CompletableFuture<SslContext> CONTEXT =
         CompletableFuture.supplyAsync(
-            DefaultClientContext::load,
-            InlineCallExecutorSupplier.newCachedPool("tidemark-peer-cas"));
+            DefaultClientContext::load, DaemonThreads.cachedPool("tidemark-peer-cas"));
 
     private static SslContext load() {
       LOG.warn(
@@ -153,27 +184,19 @@ public final class PeerTransport implements AutoCloseable {
     }
   }
 
-  private static GrpcTlsConfig newRatisConfig(
+  private static SslContext newClientContext(
       @Nullable CertificateReloader certificates, TlsConfig tls, List<String> suites)
       throws GeneralSecurityException, IOException {
-    GrpcTlsConfig.Builder builder =
-        GrpcTlsConfig.newBuilder()
-            .setMutualTls(true) // sends the client certificate on request
-            .setSslProvider(SslProvider.JDK)
-            .setProtocols(tls.protocols())
-            .setCipherSuites(suites);
-    if (certificates != null) {
-      return builder
-          .setKeyManager(certificates.keyManager())
-          .setTrustManager(certificates.trustManager())
-          .build();
+    SslContextBuilder builder =
+        GrpcSslContexts.configure(SslContextBuilder.forClient(), SslProvider.JDK)
+            .protocols(tls.protocols())
+            .ciphers(suites);
+    if (certificates == null) {
+      return builder.trustManager(ClientTls.trustManager(tls.files().trustedCaFile())).build();
     }
-    // Only a CA file is configured. Ratis requires a key manager, so it gets one without keys.
-    KeyManagerFactory noKeys = KeyManagerFactory.getInstance("SunX509");
-    noKeys.init(null, null);
     return builder
-        .setKeyManager(noKeys.getKeyManagers()[0])
-        .setTrustManager(ClientTls.trustManager(tls.files().trustedCaFile()))
+        .keyManager(certificates.keyManager())
+        .trustManager(certificates.trustManager())
         .build();
   }
 

@@ -1,5 +1,6 @@
 package io.tidemark.raftcore.ratis.transport;
 
+import io.netty.channel.epoll.Epoll;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.StandardProtocolFamily;
@@ -9,7 +10,6 @@ import java.nio.channels.SocketChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
-import org.apache.ratis.thirdparty.io.netty.channel.epoll.Epoll;
 
 /**
  * Checks the path of a peer Unix socket before Netty binds it, because Netty would replace any

@@ -7,9 +7,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gives reflective access to private methods and fields of Ratis and its shaded gRPC. An instance
- * represents one method. The server checks the {@link RatisVersion} before it starts a member, so
- * the methods and fields exist. Thread-safe.
+ * Gives reflective access to private methods and fields of Ratis . An instance represents one
+ * method. The server checks the {@link RatisVersion} before it starts a member, so the methods and
+ * fields exist. Thread-safe.
  */
 final class RatisReflection {
 

@@ -14,7 +14,11 @@ import org.apache.ratis.server.RaftServer;
  */
 public final class RatisVersion {
   private static final String RATIS = "3.3.0";
-  private static final String THIRDPARTY = "1.1.0";
+
+  /** Present only next to Ratis's published jars, whose classes have the same names as ours. */
+  private static final String THIRDPARTY_CLASS =
+      "org/apache/ratis/thirdparty/com/google/protobuf/ByteString.class";
+
   private static final List<String> RATIS_ARTIFACTS =
       List.of(
           "ratis-client",
@@ -37,10 +41,13 @@ public final class RatisVersion {
   }
 
   static void check(ClassLoader loader) throws IOException {
+    if (loader.getResource(THIRDPARTY_CLASS) != null) {
+      throw new IllegalStateException(
+          "the class path has Apache Ratis besides the copy in tidemark-ratis; exclude org.apache.ratis from your build, or use tidemark-testkit-shaded");
+    }
     for (String artifact : RATIS_ARTIFACTS) {
       check(loader, artifact, RATIS);
     }
-    check(loader, "ratis-thirdparty-misc", THIRDPARTY);
   }
 
   private static void check(ClassLoader loader, String artifact, String required)
@@ -56,12 +63,12 @@ public final class RatisVersion {
     String found = properties.getProperty("version");
     if (found == null) {
       throw new IllegalStateException(
-          "cannot determine the version of org.apache.ratis:%s; put version %s on the class path, and keep %s if you repackage it"
+          "cannot determine the version of org.apache.ratis:%s; put tidemark-ratis, with version %s, on the class path, and keep %s if you repackage it"
               .formatted(artifact, required, resource));
     }
     if (!found.equals(required)) {
       throw new IllegalStateException(
-          "unsupported version %s of org.apache.ratis:%s; Tidemark depends on the internals of version %s, so pin that version in your build"
+          "unsupported version %s of org.apache.ratis:%s; Tidemark depends on the internals of version %s, so use only the Ratis in tidemark-ratis"
               .formatted(found, artifact, required));
     }
   }

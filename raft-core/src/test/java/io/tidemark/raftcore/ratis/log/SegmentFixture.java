@@ -1,12 +1,12 @@
 package io.tidemark.raftcore.ratis.log;
 
+import com.google.protobuf.CodedOutputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.zip.CRC32C;
-import org.apache.ratis.thirdparty.com.google.protobuf.CodedOutputStream;
 
 /**
  * The bytes of a log segment: a header, two records of 300 bytes, one of 3,000 bytes, and zero

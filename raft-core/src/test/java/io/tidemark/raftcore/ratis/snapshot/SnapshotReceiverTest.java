@@ -14,15 +14,10 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 import org.apache.ratis.proto.RaftProtos.FileChunkProto;
-import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto.SnapshotChunkProto;
-import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
-import org.apache.ratis.thirdparty.io.grpc.Metadata;
-import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor;
-import org.apache.ratis.thirdparty.io.grpc.ServerCall;
-import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -43,18 +38,18 @@ class SnapshotReceiverTest {
 
   @Test
   void dropsChunksAfterFailedFsync() throws IOException {
-    ServerCall.Listener<InstallSnapshotRequestProto> call = call();
+    Consumer<InstallSnapshotRequestProto> call = call();
     Path tempDir = Files.createDirectories(groupDir.resolve("tmp/snapshot-id/checkpoint-1_2"));
     Files.writeString(tempDir.resolve("a"), "a");
     Files.createDirectory(tempDir.resolve("b")); // a directory makes the fsync fail
-    call.onMessage(chunkOf("a"));
-    call.onMessage(chunkOf("moved already"));
-    call.onMessage(chunkOf("b"));
-    assertThrows(UncheckedIOException.class, () -> call.onMessage(chunkOf("a")));
-    call.onMessage(chunkOf("a"));
+    call.accept(chunkOf("a"));
+    call.accept(chunkOf("moved already"));
+    call.accept(chunkOf("b"));
+    assertThrows(UncheckedIOException.class, () -> call.accept(chunkOf("a")));
+    call.accept(chunkOf("a"));
     assertEquals(List.of(chunkOf("a"), chunkOf("moved already"), chunkOf("b")), forwarded);
 
-    call().onMessage(chunkOf("a"));
+    call().accept(chunkOf("a"));
     assertEquals(4, forwarded.size());
   }
 
@@ -66,17 +61,17 @@ class SnapshotReceiverTest {
   void slowDiskBlocksOnlyLastChunk() throws Exception {
     List<Runnable> fsyncs = new ArrayList<>();
     fsyncExecutor = fsyncs::add;
-    ServerCall.Listener<InstallSnapshotRequestProto> call = call();
+    Consumer<InstallSnapshotRequestProto> call = call();
     Path tempDir = Files.createDirectories(groupDir.resolve("tmp/snapshot-id/checkpoint-1_2"));
     Files.writeString(tempDir.resolve("a"), "a");
     for (int n = 1; n <= 3; n++) {
-      call.onMessage(chunkOf("a"));
+      call.accept(chunkOf("a"));
       assertEquals(n, forwarded.size());
     }
     assertEquals(1, fsyncs.size());
     InstallSnapshotRequestProto.Builder last = chunkOf("a").toBuilder();
     last.getSnapshotChunkBuilder().setDone(true);
-    Thread lastChunkThread = new Thread(() -> call.onMessage(last.build()));
+    Thread lastChunkThread = new Thread(() -> call.accept(last.build()));
     lastChunkThread.start();
     // WAITING means a wait without a timeout
     while (lastChunkThread.getState() != Thread.State.WAITING) {
@@ -95,11 +90,11 @@ class SnapshotReceiverTest {
   void deletesAbandonedTransferWhenNextBegins() throws IOException {
     Path old = Files.createDirectories(groupDir.resolve("tmp/snapshot-old/checkpoint-1_1"));
     Files.writeString(old.resolve("a"), "a");
-    call().onMessage(chunkOf("a"));
+    call().accept(chunkOf("a"));
     assertTrue(Files.exists(old), "a rejected chunk must not start a transfer");
     Path tempDir = Files.createDirectories(groupDir.resolve("tmp/snapshot-id/checkpoint-1_2"));
     Files.writeString(tempDir.resolve("a"), "a");
-    call().onMessage(chunkOf("a"));
+    call().accept(chunkOf("a"));
     assertFalse(Files.exists(groupDir.resolve("tmp/snapshot-old")));
     assertTrue(Files.exists(tempDir.resolve("a")));
   }
@@ -107,39 +102,37 @@ class SnapshotReceiverTest {
   @Test
   void failedSnapshotMoveIsFatal() throws IOException {
     Path tempDir = Files.createDirectories(groupDir.resolve("tmp/snapshot-id"));
-    call().onMessage(chunkOf("a"));
+    call().accept(chunkOf("a"));
     ratis =
         () -> {
           pauses++;
           assertDoesNotThrow(() -> Files.move(tempDir, groupDir.resolve("sm")));
         };
-    call().onMessage(chunkOf("a"));
+    call().accept(chunkOf("a"));
     assertEquals(List.of(), fatalErrors);
     Files.createDirectories(tempDir);
     ratis = () -> pauses++;
-    call().onMessage(chunkOf("a"));
+    call().accept(chunkOf("a"));
     assertEquals(1, fatalErrors.size());
   }
 
-  private ServerCall.Listener<InstallSnapshotRequestProto> call() {
-    return new SnapshotReceiver(
-            groupDir,
-            snapshot -> {},
-            () -> pauses,
-            fatalErrors::add,
-            TIMEOUT,
-            task -> fsyncExecutor.execute(task))
-        .interceptCall(
-            new NoopServerCall(),
-            new Metadata(),
-            (serverCall, headers) ->
-                new ServerCall.Listener<>() {
-                  @Override
-                  public void onMessage(InstallSnapshotRequestProto message) {
-                    forwarded.add(message);
-                    ratis.run();
-                  }
-                });
+  private Consumer<InstallSnapshotRequestProto> call() {
+    SnapshotReceiver.Transfer transfer =
+        new SnapshotReceiver(
+                groupDir,
+                snapshot -> {},
+                () -> pauses,
+                fatalErrors::add,
+                TIMEOUT,
+                task -> fsyncExecutor.execute(task))
+            .newTransfer();
+    return request ->
+        transfer.receive(
+            request,
+            () -> {
+              forwarded.add(request);
+              ratis.run();
+            });
   }
 
   private static InstallSnapshotRequestProto chunkOf(String file) {
@@ -148,32 +141,5 @@ class SnapshotReceiverTest {
     return InstallSnapshotRequestProto.newBuilder()
         .setSnapshotChunk(SnapshotChunkProto.newBuilder().setRequestId("id").addFileChunks(chunk))
         .build();
-  }
-
-  /** A call that discards its responses. */
-  private static final class NoopServerCall
-      extends ServerCall<InstallSnapshotRequestProto, InstallSnapshotReplyProto> {
-    @Override
-    public void request(int messages) {}
-
-    @Override
-    public void sendHeaders(Metadata headers) {}
-
-    @Override
-    public void sendMessage(InstallSnapshotReplyProto message) {}
-
-    @Override
-    public void close(Status status, Metadata trailers) {}
-
-    @Override
-    public boolean isCancelled() {
-      return false;
-    }
-
-    @Override
-    public MethodDescriptor<InstallSnapshotRequestProto, InstallSnapshotReplyProto>
-        getMethodDescriptor() {
-      return RaftServerProtocolServiceGrpc.getInstallSnapshotMethod();
-    }
   }
 }

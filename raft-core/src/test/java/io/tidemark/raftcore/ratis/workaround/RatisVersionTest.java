@@ -26,7 +26,7 @@ class RatisVersionTest {
   @CsvSource({
     "ratis-server, 3.3.1, 3.3.0",
     "ratis-grpc, 3.3.0-SNAPSHOT, 3.3.0",
-    "ratis-thirdparty-misc, 1.0.11, 1.1.0"
+    "ratis-proto, 3.2.2, 3.3.0"
   })
   void rejectsOneJarOfAnotherVersion(String artifact, String found, String required)
       throws IOException {
@@ -48,16 +48,28 @@ class RatisVersionTest {
               + artifact
               + "; Tidemark depends on the internals of version "
               + required
-              + ", so pin that version in your build",
+              + ", so use only the Ratis in tidemark-ratis",
           assertThrows(IllegalStateException.class, () -> RatisVersion.check(directoryFirst))
               .getMessage());
     }
   }
 
   @Test
+  void rejectsThePublishedJarsBesideTheRelocatedOnes() throws IOException {
+    Path protobuf = directory.resolve("org/apache/ratis/thirdparty/com/google/protobuf");
+    Files.createFile(Files.createDirectories(protobuf).resolve("ByteString.class"));
+    try (URLClassLoader both =
+        new URLClassLoader(new URL[] {directory.toUri().toURL()}, getClass().getClassLoader())) {
+      assertEquals(
+          "the class path has Apache Ratis besides the copy in tidemark-ratis; exclude org.apache.ratis from your build, or use tidemark-testkit-shaded",
+          assertThrows(IllegalStateException.class, () -> RatisVersion.check(both)).getMessage());
+    }
+  }
+
+  @Test
   void rejectsAnUnknownVersion() {
     assertEquals(
-        "cannot determine the version of org.apache.ratis:ratis-client; put version 3.3.0 on the class path, and keep META-INF/maven/org.apache.ratis/ratis-client/pom.properties if you repackage it",
+        "cannot determine the version of org.apache.ratis:ratis-client; put tidemark-ratis, with version 3.3.0, on the class path, and keep META-INF/maven/org.apache.ratis/ratis-client/pom.properties if you repackage it",
         assertThrows(
                 IllegalStateException.class,
                 () -> RatisVersion.check(ClassLoader.getPlatformClassLoader()))

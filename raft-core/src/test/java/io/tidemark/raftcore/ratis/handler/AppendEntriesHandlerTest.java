@@ -1,4 +1,4 @@
-package io.tidemark.raftcore.ratis.replication;
+package io.tidemark.raftcore.ratis.handler;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
@@ -10,7 +10,7 @@ import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.TermIndexProto;
 import org.junit.jupiter.api.Test;
 
-class DurableMatchIndexInterceptorTest {
+class AppendEntriesHandlerTest {
   private static final long PROBE_ID = 3;
   private static final AppendEntriesRequestProto PROBE =
       AppendEntriesRequestProto.newBuilder()
@@ -27,8 +27,7 @@ class DurableMatchIndexInterceptorTest {
             .setResult(result)
             .setMatchIndex(match)
             .build();
-    return DurableMatchIndexInterceptor.withDurableMatchIndex(reply, PROBE, flushIndex)
-        .getMatchIndex();
+    return AppendEntriesHandler.withDurableMatchIndex(reply, PROBE, flushIndex).getMatchIndex();
   }
 
   @Test

@@ -7,14 +7,14 @@ import org.apache.ratis.conf.RaftProperties;
 import org.junit.jupiter.api.Test;
 
 /** {@code DelayedAppendEntriesTest} tests the fence itself. */
-class TermFenceInterceptorTest {
+class TermFenceTest {
   @Test
   void rejectsTheAsynchronousAppendsThatRatisEnablesByDefault() {
     assertEquals(
         "raft.server.log.append-entries.compose.enabled must be false, or a delayed append can overwrite committed entries",
         assertThrows(
                 IllegalArgumentException.class,
-                () -> TermFenceInterceptor.checkProperties(new RaftProperties()))
+                () -> TermFence.checkProperties(new RaftProperties()))
             .getMessage());
   }
 }

@@ -1,9 +1,8 @@
 package io.tidemark.raftcore.ratis.replication;
 
+import com.google.protobuf.ByteString;
 import io.tidemark.mvcc.model.AppliedPosition;
-import io.tidemark.raftcore.ratis.rpc.AbortableServerCall;
 import io.tidemark.raftcore.ratis.rpc.RaftRpcHeaders;
-import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -11,12 +10,6 @@ import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
-import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
-import org.apache.ratis.thirdparty.io.grpc.Metadata;
-import org.apache.ratis.thirdparty.io.grpc.ServerCall;
-import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
-import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
-import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,55 +20,38 @@ import org.jspecify.annotations.Nullable;
  * Completeness (Raft paper, figure 3). Ratis checks neither, and a follower with the forgotten
  * entries would keep them in its store beside the leader's. Thread-safe.
  */
-public final class DivergenceInterceptor implements ServerInterceptor {
+public final class DivergenceDetector {
   private final LeaderHistory history;
   private final Supplier<AppliedPosition> applied;
   private final Consumer<String> stop;
-  private volatile RaftServer.@Nullable Division division;
 
   /**
-   * Creates the interceptor of one member.
+   * Creates the detector of one member.
    *
    * @param applied supplies the last entry that the store has applied
    * @param stop stops the member with an error that includes the remedy
    */
-  public DivergenceInterceptor(
+  public DivergenceDetector(
       LeaderHistory history, Supplier<AppliedPosition> applied, Consumer<String> stop) {
     this.history = history;
     this.applied = applied;
     this.stop = stop;
   }
 
-  /** Sets the division. Must be called before the peer port is bound. */
-  public void attach(RaftServer.Division division) {
-    this.division = division;
+  /** Stops the member because of a conflict that {@link #findConflict} returned. */
+  public void stopMember(String conflict) {
+    stop.accept(
+        "the history of this member differs from the leader's ("
+            + conflict
+            + "), because members were started from older copies of their data directories;"
+            + " nothing was changed. To keep the leader's data, remove this member and add it"
+            + " again with an empty data directory. To keep this member's, stop the other"
+            + " members and recover from it with --force-new-cluster");
   }
 
-  @Override
-  public <ReqT, RespT> ServerCall.Listener<ReqT> interceptCall(
-      ServerCall<ReqT, RespT> call, Metadata headers, ServerCallHandler<ReqT, RespT> next) {
-    return new AbortableServerCall<ReqT, RespT>(call).new AbortableListener(next, headers) {
-      @Override
-      public void onMessage(ReqT message) {
-        String conflict =
-            message instanceof AppendEntriesRequestProto request ? findConflict(request) : null;
-        if (conflict != null) {
-          abort(Status.FAILED_PRECONDITION.withDescription("the logs have diverged: " + conflict));
-          stop.accept(
-              "the history of this member differs from the leader's ("
-                  + conflict
-                  + "), because members were started from older copies of their data directories;"
-                  + " nothing was changed. To keep the leader's data, remove this member and add it"
-                  + " again with an empty data directory. To keep this member's, stop the other"
-                  + " members and recover from it with --force-new-cluster");
-        }
-        super.onMessage(message);
-      }
-    };
-  }
-
-  private @Nullable String findConflict(AppendEntriesRequestProto request) {
-    RaftServer.Division local = Objects.requireNonNull(division);
+  /** Describes how a request contradicts this member's history, or returns null if it does not. */
+  public @Nullable String findConflict(
+      RaftServer.Division local, AppendEntriesRequestProto request) {
     // Read the position first: the term is then at least that in which the entry was committed.
     AppliedPosition last = applied.get();
     if (request.getLeaderTerm() < local.getInfo().getCurrentTerm()) {

@@ -1,0 +1,132 @@
+package io.tidemark.raftcore.ratis.handler;
+
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.Status;
+import io.tidemark.raftcore.ratis.replication.DivergenceDetector;
+import io.tidemark.raftcore.ratis.replication.DivisionLeadership;
+import io.tidemark.raftcore.ratis.rpc.TermFence;
+import io.tidemark.raftcore.ratis.workaround.CommitNotifications;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.raftlog.RaftLog;
+import org.jspecify.annotations.Nullable;
+
+/** Handles the AppendEntries streams of a follower. Thread-safe. */
+public final class AppendEntriesHandler {
+  private final RaftRequestValidator validator;
+  private final TermFence fence;
+  private final DivergenceDetector divergence;
+  private final RaftServer.Division division;
+  private final DivisionLeadership leadership;
+  private final Runnable onLeaderContact;
+
+  /**
+   * Whether the log is open and its flush index is guarded. Until then, nothing is acknowledged.
+   */
+  private volatile boolean started;
+
+  /**
+   * Creates the handler of one member.
+   *
+   * @param onLeaderContact called for each valid request
+   */
+  public AppendEntriesHandler(
+      RaftRequestValidator validator,
+      TermFence fence,
+      DivergenceDetector divergence,
+      RaftServer.Division division,
+      DivisionLeadership leadership,
+      Runnable onLeaderContact) {
+    this.validator = validator;
+    this.fence = fence;
+    this.divergence = divergence;
+    this.division = division;
+    this.leadership = leadership;
+    this.onLeaderContact = onLeaderContact;
+  }
+
+  /** Must be called once Ratis has started. */
+  public void onStarted() {
+    started = true;
+  }
+
+  /** One stream, which belongs to one term. */
+  final class Stream extends RaftCall<AppendEntriesRequestProto, AppendEntriesReplyProto> {
+    private volatile long term = -1;
+
+    /** The latest heartbeat that names a previous log entry. */
+    private volatile @Nullable AppendEntriesRequestProto probe;
+
+    Stream(ServerCall<AppendEntriesRequestProto, AppendEntriesReplyProto> call, Metadata metadata) {
+      super(validator, call, metadata, AppendEntriesRequestProto::getServerRequest);
+    }
+
+    /**
+     * Returns whether the next request cannot block, and may run on the event loop. The first
+     * request of a new leader fsyncs the term, a truncation fsyncs the durable index, and a
+     * candidate waits for its election to end, which depends on the event loops of other members.
+     */
+    boolean isNonBlocking() {
+      return leadership.isFollowerInTerm(term);
+    }
+
+    @Override
+    void onRequest(AppendEntriesRequestProto request) {
+      onLeaderContact.run();
+      String conflict = divergence.findConflict(division, request);
+      if (conflict != null) {
+        abort(Status.FAILED_PRECONDITION.withDescription("the logs have diverged: " + conflict));
+        divergence.stopMember(conflict);
+        return;
+      }
+      term = request.getLeaderTerm();
+      if (started && request.getServerRequest().getCallId() == CommitNotifications.CALL_ID) {
+        runFenced(fence, term, () -> CommitNotifications.apply(division, request));
+        skip();
+        return;
+      }
+      if (request.getEntriesCount() == 0 && request.hasPreviousLog()) {
+        probe = request;
+      }
+      if (term < division.getInfo().getCurrentTerm()) {
+        forward(request); // Ratis rejects it under its lock, and tells the sender the current term
+      } else {
+        runFenced(fence, term, () -> forward(request));
+      }
+    }
+
+    @Override
+    AppendEntriesReplyProto onResponse(AppendEntriesReplyProto reply) {
+      return withDurableMatchIndex(
+          reply,
+          probe,
+          started ? division.getRaftLog().getFlushIndex() : RaftLog.INVALID_LOG_INDEX);
+    }
+  }
+
+  /**
+   * Makes a response acknowledge exactly the entries that match the leader's log and are fsynced.
+   *
+   * <p>Ratis acknowledges retransmitted entries immediately, even if the first copies still wait
+   * for their fsync, so the leader could commit entries that are not durable on a quorum. It also
+   * reports no match index for a heartbeat. If an acknowledgement is lost, its entries then stay
+   * uncommitted until more are sent, which never happens under a leader that is not ready yet.
+   *
+   * @param probe the latest heartbeat on the reply's stream that had a previous log entry, or null
+   * @param flushIndex the last fsynced index, which is below any pending truncation
+   */
+  static AppendEntriesReplyProto withDurableMatchIndex(
+      AppendEntriesReplyProto reply, @Nullable AppendEntriesRequestProto probe, long flushIndex) {
+    if (reply.getResult() != AppendEntriesReplyProto.AppendResult.SUCCESS) {
+      return reply;
+    }
+    long matchingIndex =
+        probe != null && probe.getServerRequest().getCallId() == reply.getServerReply().getCallId()
+            ? probe.getPreviousLog().getIndex()
+            : reply.getMatchIndex();
+    long match = Math.min(matchingIndex, flushIndex);
+    return match == reply.getMatchIndex() ? reply : reply.toBuilder().setMatchIndex(match).build();
+  }
+}
