@@ -24,6 +24,11 @@ if [ -d /sys/kernel/mm/transparent_hugepage ]; then flags+=(-XX:+UseTransparentH
 # A member replaces final fields of Ratis (docs/internals/ratis.md). JDK 26 warns of that (JEP 500); older JDKs reject the flag.
 if ((feature >= 26)); then flags+=(--enable-final-field-mutation=ALL-UNNAMED); fi
 
+c1_only=-XX:TieredStopAtLevel=1
+# Shortens the work of the optimizing compiler.
+# shellcheck disable=SC2034 # used by the launchers
+less_inlining=(-XX:FreqInlineSize=60 -XX:MaxInlineLevel=6 -XX:InlineSmallCode=500)
+
 use_cache() {
   if [ -r "$cache.aot" ]; then flags+=("-XX:AOTCache=$cache.aot"); fi
   if [ -r "$cache.jsa" ]; then flags+=("-XX:SharedArchiveFile=$cache.jsa"); fi
@@ -37,6 +42,8 @@ add_flags() {
 }
 
 exec_java() {
+  # Without the optimizing compiler, the cache's method profiles would mostly lengthen the start.
+  if ((feature >= 25)) && [[ ${flags[*]} = *"$c1_only"* ]]; then flags+=(-XX:+UnlockDiagnosticVMOptions -XX:-AOTReplayTraining); fi
   # Without this, RocksDB starts a shell and ldd to detect the C library.
   compgen -G '/lib/ld-musl-*' >/dev/null || export ROCKSDB_MUSL_LIBC=${ROCKSDB_MUSL_LIBC:-false}
   # The JVM decodes arguments, variables and file names by the locale, and only LC_ALL overrides all others.

@@ -1,13 +1,17 @@
 package io.tidemark.dist;
 
+import io.grpc.ManagedChannel;
+import io.grpc.netty.GrpcSslContexts;
+import io.grpc.netty.NettyChannelBuilder;
+import io.netty.handler.ssl.SslContext;
 import io.tidemark.clusterconfig.ConfigResult;
 import io.tidemark.clusterconfig.MemberConfig;
 import io.tidemark.clusterconfig.MemberConfigReader;
+import io.tidemark.clusterconfig.tls.ClientTls;
 import io.tidemark.server.Main;
 import io.tidemark.server.Member;
 import io.tidemark.server.logging.LoggingConfigurator;
 import io.tidemark.server.transport.tls.SelfSignedCertificates;
-import io.tidemark.tools.bench.BenchMain;
 import java.io.IOException;
 import java.net.HttpURLConnection;
 import java.net.InetAddress;
@@ -16,6 +20,7 @@ import java.net.ServerSocket;
 import java.net.URI;
 import java.net.URL;
 import java.nio.file.Path;
+import java.security.GeneralSecurityException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -26,24 +31,22 @@ import java.util.concurrent.TimeUnit;
  * that the JVM can write one AOT cache or CDS archive when it exits. {@code bin/train} runs this
  * class.
  *
- * <p>A leader and a follower run in this JVM on loopback ports, and both receive requests. One of
- * them restarts from its data directory. The run is done once in plaintext, with load, and once
- * with mutual TLS for clients and peers.
+ * <p>A leader and two followers run in this JVM on loopback ports, and all receive requests. One of
+ * them restarts from its data directory. The run is done once in plaintext, and once with mutual
+ * TLS for clients and peers.
  */
 public final class TrainingRun {
   private static final long READY_TIMEOUT_SECONDS = 120;
+  private static final int MEMBERS = 3;
 
-  /** The arguments of {@code tidemark-bench} for each workload. */
-  private static final List<String> WORKLOADS =
-      List.of(
-          "kubernetes --clients=16 --compaction-interval=400ms --duration=1500ms",
-          "mixed --clients=16 --no-fill --duration=300ms",
-          "list --limit=20 --no-fill --duration=200ms",
-          "lease-churn --clients=4 --duration=200ms",
-          "lease-keepalive --leases=8 --streams=2 --interval=0s --duration=200ms");
+  /**
+   * The writes of each of the four phases. Together they exceed the 5,000 calls after which HotSpot
+   * optimizes a method. Without profiles, a few writes suffice to load the classes.
+   */
+  private static final int WRITES = Boolean.getBoolean("tidemark.trainProfiles") ? 2000 : 100;
 
-  /** The client and peer URLs of member 0, followed by those of member 1. */
-  private final List<String> urls;
+  private final List<String> clientUrls;
+  private final List<String> peerUrls;
 
   private final Path directory;
   private final boolean tls;
@@ -51,7 +54,9 @@ public final class TrainingRun {
   private TrainingRun(Path directory, String scheme) throws IOException {
     this.directory = directory.resolve(scheme);
     this.tls = scheme.equals("https");
-    this.urls = freeUrls(scheme, 4);
+    List<String> urls = freeUrls(scheme, 2 * MEMBERS);
+    this.clientUrls = urls.subList(0, MEMBERS);
+    this.peerUrls = urls.subList(MEMBERS, 2 * MEMBERS);
   }
 
   /**
@@ -76,23 +81,22 @@ public final class TrainingRun {
       SelfSignedCertificates.generateIfAbsent(directory, List.of("127.0.0.1"), 1);
     }
     LoggingConfigurator.configure(config(0).logging());
-    try (Member first = Member.start(config(0))) {
-      try (Member second = Member.start(config(1))) {
-        awaitReady(first, second);
+    try (Member first = Member.start(config(0));
+        Member second = Member.start(config(1))) {
+      try (Member third = Member.start(config(2))) {
+        awaitReady(first, second, third);
         ctl("put key value");
-        if (!tls) {
-          WORKLOADS.forEach(this::bench);
-        }
+        load();
         ctl("lease grant 60");
         ctl("del key --prev-kv");
       }
-      try (Member restarted = Member.start(config(1))) {
+      try (Member restarted = Member.start(config(2))) {
         awaitReady(restarted);
         ctl("get key --prefix --write-out=json");
         ctl("member list --write-out=table");
         ctl("endpoint status");
         if (!tls) {
-          URL health = URI.create(urls.get(0) + "/health").toURL();
+          URL health = URI.create(clientUrls.get(0) + "/health").toURL();
           ((HttpURLConnection) health.openConnection(Proxy.NO_PROXY)).getResponseCode();
         }
       }
@@ -114,8 +118,8 @@ public final class TrainingRun {
   }
 
   private List<String> flags(int member) {
-    String client = urls.get(2 * member);
-    String peer = urls.get(2 * member + 1);
+    String client = clientUrls.get(member);
+    String peer = peerUrls.get(member);
     List<String> flags =
         new ArrayList<>(
             List.of(
@@ -125,7 +129,7 @@ public final class TrainingRun {
                 "--advertise-client-urls=" + client,
                 "--listen-peer-urls=" + peer,
                 "--initial-advertise-peer-urls=" + peer,
-                "--initial-cluster=m0=" + urls.get(1) + ",m1=" + urls.get(3)));
+                "--initial-cluster=m0=%s,m1=%s,m2=%s".formatted(peerUrls.toArray())));
     if (tls) {
       for (String prefix : List.of("--", "--peer-")) {
         flags.addAll(
@@ -152,7 +156,7 @@ public final class TrainingRun {
    */
   private void ctl(String command) {
     List<String> args = new ArrayList<>(List.of(command.split(" ", -1)));
-    args.add("--endpoints=" + urls.get(0) + "," + urls.get(2));
+    args.add("--endpoints=" + String.join(",", clientUrls));
     if (tls) {
       args.addAll(certificateFlags("--cacert", "--cert", "--key"));
     }
@@ -161,13 +165,27 @@ public final class TrainingRun {
   }
 
   /** Runs a {@code tidemark-bench} workload and ignores its exit code, like {@link #ctl}. */
-  private void bench(String command) {
-    String common =
-        " --warmup=0s --key-space=200 --value-bytes=4096 --endpoints="
-            + urls.get(0)
-            + ","
-            + urls.get(2);
-    BenchMain.commandLine().execute((command + common).split(" ", -1));
+  private void load() throws Exception {
+    List<ManagedChannel> channels = new ArrayList<>();
+    for (String url : clientUrls) {
+      NettyChannelBuilder channel =
+          NettyChannelBuilder.forTarget(URI.create(url).getAuthority())
+              .proxyDetector(address -> null)
+              .directExecutor();
+      channels.add((tls ? channel.sslContext(clientTls()) : channel.usePlaintext()).build());
+    }
+    TrainingLoad load = new TrainingLoad(channels);
+    load.run(1, WRITES); // one command in most Raft entries, as under a modest load
+    load.run(8, WRITES);
+    channels.forEach(ManagedChannel::shutdownNow);
+  }
+
+  private SslContext clientTls() throws IOException, GeneralSecurityException {
+    Path certificate = SelfSignedCertificates.certificateFile(directory);
+    return GrpcSslContexts.forClient()
+        .trustManager(ClientTls.trustManager(certificate))
+        .keyManager(ClientTls.keyManager(certificate, SelfSignedCertificates.keyFile(directory)))
+        .build();
   }
 
   private static List<String> freeUrls(String scheme, int count) throws IOException {

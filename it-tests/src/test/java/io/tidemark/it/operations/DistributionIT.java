@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.tools.process.ExternalCommand;
 import io.tidemark.tools.process.ExternalCommand.Result;
 import io.tidemark.tools.process.ExternalCommand.Running;
+import io.tidemark.tools.process.MemberProcess;
 import io.tidemark.tools.process.PortAllocator;
 import io.tidemark.tools.process.Product;
 import java.io.IOException;
@@ -13,6 +14,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -56,7 +58,11 @@ class DistributionIT {
 
   @Test
   void theArchiveRunsAMemberAndAClient() throws Exception {
-    run(Duration.ofMinutes(3), home.resolve("bin/train").toString());
+    Result trained =
+        ExternalCommand.of(home.resolve("bin/train").toString())
+            .env(Map.of("TIDEMARK_JVM_FLAGS", MemberProcess.JVM_FLAGS))
+            .run(Duration.ofMinutes(5));
+    assertEquals(0, trained.exitCode(), trained::describe);
     try (Stream<Path> cache = Files.list(home.resolve("cache"))) {
       assertEquals(
           List.of(true), cache.map(file -> file.toString().matches(".*\\.(aot|jsa)")).toList());
