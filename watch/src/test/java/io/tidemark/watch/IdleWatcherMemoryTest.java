@@ -55,9 +55,15 @@ final class IdleWatcherMemoryTest {
         () -> "bytes per idle watcher: " + bytesPerWatcher);
   }
 
+  /**
+   * The serial collector leaves some dead objects in place, except in every fourth full collection.
+   */
   private static long usedHeapBytes() {
-    System.gc();
-    System.gc();
-    return ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed();
+    long least = Long.MAX_VALUE;
+    for (int i = 0; i < 4; i++) {
+      System.gc();
+      least = Math.min(least, ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed());
+    }
+    return least;
   }
 }

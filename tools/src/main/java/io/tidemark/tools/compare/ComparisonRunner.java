@@ -16,6 +16,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -160,7 +161,7 @@ final class ComparisonRunner implements AutoCloseable {
       throws IOException, InterruptedException {
     try (BenchCluster cluster = BenchCluster.start(system, directory, config)) {
       if (benchCase.isSteady()) {
-        Thread.sleep(SETTLE_TIME.toMillis());
+        LockSupport.parkNanos(SETTLE_TIME.toNanos());
       }
       cluster.awaitIdle();
       long idleRssBytes = cluster.memberRssBytes();
@@ -183,11 +184,13 @@ final class ComparisonRunner implements AutoCloseable {
     }
   }
 
-  private double idleMillicores(BenchCluster cluster) throws InterruptedException {
-    Thread.sleep(SETTLE_TIME.toMillis());
+  private double idleMillicores(BenchCluster cluster) {
+    LockSupport.parkNanos(SETTLE_TIME.toNanos());
+    long startNanos = System.nanoTime();
     double before = cluster.usage().cpuSeconds();
-    Thread.sleep(IDLE_WINDOW.toMillis());
-    return millicores(cluster.usage().cpuSeconds() - before, IDLE_WINDOW.toSeconds());
+    LockSupport.parkNanos(IDLE_WINDOW.toNanos());
+    return millicores(
+        cluster.usage().cpuSeconds() - before, (System.nanoTime() - startNanos) / 1e9);
   }
 
   /** Returns the mean CPU usage of one member, in thousandths of a core. */
