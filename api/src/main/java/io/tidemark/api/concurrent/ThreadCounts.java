@@ -34,6 +34,13 @@ public record ThreadCounts(int processors) {
     return Math.max(2, processors / 2);
   }
 
+  /**
+   * Returns the number of threads for the TLS handshakes of the client ports, and of the peer port.
+   */
+  public int handshakeThreads() {
+    return Math.max(1, processors / 2);
+  }
+
   /** Returns the number of threads that hash passwords. */
   public int passwordThreads() {
     return Math.max(1, processors / 2);

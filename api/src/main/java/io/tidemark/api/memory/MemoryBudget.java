@@ -131,6 +131,11 @@ public record MemoryBudget(long totalBytes, Heap heap, long networkBytes, long s
       return bytes / 12;
     }
 
+    /** Returns the limit on the bytes that unfinished TLS handshakes have sent to one port. */
+    public long handshakeBytes() {
+      return bytes / 16;
+    }
+
     /** Returns the limit for the commands that wait to be proposed. */
     public long proposalQueueBytes(int maxRequestBytes) {
       long useful = Math.max(64 * MIB, 16L * maxRequestBytes);

@@ -19,6 +19,7 @@ import io.netty.handler.ssl.OptionalSslHandler;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.AsciiString;
+import io.tidemark.raftcore.tls.TlsAcceptor;
 import io.tidemark.server.http.HttpHandler;
 import io.tidemark.server.rpc.CallAttributes;
 import io.tidemark.server.rpc.MethodRegistry;
@@ -201,31 +202,34 @@ final class MultiProtocolNegotiator implements InternalProtocolNegotiator.Protoc
           new ProtocolDetectionHandler(
               MultiProtocolNegotiator.this, grpc, methodRegistry.readiness()));
       if (tls != null) {
-        SslContext context = tls.context();
+        TlsAcceptor acceptor = tls.acceptor();
         pipeline.addAfter(
             ctx.name(),
             null,
-            tlsOptional ? new OptionalTlsHandler(context) : sslHandler(ctx, context));
+            tlsOptional ? new OptionalTlsHandler(acceptor) : sslHandler(ctx, acceptor));
       }
       pipeline.remove(this);
     }
   }
 
-  private SslHandler sslHandler(ChannelHandlerContext ctx, SslContext context) {
-    SslHandler ssl = context.newHandler(ctx.alloc());
+  private SslHandler sslHandler(ChannelHandlerContext ctx, TlsAcceptor acceptor) {
+    SslHandler ssl = acceptor.newHandler(ctx.channel());
     ssl.setHandshakeTimeoutMillis(config.timeouts().handshake().toMillis());
     return ssl;
   }
 
   /** Starts TLS if the first five bytes are a TLS record header. */
   private final class OptionalTlsHandler extends OptionalSslHandler {
-    OptionalTlsHandler(SslContext context) {
-      super(context);
+    private final TlsAcceptor acceptor;
+
+    OptionalTlsHandler(TlsAcceptor acceptor) {
+      super(acceptor.context());
+      this.acceptor = acceptor;
     }
 
     @Override
     protected SslHandler newSslHandler(ChannelHandlerContext ctx, SslContext context) {
-      return sslHandler(ctx, context);
+      return sslHandler(ctx, acceptor);
     }
   }
 

@@ -19,6 +19,12 @@ import java.util.zip.GZIPInputStream;
  * it. The name also identifies the connection, whose messages no longer show the ID. Thread-safe.
  */
 public final class PeerCompression implements Codec {
+  /**
+   * The compressors of the channels to peers, with one small entry for each cluster with a read
+   * replica in this JVM. gRPC's default registry also serves an embedding application.
+   */
+  public static final CompressorRegistry COMPRESSORS = CompressorRegistry.newEmptyInstance();
+
   private static final int BUFFER_BYTES = 4096;
 
   private final String name;
@@ -27,12 +33,9 @@ public final class PeerCompression implements Codec {
     this.name = "gzip." + group;
   }
 
-  /**
-   * Returns a stub that compresses its requests. Channels use gRPC's default registry, which
-   * therefore keeps one small entry for each cluster with a read replica in this JVM.
-   */
+  /** Returns a stub that compresses its requests. */
   public <S extends AbstractStub<S>> S applyTo(S stub) {
-    CompressorRegistry.getDefaultInstance().register(this);
+    COMPRESSORS.register(this);
     return stub.withCompression(name);
   }
 

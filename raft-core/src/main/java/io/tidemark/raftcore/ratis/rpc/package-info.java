@@ -1,7 +1,4 @@
-/**
- * Helpers that build and inspect Ratis's messages, and the server interceptors that apply to all
- * kinds of Raft messages.
- */
+/** Helpers that build, inspect, compress and log Ratis's messages, and the fence between terms. */
 @NullMarked
 package io.tidemark.raftcore.ratis.rpc;
 

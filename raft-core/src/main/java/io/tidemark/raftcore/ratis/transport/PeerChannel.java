@@ -16,6 +16,7 @@ import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.handler.ssl.SslContext;
 import io.tidemark.api.concurrent.DaemonThreads;
+import io.tidemark.raftcore.ratis.rpc.PeerCompression;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -122,6 +123,7 @@ final class PeerChannel extends ManagedChannel {
             .withOption(ChannelOption.ALLOCATOR, ByteBufAllocator.DEFAULT)
             .proxyDetector(address -> null)
             .disableRetry()
+            .compressorRegistry(PeerCompression.COMPRESSORS)
             .flowControlWindow(PeerTransport.FLOW_CONTROL_WINDOW_BYTES)
             .maxInboundMessageSize(PeerTransport.MAX_MESSAGE_BYTES);
     if (scheme.unix()) {

@@ -3,61 +3,68 @@ package io.tidemark.raftcore.ratis.transport;
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.grpc.netty.InternalProtocolNegotiator;
 import io.grpc.netty.InternalProtocolNegotiators;
+import io.grpc.netty.ProtocolNegotiationEvent;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.handler.ssl.NotSslRecordException;
-import io.netty.handler.ssl.SslContext;
-import io.netty.handler.ssl.SslHandler;
+import io.netty.handler.ssl.SslHandshakeCompletionEvent;
 import io.netty.util.AsciiString;
 import io.tidemark.clusterconfig.tls.HandshakeFailureLogger;
+import io.tidemark.raftcore.tls.TlsAcceptor;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Wraps gRPC's server-side TLS negotiation to log failed handshakes; gRPC itself only closes the
- * connection. Runs on the peer port's event loop.
+ * Puts a {@link TlsAcceptor} in front of gRPC, and logs failed handshakes. Runs on the peer port's
+ * event loop.
  */
-final class PeerTlsNegotiator implements InternalProtocolNegotiator.ProtocolNegotiator {
-  private final InternalProtocolNegotiator.ProtocolNegotiator tls;
-
-  PeerTlsNegotiator(SslContext context) {
-    this.tls = InternalProtocolNegotiators.serverTls(context);
-  }
-
+record PeerTlsNegotiator(TlsAcceptor acceptor)
+    implements InternalProtocolNegotiator.ProtocolNegotiator {
   @Override
   public AsciiString scheme() {
-    return tls.scheme();
+    return AsciiString.of("https");
   }
 
   @Override
   public ChannelHandler newHandler(GrpcHttp2ConnectionHandler grpc) {
-    ChannelHandler negotiation = tls.newHandler(grpc);
     return new ChannelInboundHandlerAdapter() {
+      /** gRPC's signal to start the negotiation, which is passed on after the handshake. */
+      private @Nullable Object negotiationEvent;
+
       @Override
       public void handlerAdded(ChannelHandlerContext ctx) {
-        ctx.pipeline().addBefore(ctx.name(), null, negotiation);
+        ctx.pipeline().addBefore(ctx.name(), null, acceptor.newHandler(ctx.channel()));
       }
 
       @Override
-      public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
-        SslHandler ssl = ctx.pipeline().get(SslHandler.class);
-        Throwable failure = ssl == null ? null : ssl.handshakeFuture().cause();
-        Channel channel = ctx.channel();
-        if (failure instanceof NotSslRecordException) {
-          HandshakeFailureLogger.PEER.logPlaintext(channel.remoteAddress(), channel.localAddress());
-        } else if (failure != null) {
-          HandshakeFailureLogger.PEER.logFailure(
-              channel.remoteAddress(), channel.localAddress(), failure);
+      public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
+        if (event instanceof ProtocolNegotiationEvent) {
+          negotiationEvent = event;
+        } else if (!(event instanceof SslHandshakeCompletionEvent handshake)) {
+          ctx.fireUserEventTriggered(event);
+        } else if (handshake.isSuccess()) {
+          ctx.pipeline()
+              .replace(this, null, InternalProtocolNegotiators.serverPlaintext().newHandler(grpc));
+          ctx.fireUserEventTriggered(Objects.requireNonNull(negotiationEvent));
+        } else {
+          logFailure(ctx.channel(), handshake.cause());
+          ctx.fireExceptionCaught(handshake.cause());
         }
-        // Remove this handler, because one failure raises several exceptions.
-        ctx.pipeline().remove(this);
-        ctx.fireExceptionCaught(cause);
       }
     };
   }
 
-  @Override
-  public void close() {
-    tls.close();
+  private static void logFailure(Channel channel, Throwable failure) {
+    if (failure instanceof NotSslRecordException) {
+      HandshakeFailureLogger.PEER.logPlaintext(channel.remoteAddress(), channel.localAddress());
+    } else {
+      HandshakeFailureLogger.PEER.logFailure(
+          channel.remoteAddress(), channel.localAddress(), failure);
+    }
   }
+
+  @Override
+  public void close() {}
 }

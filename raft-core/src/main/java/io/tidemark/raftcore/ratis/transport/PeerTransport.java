@@ -10,7 +10,6 @@ import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.epoll.Epoll;
 import io.netty.channel.epoll.EpollIoHandler;
 import io.netty.channel.nio.NioIoHandler;
-import io.netty.handler.ssl.ClientAuth;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
@@ -25,6 +24,7 @@ import io.tidemark.clusterconfig.types.Urls;
 import io.tidemark.raftcore.config.PeerAddressMapper;
 import io.tidemark.raftcore.config.RaftLimits;
 import io.tidemark.raftcore.peer.PeerService;
+import io.tidemark.raftcore.tls.TlsAcceptor;
 import java.io.IOException;
 import java.net.URI;
 import java.security.GeneralSecurityException;
@@ -44,8 +44,8 @@ import org.slf4j.LoggerFactory;
  * The scheme of a URL decides whether a connection uses TLS. Certificates are reloaded when their
  * files change.
  *
- * <p>Outgoing connections have event loops of their own, so that neither clients nor strangers on
- * the peer port can delay a leader's heartbeats and acknowledgements.
+ * <p>Outgoing connections have event loops of their own, so that neither clients nor unknown hosts
+ * on the peer port can delay a leader's heartbeats and acknowledgements.
  *
  * <p>With TLS, the dialing member verifies the peer's certificate against the trusted CAs and the
  * host of the peer URL, and presents its own certificate. Thread-safe.
@@ -62,7 +62,7 @@ public final class PeerTransport implements AutoCloseable {
   private final @Nullable CertificateReloader certificates;
 
   private final @Nullable SslContext clientContext;
-  private final @Nullable SslContext serverContext;
+  private final @Nullable TlsAcceptor acceptor;
   private final EventLoopGroup eventLoops;
   private final Set<PeerChannel> channels = ConcurrentHashMap.newKeySet();
   private volatile boolean closed;
@@ -83,8 +83,8 @@ public final class PeerTransport implements AutoCloseable {
     try {
       List<String> suites = tls == null ? List.of() : tls.enabledCipherSuites();
       this.clientContext = tls == null ? null : newClientContext(certificates, tls, suites);
-      this.serverContext =
-          tls == null || certificates == null ? null : newServerContext(certificates, tls, suites);
+      this.acceptor =
+          tls == null || certificates == null ? null : newAcceptor(name, certificates, tls, suites);
     } catch (GeneralSecurityException | IOException | RuntimeException e) {
       if (certificates != null) {
         certificates.close();
@@ -138,7 +138,7 @@ public final class PeerTransport implements AutoCloseable {
   /** Returns the negotiator for incoming connections to a listen URL. */
   public ProtocolNegotiator serverNegotiator(URI listenUrl) {
     return Urls.isTls(listenUrl)
-        ? new PeerTlsNegotiator(Objects.requireNonNull(serverContext, "peer certificate"))
+        ? new PeerTlsNegotiator(Objects.requireNonNull(acceptor, "peer certificate"))
         : InternalProtocolNegotiators.serverPlaintext();
   }
 
@@ -190,7 +190,8 @@ public final class PeerTransport implements AutoCloseable {
     SslContextBuilder builder =
         GrpcSslContexts.configure(SslContextBuilder.forClient(), SslProvider.JDK)
             .protocols(tls.protocols())
-            .ciphers(suites);
+            .ciphers(suites)
+            .sessionTimeout(1); // a resumed session would skip the check of the peer's certificate
     if (certificates == null) {
       return builder.trustManager(ClientTls.trustManager(tls.files().trustedCaFile())).build();
     }
@@ -200,21 +201,15 @@ public final class PeerTransport implements AutoCloseable {
         .build();
   }
 
-  private static SslContext newServerContext(
-      CertificateReloader certificates, TlsConfig tls, List<String> suites) throws IOException {
-    SslContextBuilder builder =
+  private static TlsAcceptor newAcceptor(
+      String name, CertificateReloader certificates, TlsConfig tls, List<String> suites)
+      throws IOException {
+    return TlsAcceptor.create(
+        "tidemark-" + name + "-peer-handshake",
         GrpcSslContexts.configure(
                 SslContextBuilder.forServer(certificates.keyManager()), SslProvider.JDK)
             .protocols(tls.protocols())
-            .ciphers(suites);
-    if (certificates.requiresClientCert()) {
-      // Expire sessions quickly: a resumed session skips the certificate check, even after a
-      // revocation.
-      builder
-          .trustManager(certificates.trustManager())
-          .clientAuth(ClientAuth.REQUIRE)
-          .sessionTimeout(1);
-    }
-    return builder.build();
+            .ciphers(suites),
+        certificates.requiresClientCert() ? certificates.trustManager() : null);
   }
 }

@@ -5,13 +5,12 @@ import io.netty.handler.ssl.ApplicationProtocolConfig.Protocol;
 import io.netty.handler.ssl.ApplicationProtocolConfig.SelectedListenerFailureBehavior;
 import io.netty.handler.ssl.ApplicationProtocolConfig.SelectorFailureBehavior;
 import io.netty.handler.ssl.ApplicationProtocolNames;
-import io.netty.handler.ssl.ClientAuth;
-import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
 import io.tidemark.clusterconfig.tls.CertificateReloader;
 import io.tidemark.clusterconfig.tls.LoggingReloadListener;
 import io.tidemark.clusterconfig.tls.TlsConfig;
+import io.tidemark.raftcore.tls.TlsAcceptor;
 import java.io.IOException;
 import java.security.GeneralSecurityException;
 
@@ -21,7 +20,7 @@ import java.security.GeneralSecurityException;
  */
 public final class ServerTlsContext implements AutoCloseable {
   private final CertificateReloader certificates;
-  private final SslContext context;
+  private final TlsAcceptor acceptor;
 
   /** Loads the TLS files. Blocks on disk I/O. */
   public ServerTlsContext(String member, TlsConfig config) throws IOException {
@@ -35,15 +34,15 @@ public final class ServerTlsContext implements AutoCloseable {
       throw new IOException("TLS files of the client port: " + e.getMessage(), e);
     }
     try {
-      this.context = context(config);
+      this.acceptor = newAcceptor(member, config);
     } catch (GeneralSecurityException e) {
       certificates.close();
       throw new IOException("TLS files of the client port: " + e.getMessage(), e);
     }
   }
 
-  public SslContext context() {
-    return context;
+  public TlsAcceptor acceptor() {
+    return acceptor;
   }
 
   @Override
@@ -51,7 +50,8 @@ public final class ServerTlsContext implements AutoCloseable {
     certificates.close();
   }
 
-  private SslContext context(TlsConfig config) throws IOException, GeneralSecurityException {
+  private TlsAcceptor newAcceptor(String member, TlsConfig config)
+      throws IOException, GeneralSecurityException {
     SslContextBuilder builder =
         SslContextBuilder.forServer(certificates.keyManager())
             .sslProvider(SslProvider.JDK)
@@ -64,14 +64,9 @@ public final class ServerTlsContext implements AutoCloseable {
                     SelectedListenerFailureBehavior.ACCEPT,
                     ApplicationProtocolNames.HTTP_2,
                     ApplicationProtocolNames.HTTP_1_1));
-    if (certificates.requiresClientCert()) {
-      // Expire sessions after one second, because a resumed session skips certificate validation
-      // and would miss a revocation.
-      builder
-          .trustManager(certificates.trustManager())
-          .clientAuth(ClientAuth.REQUIRE)
-          .sessionTimeout(1);
-    }
-    return builder.build();
+    return TlsAcceptor.create(
+        "tidemark-" + member + "-handshake",
+        builder,
+        certificates.requiresClientCert() ? certificates.trustManager() : null);
   }
 }

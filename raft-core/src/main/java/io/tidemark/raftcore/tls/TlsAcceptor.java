@@ -1,0 +1,209 @@
+package io.tidemark.raftcore.tls;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.handler.ssl.ClientAuth;
+import io.netty.handler.ssl.SslContext;
+import io.netty.handler.ssl.SslContextBuilder;
+import io.netty.handler.ssl.SslHandler;
+import io.netty.handler.ssl.SslHandshakeCompletionEvent;
+import io.netty.util.ReferenceCountUtil;
+import io.tidemark.api.concurrent.DaemonThreads;
+import io.tidemark.api.concurrent.ThreadCounts;
+import io.tidemark.api.memory.MemoryBudget;
+import java.security.cert.Certificate;
+import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.Executor;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLHandshakeException;
+import javax.net.ssl.SSLPeerUnverifiedException;
+import javax.net.ssl.X509TrustManager;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Accepts TLS connections on one port, where anyone may start a handshake. Thread-safe.
+ *
+ * <ul>
+ *   <li>The cryptography of handshakes runs on a pool, so that it delays no established connection.
+ *   <li>Unfinished handshakes share a limit on their received bytes. Beyond it, the connection that
+ *       has sent the most is closed.
+ *   <li>A client's certificate is verified after each handshake. The JDK skips that when a client
+ *       resumes a session, even if the certificate has since been revoked or has expired.
+ * </ul>
+ */
+public final class TlsAcceptor {
+  private static final int TYPICAL_HANDSHAKE_BYTES = 4096;
+
+  private final SslContext context;
+  private final @Nullable X509TrustManager clientVerifier;
+  private final long maxHandshakeBytes;
+
+  /** Queues one task for each unfinished handshake. If it is full, the handshake fails. */
+  private final ThreadPoolExecutor pool;
+
+  @GuardedBy("this")
+  private final Map<Handler, Long> receivedBytes = new HashMap<>();
+
+  @GuardedBy("this")
+  private long totalBytes;
+
+  /**
+   * Creates an acceptor. It needs no closing, because its threads exit when they are idle.
+   *
+   * @param name the name of its threads
+   * @param context the port's certificate, protocols and cipher suites
+   * @param clientVerifier verifies the certificate that each client must present, or null for none
+   */
+  public static TlsAcceptor create(
+      String name, SslContextBuilder context, @Nullable X509TrustManager clientVerifier)
+      throws SSLException {
+    if (clientVerifier != null) {
+      // Cached sessions hold the clients' certificates, so they expire quickly.
+      context.trustManager(clientVerifier).clientAuth(ClientAuth.REQUIRE).sessionTimeout(1);
+    }
+    return new TlsAcceptor(
+        name, context.build(), clientVerifier, MemoryBudget.Heap.current().handshakeBytes());
+  }
+
+  TlsAcceptor(
+      String name,
+      SslContext context,
+      @Nullable X509TrustManager clientVerifier,
+      long maxHandshakeBytes) {
+    this.context = context;
+    this.clientVerifier = clientVerifier;
+    this.maxHandshakeBytes = maxHandshakeBytes;
+    int threads = ThreadCounts.current().handshakeThreads();
+    this.pool =
+        new ThreadPoolExecutor(
+            threads,
+            threads,
+            1,
+            TimeUnit.SECONDS,
+            new LinkedBlockingQueue<>((int) (maxHandshakeBytes / TYPICAL_HANDSHAKE_BYTES)),
+            DaemonThreads.factory(name));
+    pool.allowCoreThreadTimeOut(true);
+  }
+
+  public SslContext context() {
+    return context;
+  }
+
+  /**
+   * Returns the TLS handler for a new connection. The next handler gets an {@link
+   * SslHandshakeCompletionEvent}, and data only after a successful one.
+   */
+  public SslHandler newHandler(Channel channel) {
+    return new Handler(
+        context.newEngine(channel.alloc()),
+        channel,
+        task ->
+            pool.execute(
+                () -> {
+                  if (channel.isOpen()) {
+                    task.run();
+                  }
+                }));
+  }
+
+  private synchronized void charge(Handler handler, long bytes) {
+    receivedBytes.merge(handler, bytes, Long::sum);
+    totalBytes += bytes;
+    while (totalBytes > maxHandshakeBytes) {
+      Handler largest =
+          Collections.max(receivedBytes.entrySet(), Map.Entry.comparingByValue()).getKey();
+      release(largest);
+      largest.evict();
+    }
+  }
+
+  private synchronized void release(Handler handler) {
+    totalBytes -= Objects.requireNonNullElse(receivedBytes.remove(handler), 0L);
+  }
+
+  private final class Handler extends SslHandler {
+    private final Channel channel;
+    private volatile boolean evicted;
+
+    Handler(SSLEngine engine, Channel channel, Executor tasks) {
+      super(engine, tasks);
+      this.channel = channel;
+    }
+
+    @Override
+    public void handlerAdded(ChannelHandlerContext ctx) throws Exception {
+      if (clientVerifier != null) {
+        ctx.pipeline().addAfter(ctx.name(), null, new ClientVerifier(engine(), clientVerifier));
+      }
+      var unused = handshakeFuture().addListener(finished -> release(this));
+      super.handlerAdded(ctx);
+    }
+
+    @Override
+    public void channelRead(ChannelHandlerContext ctx, Object message) throws Exception {
+      if (!handshakeFuture().isDone() && !evicted) {
+        charge(this, ((ByteBuf) message).readableBytes());
+      }
+      if (evicted) {
+        ReferenceCountUtil.release(message);
+      } else {
+        super.channelRead(ctx, message);
+      }
+    }
+
+    /** Closes the socket directly, because the handlers would wait for the client. */
+    void evict() {
+      evicted = true;
+      channel.eventLoop().execute(() -> channel.unsafe().close(channel.voidPromise()));
+    }
+  }
+
+  /** Drops a connection's data until its certificate is verified, and then removes itself. */
+  private static final class ClientVerifier extends ChannelInboundHandlerAdapter {
+    private final SSLEngine engine;
+    private final X509TrustManager trustManager;
+
+    ClientVerifier(SSLEngine engine, X509TrustManager trustManager) {
+      this.engine = engine;
+      this.trustManager = trustManager;
+    }
+
+    @Override
+    public void channelRead(ChannelHandlerContext ctx, Object message) {
+      ReferenceCountUtil.release(message);
+    }
+
+    @Override
+    public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
+      if (!SslHandshakeCompletionEvent.SUCCESS.equals(event)) {
+        ctx.fireUserEventTriggered(event);
+        return;
+      }
+      try {
+        Certificate[] chain = engine.getSession().getPeerCertificates();
+        trustManager.checkClientTrusted(
+            Arrays.copyOf(chain, chain.length, X509Certificate[].class), "UNKNOWN");
+      } catch (CertificateException | SSLPeerUnverifiedException e) {
+        Throwable failure = new SSLHandshakeException(e.getMessage()).initCause(e);
+        ctx.fireUserEventTriggered(new SslHandshakeCompletionEvent(failure));
+        var unused = ctx.close();
+        return;
+      }
+      ctx.pipeline().remove(this);
+      ctx.fireUserEventTriggered(event);
+    }
+  }
+}
