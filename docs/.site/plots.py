@@ -12,7 +12,8 @@ ETCD, TIDEMARK = "#9aa5ab", "#00897b"
 def table():
     """Yields the two lines of each row's label, and its numbers by column."""
     page = (DIRECTORY / "index.md").read_text(encoding="utf-8")
-    header, _, *rows = [[cell.strip() for cell in line.split("|")[1:-1]] for line in page.splitlines() if line.startswith("|")]
+    workloads = page[page.index("| Workload |") :].partition("\n\n")[0]
+    header, _, *rows = [[cell.strip() for cell in line.split("|")[1:-1]] for line in workloads.splitlines()]
     for row in rows:
         workload, _, phase = row[0].partition(", **")
         numbers = {name: [float(n) for n in re.findall(r"[\d.]+", cell.replace(",", ""))] for name, cell in zip(header[2:], row[2:])}
