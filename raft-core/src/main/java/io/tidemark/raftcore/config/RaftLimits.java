@@ -42,6 +42,13 @@ public record RaftLimits(
   public static final int MAX_ENTRY_BYTES = MemberLimits.MAX_REQUEST_BYTES_LIMIT + (1 << 20);
 
   /**
+   * The maximum size of a log record: an entry plus Ratis's IDs and term. Ratis calls it the
+   * appender's buffer byte limit. A larger record makes the leader step down, and the log reader
+   * rejects it.
+   */
+  public static final int MAX_RECORD_BYTES = MAX_ENTRY_BYTES + 1024;
+
+  /**
    * Returns the default limits for a member that accepts requests of up to {@code maxRequestBytes}.
    */
   public static RaftLimits defaults(int maxRequestBytes) {

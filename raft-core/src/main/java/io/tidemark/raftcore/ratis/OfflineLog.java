@@ -2,7 +2,7 @@ package io.tidemark.raftcore.ratis;
 
 import com.google.protobuf.ByteString;
 import io.tidemark.mvcc.model.AppliedPosition;
-import io.tidemark.raftcore.ratis.config.RatisProperties;
+import io.tidemark.raftcore.config.RaftLimits;
 import io.tidemark.raftcore.ratis.log.TornWriteRepair;
 import io.tidemark.raftcore.ratis.transport.PeerAddressBook;
 import io.tidemark.raftcore.snapshot.DurableFiles;
@@ -86,7 +86,7 @@ public final class OfflineLog implements AutoCloseable {
       LogSegment.readSegmentFile(
           segment.getPath().toFile(),
           segment.getStartEnd(),
-          SizeInBytes.valueOf(RatisProperties.MAX_RECORD_BYTES),
+          SizeInBytes.valueOf(RaftLimits.MAX_RECORD_BYTES),
           CorruptionPolicy.EXCEPTION,
           null,
           entry -> visit(entry, visitor));

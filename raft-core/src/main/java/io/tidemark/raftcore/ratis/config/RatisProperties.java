@@ -30,13 +30,6 @@ public final class RatisProperties {
    */
   private static final int MAX_CLUSTER_SIZE = 7;
 
-  /**
-   * The maximum size of a log record: an entry plus Ratis's IDs and term. Ratis calls it the
-   * appender's buffer byte limit. A larger record makes the leader step down, and the log reader
-   * rejects it.
-   */
-  public static final int MAX_RECORD_BYTES = RaftLimits.MAX_ENTRY_BYTES + 1024;
-
   private RatisProperties() {}
 
   /**
@@ -108,7 +101,7 @@ public final class RatisProperties {
     RaftServerConfigKeys.Log.setSegmentCacheSizeMax(p, size(limits.segmentBytes() * 3 / 2));
     // The buffer is allocated at startup, so use Ratis's minimum: one record with length and
     // checksum.
-    RaftServerConfigKeys.Log.setWriteBufferSize(p, size(MAX_RECORD_BYTES + 8));
+    RaftServerConfigKeys.Log.setWriteBufferSize(p, size(RaftLimits.MAX_RECORD_BYTES + 8));
     RaftServerConfigKeys.Log.setQueueByteLimit(p, size(64 * MIB));
     RaftServerConfigKeys.Log.setPurgeUptoSnapshotIndex(p, true);
     RaftServerConfigKeys.Log.setPurgePreservationLogNum(p, 0);
@@ -119,8 +112,8 @@ public final class RatisProperties {
 
   private static void configureReplication(RaftProperties p, RaftMemberConfig config) {
     long clusterInFlightBytes =
-        MAX_CLUSTER_SIZE * config.limits().inFlightBytes() + 2L * MAX_RECORD_BYTES;
-    RaftServerConfigKeys.Log.Appender.setBufferByteLimit(p, size(MAX_RECORD_BYTES));
+        MAX_CLUSTER_SIZE * config.limits().inFlightBytes() + 2L * RaftLimits.MAX_RECORD_BYTES;
+    RaftServerConfigKeys.Log.Appender.setBufferByteLimit(p, size(RaftLimits.MAX_RECORD_BYTES));
 
     RaftServerConfigKeys.Write.setByteLimit(
         p, size(Math.max(64 * MIB, roundUpToMib(clusterInFlightBytes))));
