@@ -219,6 +219,7 @@ public final class RaftMember implements AutoCloseable {
             replica,
             snapshots,
             AppliedEntryDumper.wrapIfEnabled(applyDispatcher, config.name()),
+            appliedIndex,
             new RaftEvents(),
             peerHandler,
             reverseStreams,

@@ -147,11 +147,12 @@ public record MemoryBudget(long totalBytes, Heap heap, long networkBytes, long s
       return Math.min(bytes / 32, 8 * MIB);
     }
 
-    /**
-     * Returns the entries that a leader sends to a follower without an acknowledgement. They must
-     * fit into a log segment: Ratis evicts one unapplied segment for each that it rolls, and only
-     * one that is on disk, so a follower that applies slowly would otherwise fill its heap.
-     */
+    /** Returns the committed entries that a follower may have received but not applied. */
+    public long applyBacklogBytes() {
+      return bytes / 16;
+    }
+
+    /** Returns the entries that a leader sends to a follower without an acknowledgement. */
     public long replicationBytes() {
       return Math.min(bytes / 64, logSegmentBytes());
     }

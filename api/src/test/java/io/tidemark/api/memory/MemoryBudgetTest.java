@@ -33,7 +33,9 @@ class MemoryBudgetTest {
         long shares =
             heap.callBytes() * 5 / 4 * 17 / 16
                 + heap.proposalQueueBytes(MAX_REQUEST_BYTES)
-                + heap.logSegmentBytes() * 5 / 2
+                + Math.max(
+                    heap.logSegmentBytes() * 5 / 2,
+                    heap.applyBacklogBytes() + heap.replicationBytes())
                 + heap.recentWriteBytes() * 9 / 8
                 + heap.leaseCacheBytes()
                 + heap.readBytes() * 2 * heap.readThreads()

@@ -26,6 +26,7 @@ import io.tidemark.tools.client.MemberClient;
 import io.tidemark.tools.harness.ClusterSpec;
 import io.tidemark.tools.harness.ProcessCluster;
 import io.tidemark.tools.process.Await;
+import io.tidemark.tools.process.MemberProcess;
 import io.tidemark.tools.process.MemoryCgroup;
 import java.io.IOException;
 import java.time.Duration;
@@ -87,6 +88,35 @@ class MemoryBudgetIT {
       MemberClient client = cluster.client(i);
       Await.until("the backlog to drain", TIMEOUT, () -> client.put("after", "").isSuccess());
     }
+  }
+
+  @Test
+  void followerThatAppliesSlowlyLimitsItsBacklog() {
+    int puts = 150; // more than twice the heap
+    ProcessCluster cluster = clusters.start(ClusterSpec.of(3).flags("--memory-bytes=268435456"));
+    int leader = cluster.awaitLeader();
+    int slow = cluster.otherThan(leader);
+    MemberProcess follower = cluster.member(slow);
+    cluster.kill(slow);
+    follower.setSpec(
+        follower
+            .spec()
+            .withEnvironment(
+                Map.of("GOFAIL_FAILPOINTS", "beforeApplyOneEntryNormal=15*sleep(1000)")));
+    follower.start();
+
+    String value = "v".repeat(1_500_000);
+    long revision = 0;
+    for (int i = 0; i < puts; i++) {
+      revision = cluster.client(leader).put("k/" + i, value).orThrow().getHeader().getRevision();
+    }
+
+    follower.awaitReadyLine(TIMEOUT.multipliedBy(2));
+    cluster.awaitServing(slow);
+    RangeRequest count = OverloadIT.prefix("k").toBuilder().setCountOnly(true).build();
+    RangeResponse response = cluster.client(slow).withTimeout(TIMEOUT).range(count).orThrow();
+    assertEquals(revision, response.getHeader().getRevision());
+    assertEquals(puts, response.getCount());
   }
 
   @Test

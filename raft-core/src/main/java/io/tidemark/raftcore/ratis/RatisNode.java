@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
 import io.grpc.ServerInterceptors;
 import io.tidemark.api.concurrent.DaemonThreads;
+import io.tidemark.api.memory.MemoryBudget;
 import io.tidemark.api.peerpb.DescribeClusterRequest;
 import io.tidemark.api.peerpb.DescribeClusterResponse;
 import io.tidemark.raftcore.apply.ApplyListener;
@@ -26,6 +27,7 @@ import io.tidemark.raftcore.ratis.config.TidemarkRpcFactory;
 import io.tidemark.raftcore.ratis.election.LeadershipTransferManager;
 import io.tidemark.raftcore.ratis.election.PreVoteThrottle;
 import io.tidemark.raftcore.ratis.handler.AppendEntriesHandler;
+import io.tidemark.raftcore.ratis.handler.ApplyBacklog;
 import io.tidemark.raftcore.ratis.handler.RaftRequestValidator;
 import io.tidemark.raftcore.ratis.handler.RaftService;
 import io.tidemark.raftcore.ratis.handler.SnapshotHandler;
@@ -50,6 +52,7 @@ import io.tidemark.raftcore.ratis.transport.TimelineHeader;
 import io.tidemark.raftcore.ratis.workaround.RatisServerCloser;
 import io.tidemark.raftcore.ratis.workaround.SegmentFileChannel;
 import io.tidemark.raftcore.ratis.workaround.TruncationFlushIndexGuard;
+import io.tidemark.raftcore.readindex.AppliedIndexTracker;
 import io.tidemark.raftcore.readindex.ReadIndexCoordinator;
 import io.tidemark.raftcore.snapshot.DurableFiles;
 import io.tidemark.raftcore.snapshot.SnapshotPins;
@@ -141,6 +144,7 @@ public final class RatisNode implements LeaderLog {
       LocalReplica replica,
       SnapshotStorage snapshots,
       ApplyListener listener,
+      AppliedIndexTracker appliedIndex,
       RaftEventListener events,
       PeerHandler peerHandler,
       ReverseStreamRegistry reverseStreams,
@@ -250,7 +254,13 @@ public final class RatisNode implements LeaderLog {
     Runnable onLeaderContact = () -> leaderContactNanos = System.nanoTime();
     this.appendEntries =
         new AppendEntriesHandler(
-            validator, fence, divergence, division, leadership, onLeaderContact);
+            validator,
+            fence,
+            divergence,
+            division,
+            leadership,
+            new ApplyBacklog(appliedIndex, MemoryBudget.Heap.current().applyBacklogBytes()),
+            onLeaderContact);
     peerServer.setServices(
         new RaftService(
             validator,

@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -25,7 +26,9 @@ import java.util.stream.Collectors;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
 import org.apache.ratis.proto.RaftProtos.RaftPeerProto;
+import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
 import org.apache.ratis.proto.RaftProtos.RoleInfoProto;
+import org.apache.ratis.proto.RaftProtos.StateMachineLogEntryProto;
 import org.apache.ratis.protocol.Message;
 import org.apache.ratis.protocol.RaftClientRequest;
 import org.apache.ratis.protocol.RaftGroupId;
@@ -180,6 +183,20 @@ final class TidemarkStateMachine extends BaseStateMachine {
   }
 
   /**
+   * Returns a transaction that names an entry of another member, without its data. Ratis keeps the
+   * transaction until the entry is applied, and thus forever if a snapshot replaces the entry.
+   * Called on the appending thread, or on the apply thread during a replay.
+   */
+  @Override
+  public TransactionContext startTransaction(LogEntryProto entry, RaftPeerRole role) {
+    return super.startTransaction(
+        entry.toBuilder()
+            .setStateMachineLogEntry(StateMachineLogEntryProto.getDefaultInstance())
+            .build(),
+        role);
+  }
+
+  /**
    * Records that the entry is about to be appended. Called on the submitting thread, under the log
    * lock, in log order. Must not throw, or the request would count against Ratis's limit on pending
    * requests forever.
@@ -203,7 +220,11 @@ final class TidemarkStateMachine extends BaseStateMachine {
       return APPLIED;
     }
     try {
-      ByteString bytes = entry.getStateMachineLogEntry().getLogData();
+      LogEntryProto complete = transaction.getClientRequest() == null ? readLog(index) : entry;
+      if (complete == null) {
+        return APPLIED;
+      }
+      ByteString bytes = complete.getStateMachineLogEntry().getLogData();
       Failpoint.BEFORE_APPLY_ENTRY.hit();
       long startNanos = System.nanoTime();
       AppliedEntry applied =
@@ -217,6 +238,19 @@ final class TidemarkStateMachine extends BaseStateMachine {
       throw e;
     }
     return APPLIED;
+  }
+
+  /** Returns a committed entry, or null if a snapshot that is being installed has replaced it. */
+  private @Nullable LogEntryProto readLog(long index) {
+    try {
+      LogEntryProto entry = getServer().join().getDivision(getGroupId()).getRaftLog().get(index);
+      return isPaused() ? null : Objects.requireNonNull(entry);
+    } catch (IOException e) {
+      if (isPaused()) {
+        return null;
+      }
+      throw new UncheckedIOException(e);
+    }
   }
 
   /**

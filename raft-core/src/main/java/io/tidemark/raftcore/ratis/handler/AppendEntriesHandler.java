@@ -20,6 +20,7 @@ public final class AppendEntriesHandler {
   private final DivergenceDetector divergence;
   private final RaftServer.Division division;
   private final DivisionLeadership leadership;
+  private final ApplyBacklog backlog;
   private final Runnable onLeaderContact;
 
   /**
@@ -38,12 +39,14 @@ public final class AppendEntriesHandler {
       DivergenceDetector divergence,
       RaftServer.Division division,
       DivisionLeadership leadership,
+      ApplyBacklog backlog,
       Runnable onLeaderContact) {
     this.validator = validator;
     this.fence = fence;
     this.divergence = divergence;
     this.division = division;
     this.leadership = leadership;
+    this.backlog = backlog;
     this.onLeaderContact = onLeaderContact;
   }
 
@@ -58,6 +61,11 @@ public final class AppendEntriesHandler {
 
     /** The latest heartbeat that names a previous log entry. */
     private volatile @Nullable AppendEntriesRequestProto probe;
+
+    /**
+     * The latest request with entries, until it has been counted. Confined to the call's executor.
+     */
+    private @Nullable AppendEntriesRequestProto uncounted;
 
     Stream(ServerCall<AppendEntriesRequestProto, AppendEntriesReplyProto> call, Metadata metadata) {
       super(validator, call, metadata, AppendEntriesRequestProto::getServerRequest);
@@ -87,13 +95,26 @@ public final class AppendEntriesHandler {
         skip();
         return;
       }
-      if (request.getEntriesCount() == 0 && request.hasPreviousLog()) {
+      if (request.getEntriesCount() > 0) {
+        uncounted = request;
+      } else if (request.hasPreviousLog()) {
         probe = request;
       }
       if (term < division.getInfo().getCurrentTerm()) {
         forward(request); // Ratis rejects it under its lock, and tells the sender the current term
       } else {
         runFenced(fence, term, () -> forward(request));
+      }
+    }
+
+    @Override
+    void onReadyForRequest(Runnable readNext) {
+      AppendEntriesRequestProto request = uncounted;
+      uncounted = null;
+      if (request == null || !started) {
+        readNext.run();
+      } else {
+        backlog.onReceived(request, leadership.commitIndex(), readNext);
       }
     }
 

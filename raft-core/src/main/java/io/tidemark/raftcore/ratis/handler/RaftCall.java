@@ -63,6 +63,11 @@ abstract class RaftCall<Q extends MessageLite, R extends MessageLite>
     return response;
   }
 
+  /** Called when Ratis is ready for the next request, which the action asks gRPC for. */
+  void onReadyForRequest(Runnable readNext) {
+    readNext.run();
+  }
+
   /** Called when the call has ended, for any reason. */
   void onEnd() {}
 
@@ -159,6 +164,11 @@ abstract class RaftCall<Q extends MessageLite, R extends MessageLite>
 
     Responses(ServerCall<Q, R> call) {
       super(call);
+    }
+
+    @Override
+    public void request(int count) {
+      onReadyForRequest(() -> super.request(count));
     }
 
     @Override
