@@ -147,9 +147,9 @@ public record MemoryBudget(long totalBytes, Heap heap, long networkBytes, long s
       return Math.min(bytes / 32, 8 * MIB);
     }
 
-    /** Returns the committed entries that a follower may have received but not applied. */
+    /** Returns the committed entries that a follower may hold unapplied, in the log's cache. */
     public long applyBacklogBytes() {
-      return bytes / 16;
+      return 2 * logSegmentBytes();
     }
 
     /** Returns the entries that a leader sends to a follower without an acknowledgement. */

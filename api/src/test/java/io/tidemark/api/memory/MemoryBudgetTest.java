@@ -33,9 +33,7 @@ class MemoryBudgetTest {
         long shares =
             heap.callBytes() * 5 / 4 * 17 / 16
                 + heap.proposalQueueBytes(MAX_REQUEST_BYTES)
-                + Math.max(
-                    heap.logSegmentBytes() * 5 / 2,
-                    heap.applyBacklogBytes() + heap.replicationBytes())
+                + heap.logSegmentBytes() * 5 / 2
                 + heap.recentWriteBytes() * 9 / 8
                 + heap.leaseCacheBytes()
                 + heap.readBytes() * 2 * heap.readThreads()
