@@ -19,6 +19,7 @@ import io.tidemark.mvcc.schema.ColumnFamily;
 import io.tidemark.mvcc.schema.CompactionState;
 import io.tidemark.mvcc.schema.CountIndexConfig;
 import io.tidemark.mvcc.schema.StoreState;
+import io.tidemark.mvcc.schema.UnindexedRevision;
 import io.tidemark.mvcc.txn.DeferredDeletionRunner;
 import io.tidemark.mvcc.txn.RecentWriteCache;
 import io.tidemark.mvcc.txn.TxnBatchWriter;
@@ -78,6 +79,7 @@ public final class MvccStore implements AutoCloseable {
   private final RecentWriteCache recentWrites = new RecentWriteCache();
   private final SerializedWriteBatch writeBatch = new SerializedWriteBatch(4096);
   private @Nullable WriteTxn activeTxn;
+  private boolean hasUnindexedRevision;
   private long defaultMaxSupersededBytes = 16L << 20;
   private long deletionBatchBytes = DELETION_BATCH_BYTES;
   private Runnable onDeletionBatch = () -> {};
@@ -91,6 +93,7 @@ public final class MvccStore implements AutoCloseable {
     this.directory = directory;
     this.backend = backend;
     this.state = readState(backend);
+    this.hasUnindexedRevision = backend.get(ColumnFamily.META, UnindexedRevision.key()) != null;
     this.rollupBuilder =
         new CountRollupBuilder(backend, () -> state, memberName, this::onBackgroundFailure);
     this.bucketWriter = new CountBucketWriter(backend);
@@ -489,6 +492,13 @@ public final class MvccStore implements AutoCloseable {
     if (compacted) {
       compactor.schedule(next.compactRevision());
     }
+  }
+
+  /** Returns whether the committing transaction creates or raises {@link UnindexedRevision}. */
+  boolean mustWriteUnindexedRevision(boolean create, boolean raise) {
+    boolean write = hasUnindexedRevision ? raise : create;
+    hasUnindexedRevision |= create;
+    return write;
   }
 
   void discard(WriteTxn txn) {

@@ -161,7 +161,7 @@ public final class ReadView implements AutoCloseable {
   /**
    * Opens a cursor like {@link #history(long, boolean)} that returns only the changes that match
    * {@code filter}, without decoding the others. A revision with no match is returned empty, so
-   * that the caller can stop there, or may be skipped if it is outside {@link EventFilter#span}.
+   * that the caller can stop there, or may be skipped if it is outside {@link EventFilter#ranges}.
    *
    * @param maxBytes the heap limit for one revision, including the copies made to send it; a larger
    *     revision is returned without its changes, as {@link RevisionBatch#NOT_LOADED}

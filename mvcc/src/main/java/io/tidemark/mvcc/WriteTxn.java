@@ -16,6 +16,7 @@ import io.tidemark.mvcc.read.KeyValueCursor;
 import io.tidemark.mvcc.read.RangeExecutor;
 import io.tidemark.mvcc.read.StoreReader;
 import io.tidemark.mvcc.schema.StoreState;
+import io.tidemark.mvcc.schema.UnindexedRevision;
 import io.tidemark.mvcc.schema.VersionChain;
 import io.tidemark.mvcc.schema.VersionedValue;
 import io.tidemark.mvcc.txn.DeferredDeletion;
@@ -68,6 +69,7 @@ public final class WriteTxn implements AutoCloseable {
   private int nextSub;
   private int commands;
   private boolean separatesValues;
+  private boolean indexesChanges;
   private boolean splitsRevision;
   private boolean done;
 
@@ -97,6 +99,14 @@ public final class WriteTxn implements AutoCloseable {
    */
   public void separateLargeValues() {
     separatesValues = true;
+  }
+
+  /**
+   * Lets replays find the changes after this transaction by key; see {@link UnindexedRevision}. No
+   * build that does not know that row may write to the store afterwards.
+   */
+  public void indexChanges() {
+    indexesChanges = true;
   }
 
   /** Returns the current revision, including the finished commands of this transaction. */
@@ -382,6 +392,12 @@ public final class WriteTxn implements AutoCloseable {
     writer.writeLatestVersions(keys.changed().entrySet());
     writer.writeCounts(store.bucketWriter(), keys.changed().entrySet());
     tables.writeTo(writer);
+    // A deletion without an earlier version is that of a key which its own revision created.
+    if (store.mustWriteUnindexedRevision(
+        indexesChanges,
+        finishedEvents.stream().anyMatch(e -> e.version().tombstone() && e.previous() == null))) {
+      writer.writeUnindexedRevision(keys.revision());
+    }
     deferred.forEach(writer::writeDeferredDeletion);
     StoreState newState =
         new StoreState(

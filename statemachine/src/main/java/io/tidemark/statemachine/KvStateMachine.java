@@ -196,6 +196,7 @@ public final class KvStateMachine {
     try (WriteTxn txn = store.begin(term, index, limits.maxSupersededBytes())) {
       if (clusterVersion.level().separatesLargeValues()) {
         txn.separateLargeValues();
+        txn.indexChanges();
       }
       bootstrapIfNeeded(txn);
       long timeMillis = EntryCodec.peekTimeMillis(entry) == 0 ? 0 : nextDigest.timeMillis();

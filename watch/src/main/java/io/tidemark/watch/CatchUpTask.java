@@ -293,7 +293,7 @@ final class CatchUpTask {
       }
     }
     if (fits) {
-      scannedRevisions += batch.revision() - lastRevision;
+      scannedRevisions++;
       scannedBytes += batch.bytes();
     }
     return fits;

@@ -38,6 +38,8 @@ final class StreamWatchers {
   private boolean minProgressRevisionStale;
   private boolean perWatcherProgressSent;
   private long lastPerWatcherProgressNanos;
+  private boolean hasResumed;
+  private long lastResumeNanos;
 
   /**
    * Creates an empty collection.
@@ -165,5 +167,13 @@ final class StreamWatchers {
 
   private static int toInt(boolean condition) {
     return condition ? 1 : 0;
+  }
+
+  /** Records the creation of an unsynced watcher, and returns whether another one was recent. */
+  boolean recordResume(long nowNanos, long intervalNanos) {
+    boolean recent = hasResumed && nowNanos - lastResumeNanos < intervalNanos;
+    hasResumed = true;
+    lastResumeNanos = nowNanos;
+    return recent;
   }
 }

@@ -41,6 +41,11 @@ final class UnsyncedWatcherGroup {
   private final FairQueue<Watcher> readyQueue = new FairQueue<>();
   private final Map<Watcher, FairQueue.Entry<Watcher>> readyEntries = new HashMap<>();
 
+  /** The watchers that become ready at {@link #releaseNanos}. */
+  private final Set<Watcher> deferred = new LinkedHashSet<>();
+
+  private long releaseNanos;
+
   void add(Watcher watcher, boolean ready) {
     all.add(watcher);
     if (ready) {
@@ -57,7 +62,28 @@ final class UnsyncedWatcherGroup {
 
   void remove(Watcher watcher) {
     all.remove(watcher);
+    deferred.remove(watcher);
     removeReady(watcher);
+  }
+
+  /** Makes a ready watcher wait until the deadline, or until that of others which wait already. */
+  void defer(Watcher watcher, long deadlineNanos) {
+    releaseNanos = deferred.isEmpty() ? deadlineNanos : releaseNanos;
+    removeReady(watcher);
+    deferred.add(watcher);
+  }
+
+  /** Returns the time until the deferred watchers are due, or the maximum if there are none. */
+  long nanosUntilRelease(long nowNanos) {
+    return deferred.isEmpty() ? Long.MAX_VALUE : releaseNanos - nowNanos;
+  }
+
+  /** Makes the deferred watchers ready if they are due. */
+  void releaseDeferred(long nowNanos) {
+    if (nanosUntilRelease(nowNanos) <= 0) {
+      deferred.forEach(watcher -> add(watcher, true));
+      deferred.clear();
+    }
   }
 
   /** Returns the watchers whose {@code minRev} is below {@code revision}. */

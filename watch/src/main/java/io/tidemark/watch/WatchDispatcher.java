@@ -124,7 +124,8 @@ final class WatchDispatcher implements WorkerLoop.Worker {
 
   @Override
   public long idleNanos() {
-    return progressNotifier.idleNanos(nanoClock.getAsLong());
+    long now = nanoClock.getAsLong();
+    return Math.min(progressNotifier.idleNanos(now), registry.unsynced().nanosUntilRelease(now));
   }
 
   @Override
@@ -135,6 +136,7 @@ final class WatchDispatcher implements WorkerLoop.Worker {
     work += processStreams(now);
     work += syncer.processCompletedTasks();
     work += notifier.notifySynced();
+    registry.unsynced().releaseDeferred(now);
     work += syncer.syncWatchers();
     work += progressNotifier.runDueTicks(now);
     work += reportSlowWatchers();

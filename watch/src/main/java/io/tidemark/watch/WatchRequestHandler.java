@@ -29,6 +29,7 @@ final class WatchRequestHandler {
   private final ProgressNotifier progressNotifier;
   private final WatchPermissionChecker permissionChecker;
   private final long maxWatcherBytes;
+  private final long resumeIntervalNanos;
   private long nextSequence;
 
   WatchRequestHandler(
@@ -40,6 +41,7 @@ final class WatchRequestHandler {
     this.watchHistory = dependencies.watchHistory();
     this.counters = dependencies.counters();
     this.maxWatcherBytes = dependencies.limits().maxWatcherBytes();
+    this.resumeIntervalNanos = dependencies.limits().resumeInterval().toNanos();
     this.progressNotifier = progressNotifier;
     this.permissionChecker = permissionChecker;
   }
@@ -95,6 +97,12 @@ final class WatchRequestHandler {
         return;
       }
       registry.placeWatcher(watcher, minRev);
+      // etcd's Go client resumes the watchers of a stream one after the other. Together, they share
+      // a scan of the history, and their events share a write to the socket.
+      if (watcher.state == WatcherState.UNSYNCED
+          && watchers.recordResume(nowNanos, resumeIntervalNanos)) {
+        registry.unsynced().defer(watcher, nowNanos + resumeIntervalNanos);
+      }
       if (spec.progressNotify()) {
         progressNotifier.add(stream, nowNanos);
       }

@@ -218,7 +218,7 @@ final class InMemoryWatchHistory implements WatchHistory {
     synchronized (batches) {
       slice = List.copyOf(batches.subList(from, Math.max(from, (int) last - 1)));
     }
-    KeyRange span = filter.span();
+    KeyRange span = filter.ranges().stream().reduce(KeyRange::span).orElseThrow();
     Iterator<RevisionBatch> remaining =
         slice.stream()
             .filter(batch -> batch.revision() % EMPTY_BATCH_INTERVAL == 0 || touches(batch, span))

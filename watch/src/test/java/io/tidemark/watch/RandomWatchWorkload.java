@@ -30,7 +30,8 @@ final class RandomWatchWorkload {
         300 << random.nextInt(3),
         1 + random.nextInt(8),
         200 << random.nextInt(3),
-        Duration.ofMillis(500));
+        Duration.ofMillis(500),
+        Duration.ZERO);
   }
 
   /** Returns the number of shards of a store, from 1 to 3. */

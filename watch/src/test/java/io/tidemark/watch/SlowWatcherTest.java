@@ -27,7 +27,16 @@ final class SlowWatcherTest {
   private static WatchTestHarness withRing(long bytes) {
     return new WatchTestHarness(
         new WatchLimits(
-            bytes, 16, 1 << 20, 1 << 20, 1 << 24, 1_024, 5, 600, Duration.ofSeconds(1)));
+            bytes,
+            16,
+            1 << 20,
+            1 << 20,
+            1 << 24,
+            1_024,
+            5,
+            600,
+            Duration.ofSeconds(1),
+            Duration.ZERO));
   }
 
   private static WatchLimits limits(int ringRevisions, long streamBytes, long serverBytes) {
@@ -40,7 +49,8 @@ final class SlowWatcherTest {
         1_024,
         5,
         600,
-        Duration.ofSeconds(1));
+        Duration.ofSeconds(1),
+        Duration.ZERO);
   }
 
   @Test

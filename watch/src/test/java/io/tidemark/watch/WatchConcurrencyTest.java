@@ -30,7 +30,16 @@ final class WatchConcurrencyTest {
     AtomicReference<Throwable> fatalError = new AtomicReference<>();
     WatchLimits limits =
         new WatchLimits(
-            1 << 20, 512, 16_384, 1 << 20, 1 << 24, 4_096, 100, 1 << 20, Duration.ofMillis(100));
+            1 << 20,
+            512,
+            16_384,
+            1 << 20,
+            1 << 24,
+            4_096,
+            100,
+            1 << 20,
+            Duration.ofMillis(100),
+            Duration.ofMillis(1));
     WatchableStore store =
         new WatchableStore("test", model, limits, shards, System::nanoTime, fatalError::set);
     ExecutorService transport =

@@ -38,6 +38,32 @@ final class WatchCreateTest {
   }
 
   @Test
+  void watchersThatAStreamResumesInARowCatchUpTogetherAndDelayNoOtherStream() {
+    WatchLimits limits = WatchLimits.defaults();
+    WatchTestHarness resuming = new WatchTestHarness(limits);
+    resuming.put("a", "v");
+    resuming.runUntilIdle();
+    VerifyingWatchClient many = resuming.newClient();
+    VerifyingWatchClient other = resuming.newClient();
+    for (int i = 0; i < 4; i++) {
+      many.create(WatchTestHarness.watch(A, 2));
+      resuming.runUntilIdle();
+      assertEquals(i == 0 ? 2 : 1, many.readAll().size()); // only the first gets its event
+    }
+    other.create(WatchTestHarness.watch(A, 2));
+    many.cancel(3);
+    resuming.runUntilIdle();
+    assertEquals(2, other.readAll().size());
+    assertEquals(1, many.readAll().size());
+
+    resuming.advanceClock(limits.resumeInterval());
+    resuming.runUntilIdle();
+
+    assertEquals(2, many.readAll().size());
+    resuming.checkComplete();
+  }
+
+  @Test
   void freedIdIsNotReassigned() {
     stream.create(WatchTestHarness.watch(A, 0));
     stream.cancel(0);

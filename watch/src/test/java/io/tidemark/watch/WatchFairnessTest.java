@@ -20,7 +20,16 @@ final class WatchFairnessTest {
   private static final KeyRange A = WatchTestHarness.key("a");
   private static final WatchLimits LIMITS =
       new WatchLimits(
-          1 << 20, 16, 1 << 24, 1 << 28, 1 << 24, 1 << 20, 10, 1 << 20, Duration.ofSeconds(1));
+          1 << 20,
+          16,
+          1 << 24,
+          1 << 28,
+          1 << 24,
+          1 << 20,
+          10,
+          1 << 20,
+          Duration.ofSeconds(1),
+          Duration.ZERO);
 
   private final WatchTestHarness harness = new WatchTestHarness(LIMITS);
 

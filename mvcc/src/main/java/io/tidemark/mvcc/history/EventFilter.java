@@ -2,6 +2,7 @@ package io.tidemark.mvcc.history;
 
 import com.google.protobuf.ByteString;
 import io.tidemark.mvcc.model.KeyRange;
+import java.util.List;
 
 /**
  * Selects the changes that a {@link HistoryCursor} returns. Called for each change on the cursor's
@@ -9,11 +10,11 @@ import io.tidemark.mvcc.model.KeyRange;
  */
 public interface EventFilter {
   /**
-   * Returns a range that encloses all matching keys. Called once; a narrower range lets the cursor
-   * skip more rows without calling {@link #matches}.
+   * Returns at least one range; together they contain all matching keys. Called once. The narrower
+   * they are, the fewer rows the cursor reads.
    */
-  default KeyRange span() {
-    return KeyRange.ALL;
+  default List<KeyRange> ranges() {
+    return List.of(KeyRange.ALL);
   }
 
   boolean matches(ByteString key, boolean deletion);

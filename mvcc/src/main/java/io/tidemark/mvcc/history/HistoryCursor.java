@@ -17,6 +17,7 @@ import io.tidemark.mvcc.schema.VersionedValue;
 import io.tidemark.mvcc.txn.RevisionBatchFactory;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.NavigableSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -68,6 +69,7 @@ public final class HistoryCursor implements AutoCloseable {
   private final ValueScanner values;
   private final RowIterator iterator;
   private final ScanOptions options;
+  private final List<KeyRange> ranges;
 
   /** The inclusive start of the key range outside which the filter matches nothing. */
   private final byte[] spanStart;
@@ -89,6 +91,10 @@ public final class HistoryCursor implements AutoCloseable {
   /** The matching rows of the current revision. */
   private final List<MatchedRow> matched = new ArrayList<>();
 
+  /** The revisions that may match, or null if every revision is read. Set by the first step. */
+  private @Nullable NavigableSet<Long> candidates;
+
+  private boolean started;
   private boolean valid;
   private @Nullable RevisionBatch batch;
   private long position;
@@ -108,7 +114,8 @@ public final class HistoryCursor implements AutoCloseable {
     this.iterator = iterator;
     this.position = from;
     this.options = options;
-    KeyRange span = options.filter().span();
+    this.ranges = options.filter().ranges();
+    KeyRange span = ranges.stream().reduce(KeyRange::span).orElseThrow();
     this.spanStart = span.key().toByteArray();
     this.spanEnd = span.isUnbounded() ? null : span.exclusiveEnd().toByteArray();
   }
@@ -136,8 +143,11 @@ public final class HistoryCursor implements AutoCloseable {
     if (closed) {
       throw new IllegalStateException("the cursor is closed");
     }
-    readBytes = skipRowsOutsideSpan();
-    readKey();
+    valid = seekToCandidate();
+    if (valid) {
+      readBytes = skipRowsOutsideSpan();
+      readKey();
+    }
     if (!valid) {
       batch = null;
       position = Math.max(position, reader.state().revision() + 1);
@@ -152,6 +162,19 @@ public final class HistoryCursor implements AutoCloseable {
       iterator.seek(KeyCodec.eventKey(position, 0));
     }
     return true;
+  }
+
+  /** Skips the revisions that are known not to match, and returns false if none remains. */
+  private boolean seekToCandidate() {
+    if (!started) {
+      started = true;
+      candidates = ChangedRevisionFinder.find(reader, ranges, position);
+    }
+    Long next = candidates == null ? Long.valueOf(position) : candidates.ceiling(position);
+    if (next != null && next > position) {
+      iterator.seek(KeyCodec.eventKey(next, 0));
+    }
+    return next != null;
   }
 
   /**

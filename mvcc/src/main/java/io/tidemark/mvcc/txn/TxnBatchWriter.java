@@ -14,6 +14,7 @@ import io.tidemark.mvcc.schema.ColumnFamily;
 import io.tidemark.mvcc.schema.KeyCodec;
 import io.tidemark.mvcc.schema.RevisionRow;
 import io.tidemark.mvcc.schema.StoreState;
+import io.tidemark.mvcc.schema.UnindexedRevision;
 import io.tidemark.mvcc.schema.VersionChain;
 import io.tidemark.mvcc.schema.VersionedValue;
 import java.util.List;
@@ -231,6 +232,14 @@ public final class TxnBatchWriter {
     } else {
       batch.put(metaId, deletion.rowKey(), deletion.encode());
     }
+  }
+
+  /** Writes the row of {@link UnindexedRevision}. */
+  public void writeUnindexedRevision(long revision) {
+    batch.put(
+        backend.columnFamilyId(ColumnFamily.META),
+        UnindexedRevision.key(),
+        UnindexedRevision.encode(revision));
   }
 
   public void tablePut(byte[] tableKey, ByteString value) {

@@ -20,6 +20,8 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests that a replay skips the rows outside its filter's span. */
 class HistoryCursorTest {
@@ -52,7 +54,7 @@ class HistoryCursorTest {
       try (ReadView view = store.view()) {
         List<RevisionBatch> whole = ModelRunner.replay(view, 2, true);
         for (KeyRange range : ranges()) {
-          assertEquals(changes(whole, range), changes(replay(view, range), KeyRange.ALL));
+          assertEquals(changes(whole, range), changes(replay(view, 2, range), KeyRange.ALL));
         }
       }
     }
@@ -70,8 +72,97 @@ class HistoryCursorTest {
             List.of(
                 new RevisionBatch(6, List.of(), 5L * rowBytes),
                 new RevisionBatch(11, List.of(), 5L * rowBytes)),
-            replay(view, KeyRange.single(utf8("b"))));
+            replay(view, 2, KeyRange.single(utf8("b"))));
       }
+    }
+  }
+
+  /** Includes keys that one revision changes twice, and deletions at the compact revision. */
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2, 3, 4})
+  void replayByKeyMatchesFullReplay(int seed) {
+    try (MvccStore store = MvccStore.open(directory, MvccLimits.defaults())) {
+      Random random = new Random(seed);
+      long index = 0;
+      for (int round = 0; round < 12; round++) {
+        try (WriteTxn txn = store.begin(1, ++index)) {
+          txn.indexChanges();
+          for (int left = 1 + random.nextInt(8); left > 0; left--) {
+            ByteString key = KEYS.get(random.nextInt(KEYS.size()));
+            if (random.nextInt(3) == 0) {
+              txn.delete(key);
+            } else {
+              txn.put(key, utf8("v" + round), 0);
+            }
+          }
+          txn.finishCommand();
+          txn.commit();
+        }
+        long from = store.revision();
+        if (round % 3 == 2) {
+          try (WriteTxn txn = store.begin(1, ++index)) {
+            txn.compact(from);
+            txn.commit();
+          }
+          store.physicalCompaction(from).join();
+        }
+        putOtherKeys(store, ++index, 150);
+        try (ReadView view = store.view()) {
+          for (long start : List.of(from, Math.max(2, view.compactRevision()))) {
+            List<RevisionBatch> whole = ModelRunner.replay(view, start, true);
+            for (KeyRange range : ranges()) {
+              assertEquals(
+                  changes(whole, range), changes(replay(view, start, range), KeyRange.ALL));
+            }
+          }
+        }
+      }
+    }
+  }
+
+  @Test
+  void replayOfAKeyReadsOnlyItsRevisionsUnlessOneHidesAChange() {
+    ByteString key = utf8("a");
+    try (MvccStore store = MvccStore.open(directory, MvccLimits.defaults())) {
+      putOtherKeys(store, 1, 1);
+      putOtherKeys(store, 2, 2_000);
+      StoreTestUtils.put(store, 3, "a", "v");
+      putOtherKeys(store, 4, 2_000);
+      try (ReadView view = store.view()) {
+        assertEquals(List.of(2_003L), revisions(replay(view, 3, KeyRange.single(key))));
+        assertEquals(List.of(), replay(view, 3, KeyRange.prefix(utf8("b"))));
+      }
+
+      try (WriteTxn txn = store.begin(1, 5)) {
+        txn.put(utf8("b"), utf8("v"), 0);
+        txn.delete(utf8("b"));
+        txn.finishCommand();
+        txn.commit();
+      }
+    }
+    try (MvccStore store = MvccStore.open(directory, MvccLimits.defaults())) {
+      putOtherKeys(store, 6, 2_000);
+      try (ReadView view = store.view()) {
+        KeyRange hidden = KeyRange.single(utf8("b"));
+        assertEquals(2, changes(replay(view, 3, hidden), hidden).size());
+        assertEquals(List.of(), replay(view, 4_005, hidden));
+      }
+    }
+  }
+
+  private static List<Long> revisions(List<RevisionBatch> batches) {
+    return batches.stream().map(RevisionBatch::revision).toList();
+  }
+
+  /** Writes revisions that change none of {@link #KEYS}. */
+  private static void putOtherKeys(MvccStore store, long index, int revisions) {
+    try (WriteTxn txn = store.begin(1, index)) {
+      txn.indexChanges();
+      for (int i = 0; i < revisions; i++) {
+        txn.put(utf8("y"), utf8("v"), 0);
+        txn.finishCommand();
+      }
+      txn.commit();
     }
   }
 
@@ -106,9 +197,9 @@ class HistoryCursorTest {
         .toList();
   }
 
-  private static List<RevisionBatch> replay(ReadView view, KeyRange range) {
+  private static List<RevisionBatch> replay(ReadView view, long from, KeyRange range) {
     List<RevisionBatch> batches = new ArrayList<>();
-    try (HistoryCursor cursor = view.history(2, new RangeFilter(range), Long.MAX_VALUE)) {
+    try (HistoryCursor cursor = view.history(from, new RangeFilter(range), Long.MAX_VALUE)) {
       while (cursor.next()) {
         batches.add(cursor.batch());
       }
@@ -118,6 +209,11 @@ class HistoryCursorTest {
   }
 
   private record RangeFilter(KeyRange span) implements EventFilter {
+    @Override
+    public List<KeyRange> ranges() {
+      return List.of(span);
+    }
+
     @Override
     public boolean matches(ByteString key, boolean deletion) {
       return span.contains(key);

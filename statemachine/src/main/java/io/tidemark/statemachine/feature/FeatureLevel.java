@@ -19,7 +19,7 @@ import java.util.TreeSet;
  *     docs/internals/format.md}
  * @param limits the limits that are checked at apply time
  * @param separatesLargeValues whether the store may keep large values in a column family of their
- *     own (store format 5); this changes no outcome, hash or logical size
+ *     own (store format 5), and find changes by key; this changes no outcome, hash or logical size
  */
 public record FeatureLevel(
     int number,

@@ -115,13 +115,10 @@ public final class WatcherGroup<M> implements EventFilter {
     return matches;
   }
 
-  /**
-   * Returns a range that encloses all watched keys. Takes time linear in the number of distinct
-   * ranges.
-   */
+  /** Returns the distinct ranges that are watched, in linear time. */
   @Override
-  public KeyRange span() {
-    return chains().stream().map(chain -> chain.range).reduce(KeyRange::span).orElse(KeyRange.ALL);
+  public List<KeyRange> ranges() {
+    return chains().stream().map(chain -> chain.range).toList();
   }
 
   @Override

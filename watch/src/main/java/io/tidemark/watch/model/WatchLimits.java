@@ -21,6 +21,8 @@ import java.time.Duration;
  *     at which a watcher with the coalesce option is behind
  * @param fragmentBytes size above which a batch is split for a watcher that requested fragments
  * @param progressInterval interval between progress notifications for an idle watcher
+ * @param resumeInterval how long an unsynced watcher may wait for others if its stream has just
+ *     created one; etcd runs {@code syncWatchers} at this interval
  */
 public record WatchLimits(
     long maxRingBytes,
@@ -31,7 +33,8 @@ public record WatchLimits(
     long maxBatchBytes,
     int maxBatchRevisions,
     long fragmentBytes,
-    Duration progressInterval) {
+    Duration progressInterval,
+    Duration resumeInterval) {
   /**
    * An event batch of at most this size may enter an empty send queue even if the memory limit for
    * all streams is exhausted, so the transport must take it immediately.
@@ -71,7 +74,8 @@ public record WatchLimits(
         MIB,
         1000,
         2 * MIB,
-        Duration.ofMinutes(10));
+        Duration.ofMinutes(10),
+        Duration.ofMillis(100));
   }
 
   /**
@@ -94,7 +98,8 @@ public record WatchLimits(
         maxBatchBytes,
         maxBatchRevisions,
         fragmentBytes,
-        interval);
+        interval,
+        resumeInterval);
   }
 
   /** Returns a copy with the given fragment size. */
@@ -108,7 +113,8 @@ public record WatchLimits(
         maxBatchBytes,
         maxBatchRevisions,
         bytes,
-        progressInterval);
+        progressInterval,
+        resumeInterval);
   }
 
   private static void requirePositive(long value, String name) {

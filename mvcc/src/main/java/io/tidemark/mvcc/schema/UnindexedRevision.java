@@ -1,0 +1,27 @@
+package io.tidemark.mvcc.schema;
+
+import java.nio.charset.StandardCharsets;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The metadata row with the last revision that may have an event which {@code latest} and {@code
+ * history} do not show: a key that is created and deleted in one revision has rows only in {@code
+ * events}. Without this row, any revision may have such a key.
+ */
+public final class UnindexedRevision {
+  private UnindexedRevision() {}
+
+  public static byte[] key() {
+    return "unindexed".getBytes(StandardCharsets.US_ASCII);
+  }
+
+  public static long decode(byte @Nullable [] row) {
+    return row == null ? Long.MAX_VALUE : BigEndian.getLong(row, 0);
+  }
+
+  public static byte[] encode(long revision) {
+    byte[] row = new byte[Long.BYTES];
+    BigEndian.putLong(row, 0, revision);
+    return row;
+  }
+}
