@@ -25,6 +25,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 
 /**
  * Exercises what a member does at startup and in production, and what {@code tidemarkctl} does, so
@@ -32,8 +33,8 @@ import java.util.concurrent.TimeUnit;
  * class.
  *
  * <p>A leader and two followers run in this JVM on loopback ports, and all receive requests. One of
- * them restarts from its data directory. The run is done once in plaintext, and once with mutual
- * TLS for clients and peers.
+ * them restarts from its data directory, and then the leader fails. The run is done once in
+ * plaintext, and once with mutual TLS for clients and peers.
  */
 public final class TrainingRun {
   private static final long READY_TIMEOUT_SECONDS = 120;
@@ -99,6 +100,11 @@ public final class TrainingRun {
           URL health = URI.create(clientUrls.get(0) + "/health").toURL();
           ((HttpURLConnection) health.openConnection(Proxy.NO_PROXY)).getResponseCode();
         }
+        Stream.of(first, second, restarted)
+            .filter(Member::isLeader)
+            .limit(1)
+            .forEach(Member::abort);
+        ctl("put key value");
       }
     }
   }
@@ -164,7 +170,7 @@ public final class TrainingRun {
         args.toArray(String[]::new), Map.of(), System.in, System.out, System.err);
   }
 
-  /** Runs a {@code tidemark-bench} workload and ignores its exit code, like {@link #ctl}. */
+  /** Sends the {@link TrainingLoad} to all members. */
   private void load() throws Exception {
     List<ManagedChannel> channels = new ArrayList<>();
     for (String url : clientUrls) {

@@ -139,8 +139,10 @@ final class PeerRpcHandler implements PeerHandler {
                     targets()
                         .membership
                         .describe(
-                            request.getMemberId(),
-                            targets().prober.isActive(request.getMemberId())),
+                            request.getMemberId(), targets().prober.isActive(request.getMemberId()))
+                        .toBuilder()
+                        .setServingMillis(targets().statusReporter.servingMillis())
+                        .build(),
                 targets().completionExecutor);
     Futures.whenComplete(
         CompletableFuture.allOf(barrier, response), (any, failure) -> describePermits.release());

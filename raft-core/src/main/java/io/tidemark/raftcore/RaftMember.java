@@ -1,6 +1,7 @@
 package io.tidemark.raftcore;
 
 import com.codahale.metrics.MetricRegistry;
+import io.grpc.ManagedChannel;
 import io.tidemark.api.concurrent.DaemonThreads;
 import io.tidemark.api.concurrent.OnDemandTimer;
 import io.tidemark.api.etcdserverpb.Member;
@@ -472,6 +473,11 @@ public final class RaftMember implements AutoCloseable {
     return diskSpace.isLow();
   }
 
+  /** Returns whether the last probe found another voter that serves clients. */
+  public boolean isAnotherMemberServing() {
+    return membership.voters().stream().anyMatch(voter -> prober.servingMillis(voter.id()) > 0);
+  }
+
   public PeerMetrics peerMetrics() {
     return peerMetrics;
   }
@@ -533,7 +539,8 @@ public final class RaftMember implements AutoCloseable {
     proposer.close();
     node.leadershipTransfers()
         .transferBeforeShutdown(
-            timeout.compareTo(STOP_TIMEOUT) < 0 ? timeout : STOP_TIMEOUT.dividedBy(2));
+            timeout.compareTo(STOP_TIMEOUT) < 0 ? timeout : STOP_TIMEOUT.dividedBy(2),
+            peer -> prober.servingMillis(RatisNode.memberId(peer)));
     closeComponents(LocalReplica::close);
     TidemarkMetricRegistries.unregister(node.id());
   }
@@ -681,6 +688,7 @@ public final class RaftMember implements AutoCloseable {
 
   /** Polls what Ratis has no events for: a lost leader, silent followers and a stalled log. */
   private void sampleLeadership() {
+    node.failureDetector().tick();
     node.leadershipTransfers().checkQuorum();
     node.leadershipTransfers().checkLogStall();
     electionLogger.sample(node);
@@ -705,8 +713,8 @@ public final class RaftMember implements AutoCloseable {
   }
 
   private void probeWhileBootstrapping() {
+    prober.tick();
     if (timelineMonitor.isBootstrapping()) {
-      prober.tick();
       executors.schedule(config.heartbeatInterval(), this::probeWhileBootstrapping);
     }
   }
@@ -724,7 +732,10 @@ public final class RaftMember implements AutoCloseable {
   }
 
   private void maintainConnections() {
-    node.reconnectIfLeaderless();
+    // Connect ahead of an election, so that it needs no handshake.
+    for (ManagedChannel channel : node.channelsToVoters()) {
+      peerClient.connect(channel, config.electionTimeout().toNanos() / 2);
+    }
     peerClient.tick();
     reverseDialer.maintain(
         membership.peerIds().stream().map(RatisNode::peerId).toList(), node.isLeader());

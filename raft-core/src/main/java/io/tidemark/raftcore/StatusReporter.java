@@ -20,6 +20,7 @@ import io.tidemark.watch.model.WatchStats;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -45,6 +46,7 @@ public final class StatusReporter {
   private final Executor completionExecutor;
   private volatile Supplier<List<ClientUsage>> clientUsage = List::of;
   private volatile Supplier<Optional<BackupStatus>> backupStatus = Optional::empty;
+  private volatile OptionalLong servingSinceNanos = OptionalLong.empty();
 
   StatusReporter(
       RaftMemberConfig config,
@@ -105,15 +107,27 @@ public final class StatusReporter {
   }
 
   /**
-   * Returns whether this member has a known leader or a leadership transfer is in progress.
-   *
-   * <p>The time since the last leader contact distinguishes a transfer from a leader failure: after
-   * a failure, no member campaigns until an election timeout has passed. Does not block.
+   * Returns whether this member has a leader, or had one less than an election timeout ago. An etcd
+   * member notices no failure earlier, and a leadership transfer or the replacement of a leader
+   * that has exited ends well within that time. Does not block.
    */
   public boolean hasLeaderOrTransferInProgress() {
     return hasLeader()
         || (node.leaderCommitTracker().observedWithin(config.electionTimeout())
             && !node.leadershipTransfers().lostQuorumInCurrentTerm());
+  }
+
+  /** Records whether this member accepts client requests, which the other members can see. */
+  public void setServing(boolean serving) {
+    servingSinceNanos = serving ? OptionalLong.of(System.nanoTime()) : OptionalLong.empty();
+  }
+
+  /** Returns for how long this member has been serving clients, or 0 if it is not. */
+  long servingMillis() {
+    OptionalLong since = servingSinceNanos;
+    return since.isEmpty()
+        ? 0
+        : 1 + TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - since.getAsLong());
   }
 
   /** Returns whether this member is a read replica. */

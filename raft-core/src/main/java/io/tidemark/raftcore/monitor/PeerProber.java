@@ -138,6 +138,16 @@ public final class PeerProber {
     return probe != null && isRecent(probe.lastContactNanos);
   }
 
+  /**
+   * Returns for how long a member had been serving clients at the last probe, or 0 if it was not or
+   * the probe failed. Thread-safe.
+   */
+  public long servingMillis(long id) {
+    Probe probe = probes.get(id);
+    DescribeClusterResponse response = probe == null ? null : probe.lastResponse;
+    return response == null || response.getMemberId() != id ? 0 : response.getServingMillis();
+  }
+
   /** Returns whether this member has run for too short a time to rule out contact. Thread-safe. */
   public boolean hasJustStarted() {
     return isRecent(startNanos);
@@ -165,7 +175,7 @@ public final class PeerProber {
     private final String peerId;
     private final PeerMetrics.Peer peer;
     private volatile long lastContactNanos = startNanos - silenceTimeout(config).toNanos();
-    private @Nullable DescribeClusterResponse lastResponse;
+    private volatile @Nullable DescribeClusterResponse lastResponse;
     private boolean completed;
     private boolean inFlight;
     private long warnAtNanos = System.nanoTime() + TIMEOUT_NANOS;

@@ -1,5 +1,6 @@
 package io.tidemark.raftcore.peer;
 
+import com.google.common.base.Throwables;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import io.grpc.Attributes;
@@ -14,6 +15,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.StreamObserver;
+import io.netty.channel.ConnectTimeoutException;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.peerpb.DescribeClusterRequest;
 import io.tidemark.api.peerpb.DescribeClusterResponse;
@@ -28,6 +30,8 @@ import io.tidemark.api.peerpb.ReadIndexRequest;
 import io.tidemark.api.peerpb.ValidateMemberChangeRequest;
 import io.tidemark.api.tidemarkpb.MemberStatus;
 import io.tidemark.raftcore.metrics.PeerMetrics;
+import java.io.FileNotFoundException;
+import java.net.ConnectException;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.Optional;
@@ -35,6 +39,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.IntStream;
@@ -42,7 +47,8 @@ import java.util.stream.IntStream;
 /**
  * The client side of {@code peer.proto}, with one lazily opened channel per peer. Requests to the
  * leader use the streams in {@link ReverseStreamRegistry} if the leader has opened them.
- * Thread-safe; no method blocks. Unless stated otherwise, a returned future fails if the RPC fails.
+ * Thread-safe. Unless stated otherwise, no method blocks, and a returned future fails if the RPC
+ * fails.
  */
 public final class PeerClient implements AutoCloseable {
   private final PeerRpcMethods methods;
@@ -158,6 +164,41 @@ public final class PeerClient implements AutoCloseable {
       Channel channel, DescribeClusterRequest request, long timeoutNanos) {
     return unaryCall(
         channel.newCall(PeerRpcMethods.DESCRIBE_CLUSTER, callOptions(timeoutNanos)), request);
+  }
+
+  /**
+   * Returns whether nothing listens at the address of a new channel, and closes the channel.
+   * Blocks.
+   */
+  public static boolean isRefused(ManagedChannel channel, long timeoutNanos)
+      throws InterruptedException {
+    try {
+      describe(channel, DescribeClusterRequest.getDefaultInstance(), timeoutNanos).get();
+      return false;
+    } catch (ExecutionException e) {
+      // Netty reports a missing Unix domain socket as a missing file.
+      return Throwables.getCausalChain(e).stream()
+          .anyMatch(
+              cause ->
+                  (cause instanceof ConnectException && !(cause instanceof ConnectTimeoutException))
+                      || cause instanceof FileNotFoundException);
+    } finally {
+      channel.shutdownNow();
+    }
+  }
+
+  /**
+   * Connects a channel that is not connected, without gRPC's backoff, which grows to two minutes.
+   * The call has no effect; it names the Raft group, so that the peer keeps the connection.
+   */
+  public void connect(ManagedChannel channel, long timeoutNanos) {
+    if (channel.getState(false) != ConnectivityState.READY) {
+      channel.resetConnectBackoff();
+      CallOptions options = callOptions(timeoutNanos).withWaitForReady();
+      var unused =
+          unaryCall(
+              channel.newCall(methods.leaseRenew, options), LeaseRenewRequest.getDefaultInstance());
+    }
   }
 
   /** Asks a peer to add this member to its cluster. */

@@ -24,6 +24,7 @@ import io.tidemark.raftcore.peer.ReverseStreamRegistry;
 import io.tidemark.raftcore.peer.SubmitResult;
 import io.tidemark.raftcore.ratis.config.RatisProperties;
 import io.tidemark.raftcore.ratis.config.TidemarkRpcFactory;
+import io.tidemark.raftcore.ratis.election.LeaderFailureDetector;
 import io.tidemark.raftcore.ratis.election.LeadershipTransferManager;
 import io.tidemark.raftcore.ratis.election.PreVoteThrottle;
 import io.tidemark.raftcore.ratis.handler.AppendEntriesHandler;
@@ -62,12 +63,14 @@ import java.io.UncheckedIOException;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.grpc.GrpcConfigKeys;
 import org.apache.ratis.protocol.RaftClientAsynchronousProtocol;
@@ -115,18 +118,12 @@ public final class RatisNode implements LeaderLog {
   private final LocalRequestFactory requests;
   private final LeadershipTransferManager leadershipTransfers;
   private final LeaderCommitTracker leaderCommitTracker;
+  private final LeaderFailureDetector failureDetector;
   private final AppendEntriesHandler appendEntries;
   private final ExecutorService snapshotFsyncExecutor;
   private final boolean fsync;
   private final long maxReplicaSilenceNanos;
   private volatile boolean readReplica;
-
-  /**
-   * When this member last received entries, a heartbeat or a snapshot chunk. A voter notices the
-   * loss of its leader through its election timer, but Ratis keeps the last leader of a non-voter
-   * forever.
-   */
-  private volatile long leaderContactNanos = System.nanoTime();
 
   /**
    * Builds the Ratis server without starting it or binding the peer port.
@@ -251,7 +248,13 @@ public final class RatisNode implements LeaderLog {
             timeline,
             peerMetrics);
     TermFence fence = new TermFence();
-    Runnable onLeaderContact = () -> leaderContactNanos = System.nanoTime();
+    this.failureDetector =
+        new LeaderFailureDetector(
+            division,
+            this::isRefused,
+            peerServer.blockingExecutor(),
+            config.heartbeatInterval(),
+            config.electionTimeout());
     this.appendEntries =
         new AppendEntriesHandler(
             validator,
@@ -260,14 +263,19 @@ public final class RatisNode implements LeaderLog {
             division,
             leadership,
             new ApplyBacklog(appliedIndex, MemoryBudget.Heap.current().applyBacklogBytes()),
-            onLeaderContact);
+            failureDetector);
     peerServer.setServices(
         new RaftService(
             validator,
             appendEntries,
             new VoteHandler(
-                validator, fence, new PreVoteThrottle(config.electionTimeout()), fsyncVote),
-            new SnapshotHandler(validator, fence, snapshotReceiver, this::term, onLeaderContact),
+                validator,
+                fence,
+                new PreVoteThrottle(config.electionTimeout()),
+                failureDetector,
+                fsyncVote),
+            new SnapshotHandler(
+                validator, fence, snapshotReceiver, this::term, failureDetector::onLeaderContact),
             peerServer.blockingExecutor()),
         ServerInterceptors.intercept(PeerService.define(groupUuid, peerHandler), timeline),
         ServerInterceptors.intercept(reverseStreams.service(), timeline),
@@ -339,6 +347,10 @@ public final class RatisNode implements LeaderLog {
         .whenComplete((response, failure) -> channel.shutdownNow());
   }
 
+  private boolean isRefused(String peerId, long timeoutNanos) throws InterruptedException {
+    return PeerClient.isRefused(openChannel(peerId), timeoutNanos);
+  }
+
   /** Binds the peer port, opens the log and joins the group. */
   public void start() throws IOException {
 
@@ -403,9 +415,9 @@ public final class RatisNode implements LeaderLog {
     return readReplica;
   }
 
+  /** A voter notices the loss of its leader, but Ratis keeps that of a non-voter forever. */
   private long replicaSilenceNanos() {
-    long lastContactNanos = leaderContactNanos;
-    return readReplica ? System.nanoTime() - lastContactNanos : 0;
+    return readReplica ? failureDetector.silenceNanos() : 0;
   }
 
   /**
@@ -469,16 +481,16 @@ public final class RatisNode implements LeaderLog {
     return leadershipTransfers;
   }
 
-  /**
-   * Resets the connection backoff to the other voters if there is no leader. Call periodically.
-   * gRPC's backoff grows to two minutes, which would delay the first election after a long outage.
-   */
-  public void reconnectIfLeaderless() {
-    if (leader() == null) {
-      for (String voter : leadership.otherVoters()) {
-        RaftTransport.channels(server, RaftPeerId.valueOf(voter)).resetConnectBackoff();
-      }
-    }
+  public LeaderFailureDetector failureDetector() {
+    return failureDetector;
+  }
+
+  /** Returns the channels that this member needs as a candidate and as the leader. */
+  public List<ManagedChannel> channelsToVoters() {
+    return leadership.otherVoters().stream()
+        .map(voter -> RaftTransport.channels(server, RaftPeerId.valueOf(voter)))
+        .flatMap(channels -> Stream.of(channels.entries(), channels.heartbeats()))
+        .toList();
   }
 
   @Override

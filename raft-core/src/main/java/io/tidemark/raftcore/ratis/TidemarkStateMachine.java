@@ -270,6 +270,7 @@ final class TidemarkStateMachine extends BaseStateMachine {
       replica.advance(term, index);
       setLastAppliedTermIndex(TermIndex.valueOf(term, index));
       listener.onAdvanced(index);
+      events.onLeadershipChanged(); // a leader accepts requests once its first entry is committed
     } catch (RuntimeException | Error e) {
       events.onFatalError("applying internal Raft entry " + index, e);
       throw e;

@@ -195,6 +195,14 @@ public final class RelayNetwork implements AutoCloseable {
     updateForwarding();
   }
 
+  /**
+   * Resets and refuses the connections that {@code dialer} opens to {@code listener}, like a proxy
+   * that has exited.
+   */
+  public synchronized void refuseConnections(int dialer, int listener) {
+    links[dialer][listener].setListening(false);
+  }
+
   /** Blackholes the connections to a member's peer port. */
   public synchronized void blockInbound(int member) {
     others(member).forEach(other -> blockConnections(other, member));
@@ -287,6 +295,7 @@ public final class RelayNetwork implements AutoCloseable {
   /** Removes all partitions, blocks and delays. Paused members stay paused. */
   public synchronized void heal() {
     shapers().forEach(shaper -> shaper.setDelay(TrafficShaper.NO_DELAY));
+    allLinks().forEach(link -> link.setListening(true));
     blockedLinks.clear();
     blocked.clear();
     updateForwarding();

@@ -35,7 +35,10 @@ final class TcpRelay {
   final TrafficShaper backward = new TrafficShaper();
 
   private final EventLoopGroup loop;
-  private final Channel listener;
+  private final int port;
+
+  /** Replaced by {@link #setListening}, whose callers take turns. */
+  private volatile Channel listener;
 
   /**
    * One handler for each direction of each connection, kept until the channel that it writes to
@@ -49,26 +52,40 @@ final class TcpRelay {
 
   TcpRelay(EventLoopGroup loop) {
     this.loop = loop;
-    this.listener =
-        new ServerBootstrap()
-            .group(loop)
-            .channel(NioServerSocketChannel.class)
-            .childOption(ChannelOption.AUTO_READ, false)
-            .childOption(ChannelOption.TCP_NODELAY, true)
-            .childHandler(
-                new ChannelInitializer<Channel>() {
-                  @Override
-                  protected void initChannel(Channel clientChannel) {
-                    accept(clientChannel);
-                  }
-                })
-            .bind(InetAddress.getLoopbackAddress(), 0)
-            .syncUninterruptibly()
-            .channel();
+    this.listener = listen(0);
+    this.port = ((InetSocketAddress) listener.localAddress()).getPort();
+  }
+
+  private Channel listen(int localPort) {
+    return new ServerBootstrap()
+        .group(loop)
+        .channel(NioServerSocketChannel.class)
+        .childOption(ChannelOption.AUTO_READ, false)
+        .childOption(ChannelOption.TCP_NODELAY, true)
+        .childHandler(
+            new ChannelInitializer<Channel>() {
+              @Override
+              protected void initChannel(Channel clientChannel) {
+                accept(clientChannel);
+              }
+            })
+        .bind(InetAddress.getLoopbackAddress(), localPort)
+        .syncUninterruptibly()
+        .channel();
   }
 
   int port() {
-    return ((InetSocketAddress) listener.localAddress()).getPort();
+    return port;
+  }
+
+  /** Closes the port and resets its connections, or opens it again. Blocks. */
+  void setListening(boolean listening) {
+    if (listening && !listener.isOpen() && !loop.isShuttingDown()) {
+      listener = listen(port);
+    } else if (!listening) {
+      listener.close().syncUninterruptibly();
+      resetConnections();
+    }
   }
 
   /** Sets the target of new connections. Existing connections are not affected. */

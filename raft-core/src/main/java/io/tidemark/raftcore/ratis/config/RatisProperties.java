@@ -63,10 +63,9 @@ public final class RatisProperties {
    * Returns the upper bound of Ratis's randomized election timeout, 1.5 T for an election timeout
    * T.
    *
-   * <p>An etcd follower campaigns T to 2 T after the last heartbeat. Ratis does not restart its
-   * timer on a heartbeat: it sleeps for a randomized timeout and campaigns only if no message
-   * arrived during the whole sleep, which adds half a timeout on average. With a range of T to 1.5
-   * T, a follower never campaigns before T, usually before 2 T, and always before 3 T.
+   * <p>Ratis does not restart its timer on a heartbeat: it sleeps for a randomized timeout and
+   * campaigns only if no message arrived during the whole sleep, which takes up to 3 T. {@code
+   * LeaderFailureDetector} campaigns earlier, so the timer matters only if that has failed.
    */
   public static Duration randomizedTimeoutMax(Duration electionTimeout) {
     return electionTimeout.multipliedBy(3).dividedBy(2);

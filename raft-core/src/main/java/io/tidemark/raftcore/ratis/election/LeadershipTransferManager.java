@@ -16,6 +16,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.ToLongFunction;
 import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
@@ -25,9 +26,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Transfers leadership on request (MoveLeader), before shutdown, and when the leader's disk stalls;
- * in the last two cases to the most up-to-date voter. Also makes a leader step down when it has
- * lost its quorum (CheckQuorum).
+ * Transfers leadership on request (MoveLeader), before shutdown, and when the leader's disk stalls.
+ * Also makes a leader step down when it has lost its quorum (CheckQuorum).
  *
  * <p>Thread-safe, except for {@link #checkQuorum} and {@link #checkLogStall}. Only {@link
  * #transferBeforeShutdown} blocks.
@@ -38,6 +38,10 @@ import org.slf4j.LoggerFactory;
 public final class LeadershipTransferManager {
   private static final Logger LOG = LoggerFactory.getLogger(LeadershipTransferManager.class);
   private static final Duration STEP_DOWN_TIMEOUT = Duration.ofSeconds(3);
+
+  /** As many entries as a follower that keeps up may have in flight. */
+  private static final int MAX_TRANSFEREE_LAG_ENTRIES = 8;
+
   private static final Executor POLL_EXECUTOR =
       CompletableFuture.delayedExecutor(50, TimeUnit.MILLISECONDS);
 
@@ -153,20 +157,31 @@ public final class LeadershipTransferManager {
         : tracked.appender().getFollower().getMatchIndex();
   }
 
+  private boolean isReachable(String peer) {
+    LogAppenderRegistry.TrackedAppender tracked = appenders.get(peer);
+    return tracked != null && tracked.isConnected() && respondedWithin(peer, electionTimeout);
+  }
+
   private boolean respondedWithin(String peer, Duration timeout) {
     LogAppenderRegistry.TrackedAppender tracked = appenders.get(peer);
     return tracked != null && tracked.respondedWithin(timeout, System.nanoTime());
   }
 
   /**
-   * Transfers leadership to the most up-to-date voter, if this member is the leader and there is
-   * another voter. Blocks for at most {@code timeout}.
+   * Transfers leadership, if this member is the leader and there is another voter. Of those that
+   * are up to date, it chooses the one that has served longest, whose JVM is the fastest and which
+   * a rolling restart has not just passed. Blocks for at most {@code timeout}.
    */
-  public void transferBeforeShutdown(Duration timeout) {
+  public void transferBeforeShutdown(Duration timeout, ToLongFunction<String> servingMillis) {
     if (!leadership.isLeader()) {
       return;
     }
-    Optional<String> transferee = mostAdvancedVoter();
+    long upToDate = leadership.commitIndex() - MAX_TRANSFEREE_LAG_ENTRIES;
+    Optional<String> transferee =
+        leadership.otherVoters().stream()
+            .filter(peer -> matchIndex(peer) >= upToDate && isReachable(peer))
+            .max(Comparator.comparingLong(servingMillis).thenComparingLong(this::matchIndex))
+            .or(this::mostAdvancedVoter);
     if (transferee.isEmpty()) {
       return;
     }

@@ -3,6 +3,7 @@ package io.tidemark.raftcore.ratis.handler;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.Status;
+import io.tidemark.raftcore.ratis.election.LeaderFailureDetector;
 import io.tidemark.raftcore.ratis.replication.DivergenceDetector;
 import io.tidemark.raftcore.ratis.replication.DivisionLeadership;
 import io.tidemark.raftcore.ratis.rpc.TermFence;
@@ -21,18 +22,14 @@ public final class AppendEntriesHandler {
   private final RaftServer.Division division;
   private final DivisionLeadership leadership;
   private final ApplyBacklog backlog;
-  private final Runnable onLeaderContact;
+  private final LeaderFailureDetector failureDetector;
 
   /**
    * Whether the log is open and its flush index is guarded. Until then, nothing is acknowledged.
    */
   private volatile boolean started;
 
-  /**
-   * Creates the handler of one member.
-   *
-   * @param onLeaderContact called for each valid request
-   */
+  /** Creates the handler of one member. */
   public AppendEntriesHandler(
       RaftRequestValidator validator,
       TermFence fence,
@@ -40,14 +37,14 @@ public final class AppendEntriesHandler {
       RaftServer.Division division,
       DivisionLeadership leadership,
       ApplyBacklog backlog,
-      Runnable onLeaderContact) {
+      LeaderFailureDetector failureDetector) {
     this.validator = validator;
     this.fence = fence;
     this.divergence = divergence;
     this.division = division;
     this.leadership = leadership;
     this.backlog = backlog;
-    this.onLeaderContact = onLeaderContact;
+    this.failureDetector = failureDetector;
   }
 
   /** Must be called once Ratis has started. */
@@ -82,12 +79,15 @@ public final class AppendEntriesHandler {
 
     @Override
     void onRequest(AppendEntriesRequestProto request) {
-      onLeaderContact.run();
+      failureDetector.onLeaderContact();
       String conflict = divergence.findConflict(division, request);
       if (conflict != null) {
         abort(Status.FAILED_PRECONDITION.withDescription("the logs have diverged: " + conflict));
         divergence.stopMember(conflict);
         return;
+      }
+      if (term < 0) {
+        failureDetector.onStreamOpened(request.getLeaderTerm());
       }
       term = request.getLeaderTerm();
       if (started && request.getServerRequest().getCallId() == CommitNotifications.CALL_ID) {
@@ -104,6 +104,13 @@ public final class AppendEntriesHandler {
         forward(request); // Ratis rejects it under its lock, and tells the sender the current term
       } else {
         runFenced(fence, term, () -> forward(request));
+      }
+    }
+
+    @Override
+    void onEnd() {
+      if (term >= 0) {
+        failureDetector.onStreamClosed(term);
       }
     }
 

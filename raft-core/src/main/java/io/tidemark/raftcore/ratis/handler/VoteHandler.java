@@ -3,6 +3,7 @@ package io.tidemark.raftcore.ratis.handler;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.Status;
+import io.tidemark.raftcore.ratis.election.LeaderFailureDetector;
 import io.tidemark.raftcore.ratis.election.PreVoteThrottle;
 import io.tidemark.raftcore.ratis.rpc.TermFence;
 import io.tidemark.raftcore.ratis.rpc.VoteLogger;
@@ -15,7 +16,11 @@ import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
  * @param fsyncVote makes the term and vote durable, and throws if it cannot
  */
 public record VoteHandler(
-    RaftRequestValidator validator, TermFence fence, PreVoteThrottle preVotes, Runnable fsyncVote) {
+    RaftRequestValidator validator,
+    TermFence fence,
+    PreVoteThrottle preVotes,
+    LeaderFailureDetector failureDetector,
+    Runnable fsyncVote) {
   private static final Status THROTTLED =
       Status.ABORTED.withDescription(
           "pre-vote rejected: the candidate was already granted pre-votes in this term and"
@@ -42,11 +47,13 @@ public record VoteHandler(
 
     @Override
     RequestVoteReplyProto onResponse(RequestVoteReplyProto reply) {
+      failureDetector.onVote(vote.getPreVote(), reply.getServerReply().getSuccess());
       if (reply.getServerReply().getSuccess()) {
         if (vote.getPreVote()) {
           preVotes.recordGrant(candidate(), vote.getCandidateTerm(), System.nanoTime());
+        } else {
+          fsyncVote.run();
         }
-        fsyncVote.run(); // cheap after a pre-vote, which changes nothing on disk
       }
       VoteLogger.logVote(vote, reply);
       return reply;

@@ -43,6 +43,9 @@ final class PeerChannel extends ManagedChannel {
    */
   private static final int USER_TIMEOUT_MILLIS = 5_000;
 
+  /** A follower's channels to the other voters are idle until the next election. */
+  private static final int KEEPALIVE_SECONDS = 2;
+
   private static final PeerScheme PLAINTEXT = new PeerScheme(false, false);
   private static final Executor CALLBACKS = DaemonThreads.cachedPool("tidemark-peer-replies");
 
@@ -133,7 +136,9 @@ final class PeerChannel extends ManagedChannel {
     } else if (Epoll.isAvailable()) {
       builder
           .channelType(EpollSocketChannel.class)
-          .withOption(EpollChannelOption.TCP_USER_TIMEOUT, USER_TIMEOUT_MILLIS);
+          .withOption(EpollChannelOption.TCP_USER_TIMEOUT, USER_TIMEOUT_MILLIS)
+          .withOption(EpollChannelOption.TCP_KEEPIDLE, KEEPALIVE_SECONDS)
+          .withOption(EpollChannelOption.TCP_KEEPINTVL, KEEPALIVE_SECONDS);
     } else {
       builder.channelType(NioSocketChannel.class);
     }
