@@ -246,7 +246,9 @@ public final class Main {
     try {
       loadNativeLibraries(config);
       configureFailpoints(log);
-      member = Member.start(config, exitHandler);
+      member =
+          Member.start(
+              config, EmbeddingOptions.defaults().withFatalErrorHandler(exitHandler), true);
     } catch (IOException | RuntimeException e) {
       log.error("member {} failed to start: {}", config.name(), e.getMessage(), e);
       System.err.println("tidemark: failed to start: " + e.getMessage());

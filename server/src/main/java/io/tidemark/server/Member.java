@@ -38,6 +38,7 @@ public final class Member implements AutoCloseable {
   private final RaftMember raft;
   private final AuthBootstrap authBootstrap;
   private final ReadHandler readHandler;
+  private final WarmUp warmUp;
   private final TransportServer transport;
   private final MetricRegistry metrics;
   private final ServingState servingState;
@@ -51,6 +52,7 @@ public final class Member implements AutoCloseable {
       RaftMember raft,
       AuthBootstrap authBootstrap,
       ReadHandler readHandler,
+      WarmUp warmUp,
       TransportServer transport,
       MetricRegistry metrics,
       ServingState servingState,
@@ -61,6 +63,7 @@ public final class Member implements AutoCloseable {
     this.raft = raft;
     this.authBootstrap = authBootstrap;
     this.readHandler = readHandler;
+    this.warmUp = warmUp;
     this.transport = transport;
     this.metrics = metrics;
     this.servingState = servingState;
@@ -93,11 +96,17 @@ public final class Member implements AutoCloseable {
    * @throws IllegalStateException if the class path has an unsupported version of Ratis
    */
   public static Member start(MemberConfig config, EmbeddingOptions options) throws IOException {
+    return start(config, options, false);
+  }
+
+  /** Starts a member. One that owns its JVM finds no compiled code, and needs a {@link WarmUp}. */
+  static Member start(MemberConfig config, EmbeddingOptions options, boolean ownsJvm)
+      throws IOException {
     RatisVersion.check();
     TidemarkVersion version = TidemarkVersion.reported(System.getenv("ETCD_COMPAT_VERSION"));
     TerminationListener termination = new TerminationListener(options.fatalErrorHandler());
     Member member = new MemberWiring(config, version, options.environment()).start(termination);
-    member.startReadinessWaiter();
+    member.startReadinessWaiter(ownsJvm);
     return member;
   }
 
@@ -168,6 +177,7 @@ public final class Member implements AutoCloseable {
    */
   @Override
   public void close() {
+    raft.statusReporter().setServing(false);
     servingState.setServing(false);
     ready.cancel(false);
     closer.closeAll();
@@ -197,8 +207,8 @@ public final class Member implements AutoCloseable {
     raft.cancelBackgroundWork();
   }
 
-  private void startReadinessWaiter() {
-    Thread waiter = DaemonThreads.create("tidemark-" + name + "-ready", this::awaitReady);
+  private void startReadinessWaiter(boolean ownsJvm) {
+    Thread waiter = DaemonThreads.create("tidemark-" + name + "-ready", () -> awaitReady(ownsJvm));
     closer.add("readiness waiter", waiter::interrupt);
     waiter.start();
   }
@@ -210,7 +220,7 @@ public final class Member implements AutoCloseable {
         .log("not serving client requests yet");
   }
 
-  private void awaitReady() {
+  private void awaitReady(boolean ownsJvm) {
     try {
       // Readiness requires a ReadIndex round. Start it now, so that it overlaps with publishing
       // this member's name and client URLs to the cluster.
@@ -226,7 +236,11 @@ public final class Member implements AutoCloseable {
         logNotReady(failure.get().message());
         failure = readHandler.readBarrier().join().or(authBootstrap::run);
       }
+      if (failure.isEmpty() && ownsJvm) {
+        warmUp.run();
+      }
       if (failure.isEmpty() && !ready.isDone()) {
+        raft.statusReporter().setServing(true);
         servingState.setServing(true);
         readiness.open();
         ready.complete(null);

@@ -95,6 +95,9 @@ final class MemberWiring {
   private static final Logger LOG = LoggerFactory.getLogger(MemberWiring.class);
   private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(2);
 
+  /** How long a stopping member completes the requests that it has accepted. */
+  private static final Duration DRAIN_TIMEOUT = Duration.ofMillis(500);
+
   /** Long enough to outlast a restart of the discovery service. */
   private static final Duration DISCOVERY_RETRY_TIMEOUT = Duration.ofMinutes(1);
 
@@ -306,6 +309,8 @@ final class MemberWiring {
         AuthenticationManager.open(
             config.name(), MemberConfigMapper.authConfig(config), store, raft.statusReporter());
     closer.add("authentication manager", authManager);
+    // Closed after the services, which end their streams.
+    closer.add("calls in progress", () -> server.awaitDrained(DRAIN_TIMEOUT));
     hasLeader = raft.statusReporter()::hasLeaderOrTransferInProgress;
     Authorizer authorizer =
         new Authorizer(authManager.authenticator(), store.authStore(), raft.reads());
@@ -324,16 +329,17 @@ final class MemberWiring {
             raftConfig.clusterId(), raftConfig.memberId(), raft.statusReporter()::term);
     WriteHandler writeHandler =
         new WriteHandler(raft.proposals(), raft.admin(), store, authorizer, responseHeaders);
-    registerServices(
-        methodRegistry,
-        raftConfig,
-        raft,
-        authorizer,
-        readHandler,
-        writeHandler,
-        readExecutors,
-        responseHeaders,
-        metrics);
+    KvService kv =
+        registerServices(
+            methodRegistry,
+            raftConfig,
+            raft,
+            authorizer,
+            readHandler,
+            writeHandler,
+            readExecutors,
+            responseHeaders,
+            metrics);
     new AuthService(
             authorizer, readHandler, writeHandler, readExecutors, responseHeaders, authManager)
         .register(methodRegistry);
@@ -373,6 +379,7 @@ final class MemberWiring {
         new AuthBootstrap(
             config.security().rootPassword(), authManager, store.authStore(), raft.proposals()),
         readHandler,
+        new WarmUp(raft, transportConfig, kv::register),
         server,
         metrics,
         servingState,
@@ -401,7 +408,7 @@ final class MemberWiring {
     }
   }
 
-  private void registerServices(
+  private KvService registerServices(
       MethodRegistry methodRegistry,
       RaftMemberConfig raftConfig,
       RaftMember raft,
@@ -422,7 +429,8 @@ final class MemberWiring {
             raft::isDiskSpaceLow,
             raft.statusReporter()::isReadReplica,
             raftConfig.memberId());
-    new KvService(
+    KvService kv =
+        new KvService(
             authorizer,
             quota,
             validator,
@@ -431,8 +439,8 @@ final class MemberWiring {
             readExecutors,
             responseHeaders,
             raft.store().counters(),
-            maxRequestBytes)
-        .register(methodRegistry);
+            maxRequestBytes);
+    kv.register(methodRegistry);
     LeaderLossMonitor leaderLossMonitor =
         new LeaderLossMonitor(config.name(), hasLeader, raftConfig.electionTimeout());
     closer.add("leader loss monitor", leaderLossMonitor);
@@ -519,6 +527,7 @@ final class MemberWiring {
         new SnapshotRpcHandler(config.name(), authorizer, raft.store(), version.cluster(), metrics);
     closer.add("snapshot handler", snapshotHandler);
     snapshotHandler.register(methodRegistry);
+    return kv;
   }
 
   /**

@@ -54,6 +54,30 @@ class RollingRestartIT {
     assertEquals(List.of(0L, 0L, 0L), restartAll(MAX_WRITE_PAUSE));
   }
 
+  @Tag("long")
+  @Test
+  void restartedMemberWarmsUpAndIsPassedOverByAStoppingLeader() {
+    ProcessCluster cluster =
+        clustersExtension.start(ClusterSpec.of(3).flags("--election-timeout=3000"));
+    for (int round = 0; round < 2; round++) {
+      int leader = cluster.awaitLeader();
+
+      int restarted = cluster.otherThan(leader);
+      cluster.kill(restarted);
+      for (int i = 0; i < 100; i++) {
+        cluster.client(leader).put("k", "v").orThrow();
+      }
+      cluster.restart(restarted);
+      assertTrue(cluster.member(restarted).recentOutput().contains("warmed up"));
+
+      cluster.member(leader).terminate();
+      assertEquals(0, cluster.member(leader).awaitExit(TimeoutScale.scale(TIMEOUT)));
+
+      assertEquals(3 - leader - restarted, cluster.awaitLeader(cluster.allBut(leader)));
+      cluster.restart(leader);
+    }
+  }
+
   /**
    * Restarts all members, and returns for each restart the number of term changes beyond the
    * expected leadership transfer.

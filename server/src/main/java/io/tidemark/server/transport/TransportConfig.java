@@ -59,6 +59,21 @@ public record TransportConfig(
         HttpAccessPolicy.allowAll());
   }
 
+  /** Returns the settings for a plaintext port that only this process uses. */
+  public TransportConfig forPrivateUrl(URI url) {
+    return new TransportConfig(
+        member,
+        List.of(url),
+        List.of(),
+        null,
+        maxMessageBytes,
+        maxConcurrentStreams,
+        keepalive,
+        timeouts,
+        limits.forMetricsPort(),
+        accessPolicy);
+  }
+
   /**
    * The HTTP/2 keepalive settings.
    *

@@ -151,6 +151,20 @@ public final class TransportServer implements AutoCloseable {
     servers.forEach(Server::shutdown);
   }
 
+  /** Blocks until the calls in progress at {@link #drain} have ended, or the timeout has passed. */
+  public void awaitDrained(Duration timeout) {
+    long deadline = System.nanoTime() + timeout.toNanos();
+    try {
+      for (Server server : servers) {
+        if (server.isShutdown()) {
+          server.awaitTermination(deadline - System.nanoTime(), TimeUnit.NANOSECONDS);
+        }
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
   /**
    * Closes all connections and blocks until the event loops have terminated, for a few seconds at
    * most.

@@ -1,0 +1,149 @@
+package io.tidemark.server;
+
+import com.codahale.metrics.MetricRegistry;
+import com.google.protobuf.ByteString;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.StatusRuntimeException;
+import io.grpc.netty.NettyChannelBuilder;
+import io.grpc.stub.MetadataUtils;
+import io.tidemark.api.errors.EtcdError;
+import io.tidemark.api.etcdserverpb.KVGrpc;
+import io.tidemark.api.etcdserverpb.RangeRequest;
+import io.tidemark.clusterconfig.types.GoDuration;
+import io.tidemark.raftcore.RaftMember;
+import io.tidemark.server.http.HttpRouter;
+import io.tidemark.server.rpc.CallFilter;
+import io.tidemark.server.rpc.CallTracer;
+import io.tidemark.server.rpc.GrpcServerMetrics;
+import io.tidemark.server.rpc.MethodRegistry;
+import io.tidemark.server.rpc.ReadinessGate;
+import io.tidemark.server.rpc.SlowCallLogger;
+import io.tidemark.server.transport.TransportConfig;
+import io.tidemark.server.transport.TransportServer;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.time.Duration;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Has the JVM load and compile the request path before a restarted member serves clients. Clients
+ * send a member its full share of requests as soon as it accepts them, and the first would
+ * otherwise wait for up to seconds.
+ *
+ * <p>The member sends reads to itself, through a temporary port on the loopback interface. That
+ * port has no TLS, so it serves only calls with a secret that never leaves this process. With
+ * authentication enabled, the reads are denied, and still warm up the transport.
+ */
+final class WarmUp {
+  private static final Logger LOG = LoggerFactory.getLogger(WarmUp.class);
+
+  private static final Duration MAX_DURATION = Duration.ofSeconds(4);
+
+  /** Enough for HotSpot to compile the methods that each request calls once. */
+  private static final int MAX_REQUESTS = 500;
+
+  /** A cluster that has committed fewer entries during the restart has no load to protect. */
+  private static final long MIN_MISSED_ENTRIES = 100;
+
+  static final Metadata.Key<String> SECRET =
+      Metadata.Key.of("tidemark-warm-up", Metadata.ASCII_STRING_MARSHALLER);
+
+  private final RaftMember raft;
+  private final TransportConfig transportConfig;
+  private final Consumer<MethodRegistry> registerKvService;
+  private final long indexAtStart;
+
+  WarmUp(
+      RaftMember raft,
+      TransportConfig transportConfig,
+      Consumer<MethodRegistry> registerKvService) {
+    this.raft = raft;
+    this.transportConfig = transportConfig;
+    this.registerKvService = registerKvService;
+    this.indexAtStart = raft.status().appliedIndex();
+  }
+
+  /** Blocks for a few seconds at most, and only while other members serve a load. */
+  void run() {
+    if (raft.status().appliedIndex() - indexAtStart < MIN_MISSED_ENTRIES
+        || !raft.isAnotherMemberServing()) {
+      return;
+    }
+    long startNanos = System.nanoTime();
+    String secret = UUID.randomUUID().toString();
+    try (TransportServer server =
+        TransportServer.open(
+            transportConfig.forPrivateUrl(URI.create("http://127.0.0.1:0")),
+            newRegistry(secret),
+            new HttpRouter())) {
+      int requests = sendReads(server.ports().get(0), secret, startNanos + MAX_DURATION.toNanos());
+      LOG.atInfo()
+          .addKeyValue("requests", requests)
+          .addKeyValue("took", GoDuration.formatMillis(System.nanoTime() - startNanos))
+          .log("warmed up while other members served the clients");
+    } catch (IOException e) {
+      LOG.atInfo().addKeyValue("error", e.getMessage()).log("serving without a warm-up");
+    }
+  }
+
+  static CallFilter requireSecret(String secret) {
+    byte[] expected = secret.getBytes(StandardCharsets.US_ASCII);
+    return (method, headers, request) -> {
+      byte[] sent = String.valueOf(headers.get(SECRET)).getBytes(StandardCharsets.US_ASCII);
+      return MessageDigest.isEqual(expected, sent) ? null : EtcdError.PERMISSION_DENIED;
+    };
+  }
+
+  private MethodRegistry newRegistry(String secret) {
+    MethodRegistry registry =
+        new MethodRegistry(
+            transportConfig.maxMessageBytes(),
+            requireSecret(secret),
+            new GrpcServerMetrics(new MetricRegistry(), false),
+            SlowCallLogger.DISABLED,
+            CallTracer.DISABLED,
+            ReadinessGate.alreadyOpen());
+    registerKvService.accept(registry);
+    return registry;
+  }
+
+  private int sendReads(int port, String secret, long endNanos) throws IOException {
+    Metadata headers = new Metadata();
+    headers.put(SECRET, secret);
+    ManagedChannel channel =
+        NettyChannelBuilder.forAddress(
+                new InetSocketAddress(InetAddress.getByName("127.0.0.1"), port))
+            .usePlaintext()
+            .directExecutor()
+            .intercept(MetadataUtils.newAttachHeadersInterceptor(headers))
+            .build();
+    KVGrpc.KVBlockingStub kv =
+        KVGrpc.newBlockingStub(channel)
+            .withDeadlineAfter(endNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
+    RangeRequest read = RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("health")).build();
+    int sent = 0;
+    for (;
+        sent < MAX_REQUESTS
+            && System.nanoTime() - endNanos < 0
+            && raft.isAnotherMemberServing()
+            && !Thread.currentThread().isInterrupted();
+        sent++) {
+      try {
+        var unused = kv.range(read);
+      } catch (StatusRuntimeException e) {
+        LOG.trace("a read of the warm-up failed", e);
+      }
+    }
+    channel.shutdownNow();
+    return sent;
+  }
+}
