@@ -30,11 +30,11 @@ import io.tidemark.tools.client.MemberClient;
 import io.tidemark.tools.harness.ClusterSpec;
 import io.tidemark.tools.harness.ProcessCluster;
 import io.tidemark.tools.process.Await;
+import io.tidemark.tools.process.Cgroup;
 import io.tidemark.tools.process.Directories;
 import io.tidemark.tools.process.ExternalCommand;
 import io.tidemark.tools.process.MemberProcess;
 import io.tidemark.tools.process.MemberSpec;
-import io.tidemark.tools.process.MemoryCgroup;
 import io.tidemark.tools.process.Product;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -79,7 +79,7 @@ final class MinimumMemoryIT {
   @RegisterExtension final ClustersExtension clusters = ClustersExtension.perTest();
   @TempDir Path directory;
 
-  private MemoryCgroup cgroup;
+  private Cgroup cgroup;
   private ProcessCluster cluster;
   private MemberSpec spec;
   private MemberClient client;
@@ -142,7 +142,7 @@ final class MinimumMemoryIT {
     keyBytes = keySize;
     valueBytes = valueSize;
     try {
-      cgroup = clusters.register(MemoryCgroup.create(256 << 20));
+      cgroup = clusters.register(Cgroup.withMemoryLimit(256 << 20));
     } catch (IOException e) {
       abort("cannot create a cgroup: " + e);
     }

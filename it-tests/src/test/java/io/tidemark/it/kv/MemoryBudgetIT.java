@@ -26,8 +26,8 @@ import io.tidemark.tools.client.MemberClient;
 import io.tidemark.tools.harness.ClusterSpec;
 import io.tidemark.tools.harness.ProcessCluster;
 import io.tidemark.tools.process.Await;
+import io.tidemark.tools.process.Cgroup;
 import io.tidemark.tools.process.MemberProcess;
-import io.tidemark.tools.process.MemoryCgroup;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -64,10 +64,10 @@ class MemoryBudgetIT {
   @ParameterizedTest
   @ValueSource(longs = {256, 512})
   void membersSurviveLoadAndOverloadInACgroup(long mib) throws Exception {
-    List<MemoryCgroup> cgroups = new ArrayList<>();
+    List<Cgroup> cgroups = new ArrayList<>();
     for (int i = 0; i < MEMBERS; i++) {
       try {
-        cgroups.add(clusters.register(MemoryCgroup.create(mib << 20)));
+        cgroups.add(clusters.register(Cgroup.withMemoryLimit(mib << 20)));
       } catch (IOException e) {
         abort("cannot create a cgroup: " + e);
       }

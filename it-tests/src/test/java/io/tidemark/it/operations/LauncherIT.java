@@ -9,11 +9,11 @@ import com.google.protobuf.ByteString;
 import io.tidemark.api.etcdserverpb.DeleteRangeRequest;
 import io.tidemark.tools.client.MemberClient;
 import io.tidemark.tools.harness.ClusterSpec;
+import io.tidemark.tools.process.Cgroup;
 import io.tidemark.tools.process.ExternalCommand;
 import io.tidemark.tools.process.ExternalCommand.Result;
 import io.tidemark.tools.process.ExternalCommand.Running;
 import io.tidemark.tools.process.MemberProcess;
-import io.tidemark.tools.process.MemoryCgroup;
 import io.tidemark.tools.process.PortAllocator;
 import io.tidemark.tools.process.Product;
 import java.io.IOException;
@@ -222,7 +222,7 @@ class LauncherIT {
 
   @Test
   void theHeapFollowsTheMemoryLimitOfTheCgroup() throws IOException {
-    try (MemoryCgroup cgroup = newCgroup()) {
+    try (Cgroup cgroup = newCgroup()) {
       ExternalCommand inCgroup =
           ExternalCommand.of("env")
               .withArgs(cgroup.commandPrefix().toArray(String[]::new))
@@ -249,9 +249,9 @@ class LauncherIT {
             assertEquals(mib * MIB, Long.parseLong(jvmFlags(launcher, "").get("MaxHeapSize"))));
   }
 
-  private static MemoryCgroup newCgroup() {
+  private static Cgroup newCgroup() {
     try {
-      return MemoryCgroup.create(512 * MIB);
+      return Cgroup.withMemoryLimit(512 * MIB);
     } catch (IOException e) {
       return abort("cannot create a cgroup: " + e);
     }

@@ -5,11 +5,11 @@ import io.tidemark.tools.bench.client.BenchCredentials;
 import io.tidemark.tools.bench.client.BenchEndpoint;
 import io.tidemark.tools.bench.client.BenchException;
 import io.tidemark.tools.bench.client.BenchMemberStatus;
+import io.tidemark.tools.process.Cgroup;
 import io.tidemark.tools.process.Directories;
 import io.tidemark.tools.process.ExternalCommand;
 import io.tidemark.tools.process.MemberProcess;
 import io.tidemark.tools.process.MemberSpec;
-import io.tidemark.tools.process.MemoryCgroup;
 import io.tidemark.tools.process.PortAllocator;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -70,7 +70,7 @@ final class BenchCluster implements AutoCloseable {
 
   /** Starts a cluster whose i-th member runs in the i-th of {@code cgroups}, if there is one. */
   static BenchCluster start(
-      SystemUnderTest system, Path parent, BenchClusterConfig config, List<MemoryCgroup> cgroups)
+      SystemUnderTest system, Path parent, BenchClusterConfig config, List<Cgroup> cgroups)
       throws IOException, InterruptedException {
     Path directory = Files.createTempDirectory(parent.toAbsolutePath(), system.name() + "-");
     int firstPort = PortAllocator.allocateBlock(2 * config.members());
@@ -230,15 +230,16 @@ final class BenchCluster implements AutoCloseable {
     return Long.parseLong(output.substring(0, output.indexOf('\t'))) * 1024;
   }
 
-  /** Sends SIGKILL to a member. Does not wait for its exit, which would count as failover time. */
   void kill(int member) {
-    ProcessHandle.of(members.get(member).pid()).ifPresent(ProcessHandle::destroyForcibly);
+    members.get(member).kill();
   }
 
-  /** Restarts a killed member with its existing data directory. */
-  void restart(int member) {
-    members.get(member).kill();
+  /** Stops a member gracefully, starts it again, and waits until all members serve. */
+  void restart(int member) throws InterruptedException {
+    members.get(member).terminate();
+    var unused = members.get(member).awaitExit(READY_TIMEOUT);
     members.get(member).start();
+    awaitReady();
   }
 
   /** Compacts to the current revision and waits for the physical compaction on the leader. */

@@ -40,7 +40,7 @@ import picocli.CommandLine.Spec;
 final class CompareCommand implements Callable<Integer> {
   private static final int MAX_MEMBERS = 9;
 
-  private static final int DEFAULT_FAILOVERS = 3;
+  private static final int DEFAULT_RECOVERY_PAIRS = 3;
   private static final long QUOTA_BYTES = 8L << 30;
 
   @Spec private CommandSpec spec = CommandSpec.create();
@@ -134,11 +134,17 @@ final class CompareCommand implements Callable<Integer> {
   private int members;
 
   @Option(
-      names = "--failovers",
+      names = "--recovery-pairs",
       description =
-          "Number of leader failovers to measure at the end (default: 3; 0 with --rows or"
-              + " fewer than 3 members).")
-  private @Nullable Integer requestedFailovers;
+          "Pairs of runs with a reconnect storm, a rolling restart and a killed leader (default: 3,"
+              + " or 0 with --rows or fewer than 3 members). Without --rows, only these are run.")
+  private @Nullable Integer requestedRecoveryPairs;
+
+  @Option(
+      names = "--recovery-load",
+      defaultValue = ".tools/etcd-3.7/recoveryload",
+      description = "Path to the client of those runs (default: ${DEFAULT-VALUE}).")
+  private String recoveryLoad = "";
 
   @Option(names = "--etcd-only", description = "Measure only etcd.")
   private boolean etcdOnly;
@@ -252,7 +258,7 @@ final class CompareCommand implements Callable<Integer> {
 
   private List<BenchCase> selectCases() {
     List<String> names = caseNames;
-    if (caseNames.isEmpty()) {
+    if (caseNames.isEmpty() && requestedRecoveryPairs == null) {
       names =
           list
               ? BenchCase.all(Routing.LEADER, rate).stream().map(BenchCase::name).toList()
@@ -286,14 +292,18 @@ final class CompareCommand implements Callable<Integer> {
           spec.commandLine(),
           "--pairs, --fresh-pairs, --jit-warmup and --fresh-duration must be above 0");
     }
+    if (secured && recoveryPairs() > 0) {
+      throw new ParameterException(
+          spec.commandLine(), "--recovery-pairs and --secured are mutually exclusive");
+    }
     if (etcdOnly && tidemarkOnly) {
       throw new ParameterException(
           spec.commandLine(), "--etcd-only and --tidemark-only are mutually exclusive");
     }
-    if (members < 1 || members > MAX_MEMBERS || (failoverCount() > 0 && members < 3)) {
+    if (members < 1 || members > MAX_MEMBERS || (recoveryPairs() > 0 && members < 3)) {
       throw new ParameterException(
           spec.commandLine(),
-          "--members must be 1 to 9, and at least 3 with --failovers; got " + members);
+          "--members must be 1 to 9, and at least 3 with --recovery-pairs; got " + members);
     }
     return cases;
   }
@@ -312,11 +322,11 @@ final class CompareCommand implements Callable<Integer> {
         * (largeData.endsWith("GB") ? 1_000_000_000 : 1_000_000);
   }
 
-  private int failoverCount() {
-    if (requestedFailovers != null) {
-      return requestedFailovers;
+  private int recoveryPairs() {
+    if (requestedRecoveryPairs != null) {
+      return requestedRecoveryPairs;
     }
-    return caseNames.isEmpty() && members >= 3 ? DEFAULT_FAILOVERS : 0;
+    return caseNames.isEmpty() && members >= 3 ? DEFAULT_RECOVERY_PAIRS : 0;
   }
 
   private static void requireDisk(Path directory) throws IOException {
@@ -376,7 +386,11 @@ final class CompareCommand implements Callable<Integer> {
         // Saves after every row, so that an aborted comparison leaves partial results.
         save(new ComparisonReport(conditions, results, List.of()));
       }
-      if (!warmCases.isEmpty() || failoverCount() > 0) {
+      List<RecoveryResult> recoveries =
+          new RecoveryRunner(
+                  recoveryLoad, directory, clusterConfig(QUOTA_BYTES), spec.commandLine().getErr())
+              .run(systems(), recoveryPairs());
+      if (!warmCases.isEmpty()) {
         runner.startClusters();
       }
       runner.warmUp(warmCases, jitWarmup);
@@ -384,10 +398,7 @@ final class CompareCommand implements Callable<Integer> {
         results.add(runner.run(benchCase, pairs));
         save(new ComparisonReport(conditions, results, List.of()));
       }
-      // Failovers run last, because a restarted member loses its JIT warm-up.
-      List<FailoverTimes> failovers =
-          failoverCount() == 0 ? List.of() : runner.measureFailovers(failoverCount());
-      ComparisonReport report = new ComparisonReport(conditions, results, failovers);
+      ComparisonReport report = new ComparisonReport(conditions, results, recoveries);
       save(report);
       stdout.print(report.summary());
       stdout.flush();
@@ -451,7 +462,7 @@ final class CompareCommand implements Callable<Integer> {
       json.put("kernel", System.getProperty("os.version", ""));
       json.put("member_flags", memberFlags);
       json.put("rows", results.cases().stream().map(BenchCaseResult::toJson).toList());
-      json.put("failovers", results.failovers().stream().map(FailoverTimes::toJson).toList());
+      json.put("recoveries", results.recoveries().stream().map(RecoveryResult::toJson).toList());
       write(out, ReportJson.encode(json) + "\n");
     }
   }

@@ -10,10 +10,10 @@ import java.util.stream.Stream;
  * Renders the results of a comparison as Markdown.
  *
  * @param conditions a description of the versions, machine and method
- * @param failovers the failover times of each cluster; empty if none were measured
+ * @param recoveries the runs of the {@link RecoveryRunner}; empty if none were measured
  */
 record ComparisonReport(
-    String conditions, List<BenchCaseResult> cases, List<FailoverTimes> failovers) {
+    String conditions, List<BenchCaseResult> cases, List<RecoveryResult> recoveries) {
   private static final String LEGEND =
       "Cells with two numbers show the medians for etcd / Tidemark. The ratio is Tidemark's"
           + " throughput divided by etcd's: the median over the pairs, with the range in"
@@ -41,7 +41,7 @@ record ComparisonReport(
 
   ComparisonReport {
     cases = List.copyOf(cases);
-    failovers = List.copyOf(failovers);
+    recoveries = List.copyOf(recoveries);
   }
 
   /** Returns the summary tables, as published in docs/performance/index.md. */
@@ -57,16 +57,8 @@ record ComparisonReport(
         lines,
         FOOTPRINT_HEADER,
         where(each -> each.freshPhases() != null).map(BenchCaseResult::toFootprint));
-    if (!failovers.isEmpty()) {
-      lines.add("");
-      lines.add(
-          failovers.stream()
-              .map(FailoverTimes::toText)
-              .collect(
-                  Collectors.joining(
-                      "; ",
-                      "Failover time, from SIGKILL of the leader to the next successful" + " put: ",
-                      ".")));
+    if (!recoveries.isEmpty()) {
+      lines.addAll(List.of("", RecoveryResult.toTable(recoveries)));
     }
     return String.join("\n", lines) + "\n";
   }

@@ -113,11 +113,6 @@ final class ComparisonRunner implements AutoCloseable {
     }
   }
 
-  /** Kills each cluster's leader {@code times} times, alternating between the clusters. */
-  List<FailoverTimes> measureFailovers(int times) throws InterruptedException {
-    return FailoverTimes.measure(clusters, times, keys);
-  }
-
   /** Measures a case on the long-running clusters. */
   BenchCaseResult run(BenchCase benchCase, int pairs) throws IOException, InterruptedException {
     return runPairs(

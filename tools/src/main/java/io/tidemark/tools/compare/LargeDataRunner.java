@@ -11,7 +11,7 @@ import io.tidemark.tools.bench.runner.BenchRunner;
 import io.tidemark.tools.bench.workload.BenchKeySpace;
 import io.tidemark.tools.bench.workload.BenchWorkload;
 import io.tidemark.tools.bench.workload.ClusterEvent;
-import io.tidemark.tools.process.MemoryCgroup;
+import io.tidemark.tools.process.Cgroup;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
@@ -140,10 +140,10 @@ final class LargeDataRunner {
 
     /** Returns whether the system completed all steps. */
     boolean run() throws IOException, InterruptedException {
-      List<MemoryCgroup> cgroups = new ArrayList<>();
+      List<Cgroup> cgroups = new ArrayList<>();
       try {
         while (cgroups.size() < config.members()) {
-          cgroups.add(MemoryCgroup.create(MEMORY_BYTES));
+          cgroups.add(Cgroup.withMemoryLimit(MEMORY_BYTES));
         }
       } catch (IOException e) {
         remark(
@@ -161,7 +161,7 @@ final class LargeDataRunner {
                   "%s failed with %.1f GB of live data: %s.",
                   system.productName(),
                   liveBytes() / 1e9,
-                  cgroups.stream().anyMatch(MemoryCgroup::hadOomKill)
+                  cgroups.stream().anyMatch(Cgroup::hadOomKill)
                       ? "the kernel killed a member for lack of memory"
                       : BenchException.describe(e)));
           return false;
@@ -169,7 +169,7 @@ final class LargeDataRunner {
           cluster.deleteData();
         }
       } finally {
-        cgroups.forEach(MemoryCgroup::close);
+        cgroups.forEach(Cgroup::close);
       }
     }
 

@@ -71,7 +71,7 @@ public final class MemberProcess implements AutoCloseable {
   }
 
   /** Sets the cgroup for the next starts. The caller closes it after this process. */
-  public void setCgroup(MemoryCgroup cgroup) {
+  public void setCgroup(Cgroup cgroup) {
     commandPrefix = cgroup.commandPrefix();
   }
 

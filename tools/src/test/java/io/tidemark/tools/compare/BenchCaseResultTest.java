@@ -13,6 +13,7 @@ import io.tidemark.tools.report.MinMedianMax;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 final class BenchCaseResultTest {
@@ -83,21 +84,24 @@ final class BenchCaseResultTest {
 
   @Test
   void rendersMarkdownReport() {
-    FailoverTimes failovers =
-        new FailoverTimes(new SystemUnderTest("etcd", "etcd"), List.of(1.0, 2.0, 1.2));
-    ComparisonReport report =
-        new ComparisonReport("One machine.", List.of(result), List.of(failovers));
+    List<RecoveryResult> recoveries =
+        Stream.of("w: 3.5 9.0 2 1000", "w: 4.0 9.0 2 2000", "w: 4.0 9.0 2 1200")
+            .map(RecoveryResult.Window::parse)
+            .map(w -> new RecoveryResult(new SystemUnderTest("etcd", "etcd"), w, w, 9, w))
+            .toList();
+    ComparisonReport report = new ComparisonReport("One machine.", List.of(result), recoveries);
     List<String> summary = report.summary().lines().toList();
     assertEquals("One machine.", summary.get(0));
     assertEquals(
         List.of(
             "| puts | `tidemark-bench` | 750 / 875 | 1.00 (0.50-1.50) | 1.0 / 1.0 | 150.0 / 416.7 | 3 / 3 |",
             "",
-            "Failover time, from SIGKILL of the leader to the next successful put: etcd 1.2"
-                + " s (median of 3, 1.0 to 2.0)."),
-        summary.subList(5, 8));
+            "| Recovery | etcd |",
+            "|---|---|",
+            "| SIGKILL of the leader: no put succeeds for, ms | 1,200 (1,000-2,000) |"),
+        summary.subList(5, 10));
     List<String> lines = report.toText().lines().toList();
-    assertEquals(summary, lines.subList(4, 12));
+    assertEquals(summary, lines.subList(4, 4 + summary.size()));
     assertEquals(
         "| `put-1@spread` | 6.0 / 5.0 | 0.75 (0.50-1.00) | 0.25 / 0.25 | 0.00 / 0.00 | 0.50 / 0.50 |  |",
         lines.get(lines.size() - 1));

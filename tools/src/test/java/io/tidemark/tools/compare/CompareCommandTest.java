@@ -49,7 +49,7 @@ final class CompareCommandTest {
     assertEquals(2, commandLine.execute("--list", "--members=10"));
     assertEquals(2, commandLine.execute("--list", "--large-data=15"));
     assertEquals(2, commandLine.execute("--list", "--large-data=15GB", "--members=1"));
-    assertEquals(2, commandLine.execute("--list", "--members=1", "--failovers=1"));
+    assertEquals(2, commandLine.execute("--list", "--members=1", "--recovery-pairs=1"));
   }
 
   @Test
