@@ -129,7 +129,7 @@ final class WarmUp {
     KVGrpc.KVBlockingStub kv =
         KVGrpc.newBlockingStub(channel)
             .withDeadlineAfter(endNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
-    RangeRequest read = RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("health")).build();
+    RangeRequest.Builder read = RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("health"));
     int sent = 0;
     for (;
         sent < MAX_REQUESTS
@@ -138,7 +138,8 @@ final class WarmUp {
             && !Thread.currentThread().isInterrupted();
         sent++) {
       try {
-        var unused = kv.range(read);
+        // Most reads are local, so that a busy cluster does not prolong the warm-up.
+        var unused = kv.range(read.setSerializable(sent % 16 != 0).build());
       } catch (StatusRuntimeException e) {
         LOG.trace("a read of the warm-up failed", e);
       }
