@@ -144,14 +144,14 @@ class LeaseServiceTest {
 
   @Test
   void expiredLeaseDeletesItsKeys() throws Exception {
+    long startNanos = System.nanoTime();
     grant(21, 2);
     putLeased("short", 21);
-    long startNanos = System.nanoTime();
     while (timeToLive(21, false).getTTL() >= 0) {
       Thread.onSpinWait();
     }
     long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos);
-    assertTrue(millis >= 1900, "lease expired after " + millis + " ms");
+    assertTrue(millis >= 1990, "lease expired after " + millis + " ms");
     RangeRequest range = RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("short")).build();
     assertEquals(0, kv.range(range).getCount());
   }
