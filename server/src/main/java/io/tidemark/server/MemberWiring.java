@@ -346,7 +346,7 @@ final class MemberWiring {
     new HealthService(servingState).register(methodRegistry);
     new HealthHandler(
             new ReplicaHealthChecks(
-                store, raft.statusReporter(), hasLeader, readHandler, readExecutors),
+                store, raft.statusReporter(), hasLeader, readiness, readHandler, readExecutors),
             metrics)
         .register(probeRouter);
     MetricsHandler metricsHandler =

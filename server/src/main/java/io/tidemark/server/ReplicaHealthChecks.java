@@ -9,6 +9,7 @@ import io.tidemark.raftcore.apply.LocalStore;
 import io.tidemark.server.http.probes.HealthChecks;
 import io.tidemark.server.request.ReadExecutors;
 import io.tidemark.server.request.ReadHandler;
+import io.tidemark.server.rpc.ReadinessGate;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -21,6 +22,7 @@ record ReplicaHealthChecks(
     LocalStore store,
     StatusReporter statusReporter,
     BooleanSupplier leaderKnown,
+    ReadinessGate readiness,
     ReadHandler readHandler,
     ReadExecutors readExecutors)
     implements HealthChecks {
@@ -56,6 +58,9 @@ record ReplicaHealthChecks(
 
   @Override
   public CompletionStage<String> linearizableRead() {
+    if (hasLeader() && !readiness.isOpen()) {
+      return CompletableFuture.completedFuture(ReadinessGate.NOT_READY);
+    }
     // ReadIndex succeeds on a leader whose disk has stalled, whereas in etcd it blocks and the
     // probe fails. To match etcd, also wait for the Raft log fsync in progress.
     return readHandler
@@ -67,7 +72,9 @@ record ReplicaHealthChecks(
             failure ->
                 failure.isPresent()
                     ? CompletableFuture.completedFuture(failure.get().message())
-                    : serializableRead());
+                    : readiness.isOpen()
+                        ? serializableRead()
+                        : CompletableFuture.completedFuture(ReadinessGate.NOT_READY));
   }
 
   private String read() {

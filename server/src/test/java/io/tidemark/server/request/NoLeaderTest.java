@@ -60,7 +60,7 @@ final class NoLeaderTest {
       other.ready().get();
       other.abort();
     }
-    while (member.raft().statusReporter().hasLeader()) {
+    while (member.raft().statusReporter().hasLeaderOrTransferInProgress()) {
       LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(10));
     }
     channel =

@@ -57,6 +57,8 @@ final class KeepAliveCall extends ServerCall.Listener<RawRequest>
 
   private boolean requestsPaused;
   private boolean halfClosed;
+  private boolean hasReceived;
+  private boolean stopping;
   private boolean closed;
 
   KeepAliveCall(
@@ -91,6 +93,7 @@ final class KeepAliveCall extends ServerCall.Listener<RawRequest>
     if (closed) {
       return;
     }
+    hasReceived = true;
     client.add(Usage.REQUESTS, 1);
     client.add(Usage.RECEIVED_BYTES, message.bytes().size());
     try {
@@ -135,6 +138,19 @@ final class KeepAliveCall extends ServerCall.Listener<RawRequest>
     execute(() -> end(status));
   }
 
+  /**
+   * Ends the call with "server stopped" once it has answered its requests, and at least one: a
+   * client that opens a stream for a single renewal does not retry that error. May be called from
+   * any thread.
+   */
+  void stop() {
+    execute(
+        () -> {
+          stopping = true;
+          flushResponses();
+        });
+  }
+
   /** Schedules sending the completed responses on the event loop. May be called from any thread. */
   private void onRenewalDone() {
     client.add(Usage.PENDING_RENEWALS, -1);
@@ -167,6 +183,8 @@ final class KeepAliveCall extends ServerCall.Listener<RawRequest>
     }
     if (halfClosed && pending.isEmpty()) {
       end(Status.OK);
+    } else if (stopping && hasReceived && pending.isEmpty()) {
+      end(RpcStatus.of(EtcdError.STOPPED));
     } else if (requestsPaused) {
       requestNextMessage();
     }
@@ -175,7 +193,7 @@ final class KeepAliveCall extends ServerCall.Listener<RawRequest>
   private void requestNextMessage() {
     int limit =
         client.get(Usage.PENDING_RENEWALS) < MAX_PENDING_PER_CLIENT ? MAX_PENDING_RENEWALS : 1;
-    requestsPaused = pending.size() >= limit || !call.isReady();
+    requestsPaused = stopping || pending.size() >= limit || !call.isReady();
     if (!requestsPaused) {
       call.request(1);
     }

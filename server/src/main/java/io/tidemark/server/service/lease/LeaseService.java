@@ -2,8 +2,6 @@ package io.tidemark.server.service.lease;
 
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
-import io.grpc.Status;
-import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.LeaseGrantRequest;
 import io.tidemark.api.etcdserverpb.LeaseGrpc;
 import io.tidemark.api.etcdserverpb.LeaseLeasesRequest;
@@ -28,7 +26,6 @@ import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.rpc.RawRequest;
 import io.tidemark.server.rpc.Responder;
-import io.tidemark.server.rpc.RpcStatus;
 import io.tidemark.statemachine.auth.PermissionChecker;
 import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.lease.Lease;
@@ -105,8 +102,7 @@ public final class LeaseService implements AutoCloseable {
    */
   @Override
   public void close() {
-    Status stopped = RpcStatus.of(EtcdError.STOPPED);
-    openStreams.forEach(call -> call.terminate(stopped));
+    openStreams.forEach(KeepAliveCall::stop);
   }
 
   /**
