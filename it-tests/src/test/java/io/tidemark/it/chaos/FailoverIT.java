@@ -22,7 +22,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Tag("chaos")
 @SuppressWarnings("NullAway.Init")
 class FailoverIT {
-  private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(3);
+  private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(5);
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
   private static final String REFUSED =
       "the leader has closed its connections and refuses new ones";
@@ -41,7 +41,9 @@ class FailoverIT {
         CLUSTERS.start(
             ClusterSpec.of(3)
                 .withPeerProxies()
-                .flags("--election-timeout=" + ELECTION_TIMEOUT.toMillis()));
+                .flags(
+                    "--election-timeout=" + ELECTION_TIMEOUT.toMillis(),
+                    "--heartbeat-interval=500"));
     links = cluster.links();
   }
 
@@ -67,6 +69,17 @@ class FailoverIT {
       links.heal();
       assertEquals(term, putOnAllMembers());
     }
+  }
+
+  @Test
+  void resetConnectionsWhileThatProxyIsDownCauseNoElection() {
+    cluster.allBut(leader).forEach(follower -> links.refuseConnections(follower, leader));
+    for (int i = 0; i < 10; i++) {
+      links.resetConnections();
+      assertEquals(term, cluster.client(leader).put("k", "v").orThrow().getHeader().getRaftTerm());
+    }
+    links.heal();
+    assertEquals(term, putOnAllMembers());
   }
 
   @Test

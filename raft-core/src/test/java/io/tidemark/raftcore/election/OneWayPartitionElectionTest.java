@@ -10,13 +10,18 @@ import io.tidemark.raftcore.config.PeerInfo;
 import io.tidemark.raftcore.config.RaftMemberConfig;
 import io.tidemark.raftcore.ratis.RatisNode;
 import io.tidemark.raftcore.testing.TestCluster;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import org.apache.ratis.proto.RaftProtos.RaftGroupIdProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
@@ -48,19 +53,41 @@ class OneWayPartitionElectionTest {
       cluster.putSync(oldLeader, "k", "v");
       long term = cluster.member(oldLeader).status().term();
       RaftMemberConfig config = cluster.initialMemberConfig(oldLeader);
+      // Keep the others from electing a leader until the port no longer refuses connections.
+      cluster.partition((oldLeader + 1) % 3, (oldLeader + 2) % 3);
       cluster.abort(oldLeader);
-      try (Candidate partitioned = new Candidate(config, term)) {
+
+      try (ServerSocket silent = listenAt(config.listenPeerUrls().get(0).getPort());
+          Candidate partitioned = new Candidate(config, term)) {
         for (PeerInfo other : cluster.initialMembers()) {
           if (other.id() != config.memberId()) {
             partitioned.keepRequestingPreVotes(other);
           }
         }
+        TestCluster.await("granted pre-votes", () -> partitioned.granted.get() >= 2);
+        cluster.heal();
+
         int newLeader = cluster.awaitLeader(oldLeader);
         cluster.putSync(newLeader, "k", "w");
-        assertTrue(
-            partitioned.granted.get() >= 2, () -> partitioned.granted + " pre-votes granted");
+        assertTrue(silent.isBound());
       }
     }
+  }
+
+  /** Listens without responding, once the aborted member has released its port. */
+  private static ServerSocket listenAt(int port) {
+    AtomicReference<ServerSocket> socket = new AtomicReference<>();
+    TestCluster.await(
+        "a free port",
+        () -> {
+          try {
+            socket.set(new ServerSocket(port, 50, InetAddress.getLoopbackAddress()));
+            return true;
+          } catch (IOException inUse) {
+            return false;
+          }
+        });
+    return Objects.requireNonNull(socket.get());
   }
 
   /** Sends PreVote requests on behalf of a member and never starts an election. */

@@ -346,14 +346,19 @@ public final class TestCluster implements AutoCloseable {
     return found[0];
   }
 
+  /** Drops the Raft messages between two initial members, in both directions. */
+  public void partition(int i, int j) {
+    String one = Long.toHexString(initialMembers.get(i).id());
+    String other = Long.toHexString(initialMembers.get(j).id());
+    blockedLinks.add(one + ">" + other);
+    blockedLinks.add(other + ">" + one);
+  }
+
   /** Partitions a member from all others, in both directions. */
   public void isolate(int i) {
-    String self = Long.toHexString(initialMembers.get(i).id());
-    for (PeerInfo other : initialMembers) {
-      String peer = Long.toHexString(other.id());
-      if (!peer.equals(self)) {
-        blockedLinks.add(peer + ">" + self);
-        blockedLinks.add(self + ">" + peer);
+    for (int other = 0; other < initialMembers.size(); other++) {
+      if (other != i) {
+        partition(i, other);
       }
     }
   }

@@ -19,7 +19,8 @@ import org.slf4j.LoggerFactory;
  *
  * <ul>
  *   <li>If the leader's streams have closed and its peer port refuses a new connection, its process
- *       has ended. The follower forgets it at once, as a ZooKeeper follower does.
+ *       has ended. The follower forgets it, as a ZooKeeper follower does, and campaigns after a
+ *       heartbeat interval.
  *   <li>If the leader is silent, the follower campaigns between T and 1.5 T after its last message,
  *       for an election timeout T.
  * </ul>
@@ -155,6 +156,7 @@ public final class LeaderFailureDetector {
   private final class Failover implements Runnable {
     private final RaftPeerId leader;
     private final long lastContactNanos = contactNanos;
+    private final long startNanos = System.nanoTime();
     private final int rank;
     private final int candidates;
 
@@ -207,12 +209,13 @@ public final class LeaderFailureDetector {
     private void campaignInTurn() throws InterruptedException {
       boolean forgotten = false;
       long retryNanos = (rank + 1) * stepNanos / 8;
-      long endNanos = System.nanoTime() + 2 * timeoutNanos;
+      long endNanos = startNanos + 2 * timeoutNanos;
       for (int campaigns = 0;
           campaigns < MAX_CAMPAIGNS && isCurrent() && System.nanoTime() - endNanos < 0; ) {
         // Dial before each attempt, since a restarted proxy lets the leader reconnect.
         long untilTimeout = timeoutNanos - silenceNanos();
         boolean refused = untilTimeout > 0 && dialer.isRefused(leader.toString(), untilTimeout);
+
         if (!isCurrent()) {
           return;
         }
@@ -244,7 +247,9 @@ public final class LeaderFailureDetector {
           .log("the leader has closed its connections and refuses new ones");
       control.forgetLeader(leader);
       synchronized (LeaderFailureDetector.this) {
-        turnNanos = System.nanoTime() + Math.min(untilTurn(), rank * stepNanos);
+        // A leader that is alive, behind a proxy that is not, has a heartbeat interval to
+        // reconnect.
+        turnNanos += Math.min(0, startNanos + heartbeatNanos + rank * stepNanos - turnNanos);
       }
     }
 

@@ -36,7 +36,7 @@ final class RatisReflection {
   }
 
   /** Invokes the method. Unchecked exceptions propagate unwrapped. */
-  Object invoke(Object target, Object... arguments) {
+  Object invoke(Object target, @Nullable Object... arguments) {
     try {
       return method.invoke(target, arguments);
     } catch (InvocationTargetException e) {
