@@ -72,9 +72,14 @@ record ReplicaHealthChecks(
             failure ->
                 failure.isPresent()
                     ? CompletableFuture.completedFuture(failure.get().message())
-                    : readiness.isOpen()
-                        ? serializableRead()
-                        : CompletableFuture.completedFuture(ReadinessGate.NOT_READY));
+                    : readiness
+                        .awaitOpen()
+                        .thenCompose(
+                            open ->
+                                open
+                                    ? serializableRead()
+                                    : CompletableFuture.completedFuture(
+                                        EtcdError.TIMEOUT.message())));
   }
 
   private String read() {

@@ -106,6 +106,21 @@ public final class ReadinessGate implements ServerInterceptor {
     waiter.run();
   }
 
+  /** Returns a future that tells whether the gate opened in time. Completing it ends the wait. */
+  public CompletableFuture<Boolean> awaitOpen() {
+    if (open) {
+      return CompletableFuture.completedFuture(true);
+    }
+    CompletableFuture<Boolean> opened = new CompletableFuture<>();
+    Runnable waiter = () -> opened.complete(true);
+    whenOpen(waiter);
+    var unused =
+        opened
+            .completeOnTimeout(false, TIMEOUT_SECONDS, TimeUnit.SECONDS)
+            .whenComplete((result, failure) -> cancel(waiter));
+    return opened;
+  }
+
   /** Removes a waiter whose client is gone or has timed out. */
   public synchronized void cancel(Runnable waiter) {
     waiters.remove(waiter);
@@ -133,7 +148,7 @@ public final class ReadinessGate implements ServerInterceptor {
    * call's event loop.
    */
   private final class WaitingCall<ReqT> extends ServerCall.Listener<ReqT> {
-    private final CompletableFuture<Boolean> admitted = new CompletableFuture<>();
+    private final CompletableFuture<Boolean> admitted = awaitOpen();
 
     /**
      * Events not yet delivered to the handler. Messages may arrive during {@code startCall}, before
@@ -145,15 +160,12 @@ public final class ReadinessGate implements ServerInterceptor {
     private ServerCall.@Nullable Listener<ReqT> delegate;
 
     WaitingCall(ServerCall<ReqT, ?> call, Supplier<ServerCall.Listener<ReqT>> handler) {
-      Runnable waiter = () -> admitted.complete(true);
+
       Context context = Context.current();
-      whenOpen(waiter);
       var unused =
           admitted
-              .completeOnTimeout(false, TIMEOUT_SECONDS, TimeUnit.SECONDS)
               .thenAcceptAsync(
                   isAdmitted -> {
-                    cancel(waiter);
                     waitingCalls.release();
                     if (call.isCancelled()) {
                       return;
