@@ -139,7 +139,7 @@ final class KeepAliveCall extends ServerCall.Listener<RawRequest>
   }
 
   /**
-   * Ends the call with "server stopped" once it has answered its requests, and at least one: a
+   * Ends the call with "server stopped" once it has responded to its requests, and at least one: a
    * client that opens a stream for a single renewal does not retry that error. May be called from
    * any thread.
    */
