@@ -619,7 +619,7 @@ public final class RaftMember implements AutoCloseable {
         Math.min(tickMillis(config), config.heartbeatInterval().toMillis()),
         this::sampleLeadership);
     backgroundTasks.start();
-    executors.timer.execute(this::probeWhileBootstrapping);
+    executors.timer.execute(this::probeAtStart);
     executors.schedulePeriodic(PeerProber.INTERVAL.toMillis(), prober::tick);
     executors.schedulePeriodic(config.electionTimeout().toMillis() / 2, this::maintainConnections);
     executors.schedulePeriodicDiskTask(DiskSpaceMonitor.INTERVAL.toMillis(), diskSpace::tick);
@@ -712,10 +712,13 @@ public final class RaftMember implements AutoCloseable {
     lessor.tick();
   }
 
-  private void probeWhileBootstrapping() {
+  /**
+   * Probes the peers now, and again after each heartbeat interval until the bootstrap has ended.
+   */
+  private void probeAtStart() {
     prober.tick();
     if (timelineMonitor.isBootstrapping()) {
-      executors.schedule(config.heartbeatInterval(), this::probeWhileBootstrapping);
+      executors.schedule(config.heartbeatInterval(), this::probeAtStart);
     }
   }
 

@@ -111,7 +111,7 @@ public final class StatusReporter {
    * member notices no failure earlier, and a leadership transfer or the replacement of a leader
    * that has exited ends well within that time. Does not block.
    */
-  public boolean hasLeaderOrTransferInProgress() {
+  public boolean hadLeaderRecently() {
     return hasLeader()
         || (node.leaderCommitTracker().observedWithin(config.electionTimeout())
             && !node.leadershipTransfers().lostQuorumInCurrentTerm());

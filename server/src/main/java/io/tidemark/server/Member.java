@@ -177,7 +177,6 @@ public final class Member implements AutoCloseable {
    */
   @Override
   public void close() {
-    raft.statusReporter().setServing(false);
     servingState.setServing(false);
     ready.cancel(false);
     closer.closeAll();
@@ -240,7 +239,6 @@ public final class Member implements AutoCloseable {
         warmUp.run();
       }
       if (failure.isEmpty() && !ready.isDone()) {
-        raft.statusReporter().setServing(true);
         servingState.setServing(true);
         readiness.open();
         ready.complete(null);

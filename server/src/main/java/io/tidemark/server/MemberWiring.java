@@ -311,7 +311,7 @@ final class MemberWiring {
     closer.add("authentication manager", authManager);
     // Closed after the services, which end their streams.
     closer.add("calls in progress", () -> server.awaitDrained(DRAIN_TIMEOUT));
-    hasLeader = raft.statusReporter()::hasLeaderOrTransferInProgress;
+    hasLeader = raft.statusReporter()::hadLeaderRecently;
     Authorizer authorizer =
         new Authorizer(authManager.authenticator(), store.authStore(), raft.reads());
     if (audit != null && auditWriter != null) {
@@ -344,6 +344,7 @@ final class MemberWiring {
             authorizer, readHandler, writeHandler, readExecutors, responseHeaders, authManager)
         .register(methodRegistry);
     new HealthService(servingState).register(methodRegistry);
+    servingState.addListener(raft.statusReporter()::setServing);
     new HealthHandler(
             new ReplicaHealthChecks(
                 store, raft.statusReporter(), hasLeader, readiness, readHandler, readExecutors),

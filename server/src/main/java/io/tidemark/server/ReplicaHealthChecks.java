@@ -72,14 +72,17 @@ record ReplicaHealthChecks(
             failure ->
                 failure.isPresent()
                     ? CompletableFuture.completedFuture(failure.get().message())
-                    : readiness
-                        .awaitOpen()
-                        .thenCompose(
-                            open ->
-                                open
-                                    ? serializableRead()
-                                    : CompletableFuture.completedFuture(
-                                        EtcdError.TIMEOUT.message())));
+                    : readOnceReady());
+  }
+
+  private CompletionStage<String> readOnceReady() {
+    return readiness
+        .awaitOpen()
+        .thenCompose(
+            open ->
+                open
+                    ? serializableRead()
+                    : CompletableFuture.completedFuture(EtcdError.TIMEOUT.message()));
   }
 
   private String read() {

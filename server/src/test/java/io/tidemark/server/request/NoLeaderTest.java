@@ -60,7 +60,7 @@ final class NoLeaderTest {
       other.ready().get();
       other.abort();
     }
-    while (member.raft().statusReporter().hasLeaderOrTransferInProgress()) {
+    while (member.raft().statusReporter().hadLeaderRecently()) {
       LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(10));
     }
     channel =

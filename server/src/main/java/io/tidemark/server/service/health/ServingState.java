@@ -30,7 +30,8 @@ public final class ServingState {
     snapshot.forEach(listener -> listener.accept(value));
   }
 
-  synchronized void addListener(Consumer<Boolean> listener) {
+  /** Adds a listener for later changes, which must not block. */
+  public synchronized void addListener(Consumer<Boolean> listener) {
     listeners.add(listener);
   }
 
