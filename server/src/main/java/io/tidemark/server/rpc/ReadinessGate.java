@@ -7,6 +7,7 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.Status;
+import io.tidemark.raftcore.concurrent.Futures;
 import java.util.ArrayDeque;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -114,10 +115,9 @@ public final class ReadinessGate implements ServerInterceptor {
     CompletableFuture<Boolean> opened = new CompletableFuture<>();
     Runnable waiter = () -> opened.complete(true);
     whenOpen(waiter);
-    var unused =
-        opened
-            .completeOnTimeout(false, TIMEOUT_SECONDS, TimeUnit.SECONDS)
-            .whenComplete((result, failure) -> cancel(waiter));
+    Futures.whenComplete(
+        opened.completeOnTimeout(false, TIMEOUT_SECONDS, TimeUnit.SECONDS),
+        (result, failure) -> cancel(waiter));
     return opened;
   }
 
