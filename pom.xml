@@ -30,8 +30,8 @@
 
   <modules>
     <module>api</module>
-    <module>checks</module>
-    <module>checker</module>
+    <module>devtools/checks</module>
+    <module>devtools/checker</module>
     <module>cluster-config</module>
     <module>mvcc</module>
     <module>watch</module>
@@ -39,14 +39,14 @@
     <module>raft-core/ratis</module>
     <module>raft-core</module>
     <module>backup</module>
-    <module>backup-s3</module>
+    <module>backup/s3</module>
     <module>server</module>
     <module>ctl</module>
-    <module>testkit</module>
-    <module>testkit-shaded</module>
-    <module>jetcd-cache</module>
-    <module>spring-boot-starter</module>
-    <module>bom</module>
+    <module>libraries/testkit</module>
+    <module>libraries/testkit-shaded</module>
+    <module>libraries/jetcd-cache</module>
+    <module>libraries/spring-boot-starter</module>
+    <module>libraries/bom</module>
     <module>tools</module>
     <module>dist</module>
     <module>it-tests</module>

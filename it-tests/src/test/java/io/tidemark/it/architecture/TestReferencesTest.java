@@ -77,7 +77,7 @@ final class TestReferencesTest {
 
   private static List<String> missingTests(List<String> tests) throws IOException {
     Map<String, String> sources = new HashMap<>();
-    try (Stream<Path> modules = Files.list(ROOT)) {
+    try (Stream<Path> modules = Files.walk(ROOT, 2)) {
       for (Path sourceTree : modules.map(module -> module.resolve("src/test/java")).toList()) {
         if (Files.isDirectory(sourceTree)) {
           readSources(sourceTree, sources);

@@ -31,7 +31,7 @@ class ShadedTestkitIT {
     Path jar =
         Product.repositoryRoot()
             .resolve(
-                "testkit-shaded/target/tidemark-testkit-shaded-"
+                "libraries/testkit-shaded/target/tidemark-testkit-shaded-"
                     + TidemarkVersion.TIDEMARK
                     + ".jar");
     try (ZipFile zip = new ZipFile(jar.toFile())) {
@@ -49,7 +49,7 @@ class ShadedTestkitIT {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"cluster-config", "raft-core", "server", "testkit"})
+  @ValueSource(strings = {"cluster-config", "raft-core", "server", "libraries/testkit"})
   void noResourceOfAModuleIsLeftOut(String module) throws IOException {
     Set<String> shaded = shadedFiles();
     Path resources = Product.repositoryRoot().resolve(module).resolve("src/main/resources");

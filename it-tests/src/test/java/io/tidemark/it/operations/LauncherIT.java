@@ -72,9 +72,9 @@ class LauncherIT {
     assertTrue(pom.find());
     for (String consumer :
         List.of(
-            "examples/jetcd/pom.xml",
-            "examples/spring-boot/pom.xml",
-            "examples/spring-boot/pom-boot-3.xml",
+            "libraries/examples/jetcd/pom.xml",
+            "libraries/examples/spring-boot/pom.xml",
+            "libraries/examples/spring-boot/pom-boot-3.xml",
             "docs/guides/testkit.md",
             "docs/guides/embedding.md",
             "docs/guides/list-watch-cache.md",

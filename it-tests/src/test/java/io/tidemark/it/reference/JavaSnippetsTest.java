@@ -23,7 +23,9 @@ class JavaSnippetsTest {
   void snippetsAreTested(String page) throws IOException {
     Path root = Product.repositoryRoot();
     List<String> sources = new ArrayList<>();
-    for (String tree : List.of("testkit/src/test", "jetcd-cache/src/test", "examples")) {
+    for (String tree :
+        List.of(
+            "libraries/testkit/src/test", "libraries/jetcd-cache/src/test", "libraries/examples")) {
       try (Stream<Path> files = Files.walk(root.resolve(tree))) {
         for (Path file : files.filter(f -> f.toString().endsWith(".java")).toList()) {
           sources.add(stripWhitespace(Files.readString(file)));

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Runs the cache against etcd. */
 @Tag("long")
 class ListWatchCacheEtcdTest extends AbstractListWatchCacheTest {
-  private static final Path ETCD = Path.of("../.tools/etcd-3.7/etcd");
+  private static final Path ETCD = Path.of("../../.tools/etcd-3.7/etcd");
   private static @Nullable Process etcd;
   private static String clientUrl = "";
 

@@ -7,6 +7,7 @@
     <groupId>io.tidemark</groupId>
     <artifactId>tidemark</artifactId>
     <version>${revision}</version>
+    <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>tidemark-checks</artifactId>
   <packaging>pom</packaging>
@@ -193,15 +194,17 @@
               <skipMain>${checks.skip}</skipMain>
               <skip>${checks.skip}</skip>
               <compileSourceRoots>
-                <root>${project.basedir}/..</root>
+                <root>${project.basedir}/../..</root>
               </compileSourceRoots>
               <includes>
                 <include>*/src/main/java/**/*.java</include>
+                <include>*/*/src/main/java/**/*.java</include>
               </includes>
               <testIncludes>
                 <include>*/src/test/java/**/*.java</include>
+                <include>*/*/src/test/java/**/*.java</include>
                 <include>*/src/jmh/java/**/*.java</include>
-                <include>examples/jetcd/src/*/java/**/*.java</include>
+                <include>libraries/examples/jetcd/src/*/java/**/*.java</include>
               </testIncludes>
               <createMissingPackageInfoClass>false</createMissingPackageInfoClass>
             </configuration>

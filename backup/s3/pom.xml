@@ -7,6 +7,7 @@
     <groupId>io.tidemark</groupId>
     <artifactId>tidemark</artifactId>
     <version>${revision}</version>
+    <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>tidemark-backup-s3</artifactId>
   <name>Tidemark backup to S3</name>

@@ -7,6 +7,7 @@
     <groupId>io.tidemark</groupId>
     <artifactId>tidemark</artifactId>
     <version>${revision}</version>
+    <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>tidemark-jetcd-cache</artifactId>
   <name>Tidemark List-Watch cache</name>

@@ -7,6 +7,7 @@
     <groupId>io.tidemark</groupId>
     <artifactId>tidemark</artifactId>
     <version>${revision}</version>
+    <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>tidemark-testkit</artifactId>
   <name>Tidemark testkit</name>
