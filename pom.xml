@@ -30,6 +30,7 @@
 
   <modules>
     <module>api</module>
+    <module>common</module>
     <module>devtools/checks</module>
     <module>devtools/checker</module>
     <module>cluster-config</module>
@@ -356,6 +357,11 @@
       <dependency>
         <groupId>io.tidemark</groupId>
         <artifactId>tidemark-api</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.tidemark</groupId>
+        <artifactId>tidemark-common</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

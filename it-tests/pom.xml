@@ -104,6 +104,10 @@
         </dependency>
         <dependency>
           <groupId>io.tidemark</groupId>
+          <artifactId>tidemark-common</artifactId>
+        </dependency>
+        <dependency>
+          <groupId>io.tidemark</groupId>
           <artifactId>tidemark-cluster-config</artifactId>
         </dependency>
         <dependency>

@@ -19,6 +19,10 @@
   <dependencies>
     <dependency>
       <groupId>io.tidemark</groupId>
+      <artifactId>tidemark-common</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.tidemark</groupId>
       <artifactId>tidemark-statemachine</artifactId>
     </dependency>
     <dependency>

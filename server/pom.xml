@@ -19,6 +19,10 @@
   <dependencies>
     <dependency>
       <groupId>io.tidemark</groupId>
+      <artifactId>tidemark-common</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.tidemark</groupId>
       <artifactId>tidemark-raft-core</artifactId>
     </dependency>
     <dependency>

@@ -15,6 +15,10 @@
   <dependencies>
     <dependency>
       <groupId>io.tidemark</groupId>
+      <artifactId>tidemark-common</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.tidemark</groupId>
       <artifactId>tidemark-api</artifactId>
     </dependency>
     <dependency>

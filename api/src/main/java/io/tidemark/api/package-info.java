@@ -1,10 +1,6 @@
 /**
- * Defines the wire protocol between clients and members.
- *
- * <p>This module holds the generated message and service classes (in sub-packages named after their
- * proto package), the error catalogue, and the factory of a member's threads. It must not contain
- * store behaviour, Raft, configuration or transports. Every module may depend on it, so it depends
- * only on protobuf and the gRPC stubs. All classes are immutable or stateless, and thread-safe.
+ * Defines the wire protocol: the generated messages and services, in subpackages named after their
+ * proto package, and etcd's errors. All classes are immutable or stateless.
  */
 @NullMarked
 package io.tidemark.api;

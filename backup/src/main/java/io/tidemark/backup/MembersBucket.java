@@ -3,7 +3,7 @@ package io.tidemark.backup;
 import com.google.gson.stream.JsonWriter;
 import com.google.protobuf.ByteString;
 import io.tidemark.api.etcdserverpb.Member;
-import io.tidemark.api.json.JsonText;
+import io.tidemark.common.json.JsonText;
 import io.tidemark.mvcc.BulkLoader;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.statemachine.member.MemberTable;

@@ -1,8 +1,8 @@
 package io.tidemark.mvcc;
 
 import com.google.protobuf.ByteString;
+import io.tidemark.common.log.AppliedPosition;
 import io.tidemark.mvcc.history.BackupCursor;
-import io.tidemark.mvcc.model.AppliedPosition;
 import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.mvcc.model.StorageException;
 import io.tidemark.mvcc.model.StoredRecord;

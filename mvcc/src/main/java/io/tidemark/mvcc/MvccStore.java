@@ -1,11 +1,11 @@
 package io.tidemark.mvcc;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.tidemark.common.log.AppliedPosition;
 import io.tidemark.mvcc.compaction.CompactionListener;
 import io.tidemark.mvcc.compaction.HistoryCompactor;
 import io.tidemark.mvcc.count.CountBucketWriter;
 import io.tidemark.mvcc.count.CountRollupBuilder;
-import io.tidemark.mvcc.model.AppliedPosition;
 import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.mvcc.model.StorageException;
 import io.tidemark.mvcc.model.StorageStats;

@@ -2,6 +2,7 @@ package io.tidemark.mvcc;
 
 import com.google.protobuf.ByteString;
 import io.tidemark.api.mvccpb.KeyValue;
+import io.tidemark.common.log.AppliedPosition;
 import io.tidemark.mvcc.hash.KvHash;
 import io.tidemark.mvcc.hash.KvHashCursor;
 import io.tidemark.mvcc.hash.KvHasher;
@@ -9,7 +10,6 @@ import io.tidemark.mvcc.history.BackupCursor;
 import io.tidemark.mvcc.history.EventFilter;
 import io.tidemark.mvcc.history.HistoryCursor;
 import io.tidemark.mvcc.history.KeyVersionScanner;
-import io.tidemark.mvcc.model.AppliedPosition;
 import io.tidemark.mvcc.model.CompactedException;
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.mvcc.model.KeyVersion;

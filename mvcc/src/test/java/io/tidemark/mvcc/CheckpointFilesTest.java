@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.api.mvccpb.KeyValue;
-import io.tidemark.mvcc.model.AppliedPosition;
+import io.tidemark.common.log.AppliedPosition;
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.mvcc.model.MvccLimits;
 import java.nio.file.Path;

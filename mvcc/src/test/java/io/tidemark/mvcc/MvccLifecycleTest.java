@@ -11,10 +11,10 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.protobuf.ByteString;
 import io.tidemark.api.mvccpb.KeyValue;
+import io.tidemark.common.log.AppliedPosition;
 import io.tidemark.mvcc.compaction.CompactionListener;
 import io.tidemark.mvcc.history.BackupCursor;
 import io.tidemark.mvcc.history.HistoryCursor;
-import io.tidemark.mvcc.model.AppliedPosition;
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.mvcc.model.RangeQuery;

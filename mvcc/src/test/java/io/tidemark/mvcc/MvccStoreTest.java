@@ -12,9 +12,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import io.tidemark.api.mvccpb.KeyValue;
+import io.tidemark.common.log.AppliedPosition;
 import io.tidemark.mvcc.history.EventFilter;
 import io.tidemark.mvcc.history.HistoryCursor;
-import io.tidemark.mvcc.model.AppliedPosition;
 import io.tidemark.mvcc.model.Change;
 import io.tidemark.mvcc.model.FutureRevisionException;
 import io.tidemark.mvcc.model.KeyRange;

@@ -1,12 +1,12 @@
 package io.tidemark.raftcore;
 
 import com.google.protobuf.ByteString;
-import io.tidemark.api.concurrent.OnDemandTimer;
+import io.tidemark.common.concurrent.Futures;
+import io.tidemark.common.concurrent.OnDemandTimer;
+import io.tidemark.common.failpoint.Failpoint;
 import io.tidemark.raftcore.apply.ApplyLatencyRecorder;
 import io.tidemark.raftcore.apply.ApplyListener;
 import io.tidemark.raftcore.apply.LocalReplica;
-import io.tidemark.raftcore.concurrent.Futures;
-import io.tidemark.raftcore.failpoint.Failpoint;
 import io.tidemark.raftcore.lease.LeaseClock;
 import io.tidemark.raftcore.lease.LeaseMetrics;
 import io.tidemark.raftcore.lease.Lessor;

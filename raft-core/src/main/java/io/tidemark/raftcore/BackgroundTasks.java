@@ -1,6 +1,5 @@
 package io.tidemark.raftcore;
 
-import io.tidemark.api.concurrent.OnDemandTimer;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.AlarmMember;
 import io.tidemark.api.etcdserverpb.AlarmType;
@@ -10,6 +9,8 @@ import io.tidemark.api.peerpb.JoinRequest;
 import io.tidemark.api.peerpb.JoinResponse;
 import io.tidemark.api.peerpb.PeerHashKvRequest;
 import io.tidemark.api.peerpb.PeerHashKvResponse;
+import io.tidemark.common.concurrent.OnDemandTimer;
+import io.tidemark.common.failpoint.Failpoint;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.raftcore.apply.LocalReplica;
 import io.tidemark.raftcore.compactor.AutoCompactor;
@@ -18,7 +19,6 @@ import io.tidemark.raftcore.config.RaftMemberConfig;
 import io.tidemark.raftcore.corruption.BackgroundHasher;
 import io.tidemark.raftcore.corruption.CorruptionChecker;
 import io.tidemark.raftcore.corruption.HashCheckContext;
-import io.tidemark.raftcore.failpoint.Failpoint;
 import io.tidemark.raftcore.membership.FeatureLevelMonitor;
 import io.tidemark.raftcore.membership.JoinCoordinator;
 import io.tidemark.raftcore.membership.LearnerAutoPromoter;

@@ -1,6 +1,6 @@
 package io.tidemark.raftcore;
 
-import io.tidemark.api.concurrent.DaemonThreads;
+import io.tidemark.common.concurrent.DaemonThreads;
 import io.tidemark.raftcore.lease.LeaseExecutor;
 import java.time.Duration;
 import java.util.concurrent.ExecutionException;

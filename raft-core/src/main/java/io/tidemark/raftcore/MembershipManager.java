@@ -1,14 +1,14 @@
 package io.tidemark.raftcore;
 
 import com.google.protobuf.ByteString;
-import io.tidemark.api.concurrent.OnDemandTimer;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.api.peerpb.DescribeClusterRequest;
 import io.tidemark.api.peerpb.DescribeClusterResponse;
+import io.tidemark.common.concurrent.Futures;
+import io.tidemark.common.concurrent.OnDemandTimer;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.raftcore.apply.LocalReplica;
-import io.tidemark.raftcore.concurrent.Futures;
 import io.tidemark.raftcore.config.DirectoryIdentity;
 import io.tidemark.raftcore.config.PeerInfo;
 import io.tidemark.raftcore.config.RaftMemberConfig;

@@ -1,7 +1,6 @@
 package io.tidemark.raftcore;
 
 import com.google.protobuf.ByteString;
-import io.tidemark.api.concurrent.OnDemandTimer;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.peerpb.DescribeClusterRequest;
 import io.tidemark.api.peerpb.DescribeClusterResponse;
@@ -11,7 +10,8 @@ import io.tidemark.api.peerpb.PeerHashKvRequest;
 import io.tidemark.api.peerpb.PeerHashKvResponse;
 import io.tidemark.api.peerpb.ReadIndexRequest;
 import io.tidemark.api.tidemarkpb.MemberStatus;
-import io.tidemark.raftcore.concurrent.Futures;
+import io.tidemark.common.concurrent.Futures;
+import io.tidemark.common.concurrent.OnDemandTimer;
 import io.tidemark.raftcore.lease.Lessor;
 import io.tidemark.raftcore.monitor.PeerProber;
 import io.tidemark.raftcore.peer.PeerHandler;

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
-import io.tidemark.api.concurrent.OnDemandTimer;
+import io.tidemark.common.concurrent.OnDemandTimer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,20 +1,20 @@
 package io.tidemark.server;
 
-import io.tidemark.api.concurrent.DaemonThreads;
-import io.tidemark.api.concurrent.ThreadCounts;
-import io.tidemark.api.memory.MemoryBudget;
 import io.tidemark.clusterconfig.ConfigResult;
 import io.tidemark.clusterconfig.MemberConfig;
 import io.tidemark.clusterconfig.MemberConfigReader;
 import io.tidemark.clusterconfig.TidemarkVersion;
 import io.tidemark.clusterconfig.model.MemberLimits;
+import io.tidemark.common.concurrent.DaemonThreads;
+import io.tidemark.common.concurrent.Futures;
+import io.tidemark.common.concurrent.ThreadCounts;
+import io.tidemark.common.failpoint.Failpoint;
+import io.tidemark.common.failpoint.FailpointServer;
+import io.tidemark.common.memory.MemoryBudget;
 import io.tidemark.mvcc.rocksdb.RocksDbLibrary;
 import io.tidemark.raftcore.FatalErrorHandler;
-import io.tidemark.raftcore.concurrent.Futures;
 import io.tidemark.raftcore.config.RaftConfigMapper;
 import io.tidemark.raftcore.datadir.RecoveryAdvice;
-import io.tidemark.raftcore.failpoint.Failpoint;
-import io.tidemark.raftcore.failpoint.FailpointServer;
 import io.tidemark.server.logging.LoggingConfigurator;
 import io.tidemark.server.preflight.DataDirValidator;
 import io.tidemark.server.preflight.MemoryValidator;

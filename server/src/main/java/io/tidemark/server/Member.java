@@ -1,14 +1,14 @@
 package io.tidemark.server;
 
 import com.codahale.metrics.MetricRegistry;
-import io.tidemark.api.concurrent.DaemonThreads;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.clusterconfig.MemberConfig;
 import io.tidemark.clusterconfig.TidemarkVersion;
+import io.tidemark.common.concurrent.DaemonThreads;
+import io.tidemark.common.io.ResourceCloser;
 import io.tidemark.raftcore.FatalErrorHandler;
 import io.tidemark.raftcore.RaftMember;
 import io.tidemark.raftcore.RaftStatus;
-import io.tidemark.raftcore.ResourceCloser;
 import io.tidemark.raftcore.ratis.workaround.RatisVersion;
 import io.tidemark.server.request.ReadHandler;
 import io.tidemark.server.rpc.ReadinessGate;

@@ -2,7 +2,6 @@ package io.tidemark.server;
 
 import com.codahale.metrics.Counter;
 import com.codahale.metrics.MetricRegistry;
-import io.tidemark.api.flow.ClientRegistry;
 import io.tidemark.backup.archive.MemberRestore;
 import io.tidemark.clusterconfig.AuditLogConfig;
 import io.tidemark.clusterconfig.DiscoveryConfig;
@@ -12,8 +11,9 @@ import io.tidemark.clusterconfig.TidemarkVersion;
 import io.tidemark.clusterconfig.model.BootstrapConfig;
 import io.tidemark.clusterconfig.model.TracingConfig;
 import io.tidemark.clusterconfig.types.Urls;
+import io.tidemark.common.flow.ClientRegistry;
+import io.tidemark.common.io.ResourceCloser;
 import io.tidemark.raftcore.RaftMember;
-import io.tidemark.raftcore.ResourceCloser;
 import io.tidemark.raftcore.apply.LocalStore;
 import io.tidemark.raftcore.bootstrap.ClusterBootstrap;
 import io.tidemark.raftcore.bootstrap.ForceNewCluster;

@@ -1,12 +1,12 @@
 package io.tidemark.server;
 
-import io.tidemark.api.memory.MemoryBudget;
 import io.tidemark.clusterconfig.MemberConfig;
 import io.tidemark.clusterconfig.TidemarkVersion;
 import io.tidemark.clusterconfig.model.AutoCompactionConfig;
 import io.tidemark.clusterconfig.model.MemberUrls;
 import io.tidemark.clusterconfig.model.SecurityConfig;
 import io.tidemark.clusterconfig.model.TlsInfo;
+import io.tidemark.common.memory.MemoryBudget;
 import io.tidemark.raftcore.config.RaftConfigMapper;
 import io.tidemark.raftcore.config.RaftMemberConfig;
 import io.tidemark.statemachine.feature.SupportedLevels;

@@ -12,7 +12,7 @@ import io.tidemark.api.etcdserverpb.LeaseKeepAliveRequest;
 import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.healthpb.HealthCheckRequest;
 import io.tidemark.api.healthpb.HealthGrpc;
-import io.tidemark.raftcore.failpoint.Failpoint;
+import io.tidemark.common.failpoint.Failpoint;
 import io.tidemark.server.testing.SingleMemberCluster;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;

@@ -18,8 +18,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.api.etcdserverpb.AlarmType;
+import io.tidemark.common.log.AppliedPosition;
 import io.tidemark.mvcc.MvccStore;
-import io.tidemark.mvcc.model.AppliedPosition;
 import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.statemachine.auth.AuthStore;
 import io.tidemark.statemachine.command.Command;

@@ -9,8 +9,8 @@ import static org.junit.jupiter.api.Assertions.fail;
 
 import com.google.protobuf.ByteString;
 import io.tidemark.api.errors.EtcdError;
-import io.tidemark.api.flow.Priority;
 import io.tidemark.api.tidemarkpb.Policy;
+import io.tidemark.common.flow.Priority;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.model.SystemTable;
 import io.tidemark.statemachine.command.Command;

@@ -1,6 +1,6 @@
 package io.tidemark.watch;
 
-import io.tidemark.api.flow.Priority;
+import io.tidemark.common.flow.Priority;
 import io.tidemark.mvcc.history.RevisionFragment;
 import io.tidemark.mvcc.model.RevisionBatch;
 import io.tidemark.watch.history.RevisionRing;

@@ -1,7 +1,7 @@
 package io.tidemark.watch;
 
-import io.tidemark.api.flow.FairQueue;
-import io.tidemark.api.flow.Priority;
+import io.tidemark.common.flow.FairQueue;
+import io.tidemark.common.flow.Priority;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.EnumMap;

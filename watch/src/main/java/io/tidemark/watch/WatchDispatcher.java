@@ -1,6 +1,6 @@
 package io.tidemark.watch;
 
-import io.tidemark.api.flow.FairQueue;
+import io.tidemark.common.flow.FairQueue;
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.watch.history.RevisionRing;
 import io.tidemark.watch.history.WatchHistory;

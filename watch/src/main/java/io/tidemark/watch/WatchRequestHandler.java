@@ -1,7 +1,7 @@
 package io.tidemark.watch;
 
-import io.tidemark.api.flow.ClientAccount;
-import io.tidemark.api.flow.ClientAccount.Usage;
+import io.tidemark.common.flow.ClientAccount;
+import io.tidemark.common.flow.ClientAccount.Usage;
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.watch.history.WatchHistory;
 import io.tidemark.watch.model.WatchMessage;

@@ -1,10 +1,10 @@
 package io.tidemark.watch;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.tidemark.api.flow.ClientAccount;
-import io.tidemark.api.flow.ClientAccount.Usage;
-import io.tidemark.api.flow.Flow;
-import io.tidemark.api.flow.Priority;
+import io.tidemark.common.flow.ClientAccount;
+import io.tidemark.common.flow.ClientAccount.Usage;
+import io.tidemark.common.flow.Flow;
+import io.tidemark.common.flow.Priority;
 import io.tidemark.watch.model.WatchAuthorizer;
 import io.tidemark.watch.model.WatchMessage;
 import io.tidemark.watch.model.WatchSpec;

@@ -1,9 +1,9 @@
 package io.tidemark.watch;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.tidemark.api.concurrent.ThreadCounts;
-import io.tidemark.api.flow.ClientAccount;
-import io.tidemark.api.memory.MemoryBudget;
+import io.tidemark.common.concurrent.ThreadCounts;
+import io.tidemark.common.flow.ClientAccount;
+import io.tidemark.common.memory.MemoryBudget;
 import io.tidemark.mvcc.model.RevisionBatch;
 import io.tidemark.watch.history.HistorySource;
 import io.tidemark.watch.history.MvccWatchHistory;

@@ -1,7 +1,7 @@
 package io.tidemark.watch;
 
-import io.tidemark.api.flow.Flow;
-import io.tidemark.api.flow.Priority;
+import io.tidemark.common.flow.Flow;
+import io.tidemark.common.flow.Priority;
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.watch.index.WatcherSet;
 import io.tidemark.watch.model.WatchSpec;

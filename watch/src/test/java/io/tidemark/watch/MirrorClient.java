@@ -5,11 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
-import io.tidemark.api.flow.ClientAccount;
-import io.tidemark.api.flow.ClientOptions;
-import io.tidemark.api.flow.Flow;
-import io.tidemark.api.flow.Priority;
 import io.tidemark.api.mvccpb.Event;
+import io.tidemark.common.flow.ClientAccount;
+import io.tidemark.common.flow.ClientOptions;
+import io.tidemark.common.flow.Flow;
+import io.tidemark.common.flow.Priority;
 import io.tidemark.watch.model.EncodedEvent;
 import io.tidemark.watch.model.WatchMessage;
 import io.tidemark.watch.model.WatchOptions;

@@ -1,9 +1,9 @@
 package io.tidemark.backup.archive;
 
-import io.tidemark.api.io.FastGzipOutputStream;
 import io.tidemark.backup.archive.ArchiveObject.Kind;
 import io.tidemark.backup.bbolt.CorruptFileException;
 import io.tidemark.backup.storage.ObjectStore;
+import io.tidemark.common.io.FastGzipOutputStream;
 import io.tidemark.statemachine.command.EntryFormatException;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;

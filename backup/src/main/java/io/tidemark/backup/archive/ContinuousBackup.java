@@ -1,6 +1,5 @@
 package io.tidemark.backup.archive;
 
-import io.tidemark.api.concurrent.DaemonThreads;
 import io.tidemark.api.tidemarkpb.BackupStatus;
 import io.tidemark.backup.BackupThrottle;
 import io.tidemark.backup.SnapshotFileWriter;
@@ -8,6 +7,7 @@ import io.tidemark.backup.archive.ArchiveObject.Kind;
 import io.tidemark.backup.archive.TimelineWriter.Start;
 import io.tidemark.clusterconfig.model.BackupConfig;
 import io.tidemark.clusterconfig.types.GoDuration;
+import io.tidemark.common.concurrent.DaemonThreads;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.raftcore.RaftMember;
 import io.tidemark.statemachine.feature.ClusterVersion;

@@ -1,6 +1,6 @@
 package io.tidemark.backup.storage;
 
-import io.tidemark.raftcore.snapshot.DurableFiles;
+import io.tidemark.common.io.DurableFiles;
 import java.io.File;
 import java.io.FilterOutputStream;
 import java.io.IOException;

@@ -8,7 +8,7 @@ import io.tidemark.api.etcdserverpb.LeaseRevokeResponse;
 import io.tidemark.api.etcdserverpb.LeaseStatus;
 import io.tidemark.api.etcdserverpb.LeaseTimeToLiveResponse;
 import io.tidemark.api.etcdserverpb.ResponseHeader;
-import io.tidemark.api.json.JsonText;
+import io.tidemark.common.json.JsonText;
 import io.tidemark.ctl.cli.GoFormat;
 import java.io.PrintStream;
 import java.util.stream.Collectors;

@@ -21,7 +21,15 @@ final class DocumentedMessagesTest {
   private static final Path ROOT = Product.repositoryRoot();
   private static final List<String> MODULES =
       List.of(
-          "api", "backup", "cluster-config", "ctl", "mvcc", "raft-core", "server", "statemachine");
+          "api",
+          "backup",
+          "cluster-config",
+          "common",
+          "ctl",
+          "mvcc",
+          "raft-core",
+          "server",
+          "statemachine");
   private static final Pattern CODE_SPAN = Pattern.compile("`([^`]+)`");
   private static final Pattern LOGGED = Pattern.compile("\\blogs?\\s(?:for )?`([^`]+)`");
   private static final Pattern CONCATENATION = Pattern.compile("\"\\s*\\+\\s*\"");

@@ -16,29 +16,31 @@ import com.tngtech.archunit.lang.ArchRule;
 final class ModuleDependenciesTest {
   @ArchTest static final ArchRule API_DEPENDENCIES = dependsOnlyOn("api");
 
+  @ArchTest static final ArchRule COMMON_DEPENDENCIES = dependsOnlyOn("common");
+
   @ArchTest static final ArchRule CHECKER_DEPENDENCIES = dependsOnlyOn("checker", "api");
 
   @ArchTest static final ArchRule CLUSTER_CONFIG_DEPENDENCIES = dependsOnlyOn("clusterconfig");
 
   @ArchTest
   static final ArchRule MVCC_DEPENDENCIES =
-      dependsOnlyOn("mvcc", "api.mvccpb", "api.errors", "api.concurrent", "api.memory");
+      dependsOnlyOn("mvcc", "api.mvccpb", "api.errors", "common");
 
   @ArchTest
   static final ArchRule WATCH_DEPENDENCIES =
-      dependsOnlyOn(
-          "watch", "mvcc", "api.mvccpb", "api.errors", "api.concurrent", "api.memory", "api.flow");
+      dependsOnlyOn("watch", "mvcc", "api.mvccpb", "api.errors", "common");
 
   @ArchTest
-  static final ArchRule STATE_MACHINE_DEPENDENCIES = dependsOnlyOn("statemachine", "mvcc", "api");
+  static final ArchRule STATE_MACHINE_DEPENDENCIES =
+      dependsOnlyOn("statemachine", "mvcc", "api", "common");
 
   @ArchTest
   static final ArchRule RAFT_CORE_DEPENDENCIES =
-      dependsOnlyOn("raftcore", "statemachine", "watch", "clusterconfig", "mvcc", "api");
+      dependsOnlyOn("raftcore", "statemachine", "watch", "clusterconfig", "mvcc", "api", "common");
 
   @ArchTest
   static final ArchRule BACKUP_DEPENDENCIES =
-      dependsOnlyOn("backup", "raftcore", "statemachine", "clusterconfig", "mvcc", "api");
+      dependsOnlyOn("backup", "raftcore", "statemachine", "clusterconfig", "mvcc", "api", "common");
 
   @ArchTest
   static final ArchRule BACKUP_S3_DEPENDENCIES = dependsOnlyOn("backups3", "backup.storage");
@@ -46,11 +48,19 @@ final class ModuleDependenciesTest {
   @ArchTest
   static final ArchRule SERVER_DEPENDENCIES =
       dependsOnlyOn(
-          "server", "backup", "raftcore", "statemachine", "watch", "clusterconfig", "mvcc", "api");
+          "server",
+          "backup",
+          "raftcore",
+          "statemachine",
+          "watch",
+          "clusterconfig",
+          "mvcc",
+          "api",
+          "common");
 
   @ArchTest
   static final ArchRule CTL_DEPENDENCIES =
-      dependsOnlyOn("ctl", "api", "backup", "clusterconfig", "mvcc.model");
+      dependsOnlyOn("ctl", "api", "common", "backup", "clusterconfig", "mvcc.model");
 
   @ArchTest
   static final ArchRule TESTKIT_DEPENDENCIES =
@@ -70,12 +80,12 @@ final class ModuleDependenciesTest {
 
   @ArchTest
   static final ArchRule TOOLS_DEPENDENCIES =
-      dependsOnlyOn("tools", "api", "checker", "testkit", "backup", "clusterconfig");
+      dependsOnlyOn("tools", "api", "common", "checker", "testkit", "backup", "clusterconfig");
 
   /** The distribution contains the benchmark, but neither the checker nor the test kit. */
   @ArchTest
   static final ArchRule BENCH_DEPENDENCIES =
-      dependsOnlyOn("tools.bench", "tools.report", "api", "clusterconfig.types");
+      dependsOnlyOn("tools.bench", "tools.report", "api", "common", "clusterconfig.types");
 
   @ArchTest
   static final ArchRule ONLY_MVCC_USES_ROCKSDB = libraryUsedOnlyBy("mvcc", "org.rocksdb..");

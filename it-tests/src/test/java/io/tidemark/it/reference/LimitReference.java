@@ -1,8 +1,8 @@
 package io.tidemark.it.reference;
 
-import io.tidemark.api.concurrent.ThreadCounts;
-import io.tidemark.api.memory.MemoryBudget.Heap;
 import io.tidemark.clusterconfig.model.MemberLimits;
+import io.tidemark.common.concurrent.ThreadCounts;
+import io.tidemark.common.memory.MemoryBudget.Heap;
 import java.math.BigDecimal;
 import java.time.Duration;
 import java.util.List;

@@ -2,7 +2,7 @@ package io.tidemark.mvcc.count;
 
 import com.google.common.util.concurrent.Uninterruptibles;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.tidemark.api.concurrent.DaemonThreads;
+import io.tidemark.common.concurrent.DaemonThreads;
 import io.tidemark.mvcc.rocksdb.RocksDbBackend;
 import io.tidemark.mvcc.rocksdb.RowIterator;
 import io.tidemark.mvcc.rocksdb.SerializedWriteBatch;

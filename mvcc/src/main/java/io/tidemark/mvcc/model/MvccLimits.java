@@ -1,6 +1,6 @@
 package io.tidemark.mvcc.model;
 
-import io.tidemark.api.memory.MemoryBudget;
+import io.tidemark.common.memory.MemoryBudget;
 import java.time.Duration;
 
 /**

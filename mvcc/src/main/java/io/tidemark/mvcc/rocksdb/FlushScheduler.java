@@ -2,7 +2,7 @@ package io.tidemark.mvcc.rocksdb;
 
 import com.google.common.util.concurrent.Uninterruptibles;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.tidemark.api.concurrent.DaemonThreads;
+import io.tidemark.common.concurrent.DaemonThreads;
 import io.tidemark.mvcc.model.MvccLimits;
 import java.util.function.Consumer;
 

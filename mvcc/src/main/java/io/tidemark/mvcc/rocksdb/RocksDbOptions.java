@@ -1,7 +1,7 @@
 package io.tidemark.mvcc.rocksdb;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.tidemark.api.concurrent.ThreadCounts;
+import io.tidemark.common.concurrent.ThreadCounts;
 import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.mvcc.schema.ColumnFamily;
 import io.tidemark.mvcc.schema.VersionedValue;

@@ -1,6 +1,6 @@
 package io.tidemark.mvcc.rocksdb;
 
-import io.tidemark.mvcc.model.AppliedPosition;
+import io.tidemark.common.log.AppliedPosition;
 import io.tidemark.mvcc.model.StorageException;
 import io.tidemark.mvcc.schema.ColumnFamily;
 import io.tidemark.mvcc.schema.StoreState;

@@ -1,6 +1,6 @@
 package io.tidemark.mvcc.schema;
 
-import io.tidemark.mvcc.model.AppliedPosition;
+import io.tidemark.common.log.AppliedPosition;
 import io.tidemark.mvcc.model.StorageException;
 import java.nio.charset.StandardCharsets;
 

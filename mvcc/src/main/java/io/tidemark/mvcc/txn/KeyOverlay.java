@@ -1,7 +1,7 @@
 package io.tidemark.mvcc.txn;
 
 import com.google.protobuf.ByteString;
-import io.tidemark.api.memory.MemoryBudget;
+import io.tidemark.common.memory.MemoryBudget;
 import io.tidemark.mvcc.model.CompactedException;
 import io.tidemark.mvcc.model.FutureRevisionException;
 import io.tidemark.mvcc.model.KeyComparator;

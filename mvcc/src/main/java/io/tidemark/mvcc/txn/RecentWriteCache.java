@@ -2,7 +2,7 @@ package io.tidemark.mvcc.txn;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
-import io.tidemark.api.memory.MemoryBudget;
+import io.tidemark.common.memory.MemoryBudget;
 import io.tidemark.mvcc.schema.BigEndian;
 import io.tidemark.mvcc.schema.VersionChain;
 import io.tidemark.mvcc.schema.VersionedValue;

@@ -1,7 +1,7 @@
 package io.tidemark.mvcc.txn;
 
 import com.google.protobuf.ByteString;
-import io.tidemark.api.memory.MemoryBudget;
+import io.tidemark.common.memory.MemoryBudget;
 import io.tidemark.mvcc.count.CountBucketWriter;
 import io.tidemark.mvcc.count.CountKeyCodec;
 import io.tidemark.mvcc.count.CountRollupRowWriter;

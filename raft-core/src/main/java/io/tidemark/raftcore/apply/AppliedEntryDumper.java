@@ -2,8 +2,8 @@ package io.tidemark.raftcore.apply;
 
 import com.google.gson.stream.JsonWriter;
 import com.google.protobuf.ByteString;
-import io.tidemark.api.json.JsonText;
 import io.tidemark.api.mvccpb.KeyValue;
+import io.tidemark.common.json.JsonText;
 import io.tidemark.mvcc.model.Change;
 import io.tidemark.mvcc.model.RevisionBatch;
 import io.tidemark.statemachine.AppliedEntry;

@@ -1,12 +1,12 @@
 package io.tidemark.raftcore.bootstrap;
 
 import io.tidemark.api.peerpb.DescribeClusterRequest;
+import io.tidemark.common.io.DurableFiles;
 import io.tidemark.raftcore.config.PeerInfo;
 import io.tidemark.raftcore.config.RaftMemberConfig;
 import io.tidemark.raftcore.config.WrongClusterException;
 import io.tidemark.raftcore.datadir.InstanceFile;
 import io.tidemark.raftcore.datadir.MembersFile;
-import io.tidemark.raftcore.snapshot.DurableFiles;
 import io.tidemark.raftcore.timeline.PeerView;
 import io.tidemark.raftcore.timeline.TimelineRules;
 import java.io.IOException;

@@ -1,8 +1,8 @@
 package io.tidemark.raftcore.bootstrap;
 
 import io.tidemark.api.etcdserverpb.Member;
+import io.tidemark.common.log.AppliedPosition;
 import io.tidemark.mvcc.ReadView;
-import io.tidemark.mvcc.model.AppliedPosition;
 import io.tidemark.raftcore.apply.LocalReplica;
 import io.tidemark.raftcore.config.DirectoryIdentity;
 import io.tidemark.raftcore.config.PeerAddressMapper;

@@ -1,7 +1,7 @@
 package io.tidemark.raftcore.bootstrap;
 
+import io.tidemark.common.log.AppliedPosition;
 import io.tidemark.mvcc.ReadView;
-import io.tidemark.mvcc.model.AppliedPosition;
 import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.raftcore.apply.LocalReplica;
 import io.tidemark.raftcore.config.RaftMemberConfig;

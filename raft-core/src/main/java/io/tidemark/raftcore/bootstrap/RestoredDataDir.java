@@ -2,14 +2,14 @@ package io.tidemark.raftcore.bootstrap;
 
 import com.google.protobuf.ByteString;
 import io.tidemark.api.etcdserverpb.Member;
+import io.tidemark.common.io.DurableFiles;
+import io.tidemark.common.log.AppliedPosition;
 import io.tidemark.mvcc.BulkLoader;
-import io.tidemark.mvcc.model.AppliedPosition;
 import io.tidemark.mvcc.model.SystemTable;
 import io.tidemark.raftcore.config.DirectoryIdentity;
 import io.tidemark.raftcore.config.RaftMemberConfig;
 import io.tidemark.raftcore.datadir.MemberIdentityFile;
 import io.tidemark.raftcore.datadir.TimelineFile;
-import io.tidemark.raftcore.snapshot.DurableFiles;
 import io.tidemark.raftcore.snapshot.StoreDirectory;
 import io.tidemark.statemachine.lease.LeaseSchema;
 import io.tidemark.statemachine.member.InitialCluster;

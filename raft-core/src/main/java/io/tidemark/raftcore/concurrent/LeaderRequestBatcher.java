@@ -2,6 +2,7 @@ package io.tidemark.raftcore.concurrent;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.tidemark.api.errors.EtcdError;
+import io.tidemark.common.concurrent.Futures;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

@@ -1,6 +1,5 @@
 package io.tidemark.raftcore.config;
 
-import io.tidemark.api.memory.MemoryBudget;
 import io.tidemark.clusterconfig.MemberConfig;
 import io.tidemark.clusterconfig.model.MemberLimits;
 import io.tidemark.clusterconfig.model.TlsInfo;
@@ -8,6 +7,7 @@ import io.tidemark.clusterconfig.tls.TlsConfig;
 import io.tidemark.clusterconfig.types.MemberIds;
 import io.tidemark.clusterconfig.types.PeerUrlMatcher;
 import io.tidemark.clusterconfig.types.Urls;
+import io.tidemark.common.memory.MemoryBudget;
 import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.watch.model.WatchLimits;
 import java.net.URI;

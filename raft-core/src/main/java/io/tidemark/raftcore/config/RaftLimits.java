@@ -1,7 +1,7 @@
 package io.tidemark.raftcore.config;
 
-import io.tidemark.api.memory.MemoryBudget;
 import io.tidemark.clusterconfig.model.MemberLimits;
+import io.tidemark.common.memory.MemoryBudget;
 
 /**
  * Size limits of the Raft log and the write path.

@@ -1,7 +1,7 @@
 package io.tidemark.raftcore.corruption;
 
 import io.tidemark.api.peerpb.PeerHashKvRequest;
-import io.tidemark.raftcore.concurrent.Futures;
+import io.tidemark.common.concurrent.Futures;
 import io.tidemark.raftcore.config.BackgroundTasksConfig;
 import java.time.Duration;
 import java.util.Comparator;

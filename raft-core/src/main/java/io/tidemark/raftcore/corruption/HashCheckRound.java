@@ -2,7 +2,7 @@ package io.tidemark.raftcore.corruption;
 
 import io.tidemark.api.peerpb.PeerHashKvRequest;
 import io.tidemark.api.peerpb.PeerHashKvResponse;
-import io.tidemark.raftcore.concurrent.Futures;
+import io.tidemark.common.concurrent.Futures;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

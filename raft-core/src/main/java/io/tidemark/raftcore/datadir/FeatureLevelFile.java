@@ -1,7 +1,7 @@
 package io.tidemark.raftcore.datadir;
 
 import io.tidemark.clusterconfig.TidemarkVersion;
-import io.tidemark.raftcore.snapshot.DurableFiles;
+import io.tidemark.common.io.DurableFiles;
 import io.tidemark.statemachine.feature.FeatureLevel;
 import io.tidemark.statemachine.feature.SupportedLevels;
 import java.io.IOException;

@@ -1,6 +1,6 @@
 package io.tidemark.raftcore.datadir;
 
-import io.tidemark.raftcore.snapshot.DurableFiles;
+import io.tidemark.common.io.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,7 +1,7 @@
 package io.tidemark.raftcore.datadir;
 
+import io.tidemark.common.io.DurableFiles;
 import io.tidemark.raftcore.config.PeerInfo;
-import io.tidemark.raftcore.snapshot.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

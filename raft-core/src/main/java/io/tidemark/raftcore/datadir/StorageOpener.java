@@ -2,13 +2,13 @@ package io.tidemark.raftcore.datadir;
 
 import io.tidemark.clusterconfig.types.HostPort;
 import io.tidemark.clusterconfig.types.Urls;
+import io.tidemark.common.io.DurableFiles;
 import io.tidemark.raftcore.apply.LocalReplica;
 import io.tidemark.raftcore.config.RaftMemberConfig;
 import io.tidemark.raftcore.metrics.SnapshotMetrics;
 import io.tidemark.raftcore.ratis.RatisNode;
 import io.tidemark.raftcore.ratis.transport.UnixSocketProbe;
 import io.tidemark.raftcore.snapshot.CorruptDataException;
-import io.tidemark.raftcore.snapshot.DurableFiles;
 import io.tidemark.raftcore.snapshot.StoreDirectory;
 import io.tidemark.statemachine.member.InitialCluster;
 import java.io.IOException;

@@ -1,8 +1,8 @@
 package io.tidemark.raftcore.datadir;
 
+import io.tidemark.common.io.DurableFiles;
 import io.tidemark.raftcore.config.RaftMemberConfig;
 import io.tidemark.raftcore.ratis.RatisNode;
-import io.tidemark.raftcore.snapshot.DurableFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;

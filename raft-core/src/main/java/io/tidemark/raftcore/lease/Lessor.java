@@ -2,8 +2,8 @@ package io.tidemark.raftcore.lease;
 
 import com.google.protobuf.ByteString;
 import io.tidemark.api.errors.EtcdError;
-import io.tidemark.raftcore.concurrent.Futures;
-import io.tidemark.raftcore.failpoint.Failpoint;
+import io.tidemark.common.concurrent.Futures;
+import io.tidemark.common.failpoint.Failpoint;
 import io.tidemark.raftcore.peer.SubmitResult;
 import io.tidemark.statemachine.AppliedEntry;
 import io.tidemark.statemachine.command.BatchId;

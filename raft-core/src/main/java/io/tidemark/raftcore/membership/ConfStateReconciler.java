@@ -1,7 +1,7 @@
 package io.tidemark.raftcore.membership;
 
 import io.tidemark.api.etcdserverpb.Member;
-import io.tidemark.raftcore.concurrent.Futures;
+import io.tidemark.common.concurrent.Futures;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;

@@ -1,7 +1,7 @@
 package io.tidemark.raftcore.membership;
 
 import io.tidemark.api.tidemarkpb.MemberView;
-import io.tidemark.raftcore.concurrent.Futures;
+import io.tidemark.common.concurrent.Futures;
 import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.feature.ClusterVersion;
 import io.tidemark.statemachine.feature.FeatureLevel;

@@ -1,7 +1,7 @@
 package io.tidemark.raftcore.membership;
 
 import io.tidemark.api.etcdserverpb.Member;
-import io.tidemark.raftcore.concurrent.Futures;
+import io.tidemark.common.concurrent.Futures;
 import io.tidemark.statemachine.member.MemberChange;
 import java.util.HashMap;
 import java.util.List;

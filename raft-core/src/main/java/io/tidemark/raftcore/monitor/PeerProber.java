@@ -2,7 +2,7 @@ package io.tidemark.raftcore.monitor;
 
 import io.tidemark.api.peerpb.DescribeClusterRequest;
 import io.tidemark.api.peerpb.DescribeClusterResponse;
-import io.tidemark.raftcore.concurrent.Futures;
+import io.tidemark.common.concurrent.Futures;
 import io.tidemark.raftcore.config.DirectoryIdentity;
 import io.tidemark.raftcore.config.PeerInfo;
 import io.tidemark.raftcore.config.RaftMemberConfig;

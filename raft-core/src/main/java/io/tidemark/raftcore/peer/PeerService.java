@@ -19,7 +19,7 @@ import io.tidemark.api.peerpb.ReadIndexRequest;
 import io.tidemark.api.peerpb.ReadIndexResponse;
 import io.tidemark.api.peerpb.ValidateMemberChangeRequest;
 import io.tidemark.api.peerpb.ValidateMemberChangeResponse;
-import io.tidemark.raftcore.concurrent.Futures;
+import io.tidemark.common.concurrent.Futures;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;

@@ -8,7 +8,7 @@ import io.grpc.Metadata;
 import io.grpc.Status;
 import io.tidemark.api.peerpb.ReverseRequest;
 import io.tidemark.api.peerpb.ReverseResponse;
-import io.tidemark.raftcore.concurrent.Futures;
+import io.tidemark.common.concurrent.Futures;
 import io.tidemark.raftcore.peer.PeerService.BoundMethod;
 import java.util.Collection;
 import java.util.HashMap;

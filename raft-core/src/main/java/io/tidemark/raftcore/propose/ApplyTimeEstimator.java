@@ -1,6 +1,6 @@
 package io.tidemark.raftcore.propose;
 
-import io.tidemark.api.flow.ClientAccount;
+import io.tidemark.common.flow.ClientAccount;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

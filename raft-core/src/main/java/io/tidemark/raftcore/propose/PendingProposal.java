@@ -1,8 +1,8 @@
 package io.tidemark.raftcore.propose;
 
 import com.google.protobuf.ByteString;
-import io.tidemark.api.flow.FairQueue;
-import io.tidemark.api.flow.Flow;
+import io.tidemark.common.flow.FairQueue;
+import io.tidemark.common.flow.Flow;
 import io.tidemark.statemachine.command.ApplyWork;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;

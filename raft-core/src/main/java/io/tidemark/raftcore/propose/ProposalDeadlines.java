@@ -1,7 +1,7 @@
 package io.tidemark.raftcore.propose;
 
 import com.google.protobuf.ByteString;
-import io.tidemark.api.flow.Flow;
+import io.tidemark.common.flow.Flow;
 import io.tidemark.statemachine.command.ApplyWork;
 import java.time.Duration;
 import java.util.LinkedHashSet;

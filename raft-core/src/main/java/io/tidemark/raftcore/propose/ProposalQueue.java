@@ -1,7 +1,7 @@
 package io.tidemark.raftcore.propose;
 
-import io.tidemark.api.flow.FairQueue;
-import io.tidemark.api.flow.Flow;
+import io.tidemark.common.flow.FairQueue;
+import io.tidemark.common.flow.Flow;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;

@@ -1,6 +1,6 @@
 package io.tidemark.raftcore.propose;
 
-import io.tidemark.api.flow.Flow;
+import io.tidemark.common.flow.Flow;
 import io.tidemark.statemachine.command.Command;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;

@@ -2,10 +2,10 @@ package io.tidemark.raftcore.propose;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
-import io.tidemark.api.concurrent.DaemonThreads;
 import io.tidemark.api.errors.EtcdError;
-import io.tidemark.api.flow.Flow;
-import io.tidemark.raftcore.concurrent.Futures;
+import io.tidemark.common.concurrent.DaemonThreads;
+import io.tidemark.common.concurrent.Futures;
+import io.tidemark.common.flow.Flow;
 import io.tidemark.raftcore.config.RaftLimits;
 import io.tidemark.raftcore.metrics.WriteMetrics;
 import io.tidemark.raftcore.peer.SubmitResult;

@@ -1,11 +1,11 @@
 package io.tidemark.raftcore.ratis;
 
 import com.google.protobuf.ByteString;
-import io.tidemark.mvcc.model.AppliedPosition;
+import io.tidemark.common.io.DurableFiles;
+import io.tidemark.common.log.AppliedPosition;
 import io.tidemark.raftcore.config.RaftLimits;
 import io.tidemark.raftcore.ratis.log.TornWriteRepair;
 import io.tidemark.raftcore.ratis.transport.PeerAddressBook;
-import io.tidemark.raftcore.snapshot.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

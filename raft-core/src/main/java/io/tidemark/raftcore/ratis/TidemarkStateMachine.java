@@ -1,10 +1,10 @@
 package io.tidemark.raftcore.ratis;
 
 import com.google.protobuf.ByteString;
-import io.tidemark.mvcc.model.AppliedPosition;
+import io.tidemark.common.failpoint.Failpoint;
+import io.tidemark.common.log.AppliedPosition;
 import io.tidemark.raftcore.apply.ApplyListener;
 import io.tidemark.raftcore.apply.LocalReplica;
-import io.tidemark.raftcore.failpoint.Failpoint;
 import io.tidemark.raftcore.ratis.log.LogRecovery;
 import io.tidemark.raftcore.ratis.log.RaftEventListener;
 import io.tidemark.raftcore.snapshot.SnapshotStorage;

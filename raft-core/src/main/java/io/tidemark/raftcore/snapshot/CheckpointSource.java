@@ -1,6 +1,6 @@
 package io.tidemark.raftcore.snapshot;
 
-import io.tidemark.mvcc.model.AppliedPosition;
+import io.tidemark.common.log.AppliedPosition;
 import java.nio.file.Path;
 
 /** A store from which checkpoints can be taken. Implementations must be thread-safe. */

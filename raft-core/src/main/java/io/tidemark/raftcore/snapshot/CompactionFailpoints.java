@@ -1,7 +1,7 @@
 package io.tidemark.raftcore.snapshot;
 
+import io.tidemark.common.failpoint.Failpoint;
 import io.tidemark.mvcc.compaction.CompactionListener;
-import io.tidemark.raftcore.failpoint.Failpoint;
 
 /** Triggers the failpoints of physical compaction, at the same places as etcd. Stateless. */
 final class CompactionFailpoints implements CompactionListener {

@@ -1,6 +1,7 @@
 package io.tidemark.raftcore.snapshot;
 
-import io.tidemark.mvcc.model.AppliedPosition;
+import io.tidemark.common.io.DurableFiles;
+import io.tidemark.common.log.AppliedPosition;
 import java.io.IOException;
 import java.nio.file.FileVisitResult;
 import java.nio.file.Files;

@@ -1,9 +1,9 @@
 package io.tidemark.raftcore.snapshot;
 
 import io.tidemark.clusterconfig.types.GoDuration;
-import io.tidemark.mvcc.model.AppliedPosition;
+import io.tidemark.common.failpoint.Failpoint;
+import io.tidemark.common.log.AppliedPosition;
 import io.tidemark.raftcore.config.RaftLimits;
-import io.tidemark.raftcore.failpoint.Failpoint;
 import io.tidemark.raftcore.metrics.SnapshotMetrics;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -1,8 +1,9 @@
 package io.tidemark.raftcore.snapshot;
 
+import io.tidemark.common.failpoint.Failpoint;
+import io.tidemark.common.io.DurableFiles;
 import io.tidemark.mvcc.MvccStore;
 import io.tidemark.mvcc.model.MvccLimits;
-import io.tidemark.raftcore.failpoint.Failpoint;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;

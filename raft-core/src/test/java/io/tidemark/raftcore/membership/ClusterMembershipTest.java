@@ -7,10 +7,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.Member;
+import io.tidemark.common.failpoint.DelayedApply;
 import io.tidemark.raftcore.RaftMember;
 import io.tidemark.raftcore.config.BackgroundTasksConfig;
 import io.tidemark.raftcore.config.PeerInfo;
-import io.tidemark.raftcore.failpoint.DelayedApply;
 import io.tidemark.raftcore.propose.ProposalResult;
 import io.tidemark.raftcore.testing.TestCluster;
 import io.tidemark.statemachine.command.Command;

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
-import io.tidemark.api.flow.Flow;
+import io.tidemark.common.flow.Flow;
 import io.tidemark.raftcore.config.RaftLimits;
 import io.tidemark.statemachine.command.ApplyWork;
 import java.time.Duration;

@@ -4,9 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
-import io.tidemark.api.flow.ClientAccount;
-import io.tidemark.api.flow.Flow;
-import io.tidemark.api.flow.Priority;
+import io.tidemark.common.flow.ClientAccount;
+import io.tidemark.common.flow.Flow;
+import io.tidemark.common.flow.Priority;
 import io.tidemark.statemachine.command.ApplyWork;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -3,7 +3,7 @@ package io.tidemark.raftcore.snapshot;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.codahale.metrics.MetricRegistry;
-import io.tidemark.mvcc.model.AppliedPosition;
+import io.tidemark.common.log.AppliedPosition;
 import io.tidemark.raftcore.config.RaftLimits;
 import io.tidemark.raftcore.metrics.SnapshotMetrics;
 import io.tidemark.raftcore.testing.EmptyRaftStorage;

@@ -2,8 +2,8 @@ package io.tidemark.raftcore.snapshot;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.tidemark.common.log.AppliedPosition;
 import io.tidemark.mvcc.MvccStore;
-import io.tidemark.mvcc.model.AppliedPosition;
 import io.tidemark.mvcc.model.MvccLimits;
 import java.io.IOException;
 import java.nio.file.Files;

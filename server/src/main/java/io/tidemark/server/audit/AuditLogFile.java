@@ -1,9 +1,9 @@
 package io.tidemark.server.audit;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
-import io.tidemark.api.concurrent.DaemonThreads;
 import io.tidemark.clusterconfig.AuditLogConfig;
 import io.tidemark.clusterconfig.LogRotationConfig;
+import io.tidemark.common.concurrent.DaemonThreads;
 import io.tidemark.server.logging.LogFileRotator;
 import java.io.IOException;
 import java.io.PrintStream;

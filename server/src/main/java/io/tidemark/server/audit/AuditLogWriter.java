@@ -2,9 +2,9 @@ package io.tidemark.server.audit;
 
 import com.codahale.metrics.Counter;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.tidemark.api.concurrent.DaemonThreads;
-import io.tidemark.api.flow.ClientAccount;
 import io.tidemark.clusterconfig.AuditLogConfig;
+import io.tidemark.common.concurrent.DaemonThreads;
+import io.tidemark.common.flow.ClientAccount;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.ArrayList;

@@ -1,8 +1,8 @@
 package io.tidemark.server.metrics;
 
-import io.tidemark.api.flow.ClientAccount;
-import io.tidemark.api.flow.ClientAccount.Usage;
-import io.tidemark.api.flow.ClientRegistry;
+import io.tidemark.common.flow.ClientAccount;
+import io.tidemark.common.flow.ClientAccount.Usage;
+import io.tidemark.common.flow.ClientRegistry;
 import java.util.Map;
 import java.util.function.ToDoubleFunction;
 

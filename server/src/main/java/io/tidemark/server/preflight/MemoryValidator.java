@@ -1,6 +1,6 @@
 package io.tidemark.server.preflight;
 
-import io.tidemark.api.memory.MemoryBudget;
+import io.tidemark.common.memory.MemoryBudget;
 import java.util.Optional;
 
 /**

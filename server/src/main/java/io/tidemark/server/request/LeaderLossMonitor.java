@@ -2,9 +2,9 @@ package io.tidemark.server.request;
 
 import io.grpc.Metadata;
 import io.grpc.Status;
-import io.tidemark.api.concurrent.DaemonThreads;
-import io.tidemark.api.concurrent.OnDemandTimer;
 import io.tidemark.api.errors.EtcdError;
+import io.tidemark.common.concurrent.DaemonThreads;
+import io.tidemark.common.concurrent.OnDemandTimer;
 import io.tidemark.server.rpc.RpcStatus;
 import java.time.Duration;
 import java.util.Set;

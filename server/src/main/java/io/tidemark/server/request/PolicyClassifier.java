@@ -2,10 +2,10 @@ package io.tidemark.server.request;
 
 import io.grpc.Attributes;
 import io.grpc.Metadata;
-import io.tidemark.api.flow.ClientAccount;
-import io.tidemark.api.flow.ClientOptions;
-import io.tidemark.api.flow.ClientRegistry;
-import io.tidemark.api.flow.Priority;
+import io.tidemark.common.flow.ClientAccount;
+import io.tidemark.common.flow.ClientOptions;
+import io.tidemark.common.flow.ClientRegistry;
+import io.tidemark.common.flow.Priority;
 import io.tidemark.server.rpc.CallAttributes;
 import io.tidemark.server.rpc.CallClassifier;
 import io.tidemark.statemachine.auth.AuthState;

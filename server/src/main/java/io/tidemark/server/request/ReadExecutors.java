@@ -1,7 +1,7 @@
 package io.tidemark.server.request;
 
-import io.tidemark.api.flow.FairExecutor;
-import io.tidemark.api.memory.MemoryBudget;
+import io.tidemark.common.flow.FairExecutor;
+import io.tidemark.common.memory.MemoryBudget;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;

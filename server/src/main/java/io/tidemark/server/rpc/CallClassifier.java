@@ -3,9 +3,9 @@ package io.tidemark.server.rpc;
 import com.google.protobuf.ByteString;
 import io.grpc.Attributes;
 import io.grpc.Metadata;
-import io.tidemark.api.flow.ClientAccount;
-import io.tidemark.api.flow.ClientOptions;
-import io.tidemark.api.flow.Flow;
+import io.tidemark.common.flow.ClientAccount;
+import io.tidemark.common.flow.ClientOptions;
+import io.tidemark.common.flow.Flow;
 import io.tidemark.mvcc.model.KeyRange;
 import java.util.function.Function;
 

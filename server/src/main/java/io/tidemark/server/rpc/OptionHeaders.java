@@ -1,8 +1,8 @@
 package io.tidemark.server.rpc;
 
 import io.grpc.Metadata;
-import io.tidemark.api.flow.ClientOptions;
-import io.tidemark.api.flow.Priority;
+import io.tidemark.common.flow.ClientOptions;
+import io.tidemark.common.flow.Priority;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 

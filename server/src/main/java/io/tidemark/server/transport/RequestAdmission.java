@@ -1,8 +1,8 @@
 package io.tidemark.server.transport;
 
-import io.tidemark.api.flow.ClientAccount.Usage;
-import io.tidemark.api.flow.Flow;
-import io.tidemark.api.flow.Priority;
+import io.tidemark.common.flow.ClientAccount.Usage;
+import io.tidemark.common.flow.Flow;
+import io.tidemark.common.flow.Priority;
 import io.tidemark.server.transport.limits.Budget;
 import io.tidemark.server.transport.limits.StallDetector;
 import java.util.concurrent.Future;

@@ -11,7 +11,7 @@ import io.netty.channel.epoll.EpollServerSocketChannel;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.util.concurrent.DefaultThreadFactory;
-import io.tidemark.api.concurrent.ThreadCounts;
+import io.tidemark.common.concurrent.ThreadCounts;
 import java.util.concurrent.TimeUnit;
 
 /**

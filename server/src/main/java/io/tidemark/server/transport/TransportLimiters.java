@@ -1,6 +1,6 @@
 package io.tidemark.server.transport;
 
-import io.tidemark.api.flow.ClientAccount.Usage;
+import io.tidemark.common.flow.ClientAccount.Usage;
 import io.tidemark.server.transport.limits.AnonymousConnections;
 import io.tidemark.server.transport.limits.Budget;
 import java.util.function.IntSupplier;

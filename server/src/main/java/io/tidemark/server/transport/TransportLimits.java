@@ -1,6 +1,6 @@
 package io.tidemark.server.transport;
 
-import io.tidemark.api.memory.MemoryBudget;
+import io.tidemark.common.memory.MemoryBudget;
 import io.tidemark.raftcore.config.FileDescriptorLimits;
 import io.tidemark.server.transport.limits.Budget;
 import io.tidemark.server.transport.limits.ConnectionLimiter;

@@ -3,8 +3,8 @@ package io.tidemark.server.preflight;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.api.concurrent.ThreadCounts;
-import io.tidemark.api.memory.MemoryBudget;
+import io.tidemark.common.concurrent.ThreadCounts;
+import io.tidemark.common.memory.MemoryBudget;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 

@@ -8,7 +8,7 @@ import io.grpc.ServerCall;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.Status;
 import io.netty.util.concurrent.GlobalEventExecutor;
-import io.tidemark.api.flow.ClientAccount.Usage;
+import io.tidemark.common.flow.ClientAccount.Usage;
 import io.tidemark.server.rpc.CallAttributes;
 import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.rpc.MethodRegistry;

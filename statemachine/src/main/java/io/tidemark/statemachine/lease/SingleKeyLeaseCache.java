@@ -1,7 +1,7 @@
 package io.tidemark.statemachine.lease;
 
 import com.google.protobuf.ByteString;
-import io.tidemark.api.memory.MemoryBudget;
+import io.tidemark.common.memory.MemoryBudget;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

@@ -2,8 +2,8 @@ package io.tidemark.statemachine.policy;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnknownFieldSet;
-import io.tidemark.api.flow.Priority;
 import io.tidemark.api.tidemarkpb.Policy;
+import io.tidemark.common.flow.Priority;
 
 /**
  * The rows of the POLICY table. The key is the field number of the subject (1 byte) followed by the

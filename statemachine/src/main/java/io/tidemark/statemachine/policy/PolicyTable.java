@@ -2,8 +2,8 @@ package io.tidemark.statemachine.policy;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
-import io.tidemark.api.flow.Priority;
 import io.tidemark.api.tidemarkpb.Policy;
+import io.tidemark.common.flow.Priority;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.model.KeyComparator;
 import io.tidemark.mvcc.model.SystemTable;

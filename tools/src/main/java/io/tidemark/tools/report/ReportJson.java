@@ -1,7 +1,7 @@
 package io.tidemark.tools.report;
 
 import com.google.gson.stream.JsonWriter;
-import io.tidemark.api.json.JsonText;
+import io.tidemark.common.json.JsonText;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.math.RoundingMode;

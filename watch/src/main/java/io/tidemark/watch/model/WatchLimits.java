@@ -1,7 +1,7 @@
 package io.tidemark.watch.model;
 
-import io.tidemark.api.concurrent.ThreadCounts;
-import io.tidemark.api.memory.MemoryBudget;
+import io.tidemark.common.concurrent.ThreadCounts;
+import io.tidemark.common.memory.MemoryBudget;
 import java.time.Duration;
 
 /**

@@ -1,7 +1,7 @@
 package io.tidemark.watch.model;
 
-import io.tidemark.api.flow.ClientOptions;
-import io.tidemark.api.flow.Priority;
+import io.tidemark.common.flow.ClientOptions;
+import io.tidemark.common.flow.Priority;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;

@@ -1,6 +1,6 @@
 package io.tidemark.watch.queue;
 
-import io.tidemark.api.flow.ClientAccount;
+import io.tidemark.common.flow.ClientAccount;
 import io.tidemark.watch.model.WatchLimits;
 import io.tidemark.watch.model.WatchMessage;
 import io.tidemark.watch.queue.WatcherQueue.Item;

@@ -1,7 +1,7 @@
 package io.tidemark.watch.queue;
 
-import io.tidemark.api.flow.ClientAccount;
-import io.tidemark.api.flow.ClientAccount.Usage;
+import io.tidemark.common.flow.ClientAccount;
+import io.tidemark.common.flow.ClientAccount.Usage;
 import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Set;

@@ -1,7 +1,7 @@
 package io.tidemark.watch.queue;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.tidemark.api.flow.ClientAccount;
+import io.tidemark.common.flow.ClientAccount;
 import io.tidemark.watch.model.EncodedEvent;
 import io.tidemark.watch.model.WatchLimits;
 import io.tidemark.watch.model.WatchMessage;

@@ -1,6 +1,6 @@
 package io.tidemark.watch.runtime;
 
-import io.tidemark.api.concurrent.DaemonThreads;
+import io.tidemark.common.concurrent.DaemonThreads;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;

@@ -1,6 +1,5 @@
 package io.tidemark.ctl.command.snapshot;
 
-import io.tidemark.api.json.JsonText;
 import io.tidemark.backup.SnapshotRestore;
 import io.tidemark.backup.archive.Archive;
 import io.tidemark.backup.archive.ArchiveListener;
@@ -8,6 +7,7 @@ import io.tidemark.backup.archive.ArchiveRestorer;
 import io.tidemark.backup.archive.ArchiveVerifier;
 import io.tidemark.backup.archive.Catalog;
 import io.tidemark.backup.archive.RestorePoint;
+import io.tidemark.common.json.JsonText;
 import io.tidemark.ctl.cli.CommandException;
 import io.tidemark.ctl.cli.GoFormat;
 import io.tidemark.ctl.cli.TimeArgument;

@@ -1,7 +1,7 @@
 package io.tidemark.raftcore.ratis.election;
 
 import io.tidemark.clusterconfig.types.GoDuration;
-import io.tidemark.raftcore.concurrent.Futures;
+import io.tidemark.common.concurrent.Futures;
 import io.tidemark.raftcore.ratis.replication.DivisionLeadership;
 import io.tidemark.raftcore.ratis.replication.LogAppenderRegistry;
 import io.tidemark.raftcore.ratis.rpc.LocalRequestFactory;

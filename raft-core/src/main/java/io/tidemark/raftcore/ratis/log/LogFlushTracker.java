@@ -1,6 +1,6 @@
 package io.tidemark.raftcore.ratis.log;
 
-import io.tidemark.raftcore.failpoint.Failpoint;
+import io.tidemark.common.failpoint.Failpoint;
 import java.util.concurrent.CompletableFuture;
 
 /**

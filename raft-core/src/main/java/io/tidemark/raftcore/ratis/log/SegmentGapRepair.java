@@ -1,7 +1,7 @@
 package io.tidemark.raftcore.ratis.log;
 
+import io.tidemark.common.io.DurableFiles;
 import io.tidemark.raftcore.ratis.log.SegmentScan.Tail;
-import io.tidemark.raftcore.snapshot.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

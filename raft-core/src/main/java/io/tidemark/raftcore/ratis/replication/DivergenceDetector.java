@@ -1,7 +1,7 @@
 package io.tidemark.raftcore.ratis.replication;
 
 import com.google.protobuf.ByteString;
-import io.tidemark.mvcc.model.AppliedPosition;
+import io.tidemark.common.log.AppliedPosition;
 import io.tidemark.raftcore.ratis.rpc.RaftRpcHeaders;
 import java.util.OptionalLong;
 import java.util.function.Consumer;

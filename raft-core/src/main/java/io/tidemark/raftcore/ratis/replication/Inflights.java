@@ -1,6 +1,6 @@
 package io.tidemark.raftcore.ratis.replication;
 
-import io.tidemark.api.memory.MemoryBudget;
+import io.tidemark.common.memory.MemoryBudget;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import org.apache.ratis.metrics.Timekeeper;

@@ -3,7 +3,7 @@ package io.tidemark.raftcore.ratis.rpc;
 import io.grpc.Codec;
 import io.grpc.CompressorRegistry;
 import io.grpc.stub.AbstractStub;
-import io.tidemark.api.io.FastGzipOutputStream;
+import io.tidemark.common.io.FastGzipOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;

@@ -1,7 +1,7 @@
 package io.tidemark.raftcore.ratis.snapshot;
 
-import io.tidemark.raftcore.failpoint.Failpoint;
-import io.tidemark.raftcore.snapshot.DurableFiles;
+import io.tidemark.common.failpoint.Failpoint;
+import io.tidemark.common.io.DurableFiles;
 import io.tidemark.raftcore.snapshot.SnapshotStorage;
 import java.io.IOException;
 import java.io.InterruptedIOException;

@@ -1,6 +1,6 @@
 package io.tidemark.raftcore.ratis.workaround;
 
-import io.tidemark.raftcore.failpoint.Failpoint;
+import io.tidemark.common.failpoint.Failpoint;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.MappedByteBuffer;

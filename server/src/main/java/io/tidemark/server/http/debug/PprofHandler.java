@@ -1,7 +1,7 @@
 package io.tidemark.server.http.debug;
 
 import com.google.protobuf.ByteString;
-import io.tidemark.api.concurrent.DaemonThreads;
+import io.tidemark.common.concurrent.DaemonThreads;
 import io.tidemark.server.http.HttpRouter;
 import io.tidemark.server.http.ServerHttpRequest;
 import io.tidemark.server.http.ServerHttpResponse;

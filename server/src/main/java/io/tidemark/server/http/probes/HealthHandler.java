@@ -3,7 +3,7 @@ package io.tidemark.server.http.probes;
 import com.codahale.metrics.Counter;
 import com.codahale.metrics.Gauge;
 import com.codahale.metrics.MetricRegistry;
-import io.tidemark.api.json.JsonText;
+import io.tidemark.common.json.JsonText;
 import io.tidemark.raftcore.metrics.LabeledMetric;
 import io.tidemark.server.http.HttpRouter;
 import io.tidemark.server.http.ServerHttpRequest;

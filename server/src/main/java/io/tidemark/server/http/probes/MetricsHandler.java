@@ -2,7 +2,7 @@ package io.tidemark.server.http.probes;
 
 import com.codahale.metrics.MetricRegistry;
 import com.google.protobuf.ByteString;
-import io.tidemark.api.concurrent.DaemonThreads;
+import io.tidemark.common.concurrent.DaemonThreads;
 import io.tidemark.server.http.HttpHandler;
 import io.tidemark.server.http.ServerHttpResponse;
 import io.tidemark.server.metrics.ProcessMetrics;

@@ -1,7 +1,7 @@
 package io.tidemark.server.http.probes;
 
 import com.google.gson.stream.JsonWriter;
-import io.tidemark.api.json.JsonText;
+import io.tidemark.common.json.JsonText;
 import io.tidemark.raftcore.RaftStatus;
 import io.tidemark.server.http.HttpHandler;
 import io.tidemark.server.http.ServerHttpRequest;

@@ -1,7 +1,7 @@
 package io.tidemark.server.http.probes;
 
-import io.tidemark.api.json.JsonText;
 import io.tidemark.clusterconfig.TidemarkVersion;
+import io.tidemark.common.json.JsonText;
 import io.tidemark.server.http.HttpHandler;
 import io.tidemark.server.http.ServerHttpRequest;
 import io.tidemark.server.http.ServerHttpResponse;

@@ -1,7 +1,7 @@
 package io.tidemark.server.service.concurrency;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.tidemark.api.flow.ClientOptions;
+import io.tidemark.common.flow.ClientOptions;
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.watch.WatchStream;
 import io.tidemark.watch.model.EncodedEvent;

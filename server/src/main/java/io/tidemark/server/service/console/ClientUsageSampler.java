@@ -1,10 +1,10 @@
 package io.tidemark.server.service.console;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.tidemark.api.flow.ClientAccount;
-import io.tidemark.api.flow.ClientAccount.Usage;
-import io.tidemark.api.flow.ClientRegistry;
 import io.tidemark.api.tidemarkpb.ClientUsage;
+import io.tidemark.common.flow.ClientAccount;
+import io.tidemark.common.flow.ClientAccount.Usage;
+import io.tidemark.common.flow.ClientRegistry;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;

@@ -2,7 +2,6 @@ package io.tidemark.server.service.maintenance;
 
 import com.codahale.metrics.MetricRegistry;
 import com.google.protobuf.MessageLite;
-import io.tidemark.api.concurrent.DaemonThreads;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.HashKVRequest;
 import io.tidemark.api.etcdserverpb.HashKVResponse;
@@ -10,6 +9,7 @@ import io.tidemark.api.etcdserverpb.HashRequest;
 import io.tidemark.api.etcdserverpb.HashResponse;
 import io.tidemark.api.etcdserverpb.MaintenanceGrpc;
 import io.tidemark.api.etcdserverpb.ResponseHeader;
+import io.tidemark.common.concurrent.DaemonThreads;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.hash.KvHash;
 import io.tidemark.mvcc.hash.KvHashCursor;

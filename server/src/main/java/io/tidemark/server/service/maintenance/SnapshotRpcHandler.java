@@ -2,10 +2,10 @@ package io.tidemark.server.service.maintenance;
 
 import com.codahale.metrics.MetricRegistry;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.tidemark.api.concurrent.DaemonThreads;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.MaintenanceGrpc;
 import io.tidemark.api.etcdserverpb.SnapshotRequest;
+import io.tidemark.common.concurrent.DaemonThreads;
 import io.tidemark.raftcore.apply.LocalStore;
 import io.tidemark.raftcore.metrics.BucketHistogram;
 import io.tidemark.server.request.Authorizer;

@@ -1,6 +1,6 @@
 package io.tidemark.server.service.watch;
 
-import io.tidemark.api.flow.FairQueue;
+import io.tidemark.common.flow.FairQueue;
 import io.tidemark.watch.model.WatchLimits;
 import java.util.ArrayList;
 import java.util.List;

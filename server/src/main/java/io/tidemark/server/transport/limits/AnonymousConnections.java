@@ -2,7 +2,7 @@ package io.tidemark.server.transport.limits;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.netty.channel.Channel;
-import io.tidemark.api.flow.Priority;
+import io.tidemark.common.flow.Priority;
 import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.Set;

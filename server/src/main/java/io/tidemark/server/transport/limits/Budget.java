@@ -1,9 +1,9 @@
 package io.tidemark.server.transport.limits;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.tidemark.api.flow.ClientAccount.Usage;
-import io.tidemark.api.flow.Flow;
-import io.tidemark.api.flow.Priority;
+import io.tidemark.common.flow.ClientAccount.Usage;
+import io.tidemark.common.flow.Flow;
+import io.tidemark.common.flow.Priority;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;

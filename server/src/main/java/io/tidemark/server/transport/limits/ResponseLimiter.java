@@ -1,7 +1,7 @@
 package io.tidemark.server.transport.limits;
 
 import io.grpc.Metadata;
-import io.tidemark.api.flow.Flow;
+import io.tidemark.common.flow.Flow;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;

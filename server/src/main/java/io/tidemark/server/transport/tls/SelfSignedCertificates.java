@@ -1,6 +1,6 @@
 package io.tidemark.server.transport.tls;
 
-import io.tidemark.raftcore.snapshot.DurableFiles;
+import io.tidemark.common.io.DurableFiles;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.math.BigInteger;

@@ -15,7 +15,7 @@ import io.tidemark.api.etcdserverpb.KVGrpc;
 import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.v3lockpb.LockGrpc;
 import io.tidemark.api.v3lockpb.LockRequest;
-import io.tidemark.raftcore.failpoint.FailpointServer;
+import io.tidemark.common.failpoint.FailpointServer;
 import io.tidemark.server.testing.SingleMemberCluster;
 import java.net.URI;
 import java.net.http.HttpClient;

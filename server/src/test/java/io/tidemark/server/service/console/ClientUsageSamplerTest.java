@@ -2,10 +2,10 @@ package io.tidemark.server.service.console;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.tidemark.api.flow.ClientAccount;
-import io.tidemark.api.flow.ClientAccount.Usage;
-import io.tidemark.api.flow.ClientRegistry;
 import io.tidemark.api.tidemarkpb.ClientUsage;
+import io.tidemark.common.flow.ClientAccount;
+import io.tidemark.common.flow.ClientAccount.Usage;
+import io.tidemark.common.flow.ClientRegistry;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;

@@ -5,10 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.netty.channel.embedded.EmbeddedChannel;
-import io.tidemark.api.flow.ClientAccount;
-import io.tidemark.api.flow.ClientAccount.Usage;
-import io.tidemark.api.flow.Flow;
-import io.tidemark.api.flow.Priority;
+import io.tidemark.common.flow.ClientAccount;
+import io.tidemark.common.flow.ClientAccount.Usage;
+import io.tidemark.common.flow.Flow;
+import io.tidemark.common.flow.Priority;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;

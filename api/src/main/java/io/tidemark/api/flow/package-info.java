@@ -1,8 +1,0 @@
-/**
- * Divides the queues and the memory of a member fairly among its clients, and counts what each
- * client uses.
- */
-@NullMarked
-package io.tidemark.api.flow;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,5 @@
+/** Writes files durably, compresses streams and closes resources. */
+@NullMarked
+package io.tidemark.common.io;
+
+import org.jspecify.annotations.NullMarked;

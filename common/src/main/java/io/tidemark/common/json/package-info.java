@@ -1,0 +1,5 @@
+/** Writes JSON. */
+@NullMarked
+package io.tidemark.common.json;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,7 @@
+package io.tidemark.common.log;
+
+/** The term and index of the last Raft entry applied to a store. */
+public record AppliedPosition(long term, long index) {
+  /** The position of a store that has applied no entry. */
+  public static final AppliedPosition INITIAL = new AppliedPosition(0, -1);
+}

@@ -1,0 +1,233 @@
+package io.tidemark.common.memory;
+
+import com.sun.management.HotSpotDiagnosticMXBean;
+import com.sun.management.OperatingSystemMXBean;
+import io.tidemark.common.concurrent.ThreadCounts;
+import java.lang.management.ManagementFactory;
+
+/**
+ * Divides the memory of a member among the heap, the network buffers and the store. {@link Heap}
+ * divides the heap further. All values are in bytes, and are ceilings, not reservations. The table
+ * in {@code docs/operations/sizing.md} lists them for users.
+ *
+ * @param totalBytes the memory that the process may use
+ * @param heap the JVM's heap limit, which the launcher sets to 3/8 of the total
+ * @param networkBytes direct memory for network buffers
+ * @param storeBytes native memory for RocksDB's block cache and memtables
+ */
+public record MemoryBudget(long totalBytes, Heap heap, long networkBytes, long storeBytes) {
+  private static final long MIB = 1 << 20;
+
+  /** The smallest total that has room for all parts. */
+  static final long MIN_TOTAL_BYTES = 256 * MIB;
+
+  /** How many of the largest requests the network buffers need, if that size is raised. */
+  public static final int REQUESTS_IN_NETWORK_BUFFERS = 96;
+
+  private static final long MIN_STORE_BYTES = 16 * MIB;
+
+  /** Ratis's direct buffers for writing the log: one entry of the largest size, and padding. */
+  private static final long LOG_BUFFER_BYTES = 18 * MIB;
+
+  /**
+   * Divides {@code totalBytes}. The store gets what the other parts leave, up to an eighth of the
+   * total plus 64 MiB. The rest remains for the page cache, which holds the store's files in
+   * compressed form.
+   *
+   * @param maxDirectBytes the JVM's limit on direct memory
+   * @param minNetworkBytes the network buffers that a raised request size limit needs, or 0
+   */
+  public static MemoryBudget divide(
+      long totalBytes, Heap heap, long maxDirectBytes, long minNetworkBytes) {
+    long share = (Math.max(totalBytes, MIN_TOTAL_BYTES) - 64 * MIB) / 8;
+    long network = Math.min(maxDirectBytes, Math.max(share, minNetworkBytes));
+    long left = new MemoryBudget(totalBytes, heap, network, 0).unassignedBytes();
+    long store = Math.max(MIN_STORE_BYTES, Math.min(left, totalBytes / 8 + 64 * MIB));
+    return new MemoryBudget(totalBytes, heap, network, store);
+  }
+
+  /**
+   * Returns the budget from which the launcher sized the heap. Without one, returns the memory
+   * limit of the container (cgroup v1 or v2), or else the machine's memory.
+   */
+  public static long availableBytes() {
+    return Long.getLong(
+        "tidemark.memoryBytes",
+        ((OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean())
+            .getTotalMemorySize());
+  }
+
+  /** Returns this JVM's limit on direct memory, which is the heap limit by default. */
+  public static long maxDirectBytes() {
+    String flag =
+        ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class)
+            .getVMOption("MaxDirectMemorySize")
+            .getValue();
+    return flag.equals("0") ? Heap.current().bytes() : Long.parseLong(flag);
+  }
+
+  /** Returns a copy with the given memory for the store. */
+  public MemoryBudget withStoreBytes(long bytes) {
+    return new MemoryBudget(totalBytes, heap, networkBytes, bytes);
+  }
+
+  /**
+   * Returns the allowance for what no limit controls: classes, compiled code, thread stacks, the
+   * GC's tables, the allocator's overhead and the Raft log's write buffer.
+   */
+  public long runtimeBytes() {
+    return 88 * MIB + totalBytes / 32 + LOG_BUFFER_BYTES;
+  }
+
+  /** Returns what remains for the page cache; negative if the parts exceed the total. */
+  public long unassignedBytes() {
+    return totalBytes - heap.bytes() - networkBytes - storeBytes - runtimeBytes();
+  }
+
+  /**
+   * Returns the size of all memtables at which they are flushed. More than 64 MiB gains nothing.
+   */
+  public long memtableBytes() {
+    return Math.min(storeBytes / 3, 64 * MIB);
+  }
+
+  /**
+   * Returns the size of the block cache, which leaves room for memtables that are being flushed.
+   */
+  public long blockCacheBytes() {
+    return storeBytes - memtableBytes() * 3 / 2;
+  }
+
+  /** Returns the network buffers for partially received requests, without their reserve of 25%. */
+  public long inboundBytes() {
+    return networkBytes / 4;
+  }
+
+  /** Returns the network buffers for responses, without their reserve of 25%. */
+  public long responseBytes() {
+    return networkBytes / 4;
+  }
+
+  /** Returns the network buffers for watch responses, without their reserve of 25%. */
+  public long watchResponseBytes() {
+    return networkBytes / 8;
+  }
+
+  /**
+   * Divides the heap. The shares, with their spare capacity, add up to at most 7/8 of it. A cache
+   * has an upper limit too, because it stays full.
+   *
+   * @param bytes the heap limit
+   * @param threads the thread pools, among which some shares are divided
+   */
+  public record Heap(long bytes, ThreadCounts threads) {
+    /** Returns the shares of this JVM's heap. Members in the same JVM each get all of them. */
+    public static Heap current() {
+      return new Heap(Runtime.getRuntime().maxMemory(), ThreadCounts.current());
+    }
+
+    /** Returns the limit for open calls and their headers, without their reserve of 25%. */
+    public long callBytes() {
+      return bytes / 12;
+    }
+
+    /** Returns the limit on the bytes that unfinished TLS handshakes have sent to one port. */
+    public long handshakeBytes() {
+      return bytes / 16;
+    }
+
+    /** Returns the limit for the commands that wait to be proposed. */
+    public long proposalQueueBytes(int maxRequestBytes) {
+      long useful = Math.max(64 * MIB, 16L * maxRequestBytes);
+      return Math.max(3L * maxRequestBytes, Math.min(bytes / 16, useful));
+    }
+
+    /** Returns the size of a Raft log segment. Ratis caches the open one and the previous one. */
+    public long logSegmentBytes() {
+      return Math.min(bytes / 32, 8 * MIB);
+    }
+
+    /** Returns the committed entries that a follower may hold unapplied, in the log's cache. */
+    public long applyBacklogBytes() {
+      return 2 * logSegmentBytes();
+    }
+
+    /** Returns the entries that a leader sends to a follower without an acknowledgement. */
+    public long replicationBytes() {
+      return Math.min(bytes / 64, logSegmentBytes());
+    }
+
+    /** Returns the size of the cache of recently written keys, a power of two. */
+    public long recentWriteBytes() {
+      return Long.highestOneBit(Math.min(bytes / 32, 16 * MIB));
+    }
+
+    /**
+     * Returns the size of an entry's cache of stored values, and of its write batch on the heap.
+     */
+    public long applyBufferBytes() {
+      return Math.min(bytes / 32, 8 * MIB);
+    }
+
+    /** Returns the number of values that may be read together before their sizes are known. */
+    public int multiGetKeys() {
+      return (int) Math.max(2, Math.min(bytes / 16 / (2 * MIB), 16));
+    }
+
+    /** Returns the size of the cache of the keys that are attached to leases. */
+    public long leaseCacheBytes() {
+      return Math.min(bytes / 64, 32 * MIB);
+    }
+
+    /**
+     * Returns the size of each of the two read pools. Each thread gets room for a value of the
+     * default limit.
+     */
+    public int readThreads() {
+      return (int) Math.min(threads.readThreads(), Math.max(2, bytes / 16 / (2 * 2 * MIB)));
+    }
+
+    /** Returns the largest response that each thread of the two read pools may build. */
+    public long readBytes() {
+      return bytes / 16 / (2L * readThreads());
+    }
+
+    /** Returns the largest response that is built on the heap. One is built at a time. */
+    public long largestReadBytes() {
+      return bytes / 8;
+    }
+
+    /**
+     * Returns the limit for all watchers. On a large heap, they also get what the caches and queues
+     * with an upper limit leave.
+     */
+    public long watcherBytes() {
+      return bytes / 8 + Math.max(0, bytes - 2048 * MIB) / 4;
+    }
+
+    /** Returns the size of the ring of recent revisions. More processors fill it faster. */
+    public long watchRingBytes() {
+      return Math.min(bytes / 64, 4 * MIB * Math.max(2, threads.processors()));
+    }
+
+    /** Returns the limit for all watch send queues, which have 50% of spare capacity on top. */
+    public long watchQueueBytes() {
+      return Math.min(bytes * 3 / 64, 256 * MIB);
+    }
+
+    /** Returns the history that a catch-up task scans. Two such tasks run at a time. */
+    public long catchUpBytes() {
+      return Math.min(bytes / 64, 8 * MIB);
+    }
+
+    /** Returns the limit for the revisions that all catch-up tasks load without taking turns. */
+    public long smallRevisionsBytes() {
+      return bytes / 64;
+    }
+
+    /** Returns the largest revision that a watch loads whole. One is loaded at a time. */
+    public long largestRevisionBytes() {
+      return bytes / 8;
+    }
+  }
+}

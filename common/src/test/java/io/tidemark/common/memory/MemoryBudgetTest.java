@@ -1,0 +1,92 @@
+package io.tidemark.common.memory;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.common.concurrent.ThreadCounts;
+import io.tidemark.common.memory.MemoryBudget.Heap;
+import java.util.stream.Collectors;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class MemoryBudgetTest {
+  private static final long MIB = 1 << 20;
+  private static final int MAX_REQUEST_BYTES = 1_572_864;
+
+  @Test
+  void thePartsAddUpForEverySize() {
+    for (long total = MemoryBudget.MIN_TOTAL_BYTES; total < 1L << 40; total += total / 37) {
+      for (int processors : new int[] {1, 2, 7, 32, 256}) {
+        MemoryBudget budget = ofLauncher(total, processors);
+        assertTrue(budget.unassignedBytes() >= 0, budget::toString);
+        assertTrue(budget.blockCacheBytes() >= budget.memtableBytes(), budget::toString);
+
+        // The metrics listeners get another sixteenth of the calls, and an eighth of the buffers.
+        long clients = budget.inboundBytes() * 5 / 4 + budget.responseBytes() * 5 / 4;
+        long network = clients * 9 / 8 + budget.watchResponseBytes() * 5 / 4;
+        assertTrue(network <= budget.networkBytes() * 9 / 10, budget::toString);
+
+        Heap heap = budget.heap();
+        assertTrue(heap.readBytes() >= MAX_REQUEST_BYTES, budget::toString);
+        long shares =
+            heap.callBytes() * 5 / 4 * 17 / 16
+                + heap.proposalQueueBytes(MAX_REQUEST_BYTES)
+                + heap.logSegmentBytes() * 5 / 2
+                + heap.recentWriteBytes() * 9 / 8
+                + heap.leaseCacheBytes()
+                + heap.readBytes() * 2 * heap.readThreads()
+                + heap.largestReadBytes()
+                + heap.watcherBytes()
+                + heap.watchRingBytes()
+                + heap.watchQueueBytes() * 3 / 2
+                + heap.catchUpBytes() * 2
+                + heap.smallRevisionsBytes()
+                + heap.largestRevisionBytes();
+        assertTrue(shares <= heap.bytes() * 7 / 8, budget::toString);
+      }
+    }
+  }
+
+  /** The main rows of the table in {@code docs/operations/sizing.md}, in MiB. */
+  @ParameterizedTest
+  @CsvSource({
+    "256,   96 24 11 7 114 12",
+    "512,   192 56 64 42 122 24",
+    "2048,  768 248 224 64 170 96",
+    "16384, 6144 2040 2016 64 618 768"
+  })
+  void dividesAsDocumented(long totalMib, String expected) {
+    MemoryBudget budget = ofLauncher(totalMib * MIB, 2);
+    assertEquals(
+        expected,
+        LongStream.of(
+                budget.heap().bytes(),
+                budget.networkBytes(),
+                budget.blockCacheBytes(),
+                budget.memtableBytes(),
+                budget.runtimeBytes(),
+                budget.heap().largestReadBytes())
+            .mapToObj(bytes -> Long.toString(bytes / MIB))
+            .collect(Collectors.joining(" ")));
+  }
+
+  @Test
+  void theStoreYieldsToALargerHeapAndToLargerNetworkBuffers() {
+    Heap heap = new Heap(1024 * MIB, new ThreadCounts(2));
+    MemoryBudget budget = MemoryBudget.divide(2048 * MIB, heap, heap.bytes(), 768 * MIB);
+    assertEquals(new MemoryBudget(2048 * MIB, heap, 768 * MIB, 86 * MIB), budget);
+    assertEquals(0, budget.unassignedBytes());
+  }
+
+  @Test
+  void networkBuffersStayWithinTheLimitOfTheJvm() {
+    assertEquals(MIB, MemoryBudget.divide(1L << 34, Heap.current(), MIB, 2 * MIB).networkBytes());
+  }
+
+  private static MemoryBudget ofLauncher(long totalBytes, int processors) {
+    Heap heap = new Heap(totalBytes * 3 / 8, new ThreadCounts(processors));
+    return MemoryBudget.divide(totalBytes, heap, heap.bytes(), 0);
+  }
+}

@@ -1,7 +1,0 @@
-package io.tidemark.mvcc.model;
-
-/** The term and index of the last Raft entry applied to a store. */
-public record AppliedPosition(long term, long index) {
-  /** The position of a store that has applied no entry. */
-  public static final AppliedPosition INITIAL = new AppliedPosition(0, -1);
-}
