@@ -39,6 +39,7 @@
     <module>statemachine</module>
     <module>raft-core/ratis</module>
     <module>raft-core</module>
+    <module>member</module>
     <module>backup</module>
     <module>backup/s3</module>
     <module>server</module>
@@ -397,6 +398,11 @@
       <dependency>
         <groupId>io.tidemark</groupId>
         <artifactId>tidemark-raft-core</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.tidemark</groupId>
+        <artifactId>tidemark-member</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

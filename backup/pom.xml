@@ -35,7 +35,7 @@
     </dependency>
     <dependency>
       <groupId>io.tidemark</groupId>
-      <artifactId>tidemark-raft-core</artifactId>
+      <artifactId>tidemark-member</artifactId>
     </dependency>
     <dependency>
       <groupId>com.google.crypto.tink</groupId>

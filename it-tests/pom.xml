@@ -128,6 +128,10 @@
         </dependency>
         <dependency>
           <groupId>io.tidemark</groupId>
+          <artifactId>tidemark-member</artifactId>
+        </dependency>
+        <dependency>
+          <groupId>io.tidemark</groupId>
           <artifactId>tidemark-backup</artifactId>
         </dependency>
         <dependency>

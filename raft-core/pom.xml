@@ -10,7 +10,7 @@
   </parent>
   <artifactId>tidemark-raft-core</artifactId>
   <name>Tidemark Raft core</name>
-  <description>Raft replication on Apache Ratis: proposals, ReadIndex, leases, snapshots and membership.</description>
+  <description>A replicated log on Apache Ratis: proposals, ReadIndex, configuration changes, snapshots and the peer transport.</description>
 
   <properties>
     <test.forks>4</test.forks>
@@ -23,11 +23,7 @@
     </dependency>
     <dependency>
       <groupId>io.tidemark</groupId>
-      <artifactId>tidemark-statemachine</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.tidemark</groupId>
-      <artifactId>tidemark-watch</artifactId>
+      <artifactId>tidemark-api</artifactId>
     </dependency>
     <dependency>
       <groupId>io.tidemark</groupId>

@@ -23,7 +23,7 @@
     </dependency>
     <dependency>
       <groupId>io.tidemark</groupId>
-      <artifactId>tidemark-raft-core</artifactId>
+      <artifactId>tidemark-member</artifactId>
     </dependency>
     <dependency>
       <groupId>io.tidemark</groupId>

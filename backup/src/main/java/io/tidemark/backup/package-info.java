@@ -3,7 +3,7 @@
  * directory of a new cluster's member from such a file.
  *
  * <p>This package maps etcd's buckets to the store's tables using only the public API of {@code
- * mvcc}; {@code raft-core} lays out the data directory. Used by {@code server} and {@code ctl}. It
+ * mvcc}; {@code member} lays out the data directory. Used by {@code server} and {@code ctl}. It
  * starts no threads; all operations block on disk I/O.
  */
 @NullMarked

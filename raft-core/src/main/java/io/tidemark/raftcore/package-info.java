@@ -1,7 +1,7 @@
 /**
- * One member of a Raft cluster: {@code RaftMember} and its wiring of the components in the
- * subpackages. This is the only module that may import {@code org.apache.ratis}, whose state
- * machine updater thread is the apply thread.
+ * A replicated log, which knows bytes, indexes and member IDs. This package declares what the log
+ * needs from its application; {@code node.ReplicatedLog} is the entry point. This is the only
+ * module that may import {@code org.apache.ratis}.
  */
 @NullMarked
 package io.tidemark.raftcore;

@@ -7,7 +7,7 @@ import io.tidemark.backup.archive.ContinuousBackup;
 import io.tidemark.clusterconfig.MemberConfig;
 import io.tidemark.clusterconfig.model.BackupConfig;
 import io.tidemark.common.io.ResourceCloser;
-import io.tidemark.raftcore.RaftMember;
+import io.tidemark.member.RaftMember;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.function.Supplier;

@@ -1,8 +1,8 @@
 package io.tidemark.server;
 
 import io.tidemark.clusterconfig.types.HostPort;
-import io.tidemark.raftcore.FatalErrorHandler;
-import io.tidemark.raftcore.config.MemberEnvironment;
+import io.tidemark.member.FatalErrorHandler;
+import io.tidemark.member.config.MemberEnvironment;
 import io.tidemark.raftcore.config.PeerAddressMapper;
 import java.util.function.LongSupplier;
 import java.util.function.UnaryOperator;

@@ -2,8 +2,8 @@ package io.tidemark.server;
 
 import io.tidemark.clusterconfig.TidemarkVersion;
 import io.tidemark.clusterconfig.types.MemberIds;
-import io.tidemark.raftcore.RaftMember;
-import io.tidemark.raftcore.RaftStatus;
+import io.tidemark.member.RaftMember;
+import io.tidemark.member.status.RaftStatus;
 import io.tidemark.server.metrics.Scrape;
 import io.tidemark.statemachine.feature.SupportedLevels;
 import io.tidemark.watch.model.WatchStats;

@@ -1,6 +1,6 @@
 package io.tidemark.server;
 
-import io.tidemark.raftcore.FatalErrorHandler;
+import io.tidemark.member.FatalErrorHandler;
 import java.util.concurrent.CompletableFuture;
 
 /**

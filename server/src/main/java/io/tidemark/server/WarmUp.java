@@ -11,7 +11,7 @@ import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.KVGrpc;
 import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.clusterconfig.types.GoDuration;
-import io.tidemark.raftcore.RaftMember;
+import io.tidemark.member.RaftMember;
 import io.tidemark.server.http.HttpRouter;
 import io.tidemark.server.rpc.CallFilter;
 import io.tidemark.server.rpc.CallTracer;

@@ -18,7 +18,7 @@ import io.tidemark.api.etcdserverpb.RangeResponse;
 import io.tidemark.clusterconfig.ConfigResult;
 import io.tidemark.clusterconfig.MemberConfig;
 import io.tidemark.clusterconfig.MemberConfigReader;
-import io.tidemark.raftcore.bootstrap.ClusterBootstrap;
+import io.tidemark.member.bootstrap.ClusterBootstrap;
 import io.tidemark.server.discovery.Discovery;
 import io.tidemark.server.testing.SingleMemberCluster;
 import io.tidemark.server.testing.TestPortAllocator;

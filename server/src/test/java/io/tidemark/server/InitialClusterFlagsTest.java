@@ -15,7 +15,7 @@ import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.etcdserverpb.ResponseHeader;
 import io.tidemark.clusterconfig.MemberConfig;
 import io.tidemark.clusterconfig.types.MemberIds;
-import io.tidemark.raftcore.bootstrap.ClusterBootstrap;
+import io.tidemark.member.bootstrap.ClusterBootstrap;
 import io.tidemark.server.testing.SingleMemberCluster;
 import java.io.IOException;
 import java.net.URI;

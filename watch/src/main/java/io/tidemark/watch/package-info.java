@@ -1,9 +1,9 @@
 /**
  * Delivers the events of the MVCC store to watchers; the counterpart of etcd's {@code
  * watchableStore}. The entry points are {@link io.tidemark.watch.WatchableStore}, which {@code
- * raft-core} feeds with new revisions, and {@link io.tidemark.watch.WatchStream}, which {@code
- * server} polls for responses. The module depends on {@code mvcc} and on the {@code mvccpb}
- * messages. It must not depend on gRPC, Raft or the state machine.
+ * member} feeds with new revisions, and {@link io.tidemark.watch.WatchStream}, which {@code server}
+ * polls for responses. The module depends on {@code mvcc} and on the {@code mvccpb} messages. It
+ * must not depend on gRPC, Raft or the state machine.
  *
  * <p>An active watcher is in one of three states. A <em>synced</em> watcher receives new revisions
  * as they are dispatched. An <em>unsynced</em> watcher is behind and is catching up from the

@@ -2,7 +2,7 @@ package io.tidemark.backup.archive;
 
 import io.tidemark.backup.SnapshotRestore;
 import io.tidemark.clusterconfig.model.RestoreConfig;
-import io.tidemark.raftcore.config.RaftMemberConfig;
+import io.tidemark.member.config.RaftMemberConfig;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.slf4j.Logger;

@@ -64,7 +64,7 @@ final class CodingRulesTest {
   static final ArchRule THREADS_COME_FROM_ONE_FACTORY =
       noClasses()
           .that()
-          .resideInAnyPackage("io.tidemark.[mvcc|watch|statemachine|raftcore|server]..")
+          .resideInAnyPackage("io.tidemark.[mvcc|watch|statemachine|raftcore|member|server]..")
           .and()
           .doNotHaveFullyQualifiedName("io.tidemark.server.Main")
           .and()
@@ -115,7 +115,7 @@ final class CodingRulesTest {
   static final ArchRule RATIS_INTERNALS_ARE_REACHED_ONLY_BY_WORKAROUNDS =
       noClasses()
           .that()
-          .resideInAPackage("io.tidemark.raftcore..")
+          .resideInAPackage("io.tidemark.[raftcore|member]..")
           .and()
           .resideOutsideOfPackage("io.tidemark.raftcore.ratis.workaround")
           .should()

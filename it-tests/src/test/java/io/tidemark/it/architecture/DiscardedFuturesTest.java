@@ -30,7 +30,7 @@ final class DiscardedFuturesTest {
   @Test
   void noCallbackLosesItsException() throws IOException {
     List<String> found = new ArrayList<>();
-    for (String module : List.of("mvcc", "watch", "raft-core", "server")) {
+    for (String module : List.of("mvcc", "watch", "common", "raft-core", "member", "server")) {
       try (Stream<Path> tree =
           Files.walk(Product.repositoryRoot().resolve(module + "/src/main/java"))) {
         for (Path file : tree.filter(Files::isRegularFile).toList()) {

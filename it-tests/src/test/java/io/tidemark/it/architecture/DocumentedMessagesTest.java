@@ -26,6 +26,7 @@ final class DocumentedMessagesTest {
           "cluster-config",
           "common",
           "ctl",
+          "member",
           "mvcc",
           "raft-core",
           "server",

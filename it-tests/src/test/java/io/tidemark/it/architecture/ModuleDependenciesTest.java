@@ -4,6 +4,7 @@ import static com.tngtech.archunit.base.DescribedPredicate.not;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.simpleName;
+import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.nameMatching;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 
@@ -34,13 +35,38 @@ final class ModuleDependenciesTest {
   static final ArchRule STATE_MACHINE_DEPENDENCIES =
       dependsOnlyOn("statemachine", "mvcc", "api", "common");
 
+  /** The replicated log knows no key, lease, watch or user. */
   @ArchTest
   static final ArchRule RAFT_CORE_DEPENDENCIES =
-      dependsOnlyOn("raftcore", "statemachine", "watch", "clusterconfig", "mvcc", "api", "common");
+      dependsOnlyOn(
+          "raftcore",
+          "clusterconfig.tls",
+          "clusterconfig.types",
+          "clusterconfig.model",
+          "api.peerpb",
+          "common");
+
+  @ArchTest
+  static final ArchRule RAFT_CORE_USES_ONLY_THE_MESSAGES_OF_THE_LOG =
+      noClasses()
+          .that(resideInAPackage("io.tidemark.raftcore.."))
+          .should()
+          .dependOnClassesThat(
+              resideInAPackage("io.tidemark.api..")
+                  .and(
+                      not(
+                          nameMatching(
+                              ".*\\.peerpb\\.(Forward|ReadIndex|Reverse)(Request|Response).*"))));
+
+  @ArchTest
+  static final ArchRule MEMBER_DEPENDENCIES =
+      dependsOnlyOn(
+          "member", "raftcore", "statemachine", "watch", "clusterconfig", "mvcc", "api", "common");
 
   @ArchTest
   static final ArchRule BACKUP_DEPENDENCIES =
-      dependsOnlyOn("backup", "raftcore", "statemachine", "clusterconfig", "mvcc", "api", "common");
+      dependsOnlyOn(
+          "backup", "member", "raftcore", "statemachine", "clusterconfig", "mvcc", "api", "common");
 
   @ArchTest
   static final ArchRule BACKUP_S3_DEPENDENCIES = dependsOnlyOn("backups3", "backup.storage");
@@ -50,6 +76,7 @@ final class ModuleDependenciesTest {
       dependsOnlyOn(
           "server",
           "backup",
+          "member",
           "raftcore",
           "statemachine",
           "watch",
@@ -114,9 +141,9 @@ final class ModuleDependenciesTest {
           .allowEmptyShould(true);
 
   @ArchTest
-  static final ArchRule ONLY_RAFT_CORE_AND_SERVER_USE_DROPWIZARD =
+  static final ArchRule ONLY_THE_UPPER_LAYERS_USE_DROPWIZARD =
       noClasses()
-          .that(not(resideInAnyPackage("io.tidemark.raftcore..", "io.tidemark.server..")))
+          .that(not(resideInAnyPackage("io.tidemark.[raftcore|member|server]..")))
           .should()
           .dependOnClassesThat(resideInAPackage("com.codahale.."))
           .because("lower-level modules must expose metrics through plain counters or listeners")

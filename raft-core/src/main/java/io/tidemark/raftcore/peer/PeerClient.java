@@ -2,6 +2,7 @@ package io.tidemark.raftcore.peer;
 
 import com.google.common.base.Throwables;
 import com.google.protobuf.ByteString;
+import com.google.protobuf.Empty;
 import com.google.protobuf.Message;
 import io.grpc.Attributes;
 import io.grpc.CallOptions;
@@ -16,36 +17,21 @@ import io.grpc.Status;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.StreamObserver;
 import io.netty.channel.ConnectTimeoutException;
-import io.tidemark.api.errors.EtcdError;
-import io.tidemark.api.peerpb.DescribeClusterRequest;
-import io.tidemark.api.peerpb.DescribeClusterResponse;
 import io.tidemark.api.peerpb.ForwardRequest;
-import io.tidemark.api.peerpb.JoinRequest;
-import io.tidemark.api.peerpb.JoinResponse;
-import io.tidemark.api.peerpb.LeaseRenewRequest;
-import io.tidemark.api.peerpb.PeerHashKvRequest;
-import io.tidemark.api.peerpb.PeerHashKvResponse;
-import io.tidemark.api.peerpb.PeerStatusRequest;
 import io.tidemark.api.peerpb.ReadIndexRequest;
-import io.tidemark.api.peerpb.ValidateMemberChangeRequest;
-import io.tidemark.api.tidemarkpb.MemberStatus;
 import io.tidemark.raftcore.metrics.PeerMetrics;
 import java.io.FileNotFoundException;
 import java.net.ConnectException;
-import java.util.Arrays;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
-import java.util.stream.IntStream;
 
 /**
- * The client side of {@code peer.proto}, with one lazily opened channel per peer. Requests to the
+ * The client of the unary peer RPCs, with one lazily opened channel per peer. Requests to the
  * leader use the streams in {@link ReverseStreamRegistry} if the leader has opened them.
  * Thread-safe. Unless stated otherwise, no method blocks, and a returned future fails if the RPC
  * fails.
@@ -73,14 +59,18 @@ public final class PeerClient implements AutoCloseable {
    * @param channelFactory creates the channel for a peer ID
    */
   public PeerClient(
-      UUID group,
+      PeerRpcMethods methods,
       Function<String, ManagedChannel> channelFactory,
       ReverseStreamRegistry reverseStreams,
       PeerMetrics metrics) {
-    this.methods = new PeerRpcMethods(group);
+    this.methods = methods;
     this.channelFactory = channelFactory;
     this.reverseStreams = reverseStreams;
     this.metrics = metrics;
+  }
+
+  public PeerRpcMethods methods() {
+    return methods;
   }
 
   /** Forwards a proposal to the presumed leader. The future never completes exceptionally. */
@@ -106,74 +96,41 @@ public final class PeerClient implements AutoCloseable {
     return callLeader(peerId, methods.readIndex, request, timeoutNanos, new SendTracer())
         .thenApply(
             response -> {
-              checkLeader(peerId, response.hasIndex());
+              if (!response.hasIndex()) {
+                throw Status.FAILED_PRECONDITION
+                    .withDescription(peerId + " is not the leader")
+                    .asRuntimeException();
+              }
               return response.getIndex();
             });
   }
 
-  /**
-   * Sends a lease renewal request. The result has one TTL per lease, or is empty if the peer could
-   * not renew them.
-   */
-  public CompletableFuture<long[]> keepAlive(String peerId, long[] ids, long timeoutNanos) {
-    LeaseRenewRequest.Builder request = LeaseRenewRequest.newBuilder();
-    Arrays.stream(ids).forEach(request::addIds);
-    return callLeader(peerId, methods.leaseRenew, request.build(), timeoutNanos, new SendTracer())
-        .thenApply(
-            response ->
-                IntStream.range(0, response.getTtlsCount()).mapToLong(response::getTtls).toArray());
+  /** Calls one of the {@link PeerServices#leaderMethods}, over a reverse stream if there is one. */
+  public <Q extends Message, R extends Message> CompletableFuture<R> callLeader(
+      String peerId, MethodDescriptor<Q, R> method, Q request, long timeoutNanos) {
+    return callLeader(peerId, method, request, timeoutNanos, new SendTracer());
   }
 
-  /**
-   * Has the leader validate a membership change. The future holds the rejection, if any, and fails
-   * if the peer is not the leader.
-   */
-  public CompletableFuture<Optional<EtcdError>> validateMemberChange(
-      String peerId, ByteString entry, long timeoutNanos) {
-    ValidateMemberChangeRequest request =
-        ValidateMemberChangeRequest.newBuilder().setEntry(entry).build();
-    return callLeader(peerId, methods.validateMemberChange, request, timeoutNanos, new SendTracer())
-        .thenApply(
-            response -> {
-              checkLeader(peerId, response.hasErrorId());
-              int id = response.getErrorId();
-              return id == 0 ? Optional.empty() : Optional.of(EtcdError.byId(id));
-            });
+  /** Calls a method over this member's own connection to a peer. */
+  public <Q extends Message, R extends Message> CompletableFuture<R> call(
+      String peerId, MethodDescriptor<Q, R> method, Q request, long timeoutNanos) {
+    return call(peerId, method, request, timeoutNanos, new SendTracer());
   }
 
-  /** Requests a peer's KV hash. */
-  public CompletableFuture<PeerHashKvResponse> hashKv(
-      String peerId, PeerHashKvRequest request, long timeoutNanos) {
-    return call(peerId, methods.hashKv, request, timeoutNanos, new SendTracer());
-  }
-
-  /** Requests a peer's status and statistics. */
-  public CompletableFuture<MemberStatus> memberStats(String peerId, long timeoutNanos) {
-    PeerStatusRequest request = PeerStatusRequest.getDefaultInstance();
-    return call(peerId, methods.status, request, timeoutNanos, new SendTracer());
-  }
-
-  /** Requests a peer's view of the cluster. */
-  public CompletableFuture<DescribeClusterResponse> describe(
-      String peerId, DescribeClusterRequest request, long timeoutNanos) {
-    return call(peerId, PeerRpcMethods.DESCRIBE_CLUSTER, request, timeoutNanos, new SendTracer());
-  }
-
-  /** Requests the view of the cluster from a peer whose ID is not known yet. */
-  public static CompletableFuture<DescribeClusterResponse> describe(
-      Channel channel, DescribeClusterRequest request, long timeoutNanos) {
-    return unaryCall(
-        channel.newCall(PeerRpcMethods.DESCRIBE_CLUSTER, callOptions(timeoutNanos)), request);
+  /** Calls a method over a given channel. */
+  public static <Q, R> CompletableFuture<R> call(
+      Channel channel, MethodDescriptor<Q, R> method, Q request, long timeoutNanos) {
+    return unaryCall(channel.newCall(method, callOptions(timeoutNanos)), request);
   }
 
   /**
    * Returns whether nothing listens at the address of a new channel, and closes the channel.
    * Blocks.
    */
-  public static boolean isRefused(ManagedChannel channel, long timeoutNanos)
+  public static boolean isRefused(ManagedChannel channel, PeerRpcMethods methods, long timeoutNanos)
       throws InterruptedException {
     try {
-      describe(channel, DescribeClusterRequest.getDefaultInstance(), timeoutNanos).get();
+      call(channel, methods.ping, Empty.getDefaultInstance(), timeoutNanos).get();
       return false;
     } catch (ExecutionException e) {
       // Netty reports a missing Unix domain socket as a missing file.
@@ -195,16 +152,8 @@ public final class PeerClient implements AutoCloseable {
     if (channel.getState(false) != ConnectivityState.READY) {
       channel.resetConnectBackoff();
       CallOptions options = callOptions(timeoutNanos).withWaitForReady();
-      var unused =
-          unaryCall(
-              channel.newCall(methods.leaseRenew, options), LeaseRenewRequest.getDefaultInstance());
+      var unused = unaryCall(channel.newCall(methods.ping, options), Empty.getDefaultInstance());
     }
-  }
-
-  /** Asks a peer to add this member to its cluster. */
-  public static CompletableFuture<JoinResponse> join(
-      Channel channel, JoinRequest request, long timeoutNanos) {
-    return unaryCall(channel.newCall(PeerRpcMethods.JOIN, callOptions(timeoutNanos)), request);
   }
 
   /**
@@ -283,7 +232,7 @@ public final class PeerClient implements AutoCloseable {
   }
 
   /** Starts a unary call and returns its response as a future. */
-  static <Q, R> CompletableFuture<R> unaryCall(ClientCall<Q, R> call, Q request) {
+  private static <Q, R> CompletableFuture<R> unaryCall(ClientCall<Q, R> call, Q request) {
     CompletableFuture<R> future = new CompletableFuture<>();
     ClientCalls.asyncUnaryCall(
         call,
@@ -322,14 +271,6 @@ public final class PeerClient implements AutoCloseable {
             peer.recordSendFailure();
           }
         });
-  }
-
-  private static void checkLeader(String peerId, boolean hasResult) {
-    if (!hasResult) {
-      throw Status.FAILED_PRECONDITION
-          .withDescription(peerId + " is not the leader")
-          .asRuntimeException();
-    }
   }
 
   private static boolean isUnimplemented(Throwable failure) {

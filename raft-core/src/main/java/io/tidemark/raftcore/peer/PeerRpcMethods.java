@@ -1,27 +1,15 @@
 package io.tidemark.raftcore.peer;
 
+import com.google.protobuf.Empty;
 import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
 import io.grpc.MethodDescriptor;
-import io.tidemark.api.peerpb.DescribeClusterRequest;
-import io.tidemark.api.peerpb.DescribeClusterResponse;
 import io.tidemark.api.peerpb.ForwardRequest;
 import io.tidemark.api.peerpb.ForwardResponse;
-import io.tidemark.api.peerpb.JoinRequest;
-import io.tidemark.api.peerpb.JoinResponse;
-import io.tidemark.api.peerpb.LeaseRenewRequest;
-import io.tidemark.api.peerpb.LeaseRenewResponse;
-import io.tidemark.api.peerpb.PeerHashKvRequest;
-import io.tidemark.api.peerpb.PeerHashKvResponse;
-import io.tidemark.api.peerpb.PeerStatusRequest;
 import io.tidemark.api.peerpb.ReadIndexRequest;
 import io.tidemark.api.peerpb.ReadIndexResponse;
 import io.tidemark.api.peerpb.ReverseRequest;
 import io.tidemark.api.peerpb.ReverseResponse;
-import io.tidemark.api.peerpb.ValidateMemberChangeRequest;
-import io.tidemark.api.peerpb.ValidateMemberChangeResponse;
-import io.tidemark.api.tidemarkpb.MemberStatus;
-import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
 
@@ -29,61 +17,35 @@ import java.util.UUID;
  * The methods of {@code peer.proto} for one Raft group. The generated gRPC stubs cannot be used,
  * because the service names contain the group.
  */
-final class PeerRpcMethods {
-  static final String FORWARD = "Forward";
-  static final String READ_INDEX = "ReadIndex";
+public final class PeerRpcMethods {
+  private static final String FORWARD = "Forward";
+  private static final String READ_INDEX = "ReadIndex";
 
-  static final String DISCOVERY_SERVICE = "tidemark.peer.v1.Discovery";
-  static final MethodDescriptor<DescribeClusterRequest, DescribeClusterResponse> DESCRIBE_CLUSTER =
-      unary(
-          DISCOVERY_SERVICE,
-          "DescribeCluster",
-          DescribeClusterRequest.parser(),
-          DescribeClusterResponse.parser());
-
-  static final MethodDescriptor<JoinRequest, JoinResponse> JOIN =
-      unary(DISCOVERY_SERVICE, "Join", JoinRequest.parser(), JoinResponse.parser());
-
-  final String service;
+  public final String service;
+  public final MethodDescriptor<ForwardRequest, ForwardResponse> forward;
+  public final MethodDescriptor<ReadIndexRequest, ReadIndexResponse> readIndex;
+  public final MethodDescriptor<Empty, Empty> ping;
   final String reverseService;
-  final MethodDescriptor<ForwardRequest, ForwardResponse> forward;
-  final MethodDescriptor<ReadIndexRequest, ReadIndexResponse> readIndex;
-  final MethodDescriptor<LeaseRenewRequest, LeaseRenewResponse> leaseRenew;
-  final MethodDescriptor<ValidateMemberChangeRequest, ValidateMemberChangeResponse>
-      validateMemberChange;
-  final MethodDescriptor<PeerHashKvRequest, PeerHashKvResponse> hashKv;
-  final MethodDescriptor<PeerStatusRequest, MemberStatus> status;
 
-  PeerRpcMethods(UUID group) {
+  public PeerRpcMethods(UUID group) {
     service = "tidemark.peer.v1.Peer." + group;
     reverseService = "tidemark.peer.v1.ReversePeer." + group;
-    forward = unary(service, FORWARD, ForwardRequest.parser(), ForwardResponse.parser());
-    readIndex = unary(service, READ_INDEX, ReadIndexRequest.parser(), ReadIndexResponse.parser());
-    leaseRenew =
-        unary(service, "LeaseRenew", LeaseRenewRequest.parser(), LeaseRenewResponse.parser());
-    validateMemberChange =
-        unary(
-            service,
-            "ValidateMemberChange",
-            ValidateMemberChangeRequest.parser(),
-            ValidateMemberChangeResponse.parser());
-    hashKv = unary(service, "HashKv", PeerHashKvRequest.parser(), PeerHashKvResponse.parser());
-    status = unary(service, "Status", PeerStatusRequest.parser(), MemberStatus.parser());
+    forward = unary(FORWARD, ForwardRequest.parser(), ForwardResponse.parser());
+    readIndex = unary(READ_INDEX, ReadIndexRequest.parser(), ReadIndexResponse.parser());
+    ping = unary("Ping", Empty.parser(), Empty.parser());
+  }
+
+  /** Returns whether writes or reads wait for a method. Its handler never blocks. */
+  public static boolean isOnCriticalPath(MethodDescriptor<?, ?> method) {
+    return FORWARD.equals(method.getBareMethodName())
+        || READ_INDEX.equals(method.getBareMethodName());
   }
 
   /**
-   * Returns the methods that followers call on the leader, either as unary RPCs or over a stream
-   * that the leader opened.
+   * Returns the streaming form of a method that followers call on the leader, with the roles
+   * reversed: the gRPC server sends the requests and the client responds.
    */
-  List<MethodDescriptor<?, ?>> leaderMethods() {
-    return List.of(forward, readIndex, leaseRenew, validateMemberChange);
-  }
-
-  /**
-   * Returns the streaming form of one of the {@link #leaderMethods}, with the roles reversed: the
-   * gRPC server sends the requests and the client responds.
-   */
-  MethodDescriptor<ReverseResponse, ReverseRequest> reverse(MethodDescriptor<?, ?> method) {
+  public MethodDescriptor<ReverseResponse, ReverseRequest> reverse(MethodDescriptor<?, ?> method) {
     String name = Objects.requireNonNull(method.getBareMethodName());
     return unary(reverseService, name, ReverseResponse.parser(), ReverseRequest.parser())
         .toBuilder()
@@ -91,7 +53,14 @@ final class PeerRpcMethods {
         .build();
   }
 
-  private static <Q extends Message, R extends Message> MethodDescriptor<Q, R> unary(
+  /** Returns a method of this group's {@code Peer} service. */
+  public <Q extends Message, R extends Message> MethodDescriptor<Q, R> unary(
+      String method, Parser<Q> request, Parser<R> response) {
+    return unary(service, method, request, response);
+  }
+
+  /** Returns a method of any service on the peer port. */
+  public static <Q extends Message, R extends Message> MethodDescriptor<Q, R> unary(
       String service, String method, Parser<Q> request, Parser<R> response) {
     return MethodDescriptor.newBuilder(
             new ProtoMarshaller<>(request), new ProtoMarshaller<>(response))

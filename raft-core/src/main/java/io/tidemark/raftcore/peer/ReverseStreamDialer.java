@@ -9,12 +9,11 @@ import io.grpc.Status;
 import io.tidemark.api.peerpb.ReverseRequest;
 import io.tidemark.api.peerpb.ReverseResponse;
 import io.tidemark.common.concurrent.Futures;
-import io.tidemark.raftcore.peer.PeerService.BoundMethod;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.UUID;
+import java.util.concurrent.CopyOnWriteArrayList;
 
 /**
  * Opens reverse streams to every other member: streams on which that member sends the requests and
@@ -28,22 +27,26 @@ public final class ReverseStreamDialer {
   private final PeerRpcMethods methods;
   private final String self;
   private final PeerClient peerClient;
-  private final List<BoundMethod<?, ?>> leaderMethods;
+  private final List<PeerHandler<?, ?>> leaderMethods = new CopyOnWriteArrayList<>();
   private final Map<Key, Stream> streams = new HashMap<>();
   private boolean pingDue;
 
-  private record Key(String peerId, BoundMethod<?, ?> method) {}
+  private record Key(String peerId, PeerHandler<?, ?> method) {}
 
   /**
    * Creates a dialer with no streams.
    *
    * @param self this member's peer ID
    */
-  public ReverseStreamDialer(UUID group, String self, PeerClient peerClient, PeerHandler handler) {
-    this.methods = new PeerRpcMethods(group);
+  public ReverseStreamDialer(PeerRpcMethods methods, String self, PeerClient peerClient) {
+    this.methods = methods;
     this.self = self;
     this.peerClient = peerClient;
-    this.leaderMethods = PeerService.leaderMethods(methods, handler);
+  }
+
+  /** Adds the methods for which {@link #maintain} opens streams. */
+  public void serve(List<PeerHandler<?, ?>> handlers) {
+    leaderMethods.addAll(handlers);
   }
 
   /**
@@ -70,7 +73,7 @@ public final class ReverseStreamDialer {
           ReverseResponse.newBuilder()
               .setPing(ReverseResponse.Ping.newBuilder().setSender(self).setRecipient(peerId))
               .build();
-      for (BoundMethod<?, ?> method : leaderMethods) {
+      for (PeerHandler<?, ?> method : leaderMethods) {
         Key key = new Key(peerId, method);
         Stream stream = streams.get(key);
         if (stream == null) {
@@ -96,10 +99,10 @@ public final class ReverseStreamDialer {
    */
   private final class Stream extends ClientCall.Listener<ReverseRequest> {
     private final ClientCall<ReverseResponse, ReverseRequest> call;
-    private final BoundMethod<?, ?> method;
+    private final PeerHandler<?, ?> method;
     private volatile boolean closed;
 
-    Stream(ManagedChannel channel, BoundMethod<?, ?> method) {
+    Stream(ManagedChannel channel, PeerHandler<?, ?> method) {
       this.call = channel.newCall(methods.reverse(method.descriptor()), CallOptions.DEFAULT);
       this.method = method;
     }

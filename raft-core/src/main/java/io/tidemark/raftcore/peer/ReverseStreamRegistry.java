@@ -16,7 +16,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
@@ -57,18 +56,22 @@ public final class ReverseStreamRegistry {
    * @param isKnownMember whether a peer ID may register streams; must not block
    */
   public ReverseStreamRegistry(
-      UUID group, String self, Predicate<String> isKnownMember, Duration electionTimeout) {
-    this.methods = new PeerRpcMethods(group);
+      PeerRpcMethods methods,
+      String self,
+      Predicate<String> isKnownMember,
+      Duration electionTimeout) {
+    this.methods = methods;
     this.self = self;
     this.isKnownMember = isKnownMember;
     this.idleTimeoutNanos = electionTimeout.multipliedBy(IDLE_ELECTION_TIMEOUTS).toNanos();
   }
 
   /** Returns the service that accepts the streams, to be added to the peer port. */
-  public ServerServiceDefinition service() {
+  public ServerServiceDefinition service(List<PeerHandler<?, ?>> leaderMethods) {
     ServerServiceDefinition.Builder service =
         ServerServiceDefinition.builder(methods.reverseService);
-    for (MethodDescriptor<?, ?> method : methods.leaderMethods()) {
+    for (PeerHandler<?, ?> handler : leaderMethods) {
+      MethodDescriptor<?, ?> method = handler.descriptor();
       service.addMethod(
           methods.reverse(method),
           ServerCalls.asyncBidiStreamingCall(

@@ -11,7 +11,7 @@ public enum SubmitResult {
   /** The entry may have been appended. */
   UNKNOWN;
 
-  ForwardResponse toProto() {
+  public ForwardResponse toProto() {
     ForwardResponse.Result result =
         switch (this) {
           case APPLIED -> ForwardResponse.Result.APPLIED;

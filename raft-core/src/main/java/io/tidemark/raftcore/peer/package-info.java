@@ -1,8 +1,7 @@
 /**
- * The RPCs that members exchange in addition to Ratis's own, on the same peer port.
- *
- * <p>They are defined in {@code peer.proto} of the {@code api} module, and run on Ratis's shaded
- * gRPC. Handlers run on gRPC threads and must not block.
+ * Unary RPCs between members, on the port of Ratis's own messages: forwarded proposals, ReadIndex,
+ * and those that the application adds. They are defined in {@code peer.proto} of the {@code api}
+ * module.
  */
 @NullMarked
 package io.tidemark.raftcore.peer;

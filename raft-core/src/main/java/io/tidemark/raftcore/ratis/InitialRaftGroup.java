@@ -1,12 +1,8 @@
 package io.tidemark.raftcore.ratis;
 
-import io.tidemark.api.etcdserverpb.Member;
-import io.tidemark.mvcc.ReadView;
-import io.tidemark.raftcore.apply.LocalReplica;
 import io.tidemark.raftcore.config.PeerInfo;
-import io.tidemark.raftcore.config.RaftMemberConfig;
+import io.tidemark.raftcore.config.RaftNodeConfig;
 import io.tidemark.raftcore.ratis.transport.PeerAddressBook;
-import io.tidemark.statemachine.member.MemberTable;
 import java.util.ArrayList;
 import java.util.List;
 import org.apache.ratis.protocol.RaftPeer;
@@ -22,8 +18,8 @@ final class InitialRaftGroup {
    * Returns the initial members, or an empty list for a joining member, which therefore does not
    * campaign.
    */
-  static List<RaftPeer> peers(RaftMemberConfig config) {
-    if (!config.isInitialMember()) {
+  static List<RaftPeer> peers(RaftNodeConfig config) {
+    if (config.initialMembers().stream().noneMatch(member -> member.id() == config.memberId())) {
       return List.of();
     }
     List<RaftPeer> peers = new ArrayList<>();
@@ -33,15 +29,5 @@ final class InitialRaftGroup {
           RaftPeer.newBuilder().setId(peerId).setAddress(PeerAddressBook.target(peerId)).build());
     }
     return peers;
-  }
-
-  /** Returns whether this member is the only voter at startup. */
-  static boolean isSoleVoter(RaftMemberConfig config, LocalReplica replica) {
-    try (ReadView view = replica.view()) {
-      List<Member> members = MemberTable.members(view);
-      return members.isEmpty()
-          ? config.isInitialMember() && config.initialMembers().size() == 1
-          : members.stream().allMatch(m -> m.getIsLearner() || m.getID() == config.memberId());
-    }
   }
 }

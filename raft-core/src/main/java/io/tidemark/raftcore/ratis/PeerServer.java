@@ -20,7 +20,7 @@ import io.netty.channel.unix.DomainSocketAddress;
 import io.tidemark.clusterconfig.types.HostPort;
 import io.tidemark.clusterconfig.types.Urls;
 import io.tidemark.common.concurrent.DaemonThreads;
-import io.tidemark.raftcore.config.RaftMemberConfig;
+import io.tidemark.raftcore.config.RaftNodeConfig;
 import io.tidemark.raftcore.metrics.ConnectionQuota;
 import io.tidemark.raftcore.ratis.handler.RaftService;
 import io.tidemark.raftcore.ratis.rpc.PeerCompression;
@@ -29,7 +29,6 @@ import io.tidemark.raftcore.ratis.transport.PeerTransport;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.net.URI;
-import java.util.Arrays;
 import java.util.Comparator;
 import java.util.EnumSet;
 import java.util.HashMap;
@@ -66,9 +65,9 @@ final class PeerServer implements GrpcServices.Customizer, AutoCloseable {
   private volatile @Nullable ServerServiceDefinition ratisService;
   private volatile @Nullable RaftService raftService;
 
-  PeerServer(String id, RaftMemberConfig config, PeerTransport transport, ConnectionQuota quota) {
+  PeerServer(String id, RaftNodeConfig config, PeerTransport transport, ConnectionQuota quota) {
     this.urls = config.listenPeerUrls();
-    this.unix = config.listensOnUnixSockets();
+    this.unix = Urls.isUnix(urls.get(0));
     UUID group = RatisNode.group(config.clusterId());
     this.connectionLimiter = new PeerConnectionLimiter(negotiators(transport), quota, group);
     this.compression = new PeerCompression(group);
@@ -82,10 +81,10 @@ final class PeerServer implements GrpcServices.Customizer, AutoCloseable {
   }
 
   /** Sets the services. Must be called after the server is built and before it is started. */
-  void setServices(RaftService raft, ServerServiceDefinition... others) {
+  void setServices(RaftService raft, List<ServerServiceDefinition> others) {
     raftService = raft;
     services.addService(raft.wrap(Objects.requireNonNull(ratisService)));
-    Arrays.stream(others).forEach(services::addService);
+    others.forEach(services::addService);
   }
 
   /** Returns whether the server listens on Unix domain sockets. */

@@ -1,27 +1,24 @@
 package io.tidemark.raftcore.ratis;
 
+import com.google.common.base.Suppliers;
 import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
 import io.grpc.ServerInterceptors;
-import io.tidemark.api.peerpb.DescribeClusterRequest;
-import io.tidemark.api.peerpb.DescribeClusterResponse;
+import io.grpc.ServerServiceDefinition;
 import io.tidemark.common.concurrent.DaemonThreads;
 import io.tidemark.common.io.DurableFiles;
 import io.tidemark.common.memory.MemoryBudget;
-import io.tidemark.raftcore.apply.ApplyListener;
-import io.tidemark.raftcore.apply.LocalReplica;
-import io.tidemark.raftcore.config.DirectoryIdentity;
-import io.tidemark.raftcore.config.PeerInfo;
-import io.tidemark.raftcore.config.RaftMemberConfig;
-import io.tidemark.raftcore.config.WrongClusterException;
-import io.tidemark.raftcore.lease.LeaderLog;
-import io.tidemark.raftcore.membership.ReplicationGroup;
+import io.tidemark.raftcore.CheckpointSource;
+import io.tidemark.raftcore.RaftEventListener;
+import io.tidemark.raftcore.ReplicatedStateMachine;
+import io.tidemark.raftcore.WrongClusterException;
+import io.tidemark.raftcore.config.RaftNodeConfig;
+import io.tidemark.raftcore.configuration.ReplicationGroup;
 import io.tidemark.raftcore.metrics.PeerMetrics;
 import io.tidemark.raftcore.metrics.SnapshotMetrics;
 import io.tidemark.raftcore.peer.PeerClient;
-import io.tidemark.raftcore.peer.PeerHandler;
-import io.tidemark.raftcore.peer.PeerService;
-import io.tidemark.raftcore.peer.ReverseStreamRegistry;
+import io.tidemark.raftcore.peer.PeerRpcMethods;
+import io.tidemark.raftcore.peer.PeerServices;
 import io.tidemark.raftcore.peer.SubmitResult;
 import io.tidemark.raftcore.ratis.config.RatisProperties;
 import io.tidemark.raftcore.ratis.config.TidemarkRpcFactory;
@@ -38,7 +35,6 @@ import io.tidemark.raftcore.ratis.log.DivisionLog;
 import io.tidemark.raftcore.ratis.log.DurableIndexFile;
 import io.tidemark.raftcore.ratis.log.LogFlushTracker;
 import io.tidemark.raftcore.ratis.log.LogPurger;
-import io.tidemark.raftcore.ratis.log.RaftEventListener;
 import io.tidemark.raftcore.ratis.replication.DivergenceDetector;
 import io.tidemark.raftcore.ratis.replication.DivisionLeadership;
 import io.tidemark.raftcore.ratis.replication.LeaderCommitTracker;
@@ -58,17 +54,21 @@ import io.tidemark.raftcore.readindex.AppliedIndexTracker;
 import io.tidemark.raftcore.readindex.ReadIndexCoordinator;
 import io.tidemark.raftcore.snapshot.SnapshotPins;
 import io.tidemark.raftcore.snapshot.SnapshotStorage;
+import io.tidemark.raftcore.snapshot.Snapshotter;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.ratis.conf.Parameters;
@@ -82,7 +82,6 @@ import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.protocol.SetConfigurationRequest;
 import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftServer;
-import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.server.storage.RaftStorageDirectory;
 import org.apache.ratis.util.ExitUtils;
@@ -95,130 +94,93 @@ import org.slf4j.LoggerFactory;
  * Wraps the Ratis server of one member: submits entries, reports the Raft state and purges the log.
  * Comparable to etcd's {@code raftNode}.
  *
- * <p>Thread-safe. Only {@link #start}, {@link #purge} and {@link #close} block.
+ * <p>Thread-safe. Only {@link #start}, {@link #pruneSnapshots} and {@link #close} block.
  */
-public final class RatisNode implements LeaderLog {
+public final class RatisNode {
   private static final Logger LOG = LoggerFactory.getLogger(RatisNode.class);
 
+  private final RaftNodeConfig config;
   private final String id;
+  private final UUID group;
+  private final Path groupDirectory;
+  private final CheckpointSource store;
+  private final PeerTransport transport;
+  private final PeerAddressBook addressBook;
+  private final PeerMetrics peerMetrics;
+  private final SnapshotStorage snapshots = new SnapshotStorage();
+  private final Snapshotter snapshotter;
+  private final TidemarkStateMachine stateMachine;
+  private final LeaderHistory leaderHistory;
+  private final LogAppenderRegistry appenders;
+  private final PeerServer peerServer;
   private final RaftServer server;
   private final RaftServer.Division division;
-  private final TidemarkStateMachine stateMachine;
-  private final PeerTransport transport;
-  private final PeerServer peerServer;
-  private final PeerAddressBook addressBook;
-  private final LogAppenderRegistry appenders;
-  private final DivisionLeadership leadership;
-  private final ReadIndexCoordinator readIndexCoordinator;
-  private final RatisGroup ratisGroup;
   private final DivisionLog log;
-  private final TruncationFlushIndexGuard truncationGuard;
-  private final LogFlushTracker flushTracker = new LogFlushTracker();
   private final DurableIndexFile durableIndexFile;
+  private final LogFlushTracker flushTracker = new LogFlushTracker();
+  private final DivisionLeadership leadership;
   private final LocalRequestFactory requests;
   private final LeadershipTransferManager leadershipTransfers;
   private final LeaderCommitTracker leaderCommitTracker;
   private final LeaderFailureDetector failureDetector;
-  private final AppendEntriesHandler appendEntries;
+  private final ReadIndexCoordinator readIndexCoordinator;
+  private final RatisGroup ratisGroup;
   private final ExecutorService snapshotFsyncExecutor;
-  private final boolean fsync;
-  private final long maxReplicaSilenceNanos;
+  private final Supplier<Boolean> closeOnce = Suppliers.memoize(this::closeServer);
   private volatile boolean readReplica;
 
   /**
    * Builds the Ratis server without starting it or binding the peer port.
    *
-   * @param storageDir Ratis's storage directory
-   * @param stagingDir the directory in which a checkpoint is built before it is published
    * @param transport the peer transport; the caller remains responsible for closing it
+   * @param background takes the snapshots
    * @throws IOException if the storage directory is unusable
    */
   public RatisNode(
-      RaftMemberConfig config,
+      RaftNodeConfig config,
       PeerAddressBook addressBook,
-      Path storageDir,
-      Path stagingDir,
-      LocalReplica replica,
-      SnapshotStorage snapshots,
-      ApplyListener listener,
-      AppliedIndexTracker appliedIndex,
-      RaftEventListener events,
-      PeerHandler peerHandler,
-      ReverseStreamRegistry reverseStreams,
       PeerTransport transport,
-      PeerMetrics peerMetrics)
+      CheckpointSource store,
+      Executor background,
+      PeerMetrics peerMetrics,
+      SnapshotMetrics snapshotMetrics)
       throws IOException {
     ExitUtils.disableSystemExit(); // an embedded member must never exit the JVM
+    this.config = config;
     this.id = peerId(config.memberId());
-    RaftPeerId peerId = RaftPeerId.valueOf(id);
-    UUID groupUuid = group(config.clusterId());
-    RaftGroupId groupId = RaftGroupId.valueOf(groupUuid);
-    Path groupDirectory = storageDir.resolve(groupUuid.toString());
-    this.stateMachine =
-        new TidemarkStateMachine(
-            replica,
+    this.group = group(config.clusterId());
+    this.groupDirectory = groupDirectory(config.directory(), config.clusterId());
+    this.store = store;
+    this.transport = transport;
+    this.addressBook = addressBook;
+    this.peerMetrics = peerMetrics;
+    config.initialMembers().forEach(peer -> addressBook.put(peerId(peer.id()), peer.peerUrls()));
+
+    Path stagingDir = config.directory().resolve("checkpoint");
+    this.snapshotter =
+        new Snapshotter(
+            store,
             snapshots,
             stagingDir,
-            listener,
-            events,
-            config.limits().retainedLogBytesAtStart());
-    this.transport = transport;
-    this.fsync = config.wal().fsync();
-    this.maxReplicaSilenceNanos = 2 * config.electionTimeout().toNanos();
-    LeaderHistory leaderHistory = new LeaderHistory(storageDir.resolveSibling("."));
-    DivergenceDetector divergence =
-        new DivergenceDetector(
-            leaderHistory,
-            replica::applied,
-            error -> events.onFatalError("replicating", new WrongClusterException(error)));
-    this.appenders = new LogAppenderRegistry(peerMetrics, leaderHistory);
+            config.limits(),
+            background,
+            this::purge,
+            snapshotMetrics);
     this.snapshotFsyncExecutor = DaemonThreads.cachedPool("tidemark-" + id + "-snapshot-sync");
-    SnapshotReceiver snapshotReceiver =
-        new SnapshotReceiver(
-            groupDirectory,
-            this::truncateConflicting,
-            stateMachine::pauseCount,
-            e -> events.onFatalError("installing a snapshot", e),
-            config.electionTimeout().dividedBy(2),
-            fsync ->
-                snapshotFsyncExecutor.execute(
-                    () -> peerMetrics.snapshotFsyncSeconds().time(fsync)));
-    Path logDirectory = groupDirectory.resolve(RaftStorageDirectory.CURRENT_DIR_NAME);
-    Runnable fsyncVote = () -> fsyncVote(logDirectory, events);
-    stateMachine.beforeEachLeaderChange(fsyncVote);
-    this.addressBook = addressBook;
+    this.stateMachine =
+        new TidemarkStateMachine(
+            store, snapshots, stagingDir, snapshotter, config.limits().retainedLogBytesAtStart());
+    this.leaderHistory = new LeaderHistory(config.directory());
+    this.appenders = new LogAppenderRegistry(peerMetrics, leaderHistory);
     this.peerServer = new PeerServer(id, config, transport, peerMetrics.connectionQuota());
-    for (PeerInfo initialMember : config.initialMembers()) {
-      addressBook.put(peerId(initialMember.id()), initialMember.peerUrls());
-    }
-    Parameters parameters = new Parameters();
-    parameters.put(TidemarkRpcFactory.APPENDERS_KEY, appenders, LogAppenderRegistry.class);
-    parameters.put(TidemarkRpcFactory.SNAPSHOT_PINS_KEY, snapshots.pins(), SnapshotPins.class);
-    parameters.put(
-        TidemarkRpcFactory.HEARTBEAT_INTERVAL_KEY, config.heartbeatInterval(), Duration.class);
-    GrpcConfigKeys.Server.setServicesCustomizer(parameters, peerServer);
-    parameters.put(
-        TidemarkRpcFactory.CHANNELS_KEY, this::openChannel, RaftTransport.ChannelFactory.class);
-    RaftServer.Builder builder =
-        RaftServer.newBuilder()
-            .setServerId(peerId)
-            .setGroup(RaftGroup.valueOf(groupId, InitialRaftGroup.peers(config)))
-            .setStateMachine(stateMachine)
-            .setProperties(
-                RatisProperties.of(
-                    config, storageDir, InitialRaftGroup.isSoleVoter(config, replica)))
-            .setParameters(parameters)
-            .setOption(RaftStorage.StartupOption.RECOVER);
-    this.server = buildServer(builder);
-    this.division = division(groupId);
+    this.server = buildServer();
+    this.division = division(RaftGroupId.valueOf(group));
 
-    this.durableIndexFile = new DurableIndexFile(logDirectory);
-    this.truncationGuard =
-        new TruncationFlushIndexGuard(division, events, durableIndexFile, flushTracker);
-    stateMachine.beforeEachTruncate(truncationGuard::onTruncateQueued);
+    this.log = new DivisionLog(division, snapshots, groupDirectory);
+    snapshotMetrics.registerLogGauges(log);
+    this.durableIndexFile = new DurableIndexFile(logDirectory());
     this.leadership = new DivisionLeadership(division, appenders);
-
-    this.requests = new LocalRequestFactory(peerId, groupId);
+    this.requests = new LocalRequestFactory(RaftPeerId.valueOf(id), RaftGroupId.valueOf(group));
     this.leadershipTransfers =
         new LeadershipTransferManager(
             server,
@@ -230,24 +192,6 @@ public final class RatisNode implements LeaderLog {
             config.electionTimeout());
     this.leaderCommitTracker =
         new LeaderCommitTracker(division, leadership, this::replicaSilenceNanos);
-
-    this.readIndexCoordinator = new ReadIndexCoordinator(leadership);
-    this.ratisGroup = new RatisGroup(this, division, appenders, config.electionTimeout());
-    appenders.attach(readIndexCoordinator);
-    this.log = new DivisionLog(division, snapshots, groupDirectory);
-
-    TimelineHeader timeline =
-        new TimelineHeader(
-            addressBook::timeline, DirectoryIdentity.ofFirstRelease(config.clusterId()).timeline());
-    RaftRequestValidator validator =
-        new RaftRequestValidator(
-            groupUuid,
-            id,
-            addressBook::contains,
-            sender -> peerHandler.rejectsMessagesFrom(memberId(sender)),
-            timeline,
-            peerMetrics);
-    TermFence fence = new TermFence();
     this.failureDetector =
         new LeaderFailureDetector(
             division,
@@ -255,31 +199,99 @@ public final class RatisNode implements LeaderLog {
             peerServer.blockingExecutor(),
             config.heartbeatInterval(),
             config.electionTimeout());
-    this.appendEntries =
+    this.readIndexCoordinator = new ReadIndexCoordinator(leadership);
+    this.ratisGroup = new RatisGroup(this, division, appenders, config.electionTimeout());
+    appenders.attach(readIndexCoordinator);
+  }
+
+  /**
+   * Binds the peer port, opens the log and joins the group.
+   *
+   * @param groupServices the services that only members on this member's timeline may call
+   */
+  public void start(
+      ReplicatedStateMachine application,
+      AppliedIndexTracker appliedIndex,
+      RaftEventListener events,
+      PeerServices services,
+      List<ServerServiceDefinition> groupServices)
+      throws IOException {
+    Runnable fsyncVote = () -> fsyncVote(logDirectory(), events);
+    TruncationFlushIndexGuard truncationGuard =
+        new TruncationFlushIndexGuard(division, events, durableIndexFile, flushTracker);
+    stateMachine.register(application, events);
+    stateMachine.beforeEachLeaderChange(fsyncVote);
+    stateMachine.beforeEachTruncate(truncationGuard::onTruncateQueued);
+
+    TimelineHeader timeline = new TimelineHeader(addressBook::timeline, config.defaultTimeline());
+    RaftRequestValidator validator =
+        new RaftRequestValidator(
+            group,
+            id,
+            addressBook::contains,
+            sender -> services.isRemoved().test(memberId(sender)),
+            timeline,
+            peerMetrics);
+    TermFence fence = new TermFence();
+    AppendEntriesHandler appendEntries =
         new AppendEntriesHandler(
             validator,
             fence,
-            divergence,
+            new DivergenceDetector(
+                leaderHistory,
+                store::applied,
+                error -> events.onFatalError("replicating", new WrongClusterException(error))),
             division,
             leadership,
             new ApplyBacklog(appliedIndex, MemoryBudget.Heap.current().applyBacklogBytes()),
             failureDetector);
+    VoteHandler votes =
+        new VoteHandler(
+            validator,
+            fence,
+            new PreVoteThrottle(config.electionTimeout()),
+            failureDetector,
+            fsyncVote);
+    SnapshotHandler snapshotChunks =
+        new SnapshotHandler(
+            validator,
+            fence,
+            newSnapshotReceiver(truncationGuard, events),
+            this::term,
+            failureDetector::onLeaderContact);
+    List<ServerServiceDefinition> others = new ArrayList<>(services.publicServices());
+    groupServices.forEach(service -> others.add(ServerInterceptors.intercept(service, timeline)));
     peerServer.setServices(
         new RaftService(
-            validator,
-            appendEntries,
-            new VoteHandler(
-                validator,
-                fence,
-                new PreVoteThrottle(config.electionTimeout()),
-                failureDetector,
-                fsyncVote),
-            new SnapshotHandler(
-                validator, fence, snapshotReceiver, this::term, failureDetector::onLeaderContact),
-            peerServer.blockingExecutor()),
-        ServerInterceptors.intercept(PeerService.define(groupUuid, peerHandler), timeline),
-        ServerInterceptors.intercept(reverseStreams.service(), timeline),
-        PeerService.defineDiscovery(peerHandler::describe, peerHandler::join));
+            validator, appendEntries, votes, snapshotChunks, peerServer.blockingExecutor()),
+        others);
+
+    log.open(server::start);
+    truncationGuard.install();
+    appendEntries.onStarted();
+    Runnable insertChannel =
+        SegmentFileChannel.installer(division.getRaftLog(), config.fsync(), log::recordWrite);
+    stateMachine.beforeEachFlush(
+        () -> {
+          insertChannel.run();
+          flushTracker.onFlushStarted();
+        });
+  }
+
+  private SnapshotReceiver newSnapshotReceiver(
+      TruncationFlushIndexGuard truncationGuard, RaftEventListener events) {
+    return new SnapshotReceiver(
+        groupDirectory,
+        truncationGuard::truncateConflicting,
+        stateMachine::pauseCount,
+        e -> events.onFatalError("installing a snapshot", e),
+        config.electionTimeout().dividedBy(2),
+        fsync ->
+            snapshotFsyncExecutor.execute(() -> peerMetrics.snapshotFsyncSeconds().time(fsync)));
+  }
+
+  private Path logDirectory() {
+    return groupDirectory.resolve(RaftStorageDirectory.CURRENT_DIR_NAME);
   }
 
   /**
@@ -296,9 +308,24 @@ public final class RatisNode implements LeaderLog {
     }
   }
 
-  private RaftServer buildServer(RaftServer.Builder builder) throws IOException {
+  private RaftServer buildServer() throws IOException {
+    Parameters parameters = new Parameters();
+    parameters.put(TidemarkRpcFactory.APPENDERS_KEY, appenders, LogAppenderRegistry.class);
+    parameters.put(TidemarkRpcFactory.SNAPSHOT_PINS_KEY, snapshots.pins(), SnapshotPins.class);
+    parameters.put(
+        TidemarkRpcFactory.HEARTBEAT_INTERVAL_KEY, config.heartbeatInterval(), Duration.class);
+    parameters.put(
+        TidemarkRpcFactory.CHANNELS_KEY, this::openChannel, RaftTransport.ChannelFactory.class);
+    GrpcConfigKeys.Server.setServicesCustomizer(parameters, peerServer);
     try {
-      return builder.build();
+      return RaftServer.newBuilder()
+          .setServerId(RaftPeerId.valueOf(id))
+          .setGroup(RaftGroup.valueOf(RaftGroupId.valueOf(group), InitialRaftGroup.peers(config)))
+          .setStateMachine(stateMachine)
+          .setProperties(RatisProperties.of(config, groupDirectory.getParent()))
+          .setParameters(parameters)
+          .setOption(RaftStorage.StartupOption.RECOVER)
+          .build();
     } catch (IOException | RuntimeException e) {
       peerServer.close();
       throw e;
@@ -309,15 +336,10 @@ public final class RatisNode implements LeaderLog {
     try {
       return server.getDivision(groupId);
     } catch (IOException | RuntimeException e) {
-      stateMachine.expectClose();
       server.close();
       peerServer.close();
       throw e;
     }
-  }
-
-  private void truncateConflicting(TermIndex snapshot) throws IOException {
-    truncationGuard.truncateConflicting(snapshot);
   }
 
   /** Converts a member ID to its Ratis peer ID, which is the ID in hexadecimal. */
@@ -335,35 +357,25 @@ public final class RatisNode implements LeaderLog {
     return new UUID(0x7469_6465_6d61_4000L, 0x8000_0000_0000_0000L ^ clusterId);
   }
 
+  /**
+   * Returns the directory of the log and the snapshots within a {@link RaftNodeConfig#directory}.
+   */
+  public static Path groupDirectory(Path directory, long clusterId) {
+    return directory.resolve("raft").resolve(group(clusterId).toString());
+  }
+
   /** Opens a channel to a member's peer port. */
   public ManagedChannel openChannel(String peerId) {
     return transport.openChannel(addressBook, peerId);
   }
 
-  /** Asks the process to which a peer URL now leads who it is, on a new connection. */
-  public CompletableFuture<DescribeClusterResponse> describe(URI peerUrl, long timeoutNanos) {
-    ManagedChannel channel = transport.openChannel(peerUrl, addressBook.addressMapper());
-    return PeerClient.describe(channel, DescribeClusterRequest.getDefaultInstance(), timeoutNanos)
-        .whenComplete((response, failure) -> channel.shutdownNow());
+  /** Opens a channel to whichever process a peer URL now leads to. The caller shuts it down. */
+  public ManagedChannel openChannel(URI peerUrl) {
+    return transport.openChannel(peerUrl, addressBook.addressMapper());
   }
 
   private boolean isRefused(String peerId, long timeoutNanos) throws InterruptedException {
-    return PeerClient.isRefused(openChannel(peerId), timeoutNanos);
-  }
-
-  /** Binds the peer port, opens the log and joins the group. */
-  public void start() throws IOException {
-
-    log.open(server::start);
-    truncationGuard.install();
-    appendEntries.onStarted();
-    Runnable insertChannel =
-        SegmentFileChannel.installer(division.getRaftLog(), fsync, log::recordWrite);
-    stateMachine.beforeEachFlush(
-        () -> {
-          insertChannel.run();
-          flushTracker.onFlushStarted();
-        });
+    return PeerClient.isRefused(openChannel(peerId), new PeerRpcMethods(group), timeoutNanos);
   }
 
   /**
@@ -374,11 +386,11 @@ public final class RatisNode implements LeaderLog {
     return flushTracker.completion();
   }
 
-  /** Returns the view of the Raft configuration and of follower progress. */
   public LogReader logReader() {
     return new LogReader(division);
   }
 
+  /** Returns the view of the Raft configuration and of follower progress. */
   public ReplicationGroup group() {
     return ratisGroup;
   }
@@ -426,7 +438,7 @@ public final class RatisNode implements LeaderLog {
    */
   public @Nullable String leader() {
     DivisionInfo info = division.getInfo();
-    if (!info.isAlive() || replicaSilenceNanos() > maxReplicaSilenceNanos) {
+    if (!info.isAlive() || replicaSilenceNanos() > 2 * config.electionTimeout().toNanos()) {
       return null;
     }
     RaftPeerId leader = info.getLeaderId();
@@ -493,7 +505,9 @@ public final class RatisNode implements LeaderLog {
         .toList();
   }
 
-  @Override
+  /**
+   * Returns the term in which this member is a leader that has applied all earlier entries, or -1.
+   */
   public long readyLeaderTerm() {
     long termBefore = term();
     return leadership.isLeaderReady() && term() == termBefore ? termBefore : -1;
@@ -502,7 +516,6 @@ public final class RatisNode implements LeaderLog {
   /**
    * Tries once to append an entry to this member's log. The future never completes exceptionally.
    */
-  @Override
   public CompletableFuture<SubmitResult> submit(ByteString entry) {
     long callId = requests.nextCallId();
     AppendAttempt attempt = stateMachine.registerAttempt(callId);
@@ -535,15 +548,19 @@ public final class RatisNode implements LeaderLog {
    *
    * @param index an index that the latest snapshot covers; a negative index deletes nothing
    */
-  public void purge(long index) {
+  private void purge(long index) {
     if (index >= 0) {
       LogPurger.purgeUpTo(division, index);
     }
   }
 
-  /** Returns statistics of the Raft log. */
-  public SnapshotMetrics.LogStats log() {
-    return log;
+  public Snapshotter snapshotter() {
+    return snapshotter;
+  }
+
+  /** Deletes the snapshots that are no longer needed. Blocks. */
+  public void pruneSnapshots() {
+    snapshots.prune();
   }
 
   /**
@@ -559,6 +576,10 @@ public final class RatisNode implements LeaderLog {
    * @return whether the log was closed, after which no more entries are applied
    */
   public boolean close() {
+    return closeOnce.get();
+  }
+
+  private boolean closeServer() {
     expectClose();
     boolean logClosed =
         new RatisServerCloser(division, server, stateMachine::logWorker, peerServer::close).run();

@@ -3,13 +3,12 @@ package io.tidemark.raftcore.ratis;
 import com.google.protobuf.ByteString;
 import io.tidemark.common.failpoint.Failpoint;
 import io.tidemark.common.log.AppliedPosition;
-import io.tidemark.raftcore.apply.ApplyListener;
-import io.tidemark.raftcore.apply.LocalReplica;
+import io.tidemark.raftcore.CheckpointSource;
+import io.tidemark.raftcore.RaftEventListener;
+import io.tidemark.raftcore.ReplicatedStateMachine;
 import io.tidemark.raftcore.ratis.log.LogRecovery;
-import io.tidemark.raftcore.ratis.log.RaftEventListener;
 import io.tidemark.raftcore.snapshot.SnapshotStorage;
-import io.tidemark.statemachine.AppliedEntry;
-import io.tidemark.statemachine.command.EntryCodec;
+import io.tidemark.raftcore.snapshot.Snapshotter;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -45,7 +44,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Adapts a {@link LocalReplica} to Ratis's state machine interface.
+ * Adapts a {@link ReplicatedStateMachine} to Ratis's state machine interface.
  *
  * <p>Ratis imposes these rules:
  *
@@ -66,15 +65,20 @@ final class TidemarkStateMachine extends BaseStateMachine {
   private static final CompletableFuture<Message> APPLIED =
       CompletableFuture.completedFuture(Message.EMPTY);
 
-  private final LocalReplica replica;
+  private final CheckpointSource store;
   private final SnapshotStorage storage;
   private final Path stagingDir;
-  private final ApplyListener listener;
-  private final RaftEventListener events;
+  private final Snapshotter snapshotter;
   private final long retainedLogBytes;
   private final Map<Long, AppendAttempt> appendAttempts = new ConcurrentHashMap<>();
   private final AtomicInteger pauseCount = new AtomicInteger();
-  private volatile boolean stopping;
+  private volatile boolean stopping = true;
+
+  /** Null until the node starts. Ratis applies no entry and reports no event before that. */
+  private volatile @Nullable Application application;
+
+  private record Application(ReplicatedStateMachine stateMachine, RaftEventListener events) {}
+
   private final AtomicReference<String> loggedConfiguration = new AtomicReference<>("");
 
   /** The thread that writes the Raft log; null until its first flush. */
@@ -94,18 +98,30 @@ final class TidemarkStateMachine extends BaseStateMachine {
   private boolean threadNamed;
 
   TidemarkStateMachine(
-      LocalReplica replica,
+      CheckpointSource store,
       SnapshotStorage storage,
       Path stagingDir,
-      ApplyListener listener,
-      RaftEventListener events,
+      Snapshotter snapshotter,
       long retainedLogBytes) {
-    this.replica = replica;
+    this.store = store;
     this.storage = storage;
     this.stagingDir = stagingDir;
-    this.listener = listener;
-    this.events = events;
+    this.snapshotter = snapshotter;
     this.retainedLogBytes = retainedLogBytes;
+  }
+
+  /** Registers the application. Must be called before Ratis starts. */
+  void register(ReplicatedStateMachine stateMachine, RaftEventListener events) {
+    application = new Application(stateMachine, events);
+    stopping = false;
+  }
+
+  private ReplicatedStateMachine stateMachine() {
+    return Objects.requireNonNull(application).stateMachine();
+  }
+
+  private RaftEventListener events() {
+    return Objects.requireNonNull(application).events();
   }
 
   /** Starts tracking whether the entry that will be submitted under this call ID gets appended. */
@@ -157,8 +173,8 @@ final class TidemarkStateMachine extends BaseStateMachine {
       throws IOException {
     super.initialize(server, group, raftStorage);
     storage.init(raftStorage);
-    storage.publishAtStart(replica, stagingDir);
-    AppliedPosition position = replica.applied();
+    storage.publishAtStart(store, stagingDir);
+    AppliedPosition position = store.applied();
     LogRecovery.recover(raftStorage, position.index(), retainedLogBytes);
     setLastAppliedTermIndex(TermIndex.valueOf(position.term(), position.index()));
     transitionToRunning();
@@ -226,15 +242,11 @@ final class TidemarkStateMachine extends BaseStateMachine {
       }
       ByteString bytes = complete.getStateMachineLogEntry().getLogData();
       Failpoint.BEFORE_APPLY_ENTRY.hit();
-      long startNanos = System.nanoTime();
-      AppliedEntry applied =
-          replica.apply(
-              entry.getTerm(), index, bytes, listener.awaitsResponses(EntryCodec.peekId(bytes)));
-      Failpoint.AFTER_APPLY_ENTRY.hit();
+      stateMachine().apply(entry.getTerm(), index, bytes);
       setLastAppliedTermIndex(TermIndex.valueOf(entry.getTerm(), index));
-      listener.onApplied(applied, index, bytes, startNanos);
+      snapshotter.onApplied(bytes.size());
     } catch (RuntimeException | Error e) {
-      events.onFatalError("applying entry " + index, e);
+      events().onFatalError("applying entry " + index, e);
       throw e;
     }
     return APPLIED;
@@ -267,12 +279,12 @@ final class TidemarkStateMachine extends BaseStateMachine {
       // Ratis has just renamed its configuration file without an fsync. The rename must be durable
       // before the store records this entry as applied.
       fsyncMetadata.run();
-      replica.advance(term, index);
+      stateMachine().advance(term, index);
       setLastAppliedTermIndex(TermIndex.valueOf(term, index));
-      listener.onAdvanced(index);
-      events.onLeadershipChanged(); // a leader accepts requests once its first entry is committed
+
+      events().onLeadershipChanged(); // a leader accepts requests once its first entry is committed
     } catch (RuntimeException | Error e) {
-      events.onFatalError("applying internal Raft entry " + index, e);
+      events().onFatalError("applying internal Raft entry " + index, e);
       throw e;
     }
   }
@@ -315,18 +327,13 @@ final class TidemarkStateMachine extends BaseStateMachine {
     try {
       Failpoint.BEFORE_OPEN_SNAPSHOT.hit();
       SnapshotStorage.InstalledSnapshot snapshot = storage.loadInstalled();
-      replica.restore(snapshot.directory());
-      AppliedPosition position = replica.applied();
-      if (position.index() < snapshot.index()) {
-        throw new IllegalStateException(
-            "rejected snapshot " + snapshot + ": its store has applied only " + position);
-      }
+      stateMachine().restore(snapshot.directory(), snapshot.index());
+      AppliedPosition position = store.applied();
       setLastAppliedTermIndex(TermIndex.valueOf(position.term(), position.index()));
-      Failpoint.AFTER_APPLY_SNAPSHOT.hit();
-      listener.onRestored(position.index());
+
       transitionToRunning();
     } catch (IOException | RuntimeException | Error e) {
-      events.onFatalError("installing a snapshot", e);
+      events().onFatalError("installing a snapshot", e);
       throw e;
     }
   }
@@ -334,7 +341,7 @@ final class TidemarkStateMachine extends BaseStateMachine {
   @Override
   public void notifyLeaderChanged(RaftGroupMemberId member, RaftPeerId leader) {
     fsyncMetadata.run();
-    events.onLeadershipChanged();
+    events().onLeadershipChanged();
   }
 
   @Override
@@ -361,13 +368,13 @@ final class TidemarkStateMachine extends BaseStateMachine {
 
   @Override
   public void notifyLeaderReady() {
-    events.onLeadershipChanged();
+    events().onLeadershipChanged();
   }
 
   /** Does not fail the pending entries: the next leader may still commit them. */
   @Override
   public void notifyNotLeader(Collection<TransactionContext> pending) {
-    events.onLeadershipChanged();
+    events().onLeadershipChanged();
   }
 
   /**
@@ -406,7 +413,7 @@ final class TidemarkStateMachine extends BaseStateMachine {
   @Override
   public void notifyLogFailed(Throwable cause, LogEntryProto failedEntry) {
     if (!stopping) {
-      events.onFatalError("writing the log", cause);
+      events().onFatalError("writing the log", cause);
     }
   }
 
@@ -434,7 +441,7 @@ final class TidemarkStateMachine extends BaseStateMachine {
 
   private void reportIfUnexpectedClose() {
     if (!stopping) {
-      events.onGroupClosed();
+      events().onGroupClosed();
     }
   }
 

@@ -32,14 +32,14 @@ public final class SnapshotFiles {
   private SnapshotFiles() {}
 
   /** A snapshot on disk. */
-  record SnapshotDir(Path directory, AppliedPosition position) {}
+  public record SnapshotDir(Path directory, AppliedPosition position) {}
 
   static String name(AppliedPosition position) {
     return "checkpoint-" + position.term() + "_" + position.index();
   }
 
   /** Returns the snapshots in a directory, newest first. */
-  static List<SnapshotDir> list(Path directory) throws IOException {
+  public static List<SnapshotDir> list(Path directory) throws IOException {
     if (!Files.isDirectory(directory)) {
       return List.of();
     }
@@ -75,7 +75,7 @@ public final class SnapshotFiles {
    * Copies a snapshot and fsyncs the copy. SST files are immutable and are hard-linked; the other
    * files are copied, because RocksDB modifies them.
    */
-  static void copy(Path snapshot, Path target) throws IOException {
+  public static void copy(Path snapshot, Path target) throws IOException {
     DurableFiles.createDirectories(target);
     for (Path file : filesOf(snapshot)) {
       Path copy = target.resolve(snapshot.relativize(file).toString());

@@ -2,6 +2,7 @@ package io.tidemark.raftcore.snapshot;
 
 import io.tidemark.common.io.DurableFiles;
 import io.tidemark.common.log.AppliedPosition;
+import io.tidemark.raftcore.CheckpointSource;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -3,6 +3,7 @@ package io.tidemark.raftcore.snapshot;
 import io.tidemark.clusterconfig.types.GoDuration;
 import io.tidemark.common.failpoint.Failpoint;
 import io.tidemark.common.log.AppliedPosition;
+import io.tidemark.raftcore.CheckpointSource;
 import io.tidemark.raftcore.config.RaftLimits;
 import io.tidemark.raftcore.metrics.SnapshotMetrics;
 import java.io.IOException;

@@ -1,9 +1,6 @@
 /**
- * Manages the store's directories, its checkpoints, and the snapshots that Ratis sends to
- * followers.
- *
- * <p>Checkpoints are taken and published on the background thread. A received snapshot replaces the
- * store on the apply thread.
+ * Takes, stores and prunes the snapshots that Ratis sends to followers. Checkpoints are taken and
+ * published on the background thread.
  */
 @NullMarked
 package io.tidemark.raftcore.snapshot;

@@ -18,12 +18,12 @@ class PeerClientTest {
   /** An open channel keeps gRPC's shared event loops alive after the member has stopped. */
   @Test
   void channelsOpenedBeforeDuringAndAfterCloseAreTerminated() throws InterruptedException {
-    UUID group = UUID.randomUUID();
+    PeerRpcMethods methods = new PeerRpcMethods(UUID.randomUUID());
     List<ManagedChannel> opened = new ArrayList<>();
     List<PeerClient> closeWhileOpening = new ArrayList<>();
     PeerClient client =
         new PeerClient(
-            group,
+            methods,
             peerId -> {
               ManagedChannel channel =
                   NettyChannelBuilder.forAddress("127.0.0.1", 1).usePlaintext().build();
@@ -31,7 +31,7 @@ class PeerClientTest {
               closeWhileOpening.forEach(PeerClient::close);
               return channel;
             },
-            new ReverseStreamRegistry(group, "1", peerId -> true, Duration.ofSeconds(1)),
+            new ReverseStreamRegistry(methods, "1", peerId -> true, Duration.ofSeconds(1)),
             new PeerMetrics(new MetricRegistry(), "1"));
 
     client.channel("2");

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.codahale.metrics.MetricRegistry;
 import io.tidemark.common.log.AppliedPosition;
+import io.tidemark.raftcore.CheckpointSource;
 import io.tidemark.raftcore.config.RaftLimits;
 import io.tidemark.raftcore.metrics.SnapshotMetrics;
 import io.tidemark.raftcore.testing.EmptyRaftStorage;

@@ -2,7 +2,7 @@ package io.tidemark.server.preflight;
 
 import io.tidemark.backup.SnapshotRestore;
 import io.tidemark.clusterconfig.MemberConfig;
-import io.tidemark.raftcore.bootstrap.RestoredDataDir;
+import io.tidemark.member.bootstrap.RestoredDataDir;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;

@@ -1,7 +1,7 @@
 package io.tidemark.server.rpc;
 
 import io.grpc.Status;
-import io.tidemark.raftcore.propose.ProposalTimestamps;
+import io.tidemark.member.propose.ProposalTimestamps;
 import org.jspecify.annotations.Nullable;
 
 /**

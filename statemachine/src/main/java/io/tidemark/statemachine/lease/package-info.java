@@ -8,7 +8,7 @@
  * caches the key of most single-key leases.
  *
  * <p>This package depends on the store but not on commands or their results. {@code
- * io.tidemark.statemachine.apply} changes leases on the apply thread; {@code raft-core} and the API
+ * io.tidemark.statemachine.apply} changes leases on the apply thread; {@code member} and the API
  * layer read them.
  */
 @NullMarked

@@ -3,7 +3,7 @@
  * proposed, and again when its entry is applied.
  *
  * <p>This package must remain stateless, so any thread may use it. Used by the API layer, {@code
- * raft-core} and {@code io.tidemark.statemachine}.
+ * member} and {@code io.tidemark.statemachine}.
  */
 @NullMarked
 package io.tidemark.statemachine.request;

@@ -1,7 +1,7 @@
 package io.tidemark.raftcore.ratis.config;
 
 import io.tidemark.raftcore.config.RaftLimits;
-import io.tidemark.raftcore.config.RaftMemberConfig;
+import io.tidemark.raftcore.config.RaftNodeConfig;
 import io.tidemark.raftcore.ratis.rpc.TermFence;
 import io.tidemark.raftcore.ratis.transport.PeerTransport;
 import java.io.File;
@@ -38,7 +38,7 @@ public final class RatisProperties {
    * @param soleVoter whether the member is the only voter at startup, which shortens its first
    *     election timeout
    */
-  public static RaftProperties of(RaftMemberConfig config, Path storageDir, boolean soleVoter) {
+  public static RaftProperties of(RaftNodeConfig config, Path storageDir) {
     // Override the getter: in a string property, Ratis would split the path at commas and expand
     // ${...}.
     RaftProperties p =
@@ -50,7 +50,7 @@ public final class RatisProperties {
                 : super.getFiles(name, defaultValue);
           }
         };
-    configureTimeouts(p, config.electionTimeout(), soleVoter);
+    configureTimeouts(p, config.electionTimeout(), config.soleVoter());
     configureLog(p, config);
     configureReplication(p, config);
     configureSnapshots(p);
@@ -86,7 +86,7 @@ public final class RatisProperties {
     RaftServerConfigKeys.setCloseThreshold(p, TimeDuration.valueOf(10, TimeUnit.DAYS));
   }
 
-  private static void configureLog(RaftProperties p, RaftMemberConfig config) {
+  private static void configureLog(RaftProperties p, RaftNodeConfig config) {
     RaftLimits limits = config.limits();
     RaftServerConfigKeys.Log.setLogMetadataEnabled(p, false);
     // Required for safety: otherwise Ratis appends on another thread, where TermFence
@@ -109,7 +109,7 @@ public final class RatisProperties {
         p, RaftServerConfigKeys.Log.CorruptionPolicy.EXCEPTION);
   }
 
-  private static void configureReplication(RaftProperties p, RaftMemberConfig config) {
+  private static void configureReplication(RaftProperties p, RaftNodeConfig config) {
     long clusterInFlightBytes =
         MAX_CLUSTER_SIZE * config.limits().inFlightBytes() + 2L * RaftLimits.MAX_RECORD_BYTES;
     RaftServerConfigKeys.Log.Appender.setBufferByteLimit(p, size(RaftLimits.MAX_RECORD_BYTES));

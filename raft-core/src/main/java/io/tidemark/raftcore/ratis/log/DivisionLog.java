@@ -1,7 +1,7 @@
 package io.tidemark.raftcore.ratis.log;
 
+import io.tidemark.raftcore.CorruptDataException;
 import io.tidemark.raftcore.metrics.SnapshotMetrics;
-import io.tidemark.raftcore.snapshot.CorruptDataException;
 import io.tidemark.raftcore.snapshot.SnapshotStorage;
 import java.io.IOException;
 import java.io.Reader;

@@ -2,7 +2,7 @@ package io.tidemark.raftcore.ratis.log;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.tidemark.common.io.DurableFiles;
-import io.tidemark.raftcore.snapshot.CorruptDataException;
+import io.tidemark.raftcore.CorruptDataException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;

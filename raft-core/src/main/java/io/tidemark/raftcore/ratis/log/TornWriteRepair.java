@@ -1,8 +1,8 @@
 package io.tidemark.raftcore.ratis.log;
 
 import io.tidemark.common.io.DurableFiles;
+import io.tidemark.raftcore.CorruptDataException;
 import io.tidemark.raftcore.ratis.log.SegmentScan.Tail;
-import io.tidemark.raftcore.snapshot.CorruptDataException;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;

@@ -23,7 +23,7 @@ import io.tidemark.common.concurrent.DaemonThreads;
 import io.tidemark.common.concurrent.ThreadCounts;
 import io.tidemark.raftcore.config.PeerAddressMapper;
 import io.tidemark.raftcore.config.RaftLimits;
-import io.tidemark.raftcore.peer.PeerService;
+import io.tidemark.raftcore.peer.PeerRpcMethods;
 import io.tidemark.raftcore.tls.TlsAcceptor;
 import java.io.IOException;
 import java.net.URI;
@@ -111,7 +111,7 @@ public final class PeerTransport implements AutoCloseable {
   /** Returns whether writes or reads wait for an RPC, whose messages then skip the thread pools. */
   public static boolean isOnCriticalPath(MethodDescriptor<?, ?> method) {
     return method.equals(RaftServerProtocolServiceGrpc.getAppendEntriesMethod())
-        || PeerService.INLINE_METHODS.contains(method.getBareMethodName());
+        || PeerRpcMethods.isOnCriticalPath(method);
   }
 
   /** Opens a channel from the member of an address book to one of its peers. Does not block. */

@@ -2,9 +2,9 @@ package io.tidemark.raftcore.ratis.workaround;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.tidemark.common.io.DurableFiles;
+import io.tidemark.raftcore.RaftEventListener;
 import io.tidemark.raftcore.ratis.log.DurableIndexFile;
 import io.tidemark.raftcore.ratis.log.LogFlushTracker;
-import io.tidemark.raftcore.ratis.log.RaftEventListener;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.channels.ClosedByInterruptException;

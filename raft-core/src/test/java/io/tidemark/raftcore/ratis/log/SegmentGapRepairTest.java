@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.raftcore.snapshot.CorruptDataException;
+import io.tidemark.raftcore.CorruptDataException;
 import io.tidemark.raftcore.testing.EmptyRaftStorage;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

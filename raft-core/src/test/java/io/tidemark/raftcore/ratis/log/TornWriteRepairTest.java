@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import io.tidemark.raftcore.snapshot.CorruptDataException;
+import io.tidemark.raftcore.CorruptDataException;
 import io.tidemark.raftcore.testing.EmptyRaftStorage;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -2,7 +2,7 @@ package io.tidemark.server.http.probes;
 
 import com.google.gson.stream.JsonWriter;
 import io.tidemark.common.json.JsonText;
-import io.tidemark.raftcore.RaftStatus;
+import io.tidemark.member.status.RaftStatus;
 import io.tidemark.server.http.HttpHandler;
 import io.tidemark.server.http.ServerHttpRequest;
 import io.tidemark.server.http.ServerHttpResponse;

@@ -8,7 +8,7 @@ import io.tidemark.api.etcdserverpb.AuthUserChangePasswordRequest;
 import io.tidemark.api.etcdserverpb.AuthUserGrantRoleRequest;
 import io.tidemark.clusterconfig.model.Password;
 import io.tidemark.common.concurrent.Futures;
-import io.tidemark.raftcore.propose.Proposals;
+import io.tidemark.member.propose.Proposals;
 import io.tidemark.statemachine.auth.AuthChange;
 import io.tidemark.statemachine.auth.AuthState;
 import io.tidemark.statemachine.auth.AuthStore;

@@ -1,6 +1,6 @@
 package io.tidemark.server.service.concurrency;
 
-import io.tidemark.raftcore.propose.Proposals;
+import io.tidemark.member.propose.Proposals;
 import io.tidemark.server.request.Authorizer;
 import io.tidemark.server.request.BackendQuota;
 import io.tidemark.server.request.LeaderLossMonitor;

@@ -1,7 +1,7 @@
 package io.tidemark.server.service.concurrency;
 
 import io.tidemark.api.errors.EtcdError;
-import io.tidemark.raftcore.propose.ProposalResult;
+import io.tidemark.member.propose.ProposalResult;
 import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.command.CommandResult;
 import java.util.concurrent.CompletableFuture;

@@ -9,7 +9,7 @@ import io.tidemark.api.etcdserverpb.LeaseKeepAliveResponse;
 import io.tidemark.common.concurrent.Futures;
 import io.tidemark.common.flow.ClientAccount;
 import io.tidemark.common.flow.ClientAccount.Usage;
-import io.tidemark.raftcore.lease.KeepAliveResult;
+import io.tidemark.member.lease.KeepAliveResult;
 import io.tidemark.server.request.LeaderLossMonitor;
 import io.tidemark.server.request.ResponseHeaders;
 import io.tidemark.server.rpc.CallAttributes;

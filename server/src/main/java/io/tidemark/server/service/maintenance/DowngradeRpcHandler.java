@@ -8,7 +8,7 @@ import io.tidemark.api.etcdserverpb.DowngradeRequest;
 import io.tidemark.api.etcdserverpb.DowngradeResponse;
 import io.tidemark.api.etcdserverpb.MaintenanceGrpc;
 import io.tidemark.clusterconfig.TidemarkVersion;
-import io.tidemark.raftcore.apply.LocalStore;
+import io.tidemark.member.store.LocalStore;
 import io.tidemark.server.request.Authorizer;
 import io.tidemark.server.request.RequiredPermission;
 import io.tidemark.server.request.ResponseHeaders;

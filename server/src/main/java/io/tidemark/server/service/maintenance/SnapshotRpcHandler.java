@@ -6,7 +6,7 @@ import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.MaintenanceGrpc;
 import io.tidemark.api.etcdserverpb.SnapshotRequest;
 import io.tidemark.common.concurrent.DaemonThreads;
-import io.tidemark.raftcore.apply.LocalStore;
+import io.tidemark.member.store.LocalStore;
 import io.tidemark.raftcore.metrics.BucketHistogram;
 import io.tidemark.server.request.Authorizer;
 import io.tidemark.server.request.RequiredPermission;

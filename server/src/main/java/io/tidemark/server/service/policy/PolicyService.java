@@ -7,7 +7,7 @@ import io.tidemark.api.tidemarkpb.Policy;
 import io.tidemark.api.tidemarkpb.PolicyListRequest;
 import io.tidemark.api.tidemarkpb.PolicyListResponse;
 import io.tidemark.api.tidemarkpb.PolicyRequest;
-import io.tidemark.raftcore.apply.LocalStore;
+import io.tidemark.member.store.LocalStore;
 import io.tidemark.server.request.Authorizer;
 import io.tidemark.server.request.RequiredPermission;
 import io.tidemark.server.request.ResponseHeaders;

@@ -3,7 +3,7 @@ package io.tidemark.server.http.probes;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.google.protobuf.ByteString;
-import io.tidemark.raftcore.RaftStatus;
+import io.tidemark.member.status.RaftStatus;
 import io.tidemark.server.http.HttpRequestContext;
 import io.tidemark.server.http.ServerHttpRequest;
 import io.tidemark.server.http.ServerHttpResponse;

@@ -36,7 +36,7 @@ import io.tidemark.api.tidemarkpb.PolicyRequest;
 import io.tidemark.common.flow.ClientOptions;
 import io.tidemark.common.flow.ClientRegistry;
 import io.tidemark.common.flow.Priority;
-import io.tidemark.raftcore.RaftMember;
+import io.tidemark.member.RaftMember;
 import io.tidemark.server.request.Authorizer;
 import io.tidemark.server.request.PolicyClassifier;
 import io.tidemark.server.rpc.CallClassifier;

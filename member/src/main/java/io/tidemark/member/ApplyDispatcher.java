@@ -1,0 +1,97 @@
+package io.tidemark.member;
+
+import com.google.protobuf.ByteString;
+import io.tidemark.common.concurrent.Futures;
+import io.tidemark.common.concurrent.OnDemandTimer;
+import io.tidemark.common.failpoint.Failpoint;
+import io.tidemark.member.apply.ApplyLatencyRecorder;
+import io.tidemark.member.apply.ApplyListener;
+import io.tidemark.member.lease.LeaseManager;
+import io.tidemark.member.maintenance.BackgroundTasks;
+import io.tidemark.member.membership.MembershipManager;
+import io.tidemark.member.metrics.CompactionMetrics;
+import io.tidemark.member.propose.Proposer;
+import io.tidemark.member.store.LocalReplica;
+import io.tidemark.raftcore.readindex.AppliedIndexTracker;
+import io.tidemark.raftcore.snapshot.Snapshotter;
+import io.tidemark.statemachine.AppliedEntry;
+import io.tidemark.statemachine.command.BatchId;
+
+/**
+ * Defines the order in which the remaining components of a member see an applied entry or an
+ * installed snapshot. Called on the apply thread.
+ */
+record ApplyDispatcher(
+    LocalReplica replica,
+    AppliedIndexTracker appliedIndex,
+    MembershipManager membership,
+    LeaseManager leases,
+    Proposer proposer,
+    Snapshotter snapshotter,
+    BackgroundTasks backgroundTasks,
+    OnDemandTimer diskSpaceTimer,
+    ApplyLatencyRecorder applyLatency,
+    CompactionMetrics compactionMetrics)
+    implements ApplyListener {
+
+  @Override
+  public boolean awaitsResponses(BatchId id) {
+    return proposer.isInFlight(id);
+  }
+
+  @Override
+  public void onApplied(
+      AppliedEntry entry, long index, ByteString bytes, long startNanos, long endNanos) {
+    applyLatency.record(bytes, index, startNanos, endNanos);
+
+    if (entry.compactRevision() != 0) {
+
+      compactionMetrics.onScheduled(replica.store(), entry.compactRevision());
+    }
+    if (entry.membersChanged()) {
+      Failpoint.BEFORE_CONF_CHANGE.hit();
+    }
+    boolean firstMembershipLoad = !membership.isLoaded();
+    if (entry.membersChanged() || firstMembershipLoad) {
+      membership.reload();
+    }
+    appliedIndex.advance(index);
+    leases.onApplied(entry);
+    proposer.onApplied(entry, startNanos, endNanos);
+    if (entry.membersChanged()) {
+      onMembersChanged();
+    } else if (firstMembershipLoad) {
+      membership.propagate();
+    }
+
+    diskSpaceTimer.arm();
+  }
+
+  private void onMembersChanged() {
+    membership.propagate();
+    snapshotter.onMembersChanged();
+    // The member that prevented a raise may just have started, or have been removed.
+    Futures.logFailure(backgroundTasks.checkFeatureLevel());
+    if (membership.isRemoved()) {
+      proposer.close(); // a removed member applies no further proposals
+    }
+  }
+
+  @Override
+  public void onAdvanced(long index) {
+    if (!membership.isLoaded()) {
+      membership.reload(); // the first entry stores the initial members
+      membership.propagate();
+    }
+    appliedIndex.advance(index);
+  }
+
+  @Override
+  public void onRestored(long index) {
+    leases.onRestored();
+    membership.reload();
+    appliedIndex.advance(index);
+    proposer.onRestored(replica::storedResults);
+    onMembersChanged();
+  }
+}

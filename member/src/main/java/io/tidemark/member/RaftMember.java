@@ -1,0 +1,679 @@
+package io.tidemark.member;
+
+import com.codahale.metrics.MetricRegistry;
+import io.tidemark.api.etcdserverpb.Member;
+import io.tidemark.common.concurrent.DaemonThreads;
+import io.tidemark.common.concurrent.Futures;
+import io.tidemark.common.concurrent.OnDemandTimer;
+import io.tidemark.common.io.ResourceCloser;
+import io.tidemark.member.apply.AppliedEntryDumper;
+import io.tidemark.member.apply.ApplyLatencyRecorder;
+import io.tidemark.member.apply.MemberStateMachine;
+import io.tidemark.member.concurrent.MemberExecutors;
+import io.tidemark.member.config.MemberEnvironment;
+import io.tidemark.member.config.RaftMemberConfig;
+import io.tidemark.member.datadir.IncarnationFile;
+import io.tidemark.member.datadir.InstanceFile;
+import io.tidemark.member.datadir.MemberStorage;
+import io.tidemark.member.datadir.StorageOpener;
+import io.tidemark.member.lease.KeepAliveBatcher;
+import io.tidemark.member.lease.LeaseClock;
+import io.tidemark.member.lease.LeaseManager;
+import io.tidemark.member.maintenance.BackgroundTasks;
+import io.tidemark.member.membership.ClusterAdmin;
+import io.tidemark.member.membership.MembershipManager;
+import io.tidemark.member.metrics.CompactionMetrics;
+import io.tidemark.member.metrics.WriteMetrics;
+import io.tidemark.member.monitor.DiskSpaceMonitor;
+import io.tidemark.member.monitor.LeaderContactMonitor;
+import io.tidemark.member.monitor.PeerProber;
+import io.tidemark.member.peer.MemberRpc;
+import io.tidemark.member.propose.ProposalResult;
+import io.tidemark.member.propose.ProposalTransport;
+import io.tidemark.member.propose.Proposals;
+import io.tidemark.member.propose.Proposer;
+import io.tidemark.member.propose.ProposerStats;
+import io.tidemark.member.read.LinearizableReads;
+import io.tidemark.member.read.ReadIndexBatcher;
+import io.tidemark.member.status.RaftStatus;
+import io.tidemark.member.status.StatusReporter;
+import io.tidemark.member.store.LocalReplica;
+import io.tidemark.member.store.LocalStore;
+import io.tidemark.member.timeline.TimelineMonitor;
+import io.tidemark.raftcore.RaftEventListener;
+import io.tidemark.raftcore.config.RaftLimits;
+import io.tidemark.raftcore.config.RaftNodeConfig;
+import io.tidemark.raftcore.metrics.PeerMetrics;
+import io.tidemark.raftcore.metrics.SnapshotMetrics;
+import io.tidemark.raftcore.node.ReplicatedLog;
+import io.tidemark.raftcore.ratis.LogReader;
+import io.tidemark.raftcore.ratis.RatisNode;
+import io.tidemark.raftcore.ratis.transport.PeerAddressBook;
+import io.tidemark.raftcore.ratis.transport.PeerTransport;
+import io.tidemark.raftcore.readindex.AppliedIndexTracker;
+import io.tidemark.statemachine.command.BatchId;
+import io.tidemark.statemachine.command.Command;
+import io.tidemark.watch.WatchableStore;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.FileSystemException;
+import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * One member of a Raft cluster, without the client API layer. The server uses it through {@link
+ * Proposals}, {@link LinearizableReads} and {@link ClusterAdmin}, and reads its state from {@link
+ * LocalStore} and {@link StatusReporter}. Comparable to etcd's {@code EtcdServer}.
+ *
+ * <p>Thread-safe. Several members may run in one JVM. Only {@link #start}, {@link #awaitReady} and
+ * {@link #stop} block. A disk error or corruption is reported once to the {@link
+ * FatalErrorHandler}; the member then rejects all requests until it is stopped.
+ *
+ * <p>Each component is built from those before it, and they are closed in reverse order. The log
+ * starts last, so its threads see them all.
+ */
+public final class RaftMember implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(RaftMember.class);
+
+  private static final Duration STOP_TIMEOUT = Duration.ofSeconds(2);
+
+  /**
+   * Deferred work starts after this delay even if the member is not serving yet, because a long
+   * catch-up needs RocksDB compaction.
+   */
+  private static final Duration DEFERRED_WORK_DELAY = Duration.ofSeconds(15);
+
+  private final RaftMemberConfig config;
+  private final FatalErrorHandler errorHandler;
+  private final ResourceCloser resources;
+  private final MemberStorage storage;
+  private final LocalReplica replica;
+  private final MemberExecutors executors;
+  private final WatchableStore watchableStore;
+  private final AppliedIndexTracker appliedIndex;
+  private final ReplicatedLog log;
+  private final RatisNode node;
+  private final MemberRpc rpc;
+  private final LeaseManager leases;
+  private final Proposer proposer;
+  private final ReadIndexBatcher readIndexBatcher;
+  private final MembershipManager membership;
+  private final TimelineMonitor timelineMonitor;
+  private final PeerProber prober;
+  private final StatusReporter statusReporter;
+  private final BackgroundTasks backgroundTasks;
+  private final LeaderContactMonitor leaderContact;
+  private final DiskSpaceMonitor diskSpace;
+  private final CompactionMetrics compactionMetrics;
+  private final ApplyLatencyRecorder applyLatency;
+  private final AtomicBoolean groupClosed = new AtomicBoolean();
+  private final AtomicBoolean terminated = new AtomicBoolean();
+  private final AtomicBoolean deferredWorkStarted = new AtomicBoolean();
+  private final CountDownLatch published = new CountDownLatch(1);
+  private final AtomicBoolean stopped = new AtomicBoolean();
+
+  private RaftMember(
+      RaftMemberConfig config,
+      MemberEnvironment environment,
+      FatalErrorHandler errorHandler,
+      MetricRegistry registry,
+      ResourceCloser resources)
+      throws IOException {
+    this.config = config;
+    this.errorHandler = errorHandler;
+    this.resources = resources;
+    // Run the steps that a wrong flag can fail before writing the identity file, which all later
+    // starts must match.
+    StorageOpener.probePeerPort(config);
+    PeerTransport transport =
+        resources.add("peer transport", new PeerTransport(config.name(), config.peerTls()));
+
+    SnapshotMetrics snapshotMetrics = new SnapshotMetrics(registry);
+    this.storage = resources.add("storage", new MemberStorage(config, snapshotMetrics));
+    this.replica = storage.replica();
+    registry.register("etcd_server_apply_duration_seconds", replica.applyDurations());
+    this.executors =
+        resources.add(
+            "executors", new MemberExecutors(config.name(), fatal("running a background task")));
+    this.watchableStore =
+        resources.add(
+            "watchable store",
+            new WatchableStore(
+                config.name(), replica, config.watchLimits(), fatal("serving watchers")));
+    replica.authStore().setChangeListener(watchableStore::permissionsChanged);
+    this.appliedIndex = new AppliedIndexTracker(replica.applied().index(), executors.completion);
+
+    this.log =
+        resources.add(
+            "replicated log",
+            new ReplicatedLog(
+                config.nodeConfig(replica.isSoleVoter(config.memberId())),
+                new PeerAddressBook(storage.timelineFile()::timeline, environment.addressMapper()),
+                transport,
+                replica,
+                executors.timer,
+                executors.background,
+                registry,
+                snapshotMetrics));
+    this.node = log.node();
+    this.rpc = new MemberRpc(log.peers());
+
+    OnDemandTimer requestTimer =
+        new OnDemandTimer(executors.timer, tickInterval(), this::tickRequests);
+    BatchId incarnationId =
+        new BatchId(
+            config.memberId(),
+            IncarnationFile.increment(config.dataDirectory().resolve("member")),
+            0);
+    WriteMetrics writeMetrics = new WriteMetrics(registry);
+    this.leases =
+        resources.add(
+            "leases",
+            new LeaseManager(
+                config,
+                environment.leaseNanoClock(),
+                incarnationId,
+                replica,
+                node,
+                rpc,
+                executors,
+                requestTimer::arm,
+                registry));
+    this.proposer =
+        new Proposer(
+            config.name(),
+            incarnationId,
+            config.limits(),
+            RaftLimits.MAX_ENTRY_BYTES,
+            () -> replica.clusterVersion().level(),
+            () -> replica.store().compactionPressure(),
+            config.requestTimeout(),
+            ProposalTransport.of(log),
+            requestTimer::arm,
+            executors.completion,
+            writeMetrics,
+            fatal("proposing"));
+    resources.add("proposer", proposer::stop);
+    this.readIndexBatcher =
+        new ReadIndexBatcher(
+            () -> log.readIndex(config.requestTimeout().toNanos()),
+            appliedIndex,
+            config.requestTimeout(),
+            requestTimer::arm,
+            executors.completion);
+    resources.add("reads", readIndexBatcher::close);
+
+    this.membership =
+        resources.add(
+            "membership",
+            new MembershipManager(
+                config,
+                replica,
+                appliedIndex,
+                node,
+                rpc,
+                executors,
+                storage.timelineFile(),
+                this::terminateAfterRemoval));
+    BooleanSupplier hasLeader = () -> node.leader() != null;
+    this.timelineMonitor =
+        new TimelineMonitor(
+            config,
+            storage.timelineFile(),
+            new TimelineMonitor.Dependencies(
+                membership::voters,
+                node::term,
+                hasLeader,
+                fatal("joining the cluster"),
+                this::terminateAfterRemoval));
+    this.prober =
+        new PeerProber(
+            config,
+            membership::peers,
+            hasLeader,
+            timelineMonitor,
+            rpc,
+            log.peerMetrics(),
+            executors.timer);
+    this.statusReporter =
+        new StatusReporter(
+            config,
+            node,
+            replica,
+            appliedIndex,
+            watchableStore,
+            membership,
+            rpc,
+            executors.completion);
+    this.backgroundTasks =
+        resources.add(
+            "background tasks",
+            new BackgroundTasks(
+                config,
+                node,
+                replica,
+                membership,
+                proposer,
+                rpc,
+                statusReporter,
+                prober,
+                executors,
+                fatal("hashing the store")));
+
+    this.leaderContact =
+        new LeaderContactMonitor(config.name(), config.electionTimeout().multipliedBy(3));
+    this.diskSpace =
+        new DiskSpaceMonitor(
+            config, replica, proposer, node.snapshotter()::triggerAtNextEntry, node::isReadReplica);
+    this.compactionMetrics = new CompactionMetrics(registry);
+    this.applyLatency = new ApplyLatencyRecorder(writeMetrics, config.slowApplyThreshold());
+  }
+
+  /**
+   * Opens the store and the Raft log and joins the cluster. Returns without waiting for a leader.
+   *
+   * @param environment the lease clock and the peer address mapping
+   * @param errorHandler notified once if the member fails
+   * @param metrics the registry for the metrics of this member and its Ratis server
+   * @throws UncheckedIOException if the data directory or the peer port cannot be used
+   */
+  public static RaftMember start(
+      RaftMemberConfig config,
+      MemberEnvironment environment,
+      FatalErrorHandler errorHandler,
+      MetricRegistry metrics) {
+    ResourceCloser resources = new ResourceCloser();
+    try {
+      RaftMember member = new RaftMember(config, environment, errorHandler, metrics, resources);
+      member.startComponents();
+      member.publish();
+      return member;
+    } catch (IOException e) {
+      resources.closeAll();
+      throw new UncheckedIOException(describe(e), e);
+    } catch (RuntimeException | Error e) {
+      resources.closeAll();
+      throw e;
+    }
+  }
+
+  /**
+   * Describes an I/O error. The message of a {@link FileSystemException} is often only a path, so
+   * the class name is included.
+   */
+  private static String describe(IOException e) {
+    String message = e.getMessage();
+    return e instanceof FileSystemException || message == null ? e.toString() : message;
+  }
+
+  public Proposals proposals() {
+    return proposer;
+  }
+
+  public LinearizableReads reads() {
+    return readIndexBatcher;
+  }
+
+  public ClusterAdmin admin() {
+    return membership;
+  }
+
+  public LocalStore store() {
+    return replica;
+  }
+
+  public StatusReporter statusReporter() {
+    return statusReporter;
+  }
+
+  /** Returns the ID of this member's timeline, or an empty string until it has one. */
+  public String timeline() {
+    return node.addressBook().timeline();
+  }
+
+  public LogReader logReader() {
+    return node.logReader();
+  }
+
+  /** Returns the term in which this member is a leader that has committed an entry, or -1. */
+  public long readyLeaderTerm() {
+    return node.readyLeaderTerm();
+  }
+
+  public BackgroundTasks backgroundTasks() {
+    return backgroundTasks;
+  }
+
+  public KeepAliveBatcher keepAlives() {
+    return leases.keepAlives();
+  }
+
+  /** Returns this member's estimate of the cluster's {@link LeaseClock}, in milliseconds. */
+  public long leaseClock() {
+    return leases.clock().now();
+  }
+
+  /** Returns statistics on the proposals that this member has accepted and not yet completed. */
+  public ProposerStats proposerStats() {
+    return proposer.stats();
+  }
+
+  /** Returns whether a file system of this member has less free space than its reserve. */
+  public boolean isDiskSpaceLow() {
+    return diskSpace.isLow();
+  }
+
+  /** Returns whether the last probe found another voter that serves clients. */
+  public boolean isAnotherMemberServing() {
+    return membership.voters().stream().anyMatch(voter -> prober.servingMillis(voter.id()) > 0);
+  }
+
+  public PeerMetrics peerMetrics() {
+    return log.peerMetrics();
+  }
+
+  /** Returns the number of leader changes that this member has seen since it started. */
+  public long leaderChanges() {
+    return log.leaderChanges();
+  }
+
+  public ReadIndexBatcher readIndexBatcher() {
+    return readIndexBatcher;
+  }
+
+  public WatchableStore watchableStore() {
+    return watchableStore;
+  }
+
+  /** Lets tests append an entry without the proposer. */
+  RatisNode node() {
+    return node;
+  }
+
+  /** Lets tests inspect the timers. */
+  MemberExecutors executors() {
+    return executors;
+  }
+
+  /** Returns the bound peer port, or -1 for a Unix domain socket. */
+  public int peerPort() {
+    return node.peerPort();
+  }
+
+  /** Returns this member's local Raft and store status. */
+  public RaftStatus status() {
+    return statusReporter.status();
+  }
+
+  /**
+   * Blocks until this member has published its name and client URLs to the cluster and has applied
+   * that entry. A leader has then also tried to raise the feature level.
+   *
+   * @return false if the timeout elapsed first
+   */
+  public boolean awaitReady(Duration timeout) throws InterruptedException {
+    return published.await(timeout.toNanos(), TimeUnit.NANOSECONDS);
+  }
+
+  /**
+   * Stops the member: rejects new proposals, transfers leadership if it is the leader and has
+   * peers, and closes all components.
+   *
+   * @param timeout limits the leadership transfer only, not the time needed to close
+   */
+  public void stop(Duration timeout) {
+    if (!stopped.compareAndSet(false, true)) {
+      return;
+    }
+    node.expectClose();
+    proposer.close();
+    node.leadershipTransfers()
+        .transferBeforeShutdown(
+            timeout.compareTo(STOP_TIMEOUT) < 0 ? timeout : STOP_TIMEOUT.dividedBy(2),
+            peer -> prober.servingMillis(RatisNode.memberId(peer)));
+    resources.closeAll();
+  }
+
+  @Override
+  public void close() {
+    stop(STOP_TIMEOUT);
+  }
+
+  /**
+   * Simulates a crash without exiting the process. Leadership is not transferred and the store is
+   * not flushed, so the next start replays the log. Unlike in a real crash, log writes in progress
+   * are completed.
+   */
+  public void abort() {
+    if (!stopped.compareAndSet(false, true)) {
+      return;
+    }
+    node.expectClose();
+    proposer.close();
+    storage.skipFlush();
+    resources.closeAll();
+  }
+
+  /**
+   * Cancels the store's background work so that it does not delay the exit of a process in which
+   * this member is still closing. The store accepts no writes afterwards.
+   */
+  public void cancelBackgroundWork() {
+    replica.store().cancelBackgroundWork();
+  }
+
+  private void publish() {
+    Member member =
+        Member.newBuilder()
+            .setID(config.memberId())
+            .setName(config.name())
+            .addAllClientURLs(config.clientUrls())
+            .build();
+    Command command = new Command.PublishMember(member);
+    Futures.logFailure(proposer.propose(command).thenAccept(this::onPublished));
+  }
+
+  private void onPublished(ProposalResult result) {
+    if (result instanceof ProposalResult.Applied) {
+      LOG.atInfo()
+          .addKeyValue("local-member-id", node.id())
+          .addKeyValue("name", config.name())
+          .addKeyValue("client-urls", config.clientUrls())
+          .addKeyValue("cluster-id", Long.toHexString(config.clusterId()))
+          .addKeyValue("feature-level", replica.clusterVersion().level().number())
+          .log("published local member to cluster through raft");
+      applyLatency.enableLogging();
+      executors.background.execute(this::recordInstance);
+      // The first clients of a new cluster should already get the highest feature level.
+      Futures.logFailure(
+          backgroundTasks
+              .checkFeatureLevel()
+              .whenComplete((checked, failure) -> published.countDown()));
+      startDeferredWork();
+    } else {
+      executors.retryLater(this::publish);
+    }
+  }
+
+  private void startComponents() throws IOException {
+    if (replica.store().resumedCompaction()) {
+      compactionMetrics.onScheduled(replica.store(), replica.compactRevision());
+    }
+    if (config.isInitialMember() && config.initialMembers().size() == 1) {
+      timelineMonitor.check(Map.of()); // it needs no agreement, and campaigns at once
+    }
+    watchableStore.start();
+    proposer.start();
+    resources.add("Raft server", this::stopLog);
+    StorageOpener.openLog(config, this::startLog);
+    executors.schedulePeriodic(
+        Math.min(tickInterval().toMillis(), config.heartbeatInterval().toMillis()),
+        this::sampleLeadership);
+    backgroundTasks.start();
+    executors.timer.execute(this::probeAtStart);
+    executors.schedulePeriodic(PeerProber.INTERVAL.toMillis(), prober::tick);
+    executors.schedulePeriodic(
+        config.electionTimeout().toMillis() / 2,
+        () -> log.maintainConnections(membership.peerIds()));
+    executors.schedulePeriodicDiskTask(DiskSpaceMonitor.INTERVAL.toMillis(), diskSpace::tick);
+    executors.schedule(DEFERRED_WORK_DELAY, this::startDeferredWork);
+  }
+
+  private void startLog() throws IOException {
+    ApplyDispatcher dispatcher =
+        new ApplyDispatcher(
+            replica,
+            appliedIndex,
+            membership,
+            leases,
+            proposer,
+            node.snapshotter(),
+            backgroundTasks,
+            new OnDemandTimer(executors.disk, DiskSpaceMonitor.WRITE_DELAY, diskSpace::tick),
+            applyLatency,
+            compactionMetrics);
+    PeerRpcHandler peerHandler =
+        new PeerRpcHandler(
+            leases.lessor(),
+            membership,
+            readIndexBatcher,
+            backgroundTasks,
+            statusReporter,
+            prober,
+            executors.completion);
+    log.start(
+        new MemberStateMachine(
+            replica, watchableStore, dispatcher, new AppliedEntryDumper(config.name())),
+        appliedIndex,
+        new RaftEvents(),
+        peerHandler.services(rpc));
+  }
+
+  private void stopLog() {
+    if (!log.stop()) {
+      storage.leaveOpen();
+    }
+  }
+
+  /**
+   * Starts the work that was deferred because it would compete with startup for disk and CPU:
+   * RocksDB auto-compaction and pruning of old snapshots. Called once the member serves.
+   * Thread-safe; does not block.
+   */
+  private void startDeferredWork() {
+    if (deferredWorkStarted.compareAndSet(false, true)) {
+      executors.background.execute(() -> replica.store().enableAutoCompaction());
+      executors.background.execute(node::pruneSnapshots);
+    }
+  }
+
+  /** Called on the timer thread. */
+  private void terminateAfterRemoval() {
+    terminate("removed", () -> errorHandler.onRemoved(config.name()));
+  }
+
+  private <T extends Throwable> Consumer<T> fatal(String operation) {
+    return cause -> onFatalError(operation, cause);
+  }
+
+  private void onFatalError(String operation, Throwable cause) {
+    terminate("fault", () -> errorHandler.onFatalError(config.name(), operation, cause));
+  }
+
+  private void terminate(String role, Runnable notification) {
+    if (!terminated.compareAndSet(false, true)) {
+      return;
+    }
+    node.expectClose();
+    proposer.close();
+    readIndexBatcher.close();
+    leases.keepAlives().close();
+    // Use a dedicated thread: the handler may exit the process, and shutdown must not wait for the
+    // calling thread.
+    DaemonThreads.create("tidemark-" + config.name() + "-" + role, notification).start();
+  }
+
+  private Duration tickInterval() {
+    return RaftNodeConfig.tickInterval(config.electionTimeout());
+  }
+
+  private void sampleLeadership() {
+    log.tick();
+    leaderContact.check(
+        node.leaderCommitTracker().observe().age(), appliedIndex.get(), replica.revision());
+    membership.sample();
+  }
+
+  /** Times out and retries requests. Each component arms the timer again while it has any. */
+  private void tickRequests() {
+    log.peers().tick();
+    proposer.tick();
+    readIndexBatcher.tick();
+    leases.keepAlives().tick();
+  }
+
+  /**
+   * Probes the peers now, and again after each heartbeat interval until the bootstrap has ended.
+   */
+  private void probeAtStart() {
+    prober.tick();
+    if (timelineMonitor.isBootstrapping()) {
+      executors.schedule(config.heartbeatInterval(), this::probeAtStart);
+    }
+  }
+
+  private void recordInstance() {
+    try {
+      InstanceFile.update(config);
+    } catch (IOException e) {
+      onFatalError("writing the instance ID", e);
+    }
+  }
+
+  private void onLeaderEvent() {
+    log.onLeadershipChanged();
+    proposer.onLeaderEvent();
+    readIndexBatcher.onLeaderEvent();
+    leases.onLeaderEvent();
+    backgroundTasks.onLeaderEvent();
+    membership.reconcile();
+  }
+
+  private final class RaftEvents implements RaftEventListener {
+    /** Called on a Ratis thread that holds the Ratis lock. */
+    @Override
+    public void onGroupClosed() {
+      if (groupClosed.compareAndSet(false, true)) {
+        executors.timer.execute(
+            () -> {
+              Futures.logFailure(membership.onGroupClosed().thenAccept(this::onGroupClosed));
+            });
+      }
+    }
+
+    private void onGroupClosed(boolean removed) {
+      if (!removed) {
+        onFatalError(
+            "replicating", new IllegalStateException("Ratis closed the Raft group of this member"));
+      }
+    }
+
+    /** Called with the Ratis lock held, so the work is passed to the timer thread. */
+    @Override
+    public void onLeadershipChanged() {
+      executors.timer.execute(RaftMember.this::onLeaderEvent);
+    }
+
+    @Override
+    public void onFatalError(String operation, Throwable cause) {
+      RaftMember.this.onFatalError(operation, cause);
+    }
+  }
+}

@@ -1,0 +1,102 @@
+package io.tidemark.member.apply;
+
+import com.google.gson.stream.JsonWriter;
+import io.tidemark.api.mvccpb.KeyValue;
+import io.tidemark.common.json.JsonText;
+import io.tidemark.mvcc.model.Change;
+import io.tidemark.mvcc.model.RevisionBatch;
+import io.tidemark.statemachine.AppliedEntry;
+import io.tidemark.statemachine.command.BatchId;
+import io.tidemark.statemachine.command.CommandResult;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Records every applied entry as a line of JSON for external checkers, before any watcher or client
+ * sees the entry. The format is described in {@code docs/internals/fault-injection.md}. Entries
+ * replayed after a crash are recorded again.
+ *
+ * <p>For tests only: it adds one file write per entry to the apply thread.
+ */
+public final class AppliedEntryDumper {
+  /**
+   * System property that enables the dump and names the directory in which each member writes its
+   * file.
+   */
+  public static final String PROPERTY = "tidemark.applied.dump";
+
+  private final @Nullable Path file;
+
+  /** Creates the dumper of a member, which does nothing unless {@link #PROPERTY} is set. */
+  public AppliedEntryDumper(String member) {
+    String directory = System.getProperty(PROPERTY, "");
+    this.file = directory.isEmpty() ? null : Path.of(directory, member + ".jsonl");
+  }
+
+  void onApplied(AppliedEntry entry, long index) {
+    write(index, json -> writeEntry(json, entry));
+  }
+
+  void onAdvanced(long index) {
+    write(index, json -> {});
+  }
+
+  void onRestored(long index) {
+    write(index, json -> json.name("restored").value(true));
+  }
+
+  private void write(long index, JsonText.Content fields) {
+    if (file == null) {
+      return;
+    }
+    try {
+      Files.writeString(
+          file,
+          JsonText.object(json -> fields.writeTo(json.name("index").value(index))) + "\n",
+          StandardOpenOption.CREATE,
+          StandardOpenOption.APPEND);
+    } catch (IOException e) {
+      throw new UncheckedIOException("failed to write the applied entry dump", e);
+    }
+  }
+
+  private static void writeEntry(JsonWriter json, AppliedEntry entry) throws IOException {
+    BatchId id = entry.id();
+    json.name("batch").value(id.memberId() + "." + id.incarnation() + "." + id.sequence());
+    if (entry.compactRevision() != 0) {
+      json.name("compacted").value(entry.compactRevision());
+    }
+    json.name("outcomes").beginArray();
+    for (CommandResult result : entry.results()) {
+      json.value(
+          result instanceof CommandResult.Rejected rejected ? rejected.error().message() : "OK");
+    }
+    json.endArray().name("revisions").beginArray();
+    for (RevisionBatch batch : entry.batches()) {
+      json.beginObject().name("revision").value(batch.revision()).name("events").beginArray();
+      for (Change change : batch.changes()) {
+        writeEvent(json, change);
+      }
+      json.endArray().endObject();
+    }
+    json.endArray();
+  }
+
+  private static void writeEvent(JsonWriter json, Change change) throws IOException {
+    KeyValue kv = change.current();
+    json.beginObject().name("type").value(change.deletion() ? "DELETE" : "PUT");
+    json.name("key").value(JsonText.base64(kv.getKey()));
+    if (!change.deletion()) {
+      json.name("value").value(JsonText.base64(kv.getValue()));
+      json.name("createRevision").value(kv.getCreateRevision());
+      json.name("version").value(kv.getVersion());
+      // A string, as in protobuf's JSON mapping: a JSON number may not hold all 64 bits.
+      json.name("lease").value(Long.toString(kv.getLease()));
+    }
+    json.endObject();
+  }
+}

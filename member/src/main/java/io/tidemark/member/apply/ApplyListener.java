@@ -1,0 +1,29 @@
+package io.tidemark.member.apply;
+
+import com.google.protobuf.ByteString;
+import io.tidemark.statemachine.AppliedEntry;
+import io.tidemark.statemachine.command.BatchId;
+
+/**
+ * Receives every applied entry in log order, after its effects have become visible to reads and
+ * watchers. Called on the apply thread; implementations must not block.
+ */
+public interface ApplyListener {
+  /** Returns whether a client waits for the responses of the entry that is about to be applied. */
+  boolean awaitsResponses(BatchId id);
+
+  /**
+   * Called after an entry with commands has been applied.
+   *
+   * @param bytes the encoded entry as stored in the log
+   * @param startNanos the {@link System#nanoTime} at which applying began
+   * @param endNanos the same at which it ended
+   */
+  void onApplied(AppliedEntry entry, long index, ByteString bytes, long startNanos, long endNanos);
+
+  /** Called after an entry without commands has advanced the applied index. */
+  void onAdvanced(long index);
+
+  /** Called after a snapshot with applied index {@code index} has replaced the store. */
+  void onRestored(long index);
+}

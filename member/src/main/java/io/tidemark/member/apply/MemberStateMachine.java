@@ -1,0 +1,81 @@
+package io.tidemark.member.apply;
+
+import com.google.protobuf.ByteString;
+import io.tidemark.common.failpoint.Failpoint;
+import io.tidemark.member.store.LocalReplica;
+import io.tidemark.raftcore.ReplicatedStateMachine;
+import io.tidemark.statemachine.AppliedEntry;
+import io.tidemark.statemachine.command.EntryCodec;
+import io.tidemark.watch.WatchableStore;
+import java.nio.file.Path;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Applies each committed entry to this member's MVCC store, and then notifies this member's
+ * watchable store. Every member does so for itself, so each one serves watches from its own data.
+ *
+ * <p>Ratis calls it on the apply thread. Compare etcd's {@code applyAll}.
+ */
+public final class MemberStateMachine implements ReplicatedStateMachine {
+  private static final Logger LOG = LoggerFactory.getLogger(MemberStateMachine.class);
+
+  private final LocalReplica store;
+  private final WatchableStore watchableStore;
+  private final ApplyListener listener;
+  private final AppliedEntryDumper dumper;
+
+  public MemberStateMachine(
+      LocalReplica store,
+      WatchableStore watchableStore,
+      ApplyListener listener,
+      AppliedEntryDumper dumper) {
+    this.store = store;
+    this.watchableStore = watchableStore;
+    this.listener = listener;
+    this.dumper = dumper;
+  }
+
+  @Override
+  public void apply(long term, long index, ByteString bytes) {
+    long startNanos = System.nanoTime();
+    AppliedEntry entry =
+        store.apply(term, index, bytes, listener.awaitsResponses(EntryCodec.peekId(bytes)));
+    Failpoint.AFTER_APPLY_ENTRY.hit();
+    long endNanos = System.nanoTime();
+    dumper.onApplied(entry, index);
+    if (!entry.batches().isEmpty()) {
+      watchableStore.notify(entry.batches());
+    }
+    if (entry.compactRevision() != 0) {
+      Failpoint.AFTER_COMPACT.hit();
+      watchableStore.onCompaction(entry.compactRevision());
+    }
+    listener.onApplied(entry, index, bytes, startNanos, endNanos);
+  }
+
+  @Override
+  public void advance(long term, long index) {
+    store.advance(term, index);
+    dumper.onAdvanced(index);
+    listener.onAdvanced(index);
+  }
+
+  /** Replaces the store, and moves every synced watcher back to unsynced. */
+  @Override
+  public void restore(Path checkpoint, long index) {
+    store.restore(checkpoint, index);
+    Failpoint.AFTER_APPLY_SNAPSHOT.hit();
+    dumper.onRestored(store.applied().index());
+    watchableStore.restore();
+    LOG.atInfo()
+        .addKeyValue("watchers", watchableStore.stats().watchers())
+        .log("resuming watchers on the restored store");
+    listener.onRestored(store.applied().index());
+  }
+
+  @Override
+  public boolean accepts(ByteString entry) {
+    return ForwardedEntryValidator.accepts(entry);
+  }
+}

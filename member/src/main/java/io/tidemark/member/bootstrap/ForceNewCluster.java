@@ -1,0 +1,158 @@
+package io.tidemark.member.bootstrap;
+
+import io.tidemark.api.etcdserverpb.Member;
+import io.tidemark.common.log.AppliedPosition;
+import io.tidemark.member.config.DirectoryIdentity;
+import io.tidemark.member.config.RaftMemberConfig;
+import io.tidemark.member.datadir.MemberIdentityFile;
+import io.tidemark.member.datadir.StorageOpener;
+import io.tidemark.member.datadir.TimelineFile;
+import io.tidemark.member.datadir.WalDirectory;
+import io.tidemark.member.store.LocalReplica;
+import io.tidemark.mvcc.ReadView;
+import io.tidemark.raftcore.config.PeerAddressMapper;
+import io.tidemark.raftcore.config.PeerInfo;
+import io.tidemark.raftcore.ratis.OfflineLog;
+import io.tidemark.raftcore.ratis.replication.LeaderHistory;
+import io.tidemark.raftcore.ratis.transport.PeerTransport;
+import io.tidemark.statemachine.member.InitialCluster;
+import io.tidemark.statemachine.member.MemberTable;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Implements {@code --force-new-cluster}: turns a member of a cluster that has lost its quorum into
+ * a single-member cluster. The member keeps its data, its member ID and the cluster ID; all other
+ * members are marked as removed, and the cluster begins a new timeline.
+ *
+ * <p>The whole Raft log is applied, including entries that this member never saw committed, because
+ * the lost quorum may have acknowledged them. No data is deleted from the store, and the log is
+ * discarded only after it is fully applied, so an interrupted attempt can be repeated.
+ *
+ * <p>Used once, by the starting thread. Blocks while the log is replayed.
+ */
+public final class ForceNewCluster {
+  private static final Logger LOG = LoggerFactory.getLogger(ForceNewCluster.class);
+
+  private ForceNewCluster() {}
+
+  /**
+   * Rewrites the data directory as that of a single-member cluster.
+   *
+   * @param configured the configuration from the flags
+   * @return the configuration to start with, or empty if the data directory holds no member
+   * @throws IOException if the member is running or was removed, if its files are unusable, or with
+   *     {@code --autopilot}, if a listed member has a leader
+   */
+  public static Optional<RaftMemberConfig> apply(RaftMemberConfig configured) throws IOException {
+    Path directory = configured.dataDirectory().resolve("member");
+    Optional<MemberIdentityFile.Ids> storedIds = MemberIdentityFile.read(directory);
+    if (storedIds.isEmpty()) {
+      return Optional.empty();
+    }
+    RaftMemberConfig stored =
+        MemberIdentityFile.storedConfig(directory, storedIds.get(), configured);
+    if (configured.backgroundTasks().autopilot() != null) {
+      try (InitialClusterClient client =
+          new InitialClusterClient(configured, PeerAddressMapper.fromSystemProperty())) {
+        AutopilotRestart.requireNoLeader(stored, client);
+      }
+    }
+    RaftMemberConfig config =
+        singleMemberConfig(configured, storedIds.get())
+            .withDirectory(stored.directory().forked(DirectoryIdentity.newTimeline()));
+    // The store may not have applied the first log entry yet, which needs the initial cluster.
+    InitialCluster initialCluster = stored.initialCluster();
+    Path raft = directory.resolve("raft");
+    long cluster = config.clusterId();
+    try (WalDirectory wal = WalDirectory.lock(config)) {
+      if (wal != null) {
+        wal.link();
+      }
+      try (OfflineLog log = OfflineLog.open(raft, cluster)) {
+        // The change is irreversible, so check first that the peer port and TLS flags allow a
+        // start.
+        StorageOpener.probePeerPort(config);
+        new PeerTransport(config.name(), config.peerTls()).close();
+        LocalReplica replica =
+            LogReplayer.openStore(directory, initialCluster, config.mvccLimits(), config.name());
+        AppliedPosition position = replayAndRemovePeers(log, config, replica);
+        log.resetToSingleMember(position, config.memberId());
+      }
+    }
+    MemberIdentityFile.write(directory, config);
+    return Optional.of(config);
+  }
+
+  /** Returns a configuration with the stored IDs and this member as the only initial member. */
+  private static RaftMemberConfig singleMemberConfig(
+      RaftMemberConfig configured, MemberIdentityFile.Ids storedIds) {
+    List<PeerInfo> self =
+        configured.initialMembers().stream()
+            .filter(initialMember -> initialMember.name().equals(configured.name()))
+            .map(
+                initialMember ->
+                    new PeerInfo(
+                        storedIds.memberId(), initialMember.name(), initialMember.peerUrls()))
+            .toList();
+    return configured.withIdentity(storedIds.clusterId(), storedIds.memberId(), self);
+  }
+
+  /** Applies the log, removes all other members from the store, and closes the replica. */
+  private static AppliedPosition replayAndRemovePeers(
+      OfflineLog log, RaftMemberConfig config, LocalReplica replica) throws IOException {
+    try {
+      AppliedPosition before = replica.applied();
+      LogReplayer.replay(log, replica);
+      AppliedPosition last = replica.applied();
+      List<Member> members = members(replica);
+      Member self =
+          Member.newBuilder()
+              .setID(config.memberId())
+              .addAllPeerURLs(
+                  config.initialMembers().get(0).peerUrls().stream().map(URI::toString).toList())
+              .build();
+      try (ReadView view = replica.view()) {
+        if (MemberTable.isRemoved(view, config.memberId())) {
+          throw new IOException(
+              "member %x has been permanently removed from the cluster"
+                  .formatted(config.memberId()));
+        }
+      }
+      Path directory = config.dataDirectory().resolve("member");
+      // Leave the timeline first, so that a changed store can never meet the old members.
+      TimelineFile.write(directory, config.directory());
+      // The new timeline may reuse terms.
+      Files.deleteIfExists(directory.resolve(LeaderHistory.FILE_NAME));
+      // Use at least term 1 and index 1, so that the position differs from that of a new store.
+      replica.forceNewCluster(Math.max(1, last.term()), Math.max(1, last.index() + 1), self);
+      LOG.warn(
+          "{}: forced a new single-member cluster; applied {} more log entries, removed"
+              + " members: {}",
+          config.name(),
+          last.index() - before.index(),
+          members.stream()
+              .map(Member::getID)
+              .filter(id -> id != config.memberId())
+              .map(Long::toHexString)
+              .toList());
+      return replica.applied();
+    } catch (IllegalStateException e) {
+      throw new IOException(e.getMessage(), e);
+    } finally {
+      replica.close();
+    }
+  }
+
+  private static List<Member> members(LocalReplica replica) {
+    try (ReadView view = replica.view()) {
+      return MemberTable.members(view);
+    }
+  }
+}

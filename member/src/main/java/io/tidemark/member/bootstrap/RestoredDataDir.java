@@ -1,0 +1,109 @@
+package io.tidemark.member.bootstrap;
+
+import com.google.protobuf.ByteString;
+import io.tidemark.api.etcdserverpb.Member;
+import io.tidemark.common.io.DurableFiles;
+import io.tidemark.common.log.AppliedPosition;
+import io.tidemark.member.config.DirectoryIdentity;
+import io.tidemark.member.config.RaftMemberConfig;
+import io.tidemark.member.datadir.MemberIdentityFile;
+import io.tidemark.member.datadir.TimelineFile;
+import io.tidemark.member.store.StoreDirectory;
+import io.tidemark.mvcc.BulkLoader;
+import io.tidemark.mvcc.model.SystemTable;
+import io.tidemark.statemachine.lease.LeaseSchema;
+import io.tidemark.statemachine.member.InitialCluster;
+import io.tidemark.statemachine.member.MemberTable;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.zip.CRC32C;
+import java.util.zip.Checksum;
+
+/**
+ * Creates the data directory of an initial member from a backup, with a populated store and an
+ * empty Raft log, like {@code etcdutl snapshot restore}.
+ *
+ * <p>All initial members need identical stores, with an applied index above that of a new store. An
+ * initial member without that store receives it as a snapshot, like any follower that is too far
+ * behind. Blocks on disk I/O.
+ */
+public final class RestoredDataDir {
+  /** The name of the member directory until the restore is complete. */
+  public static final String STAGING_DIRECTORY = "member.restoring";
+
+  /**
+   * The applied position of a restored store. It is past the start of the log, so that an initial
+   * member that was not restored receives a snapshot instead of replaying the log on an empty
+   * store.
+   */
+  private static final AppliedPosition RESTORED_POSITION = new AppliedPosition(1, 1);
+
+  private RestoredDataDir() {}
+
+  /**
+   * Populates a new store.
+   *
+   * @param <T> the result that is returned to the caller of {@link RestoredDataDir#create}
+   */
+  @FunctionalInterface
+  public interface StoreLoader<T> {
+    /**
+     * Creates a complete, fsynced store that includes the initial cluster.
+     *
+     * @param store the store's directory, which does not exist yet
+     * @param contents receives the restored data, so that the members can tell whether they were
+     *     restored from the same backup
+     * @throws IOException if the store cannot be created
+     */
+    T load(Path store, InitialCluster initialCluster, Checksum contents) throws IOException;
+  }
+
+  /**
+   * Creates the member directory atomically. Discards the files of an interrupted earlier attempt.
+   *
+   * @return the loader's result
+   * @throws IOException if the data directory already holds a member, or the loader fails
+   */
+  public static <T> T create(RaftMemberConfig config, StoreLoader<T> loader) throws IOException {
+    Path data = config.dataDirectory();
+    Path member = data.resolve("member");
+    if (MemberIdentityFile.read(member).isPresent()) {
+      throw new IOException(member + " already exists");
+    }
+    Path staging = DurableFiles.createDirectories(data.resolve(STAGING_DIRECTORY));
+    MemberIdentityFile.restrictPermissions(staging);
+    Path store = StoreDirectory.initialize(staging.resolve("kv"));
+    Checksum contents = new CRC32C();
+    T result = loader.load(store, config.initialCluster(), contents);
+    DirectoryIdentity directory = config.directory();
+    MemberIdentityFile.write(
+        staging,
+        directory.origin() != 0
+            ? config
+            : config.withDirectory(directory.restoredFrom(contents.getValue())));
+    // With --autopilot, the directory ID was stored before the restore began.
+    Files.deleteIfExists(member.resolve(TimelineFile.FILE_NAME));
+    DurableFiles.move(staging, member);
+    return result;
+  }
+
+  /**
+   * Records the new cluster in a store that holds the backup's contents, and completes the store at
+   * {@code revision}.
+   */
+  public static void finishStore(BulkLoader loader, InitialCluster initialCluster, long revision) {
+    loader.tablePut(
+        SystemTable.META,
+        MemberTable.CLUSTER_ID_KEY,
+        MemberTable.encodeId(initialCluster.clusterId()));
+    loader.tablePut(SystemTable.META, LeaseSchema.RESTORED_KEY, ByteString.EMPTY);
+    for (Member initialMember : initialCluster.initialMembers()) {
+      loader.tablePut(
+          SystemTable.MEMBER,
+          MemberTable.encodeId(initialMember.getID()),
+          initialMember.toByteString());
+    }
+    loader.finish(revision, RESTORED_POSITION);
+  }
+}

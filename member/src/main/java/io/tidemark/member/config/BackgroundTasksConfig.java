@@ -1,0 +1,85 @@
+package io.tidemark.member.config;
+
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Configures the periodic tasks that a member runs while it is the leader.
+ *
+ * @param retentionPeriod auto-compaction retains history younger than this; zero disables periodic
+ *     mode
+ * @param retentionRevisions auto-compaction retains this many recent revisions; 0 disables revision
+ *     mode
+ * @param compactHashCheckInterval how often the leader checks for a new compaction and, if there
+ *     was one, compares the members' KV hashes; zero disables the check
+ * @param corruptCheckInterval how often the leader compares the members' KV hashes unconditionally;
+ *     zero disables the check
+ * @param autoPromoteLearners whether learners are promoted once they have caught up
+ * @param autopilot the settings of {@code --autopilot}, or null without that flag
+ */
+public record BackgroundTasksConfig(
+    Duration retentionPeriod,
+    long retentionRevisions,
+    Duration compactHashCheckInterval,
+    Duration corruptCheckInterval,
+    boolean autoPromoteLearners,
+    @Nullable AutopilotConfig autopilot) {
+  /** Disables all tasks. */
+  public static final BackgroundTasksConfig NONE =
+      new BackgroundTasksConfig(Duration.ZERO, 0, Duration.ZERO, Duration.ZERO, false, null);
+
+  public BackgroundTasksConfig {
+    if (retentionPeriod.isNegative()
+        || retentionRevisions < 0
+        || compactHashCheckInterval.isNegative()
+        || corruptCheckInterval.isNegative()) {
+      throw new IllegalArgumentException("retention and check intervals must not be negative");
+    }
+    if (!retentionPeriod.isZero() && retentionRevisions != 0) {
+      throw new IllegalArgumentException(
+          "retention period and retention revisions are mutually exclusive");
+    }
+  }
+
+  /** Returns a copy with periodic auto-compaction that retains {@code time} of history. */
+  public BackgroundTasksConfig withRetention(Duration time) {
+    return new BackgroundTasksConfig(
+        time, 0, compactHashCheckInterval, corruptCheckInterval, autoPromoteLearners, autopilot);
+  }
+
+  /** Returns a copy with auto-compaction that retains the given number of revisions. */
+  public BackgroundTasksConfig withRetention(long revisions) {
+    return new BackgroundTasksConfig(
+        Duration.ZERO,
+        revisions,
+        compactHashCheckInterval,
+        corruptCheckInterval,
+        autoPromoteLearners,
+        autopilot);
+  }
+
+  /**
+   * Returns a copy with the given intervals for the compaction hash check and the periodic
+   * corruption check.
+   */
+  public BackgroundTasksConfig withHashChecks(Duration afterCompaction, Duration period) {
+    return new BackgroundTasksConfig(
+        retentionPeriod,
+        retentionRevisions,
+        afterCompaction,
+        period,
+        autoPromoteLearners,
+        autopilot);
+  }
+
+  /** Returns a copy with automatic learner promotion enabled. */
+  public BackgroundTasksConfig withLearnerAutoPromotion() {
+    return new BackgroundTasksConfig(
+        retentionPeriod,
+        retentionRevisions,
+        compactHashCheckInterval,
+        corruptCheckInterval,
+        true,
+        autopilot);
+  }
+}

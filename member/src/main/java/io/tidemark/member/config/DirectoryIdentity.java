@@ -1,0 +1,154 @@
+package io.tidemark.member.config;
+
+import io.tidemark.api.peerpb.DataDirectory;
+import io.tidemark.api.peerpb.DescribeClusterResponse;
+import java.security.SecureRandom;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.util.Collections;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.random.RandomGenerator;
+
+/**
+ * The identity of a data directory and of the cluster history that it holds.
+ *
+ * <p>Member IDs and cluster IDs follow from the flags, so two clusters can share them. A
+ * <em>timeline</em> cannot be repeated: it is chosen at random when a cluster is bootstrapped,
+ * restored or forced into a new cluster. Compare PostgreSQL's system identifier and timeline, and
+ * Kafka's directory ID (KIP-853).
+ *
+ * @param id random; 0 for a directory that release 0.1.0 created
+ * @param origin a checksum of the backup from which the cluster was restored; 0 if it began empty
+ * @param timeline the ID of the timeline; empty until the initial members have agreed on one
+ * @param parent the timeline that {@code --force-new-cluster} ended to begin this one, or empty
+ * @param initialDirectories the IDs of the directories that began the timeline, by member ID
+ * @param admittedDirectories the same for the other initial members: the first directory of each
+ *     that asked this one to be admitted
+ */
+public record DirectoryIdentity(
+    long id,
+    long origin,
+    String timeline,
+    String parent,
+    Map<Long, Long> initialDirectories,
+    Map<Long, Long> admittedDirectories) {
+  public DirectoryIdentity {
+    initialDirectories = Collections.unmodifiableMap(new TreeMap<>(initialDirectories));
+    admittedDirectories = Collections.unmodifiableMap(new TreeMap<>(admittedDirectories));
+  }
+
+  /** Returns the identity of a new, empty directory. */
+  public static DirectoryIdentity create(RandomGenerator random) {
+    return new DirectoryIdentity(random.nextLong() | 1, 0, "", "", Map.of(), Map.of());
+  }
+
+  /**
+   * Returns the identity of all directories of a cluster that release 0.1.0 bootstrapped. That
+   * release knows no timelines, so the cluster keeps a fixed one, which no later cluster can get.
+   */
+  public static DirectoryIdentity ofFirstRelease(long clusterId) {
+    return new DirectoryIdentity(
+        0, 0, "19700101T000000.000Z-" + Long.toHexString(clusterId), "", Map.of(), Map.of());
+  }
+
+  /** Returns the identity of the directory of a responding process. */
+  public static DirectoryIdentity of(DescribeClusterResponse response) {
+    if (!response.hasDirectory()) {
+      return ofFirstRelease(response.getClusterId());
+    }
+    DataDirectory directory = response.getDirectory();
+
+    return new DirectoryIdentity(
+        directory.getId(),
+        directory.getOrigin(),
+        directory.getTimeline(),
+        directory.getParentTimeline(),
+        toMap(directory.getInitialDirectoriesList()),
+        toMap(directory.getAdmittedDirectoriesList()));
+  }
+
+  private static Map<Long, Long> toMap(List<DataDirectory.Entry> entries) {
+    Map<Long, Long> map = new TreeMap<>();
+    entries.forEach(entry -> map.put(entry.getMemberId(), entry.getDirectoryId()));
+    return map;
+  }
+
+  /** Returns a new timeline ID. It begins with the time, so that a list of backups sorts by age. */
+  public static String newTimeline() {
+    return DateTimeFormatter.ofPattern("uuuuMMdd'T'HHmmss.SSS'Z-'", Locale.ROOT)
+            .format(Instant.now().atOffset(ZoneOffset.UTC))
+        + Long.toHexString(new SecureRandom().nextLong());
+  }
+
+  public boolean hasTimeline() {
+    return !timeline.isEmpty();
+  }
+
+  /** Returns a copy for a directory that is restored from the backup with this checksum. */
+  public DirectoryIdentity restoredFrom(long checksum) {
+    return new DirectoryIdentity(
+        id, checksum | 1L << 63, timeline, parent, initialDirectories, admittedDirectories);
+  }
+
+  /** Returns a copy on the timeline of another directory. */
+  public DirectoryIdentity onTimelineOf(DirectoryIdentity other) {
+    return new DirectoryIdentity(
+        id,
+        other.origin,
+        other.timeline,
+        other.parent,
+        other.initialDirectories,
+        other.admittedDirectories);
+  }
+
+  /** Returns a copy on a new timeline that begins with the given directories. */
+  public DirectoryIdentity onNewTimeline(String newTimeline, Map<Long, Long> directories) {
+    return new DirectoryIdentity(id, origin, newTimeline, "", directories, Map.of());
+  }
+
+  /** Returns a copy on a new timeline that continues the history of this directory alone. */
+  public DirectoryIdentity forked(String newTimeline) {
+    return new DirectoryIdentity(id, origin, newTimeline, timeline, Map.of(), Map.of());
+  }
+
+  /** Returns a copy that has admitted a directory of another initial member. */
+  public DirectoryIdentity admitting(long memberId, long directoryId) {
+    Map<Long, Long> admitted = new TreeMap<>(admittedDirectories);
+    admitted.put(memberId, directoryId);
+    return new DirectoryIdentity(id, origin, timeline, parent, initialDirectories, admitted);
+  }
+
+  /**
+   * Returns the ID of the only directory that may run as an initial member, or 0 if none is known.
+   */
+  public long directoryOf(long memberId) {
+    return initialDirectories.getOrDefault(
+        memberId, admittedDirectories.getOrDefault(memberId, 0L));
+  }
+
+  public DataDirectory toProto() {
+    return DataDirectory.newBuilder()
+        .setId(id)
+        .setOrigin(origin)
+        .setTimeline(timeline)
+        .setParentTimeline(parent)
+        .addAllInitialDirectories(toEntries(initialDirectories))
+        .addAllAdmittedDirectories(toEntries(admittedDirectories))
+        .build();
+  }
+
+  private static List<DataDirectory.Entry> toEntries(Map<Long, Long> map) {
+    return map.entrySet().stream()
+        .map(
+            entry ->
+                DataDirectory.Entry.newBuilder()
+                    .setMemberId(entry.getKey())
+                    .setDirectoryId(entry.getValue())
+                    .build())
+        .toList();
+  }
+}

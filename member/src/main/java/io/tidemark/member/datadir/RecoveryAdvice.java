@@ -1,0 +1,112 @@
+package io.tidemark.member.datadir;
+
+import io.tidemark.member.FatalErrorHandler;
+import io.tidemark.mvcc.model.StorageException;
+import io.tidemark.raftcore.CorruptDataException;
+import io.tidemark.raftcore.WrongClusterException;
+import java.io.IOException;
+import java.nio.file.FileSystemException;
+import java.nio.file.Path;
+import java.util.function.Predicate;
+
+/**
+ * Builds error messages for storage failures that include the remedy for the operator. Replacing a
+ * member discards its data, so that is advised only after a failed checksum or format check.
+ * Stateless.
+ */
+public final class RecoveryAdvice {
+  private static final String ENOSPC_MESSAGE = "No space left on device";
+
+  private static final String FREE_SPACE_ADVICE =
+      "the disk is full: free up space and restart the member; no acknowledged write was lost";
+
+  private static final String RESTART_ADVICE =
+      "keep the data directory, fix the cause and restart the member";
+
+  private static final String REPLACE_MEMBER_ADVICE =
+      "remove this member from the cluster and add it again with an empty data directory; never start it"
+          + " on an older copy of its files. If the other members are not a majority, keep the files"
+          + " and restore a backup instead";
+
+  private RecoveryAdvice() {}
+
+  /**
+   * Returns the root cause and the remedy for a fatal error of a running member.
+   *
+   * @param cause the error that was passed to the {@link FatalErrorHandler}
+   */
+  public static String forFailure(Throwable cause) {
+    if (cause instanceof WrongClusterException) {
+      return rootCauseMessage(cause);
+    }
+    return rootCauseMessage(cause)
+        + "; "
+        + (isCorruption(cause)
+            ? "the member's files are corrupt: " + REPLACE_MEMBER_ADVICE
+            : remedy(cause));
+  }
+
+  /**
+   * Wraps a failure to open a member's files in an exception whose message includes the remedy.
+   *
+   * @param component the name to use in the message, such as {@code the log}
+   */
+  static IOException openFailure(String component, Path path, Exception failure) {
+    if (!isCorruption(failure)) {
+      return new IOException(
+          "failed to open "
+              + component
+              + " in "
+              + path
+              + ": "
+              + rootCauseMessage(failure)
+              + "; "
+              + remedy(failure),
+          failure);
+    }
+    return new IOException(
+        component
+            + " in "
+            + path
+            + " is corrupt or incomplete: "
+            + rootCauseMessage(failure)
+            + "; nothing was changed. If files were lost or altered by accident, restore"
+            + " the exact same files; otherwise "
+            + REPLACE_MEMBER_ADVICE,
+        failure);
+  }
+
+  /** Returns the message of the root cause, which is usually the error of a library or the OS. */
+  public static String rootCauseMessage(Throwable failure) {
+    Throwable root = failure;
+    while (root.getCause() != null && root.getCause() != root) {
+      root = root.getCause();
+    }
+    return root.getMessage() == null || root instanceof FileSystemException
+        ? root.toString()
+        : root.getMessage();
+  }
+
+  private static String remedy(Throwable failure) {
+    return anyCause(failure, cause -> String.valueOf(cause.getMessage()).contains(ENOSPC_MESSAGE))
+        ? FREE_SPACE_ADVICE
+        : RESTART_ADVICE;
+  }
+
+  private static boolean isCorruption(Throwable failure) {
+    return anyCause(
+        failure,
+        cause ->
+            CorruptDataException.provesCorruption(cause)
+                || (cause instanceof StorageException fault && fault.isCorruption()));
+  }
+
+  private static boolean anyCause(Throwable failure, Predicate<Throwable> test) {
+    for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
+      if (test.test(cause)) {
+        return true;
+      }
+    }
+    return false;
+  }
+}

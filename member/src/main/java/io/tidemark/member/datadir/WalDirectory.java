@@ -1,0 +1,173 @@
+package io.tidemark.member.datadir;
+
+import io.tidemark.common.io.DurableFiles;
+import io.tidemark.member.config.RaftMemberConfig;
+import io.tidemark.raftcore.ratis.RatisNode;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Implements {@code --wal-dir}.
+ *
+ * <p>Ratis stores the log, term and vote in its {@code current} directory, next to the snapshots.
+ * Snapshots are hard links into the store and must stay on its file system. Therefore only {@code
+ * current} is moved: it becomes a symbolic link to a subdirectory of the WAL directory that is
+ * named after the cluster ID and member ID.
+ *
+ * <p>A member that started with an empty or foreign log could vote twice in a term and lose
+ * acknowledged writes, so any mismatch between the two directories is rejected. The log has its own
+ * lock file, because Ratis's lock is in the data directory and a copy of that directory links to
+ * the same log.
+ *
+ * <p>Used by the starting thread, and closed once by any thread. Blocks on disk I/O.
+ */
+public final class WalDirectory implements AutoCloseable {
+  /** The name of the lock file next to the log segments, held while a member uses them. */
+  public static final String LOCK_FILE = "wal.lock";
+
+  private static final String RAFT_META_FILE = "raft-meta";
+
+  /**
+   * The content that Ratis writes when it formats its storage. It is written here instead, because
+   * formatting would delete the link.
+   */
+  private static final String INITIAL_META = "term=0\nvotedFor=\n";
+
+  /**
+   * The logs that this process has locked. Closing any descriptor of a file releases the process's
+   * POSIX locks on it, so a second member in this JVM must not even open the lock file.
+   */
+  private static final Set<Path> LOCKED = ConcurrentHashMap.newKeySet();
+
+  private final Path current;
+  private final Path target;
+  private final Path realTarget;
+  private final FileChannel lock;
+
+  private WalDirectory(Path current, Path target, Path realTarget, FileChannel lock) {
+    this.current = current;
+    this.target = target;
+    this.realTarget = realTarget;
+    this.lock = lock;
+  }
+
+  /**
+   * Checks that the log is in the configured location, and locks it. Does not modify the data
+   * directory.
+   *
+   * @return the locked directory, or null if {@code --wal-dir} is not set
+   * @throws IOException if the log is elsewhere or in use, or its directory is not writable
+   */
+  public static @Nullable WalDirectory lock(RaftMemberConfig config) throws IOException {
+    Path member = config.dataDirectory().resolve("member");
+    Path group = RatisNode.groupDirectory(member, config.clusterId());
+    Path current = group.resolve("current");
+    Path linked = Files.isSymbolicLink(current) ? Files.readSymbolicLink(current) : null;
+    Path wal = config.wal().directory();
+    if (wal == null) {
+      if (linked != null) {
+        throw new IOException(
+            "the Raft log of this member is outside its data directory; start it with --wal-dir="
+                + linked.getParent());
+      }
+      return null;
+    }
+
+    Path target =
+        wal.toAbsolutePath().resolve("%x-%x".formatted(config.clusterId(), config.memberId()));
+    if (Files.isDirectory(current, LinkOption.NOFOLLOW_LINKS)) {
+      throw new IOException(
+          ("--wal-dir is set, but the Raft log is in the data directory; start without the flag, or"
+                  + " move the log: mkdir -p '%s' && mv -T '%s' '%s' && sync")
+              .formatted(target.getParent(), current.toAbsolutePath(), target));
+    }
+    boolean hasLog = Files.exists(target.resolve(RAFT_META_FILE));
+    boolean logCreated = Files.exists(member.resolve(StorageOpener.LOG_CREATED_MARKER));
+    if (logCreated && !hasLog) {
+      throw new IOException(
+          "--wal-dir=%s does not contain the Raft log of this member (%s); check the flag and the mount%s"
+              .formatted(
+                  wal,
+                  target.resolve(RAFT_META_FILE),
+                  linked == null ? "" : "; it was last in " + linked));
+    }
+    if (!logCreated && hasLog && linked == null) {
+      throw new IOException(
+          ("--wal-dir=%s already contains a Raft log of this member (%s), but data directory %s has"
+                  + " never used it; check --data-dir, or remove that log to start without it")
+              .formatted(wal, target, config.dataDirectory()));
+    }
+
+    Path realTarget = Files.createDirectories(target).toRealPath();
+    if (LOCKED.add(realTarget)) {
+      FileChannel lock = null;
+      try {
+        lock = tryLock(target.resolve(LOCK_FILE));
+        if (lock != null) {
+          return new WalDirectory(current, target, realTarget, lock);
+        }
+      } finally {
+        if (lock == null) {
+          LOCKED.remove(realTarget);
+        }
+      }
+    }
+    throw new IOException(
+        ("the Raft log in %s is locked by a running member; stop that member, or give a copy of its"
+                + " data directory a copy of its --wal-dir too")
+            .formatted(target));
+  }
+
+  private static @Nullable FileChannel tryLock(Path file) throws IOException {
+    FileChannel channel =
+        FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+    boolean locked = false;
+    try {
+      locked = channel.tryLock() != null;
+      return locked ? channel : null;
+    } finally {
+      if (!locked) {
+        channel.close();
+      }
+    }
+  }
+
+  /** Creates or updates the symbolic link to the log, and creates an empty log if there is none. */
+  public void link() throws IOException {
+    // Create the link first: after a crash it proves that the new log belongs to this data
+    // directory.
+    DurableFiles.createDirectories(target);
+    Path group = DurableFiles.createDirectories(Objects.requireNonNull(current.getParent()));
+    if (!Files.isSymbolicLink(current) || !target.equals(Files.readSymbolicLink(current))) {
+      Files.deleteIfExists(current);
+      Files.createSymbolicLink(current, target);
+    }
+    DurableFiles.fsyncDirectory(group);
+    if (!Files.exists(target.resolve(RAFT_META_FILE))) {
+      DurableFiles.writeAtomically(target.resolve(RAFT_META_FILE), INITIAL_META);
+    }
+    // Log entries contain keys, values and password hashes.
+    MemberIdentityFile.restrictPermissions(target);
+  }
+
+  /** Releases the lock. */
+  @Override
+  public void close() {
+    try {
+      lock.close();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    } finally {
+      LOCKED.remove(realTarget);
+    }
+  }
+}

@@ -1,0 +1,88 @@
+package io.tidemark.member.lease;
+
+import io.tidemark.api.errors.EtcdError;
+import io.tidemark.member.concurrent.LeaderRequestBatcher;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
+
+/**
+ * Batches a member's lease keep-alives into renewal requests to the leader.
+ *
+ * <p>A small batch waits until no request is in flight. A large batch is pipelined, because the
+ * leader puts many requests into one log entry and a request that misses it must wait for the next.
+ *
+ * <p>Tracks at most 262,144 keep-alives and rejects more with "too many requests". Thread-safe;
+ * never blocks.
+ */
+public final class KeepAliveBatcher
+    extends LeaderRequestBatcher<KeepAliveResult, KeepAliveBatcher.KeepAlive> {
+  /** A slow request is not resent; the transport fails it after its own timeout. */
+  private static final Limits LIMITS =
+      new Limits(
+          /* maxWaiters= */ 1 << 18,
+          /* maxBatch= */ 2048,
+          /* minPipelinedBatch= */ 64,
+          /* maxInFlight= */ 32,
+          /* resendNanos= */ Long.MAX_VALUE);
+
+  private final RenewalTransport transport;
+  private final BooleanSupplier hasLeader;
+
+  /** Creates a batcher whose keep-alives fail after {@code timeout}. */
+  public KeepAliveBatcher(
+      RenewalTransport transport,
+      BooleanSupplier hasLeader,
+      Duration timeout,
+      Runnable requestTick,
+      Executor completionExecutor) {
+    super(LIMITS, timeout, requestTick, completionExecutor, System::nanoTime);
+    this.transport = transport;
+    this.hasLeader = hasLeader;
+  }
+
+  /** Renews a lease. The future never completes exceptionally. */
+  public CompletableFuture<KeepAliveResult> keepAlive(long id) {
+    return submit(new KeepAlive(id));
+  }
+
+  @Override
+  protected CompletableFuture<?> send(List<KeepAlive> keepAlives) {
+    return transport
+        .renew(keepAlives.stream().mapToLong(keepAlive -> keepAlive.id).toArray())
+        .thenAccept(ttls -> complete(keepAlives, ttls));
+  }
+
+  private void complete(List<KeepAlive> keepAlives, long[] ttls) {
+    if (ttls.length != keepAlives.size()) {
+      throw new CompletionException(new LeaseRenewalException());
+    }
+    completionExecutor.execute(
+        () -> {
+          for (int i = 0; i < ttls.length; i++) {
+            keepAlives.get(i).complete(new KeepAliveResult.Renewed(ttls[i]));
+          }
+        });
+  }
+
+  @Override
+  protected KeepAliveResult failure(EtcdError error) {
+    return new KeepAliveResult.Failed(error);
+  }
+
+  @Override
+  protected EtcdError timeoutError() {
+    return hasLeader.getAsBoolean() ? EtcdError.TIMEOUT : EtcdError.NO_LEADER;
+  }
+
+  static final class KeepAlive extends LeaderRequestBatcher.Waiter<KeepAliveResult> {
+    private final long id;
+
+    KeepAlive(long id) {
+      this.id = id;
+    }
+  }
+}

@@ -1,0 +1,20 @@
+package io.tidemark.member.lease;
+
+import com.google.protobuf.ByteString;
+import io.tidemark.raftcore.peer.SubmitResult;
+import java.util.concurrent.CompletableFuture;
+
+/** The {@link Lessor}'s access to the local Raft log. No method blocks. */
+public interface LeaderLog {
+  /**
+   * Returns the current term if this member is the leader and has applied all entries of earlier
+   * terms, otherwise -1.
+   */
+  long readyLeaderTerm();
+
+  /**
+   * Appends an entry to the local log, without retrying. The future completes when the entry has
+   * been applied locally or the attempt has failed; it never completes exceptionally.
+   */
+  CompletableFuture<SubmitResult> submit(ByteString entry);
+}

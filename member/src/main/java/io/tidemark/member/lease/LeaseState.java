@@ -1,0 +1,19 @@
+package io.tidemark.member.lease;
+
+import io.tidemark.statemachine.feature.ClusterVersion;
+import io.tidemark.statemachine.lease.LeaseTable;
+
+/** Read access to the applied lease state. Thread-safe. */
+public interface LeaseState {
+  /** Returns the current lease table. Installing a snapshot replaces the instance. */
+  LeaseTable leases();
+
+  /**
+   * Returns whether the state machine currently rejects lease expiry, as it does under a CORRUPT
+   * alarm. The lessor then proposes no expiries, since they would fail repeatedly.
+   */
+  boolean isExpiryBlocked();
+
+  /** Returns the applied feature level, which determines the format of new entries. */
+  ClusterVersion clusterVersion();
+}

@@ -1,0 +1,337 @@
+package io.tidemark.member.maintenance;
+
+import io.grpc.ManagedChannel;
+import io.tidemark.api.errors.EtcdError;
+import io.tidemark.api.etcdserverpb.AlarmMember;
+import io.tidemark.api.etcdserverpb.AlarmType;
+import io.tidemark.api.etcdserverpb.Member;
+import io.tidemark.api.peerpb.DescribeClusterRequest;
+import io.tidemark.api.peerpb.JoinRequest;
+import io.tidemark.api.peerpb.JoinResponse;
+import io.tidemark.api.peerpb.PeerHashKvRequest;
+import io.tidemark.api.peerpb.PeerHashKvResponse;
+import io.tidemark.common.concurrent.OnDemandTimer;
+import io.tidemark.common.failpoint.Failpoint;
+import io.tidemark.member.compactor.AutoCompactor;
+import io.tidemark.member.compactor.CompactionSchedule;
+import io.tidemark.member.concurrent.MemberExecutors;
+import io.tidemark.member.config.RaftMemberConfig;
+import io.tidemark.member.corruption.BackgroundHasher;
+import io.tidemark.member.corruption.CorruptionChecker;
+import io.tidemark.member.corruption.HashCheckContext;
+import io.tidemark.member.membership.FeatureLevelMonitor;
+import io.tidemark.member.membership.JoinCoordinator;
+import io.tidemark.member.membership.LearnerAutoPromoter;
+import io.tidemark.member.membership.MembershipManager;
+import io.tidemark.member.monitor.PeerProber;
+import io.tidemark.member.peer.DiscoveryRpc;
+import io.tidemark.member.peer.MemberRpc;
+import io.tidemark.member.propose.ProposalResult;
+import io.tidemark.member.propose.Proposer;
+import io.tidemark.member.status.StatusReporter;
+import io.tidemark.member.store.LocalReplica;
+import io.tidemark.mvcc.ReadView;
+import io.tidemark.raftcore.ratis.RatisNode;
+import io.tidemark.statemachine.auth.AuthInfo;
+import io.tidemark.statemachine.auth.AuthState;
+import io.tidemark.statemachine.command.Command;
+import io.tidemark.statemachine.feature.SupportedLevels;
+import io.tidemark.statemachine.member.MemberChange;
+import java.net.URI;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+
+/**
+ * Runs a member's periodic maintenance: auto-compaction, KV hashing, the corruption check,
+ * automatic membership changes and raising the feature level. Also runs maintenance on request.
+ * Thread-safe.
+ */
+public final class BackgroundTasks implements AutoCloseable {
+  private static final long PROMOTION_CHECK_MILLIS = 1_000;
+  private static final Duration FEATURE_LEVEL_CHECK_INTERVAL = Duration.ofMillis(500);
+  private static final long RPC_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  private final RaftMemberConfig config;
+  private final RatisNode node;
+  private final LocalReplica replica;
+  private final MembershipManager membership;
+  private final Proposer proposer;
+  private final MemberRpc rpc;
+  private final MemberExecutors executors;
+  private final BackgroundHasher hasher;
+  private final FeatureLevelMonitor levelMonitor;
+  private final OnDemandTimer levelTimer;
+  private final CorruptionChecker corruptionChecker;
+  private final OnDemandTimer corruptionTimer;
+  private final JoinCoordinator joinCoordinator;
+  private final HashCheckContext hashCheckContext = new MemberHashCheckContext();
+
+  public BackgroundTasks(
+      RaftMemberConfig config,
+      RatisNode node,
+      LocalReplica replica,
+      MembershipManager membership,
+      Proposer proposer,
+      MemberRpc rpc,
+      StatusReporter statusReporter,
+      PeerProber prober,
+      MemberExecutors executors,
+      Consumer<RuntimeException> errorHandler) {
+    this.config = config;
+    this.node = node;
+    this.replica = replica;
+    this.membership = membership;
+    this.proposer = proposer;
+    this.rpc = rpc;
+    this.executors = executors;
+    this.hasher = new BackgroundHasher(replica::view, executors.hash, errorHandler);
+    this.joinCoordinator =
+        new JoinCoordinator(
+            config.memberId(),
+            config.backgroundTasks().autopilot(),
+            node.group(),
+            new JoinContext(prober));
+    this.levelMonitor =
+        new FeatureLevelMonitor(
+            SupportedLevels.OF_PROCESS,
+            new FeatureLevelMonitor.Dependencies(
+                node.group()::isLeaderReady,
+                replica::clusterVersion,
+                statusReporter::clusterStatus,
+                proposer::propose,
+                executors.timer));
+    this.levelTimer =
+        new OnDemandTimer(executors.timer, FEATURE_LEVEL_CHECK_INTERVAL, this::tickLevelMonitor);
+    this.corruptionChecker =
+        new CorruptionChecker(
+            config.name(), config.backgroundTasks(), hashCheckContext, System::nanoTime);
+    this.corruptionTimer =
+        new OnDemandTimer(executors.timer, CorruptionChecker.TICK, this::tickCorruptionChecker);
+  }
+
+  public void start() {
+    CompactionSchedule.of(config.backgroundTasks(), System.nanoTime(), replica.revision())
+        .ifPresent(this::startAutoCompactor);
+    if (config.backgroundTasks().autoPromoteLearners()) {
+      LearnerAutoPromoter promoter =
+          new LearnerAutoPromoter(
+              config.memberId(),
+              node.group(),
+              membership::membersExceptReadReplicas,
+              change -> propose(change).thenApply(Optional::isEmpty),
+              executors.timer);
+      executors.schedulePeriodic(PROMOTION_CHECK_MILLIS, promoter::tick);
+    }
+  }
+
+  /** Starts the checks that only a leader runs. They end by themselves on any other member. */
+  public void onLeaderEvent() {
+    levelTimer.arm();
+    corruptionTimer.arm();
+  }
+
+  private void tickLevelMonitor() {
+    if (levelMonitor.needsTick()) {
+      levelMonitor.tick();
+      levelTimer.arm();
+    }
+  }
+
+  private void tickCorruptionChecker() {
+    corruptionChecker.tick();
+    corruptionChecker.untilNextTick().ifPresent(corruptionTimer::armAfter);
+  }
+
+  /**
+   * On the leader, raises the feature level if it can be raised, without waiting for the periodic
+   * check. Does not block. The future never completes if the member stops first.
+   */
+  public CompletableFuture<Void> checkFeatureLevel() {
+    return CompletableFuture.supplyAsync(levelMonitor::check, executors.timer)
+        .thenCompose(check -> check);
+  }
+
+  public CompletableFuture<JoinResponse> join(JoinRequest request) {
+    return joinCoordinator.join(request);
+  }
+
+  /** Proposes a change as root, a user that always exists while authentication is enabled. */
+  private CompletableFuture<Optional<EtcdError>> propose(MemberChange change) {
+    AuthInfo root = new AuthInfo(AuthState.ROOT, replica.authStore().state().revision());
+    return proposer
+        .propose(new Command.Authenticated(root, new Command.ChangeMembers(change)))
+        .thenApply(ProposalResult::failure);
+  }
+
+  private void startAutoCompactor(CompactionSchedule schedule) {
+    AutoCompactor compactor =
+        new AutoCompactor(
+            config.name(),
+            schedule,
+            new AutoCompactor.Dependencies(
+                System::nanoTime,
+                replica::revision,
+                node::isLeader,
+                proposer::propose,
+                executors.timer));
+    executors.schedulePeriodic(schedule.pollInterval().toMillis(), compactor::tick);
+  }
+
+  public CompletableFuture<PeerHashKvResponse> hashKv(PeerHashKvRequest request) {
+    return CompletableFuture.supplyAsync(() -> hasher.getOrStart(request), executors.completion);
+  }
+
+  /**
+   * Returns a future that completes once all compacted history has been physically removed from the
+   * local store, and fails if that removal fails. Blocks neither the caller nor reads and writes.
+   */
+  public CompletableFuture<Void> defragment() {
+    return CompletableFuture.runAsync(
+            () -> {
+              Failpoint.BEFORE_DEFRAG.hit();
+              Failpoint.DEFRAG_FAIL.hitOrFail();
+            },
+            executors.background)
+        .thenCompose(unused -> replica.defragment());
+  }
+
+  /**
+   * Compares this member's KV hash with those of the peers that can currently be compared. Takes as
+   * long as hashing the whole store.
+   *
+   * @return a future with the IDs of the members whose hash differs, completed on a member thread
+   */
+  public CompletableFuture<List<Long>> findHashMismatches() {
+    return CompletableFuture.supplyAsync(
+            () -> CorruptionChecker.findMismatches(hashCheckContext), executors.timer)
+        .thenCompose(mismatches -> mismatches);
+  }
+
+  @Override
+  public void close() {
+    hasher.close();
+  }
+
+  private final class JoinContext implements JoinCoordinator.Cluster {
+    private final PeerProber prober;
+
+    JoinContext(PeerProber prober) {
+      this.prober = prober;
+    }
+
+    @Override
+    public String timeline() {
+      return node.addressBook().timeline();
+    }
+
+    @Override
+    public boolean isAuthEnabled() {
+      return replica.authStore().state().isEnabled();
+    }
+
+    @Override
+    public List<Member> members() {
+      return membership.members();
+    }
+
+    @Override
+    public Set<Long> readReplicas() {
+      return membership.readReplicas();
+    }
+
+    @Override
+    public CompletableFuture<Long> joiningIdAt(String peerUrl) {
+      ManagedChannel channel = node.openChannel(URI.create(peerUrl));
+      return DiscoveryRpc.describe(
+              channel, DescribeClusterRequest.getDefaultInstance(), 2 * RPC_TIMEOUT_NANOS)
+          .whenComplete((response, failure) -> channel.shutdownNow())
+          .handle((response, failure) -> failure == null ? response.getJoiningId() : 0);
+    }
+
+    @Override
+    public CompletableFuture<Boolean> isActive(long id) {
+      CompletableFuture<Boolean> active =
+          CompletableFuture.completedFuture(prober.hasJustStarted() || prober.isActive(id));
+      DescribeClusterRequest request = DescribeClusterRequest.newBuilder().setMemberId(id).build();
+      for (long peer : membership.peerIds()) {
+        active =
+            active.thenCombine(
+                rpc.describe(RatisNode.peerId(peer), request, RPC_TIMEOUT_NANOS)
+                    .handle(
+                        (response, failure) ->
+                            failure == null
+                                && response.getDirectory().getTimeline().equals(timeline())
+                                && (response.getMemberActive() || response.getMemberId() == id)),
+                Boolean::logicalOr);
+      }
+      return active;
+    }
+
+    @Override
+    public CompletableFuture<Optional<EtcdError>> propose(MemberChange change) {
+      return membership
+          .validateMemberChange(change)
+          .thenCompose(
+              error ->
+                  error.isPresent()
+                      ? CompletableFuture.completedFuture(error)
+                      : BackgroundTasks.this.propose(change));
+    }
+  }
+
+  private final class MemberHashCheckContext implements HashCheckContext {
+    @Override
+    public long localMemberId() {
+      return config.memberId();
+    }
+
+    @Override
+    public List<Long> memberIds() {
+      return membership.startedMemberIds();
+    }
+
+    @Override
+    public boolean isLeader() {
+      return node.isLeader();
+    }
+
+    @Override
+    public PeerHashKvRequest currentRequest() {
+      try (ReadView view = replica.view()) {
+        return BackgroundHasher.request(view.revision(), view.compactRevision());
+      }
+    }
+
+    @Override
+    public CompletableFuture<PeerHashKvResponse> fetchHash(long member, PeerHashKvRequest request) {
+      return member == localMemberId()
+          ? hashKv(request)
+          : rpc.hashKv(RatisNode.peerId(member), request, RPC_TIMEOUT_NANOS);
+    }
+
+    @Override
+    public void raiseCorruptAlarm(long member) {
+      AlarmMember alarm =
+          AlarmMember.newBuilder().setMemberID(member).setAlarm(AlarmType.CORRUPT).build();
+      if (!replica.alarms().all().contains(alarm)) {
+        var unused = proposer.propose(new Command.RaiseAlarm(alarm));
+      }
+    }
+
+    @Override
+    public void retryLater(Runnable task) {
+      executors.retryLater(task);
+    }
+
+    @Override
+    public Executor executor() {
+      return executors.timer;
+    }
+  }
+}

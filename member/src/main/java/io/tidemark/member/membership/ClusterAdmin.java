@@ -1,0 +1,45 @@
+package io.tidemark.member.membership;
+
+import io.tidemark.api.errors.EtcdError;
+import io.tidemark.api.etcdserverpb.Member;
+import io.tidemark.raftcore.ratis.election.LeadershipTransferResult;
+import io.tidemark.statemachine.member.MemberChange;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Lists and changes the members of the cluster, and moves its leadership.
+ *
+ * <p>Thread-safe; no method blocks. A future never completes exceptionally, and completes on a
+ * member thread that must not be blocked.
+ */
+public interface ClusterAdmin {
+  /** Returns the last applied member list, which is empty before the first entry. */
+  List<Member> members();
+
+  /** Returns whether this member is a learner. Cheap enough to be called for every RPC. */
+  boolean isLearner();
+
+  /**
+   * Has the leader validate a membership change before it is proposed, retrying for up to half the
+   * request timeout. The future holds the rejection, if any.
+   */
+  CompletableFuture<Optional<EtcdError>> validateMemberChange(MemberChange change);
+
+  /**
+   * Waits until the Raft configuration reflects a membership change that this member has applied.
+   * The future holds false after the request timeout.
+   */
+  CompletableFuture<Boolean> awaitMemberChange(MemberChange change);
+
+  /**
+   * Transfers leadership to another voting member, provided that this member is the leader. The
+   * future completes within {@code timeout}.
+   */
+  CompletableFuture<LeadershipTransferResult> transferLeadership(long targetId, Duration timeout);
+
+  /** Like {@link #transferLeadership(long, Duration)}, with the request timeout. */
+  CompletableFuture<LeadershipTransferResult> transferLeadership(long targetId);
+}

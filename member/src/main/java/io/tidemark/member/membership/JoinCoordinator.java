@@ -1,0 +1,228 @@
+package io.tidemark.member.membership;
+
+import io.tidemark.api.errors.EtcdError;
+import io.tidemark.api.etcdserverpb.Member;
+import io.tidemark.api.peerpb.JoinRequest;
+import io.tidemark.api.peerpb.JoinResponse;
+import io.tidemark.clusterconfig.types.PeerUrls;
+import io.tidemark.member.config.AutopilotConfig;
+import io.tidemark.raftcore.configuration.ConfState;
+import io.tidemark.raftcore.configuration.ReplicationGroup;
+import io.tidemark.statemachine.member.MemberChange;
+import java.security.MessageDigest;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The leader's side of {@code --autopilot}: adds a member without data as a learner, after removing
+ * the member that had its peer URL. {@link LearnerAutoPromoter} promotes it, unless it joins as a
+ * read replica.
+ *
+ * <p>Each request causes at most one change, which is derived from the member table alone, so a new
+ * leader continues where the last one stopped. Changes are ordinary proposals: they need a quorum
+ * and pass the strict reconfiguration check.
+ *
+ * <p>Thread-safe; does not block. A request that arrives during a change is not queued.
+ */
+public final class JoinCoordinator {
+  private static final Logger LOG = LoggerFactory.getLogger(JoinCoordinator.class);
+
+  /** Several learners may catch up at once, so that an abandoned one blocks no replacement. */
+  private static final int MAX_LEARNERS = 4;
+
+  private static final String BUSY = "another membership change is in progress";
+
+  private final long self;
+  private final @Nullable AutopilotConfig autopilot;
+  private final ReplicationGroup group;
+  private final Cluster cluster;
+  private final AtomicBoolean changing = new AtomicBoolean();
+
+  /** The leader's view of the cluster. No future completes exceptionally. */
+  public interface Cluster {
+    String timeline();
+
+    boolean isAuthEnabled();
+
+    /** Returns the last applied member table. */
+    List<Member> members();
+
+    /** Returns the IDs of the read replicas in that table. */
+    Set<Long> readReplicas();
+
+    /** Returns the joining ID of the process to which a peer URL leads, or 0 if there is none. */
+    CompletableFuture<Long> joiningIdAt(String peerUrl);
+
+    /** Returns whether any member may have had contact with the given one in the last seconds. */
+    CompletableFuture<Boolean> isActive(long memberId);
+
+    /** Validates and proposes a change, and completes with the error, if any. */
+    CompletableFuture<Optional<EtcdError>> propose(MemberChange change);
+  }
+
+  /**
+   * Creates the coordinator.
+   *
+   * @param autopilot null to add no members
+   */
+  public JoinCoordinator(
+      long self, @Nullable AutopilotConfig autopilot, ReplicationGroup group, Cluster cluster) {
+    this.self = self;
+    this.autopilot = autopilot;
+    this.group = group;
+    this.cluster = cluster;
+  }
+
+  /** Takes the next step towards adding the member, if this member is the leader. */
+  public CompletableFuture<JoinResponse> join(JoinRequest request) {
+    return step(request)
+        .thenApply(status -> JoinResponse.newBuilder().setMemberId(self).setStatus(status).build());
+  }
+
+  private CompletableFuture<String> step(JoinRequest request) {
+    if (!group.isLeaderReady() || !request.getTimeline().equals(cluster.timeline())) {
+      return status("");
+    }
+    String rejection = authorize(request);
+    if (rejection != null) {
+      return status(rejection);
+    }
+    if (request.getMemberId() == 0 || PeerUrls.parse(request.getPeerUrlsList()).isEmpty()) {
+      return status(EtcdError.MEMBER_BAD_URLS.message());
+    }
+    List<Member> members = cluster.members();
+    for (Member member : members) {
+      List<String> shared =
+          request.getPeerUrlsList().stream().filter(member.getPeerURLsList()::contains).toList();
+      if (shared.isEmpty()) {
+        continue;
+      }
+      if (cluster.readReplicas().contains(member.getID()) && !request.getReadReplica()) {
+        return status(
+            "a read replica has this peer URL; set --read-replica, or remove that member to join as a voter");
+      }
+      return member.getID() == request.getMemberId()
+          ? status("this member has been added")
+          : remove(member.getID(), shared.get(0), request);
+    }
+    return isReconciled(members)
+        ? ifReached(request.getPeerUrls(0), request, () -> add(request))
+        : status(BUSY);
+  }
+
+  /** Returns the reason to reject a request, or null. A member receives all keys, as root does. */
+  private @Nullable String authorize(JoinRequest request) {
+    if (autopilot == null) {
+      return "the leader runs without --autopilot; set the flag on every member";
+    }
+    if (!autopilot.token().equals(request.getClusterToken())) {
+      return "the leader has another --initial-cluster-token; check that flag and --initial-cluster";
+    }
+    boolean hasPassword = autopilot.rootPassword() != null;
+    boolean allowed =
+        autopilot.peersAuthenticated()
+            || (hasPassword
+                ? MessageDigest.isEqual(
+                    autopilot.passwordProof(request).toByteArray(),
+                    request.getPasswordProof().toByteArray())
+                : !cluster.isAuthEnabled());
+    return allowed
+        ? null
+        : "the cluster uses authentication, so a joining member needs credentials; give all members peer certificates (--peer-trusted-ca-file), or the same --root-password-file";
+  }
+
+  /**
+   * A process that was started twice by mistake, or that a stale name leads to, must not evict the
+   * one that has the data.
+   */
+  private CompletableFuture<String> remove(long id, String peerUrl, JoinRequest request) {
+    String member = "member " + Long.toHexString(id);
+    CompletableFuture<Boolean> running =
+        id == self || (group.isConnected(id) && group.isRecentlyActive(id))
+            ? CompletableFuture.completedFuture(true)
+            : cluster.isActive(id);
+    return running.thenCompose(
+        active ->
+            active
+                ? status(
+                    member
+                        + " is running with this peer URL, or was a moment ago; if that persists, check --initial-advertise-peer-urls")
+                : ifReached(
+                    peerUrl,
+                    request,
+                    () ->
+                        change(
+                            new MemberChange.Remove(id, true),
+                            "remove " + member + ", which lost its data")));
+  }
+
+  /**
+   * Takes a step only if the leader reaches the sender of the request, and no other process, at the
+   * URL.
+   */
+  private CompletableFuture<String> ifReached(
+      String peerUrl, JoinRequest request, Supplier<CompletableFuture<String>> step) {
+    if (!changing.compareAndSet(false, true)) {
+      return status(BUSY);
+    }
+    return CompletableFuture.completedFuture(peerUrl)
+        .thenCompose(cluster::joiningIdAt)
+        .thenCompose(
+            id ->
+                id == request.getMemberId()
+                    ? step.get()
+                    : status(
+                        "the leader does not reach this process at "
+                            + peerUrl
+                            + "; check --initial-advertise-peer-urls and what it resolves to"))
+        .whenComplete((status, failure) -> changing.set(false));
+  }
+
+  private CompletableFuture<String> add(JoinRequest request) {
+    Member learner =
+        Member.newBuilder()
+            .setID(request.getMemberId())
+            .addAllPeerURLs(request.getPeerUrlsList())
+            .setIsLearner(true)
+            .build();
+    String description = "add member " + Long.toHexString(learner.getID());
+    return request.getReadReplica()
+        ? change(MemberChange.Add.ofReadReplica(learner), description + " as a read replica")
+        : change(new MemberChange.Add(learner, true, MAX_LEARNERS), description + " as a learner");
+  }
+
+  /** Returns whether every removed member has also left the Raft configuration. */
+  private boolean isReconciled(List<Member> members) {
+    ConfState conf = group.confState();
+    List<Long> ids = members.stream().map(Member::getID).toList();
+    return conf.isStable() && ids.containsAll(conf.voters()) && ids.containsAll(conf.learners());
+  }
+
+  private CompletableFuture<String> change(MemberChange change, String description) {
+    return cluster
+        .propose(change)
+        .thenCompose(
+            error -> {
+              if (error.isPresent()) {
+                return status(
+                    "the leader cannot yet " + description + ": " + error.get().message());
+              }
+              LOG.atInfo()
+                  .addKeyValue("local-member-id", Long.toHexString(self))
+                  .addKeyValue("change", description)
+                  .log("autopilot changed the membership");
+              return status("the cluster has agreed to " + description);
+            });
+  }
+
+  private static CompletableFuture<String> status(String text) {
+    return CompletableFuture.completedFuture(text);
+  }
+}

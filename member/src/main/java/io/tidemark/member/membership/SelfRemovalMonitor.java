@@ -1,0 +1,187 @@
+package io.tidemark.member.membership;
+
+import io.tidemark.common.concurrent.Futures;
+import io.tidemark.raftcore.configuration.ConfState;
+import io.tidemark.raftcore.configuration.ReplicationGroup;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongFunction;
+import java.util.function.Supplier;
+
+/**
+ * Detects that this member was removed and decides when it may stop. It must keep running until it
+ * has left the Raft configuration, because its vote may be needed to commit its own removal.
+ *
+ * <p>A member that was down when it was removed receives no notification, so a member that has had
+ * no leader for a while polls its peers.
+ *
+ * <p>Confined to the executor given at construction, except for {@link #markRemoved}, {@link
+ * #isRemoved} and {@link #isOutOfConfiguration}.
+ */
+public final class SelfRemovalMonitor {
+  /** Grace period for the last responses to reach their clients, as in etcd. */
+  private static final long SHUTDOWN_GRACE_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  private static final long POLL_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
+  /** This member's status as reported by a peer. */
+  public enum RemovalStatus {
+    /** This member belongs to the cluster, or the peer could not provide its status. */
+    MEMBER,
+    /** This member was removed from the member table but is still in the Raft configuration. */
+    REMOVAL_PENDING,
+    /** This member was removed from both the member table and the Raft configuration. */
+    REMOVED
+  }
+
+  private final long self;
+  private final ReplicationGroup group;
+  private final Supplier<List<Long>> peerIds;
+  private final LongFunction<CompletableFuture<RemovalStatus>> fetchStatus;
+  private final BooleanSupplier leaderless;
+  private final long leaderlessTimeoutNanos;
+  private final Executor executor;
+  private final Runnable onRemoved;
+
+  private volatile boolean outOfConfiguration;
+  private volatile boolean removed;
+  private long leaderlessSinceNanos = -1;
+  private long lastPollNanos;
+  private long outOfConfigurationNanos;
+  private boolean notified;
+
+  /** The callbacks through which the monitor polls peers and shuts the local member down. */
+  public record Dependencies(
+      Supplier<List<Long>> peerIds,
+      LongFunction<CompletableFuture<RemovalStatus>> fetchStatus,
+      BooleanSupplier leaderless,
+      Runnable onRemoved) {}
+
+  /**
+   * Creates a monitor.
+   *
+   * @param leaderlessTimeoutNanos how long this member may be without a leader before it polls its
+   *     peers
+   * @param executor the single thread to which the monitor is confined
+   */
+  public SelfRemovalMonitor(
+      long self,
+      ReplicationGroup group,
+      Dependencies dependencies,
+      long leaderlessTimeoutNanos,
+      Executor executor) {
+    this.self = self;
+    this.group = group;
+    this.peerIds = dependencies.peerIds();
+    this.fetchStatus = dependencies.fetchStatus();
+    this.leaderless = dependencies.leaderless();
+    this.onRemoved = dependencies.onRemoved();
+    this.leaderlessTimeoutNanos = leaderlessTimeoutNanos;
+    this.executor = executor;
+    this.lastPollNanos = System.nanoTime();
+  }
+
+  /**
+   * Records that the local member table lists this member as removed. May be called from any
+   * thread.
+   */
+  public void markRemoved() {
+    removed = true;
+  }
+
+  /** Returns whether this member's removal has been detected. */
+  public boolean isRemoved() {
+    return removed;
+  }
+
+  /** Returns whether {@link #tick} has anything to do or to time. */
+  public boolean needsTick() {
+    return removed || leaderlessSinceNanos != -1 || leaderless.getAsBoolean();
+  }
+
+  /** Returns whether this member has left the Raft configuration. */
+  public boolean isOutOfConfiguration() {
+    return outOfConfiguration;
+  }
+
+  /**
+   * Checks the removal status, polling peers if necessary, and calls {@code onRemoved} once this
+   * member may stop.
+   */
+  public void tick() {
+    long now = System.nanoTime();
+    if (outOfConfiguration) {
+      if (!notified && now - outOfConfigurationNanos >= SHUTDOWN_GRACE_NANOS) {
+        notified = true;
+        onRemoved.run();
+      }
+      return;
+    }
+    if (removed) {
+      ConfState confState = group.confState();
+      if (confState.isStable() && !confState.contains(self)) {
+        markOutOfConfiguration();
+        return;
+      }
+    }
+    if ((removed || isLeaderlessTooLong(now)) && now - lastPollNanos >= POLL_INTERVAL_NANOS) {
+      lastPollNanos = now;
+      for (long peerId : peerIds.get()) {
+        Futures.logFailure(fetchStatus.apply(peerId).thenAcceptAsync(this::onStatus, executor));
+      }
+    }
+  }
+
+  /**
+   * Handles Ratis closing the Raft group. The future completes with true if this member was
+   * removed. Must be called on the monitor's executor.
+   */
+  public CompletableFuture<Boolean> onGroupClosed() {
+    if (removed) {
+      executor.execute(this::markOutOfConfiguration);
+      return CompletableFuture.completedFuture(true);
+    }
+    List<CompletableFuture<Void>> polls =
+        peerIds.get().stream()
+            .map(peerId -> fetchStatus.apply(peerId).thenAcceptAsync(this::onStatus, executor))
+            .toList();
+    return CompletableFuture.allOf(polls.toArray(CompletableFuture[]::new))
+        .thenApply(
+            all -> {
+              if (removed) {
+                markOutOfConfiguration();
+              }
+              return removed;
+            });
+  }
+
+  private void onStatus(RemovalStatus status) {
+    if (status != RemovalStatus.MEMBER) {
+      removed = true;
+    }
+    if (status == RemovalStatus.REMOVED) {
+      markOutOfConfiguration();
+    }
+  }
+
+  private void markOutOfConfiguration() {
+    if (!outOfConfiguration) {
+      outOfConfiguration = true;
+      outOfConfigurationNanos = System.nanoTime();
+    }
+  }
+
+  private boolean isLeaderlessTooLong(long now) {
+    if (!leaderless.getAsBoolean()) {
+      leaderlessSinceNanos = -1;
+      return false;
+    }
+    if (leaderlessSinceNanos == -1) {
+      leaderlessSinceNanos = now;
+    }
+    return now - leaderlessSinceNanos >= leaderlessTimeoutNanos;
+  }
+}

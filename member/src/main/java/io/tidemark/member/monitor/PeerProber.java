@@ -1,0 +1,246 @@
+package io.tidemark.member.monitor;
+
+import io.tidemark.api.peerpb.DescribeClusterRequest;
+import io.tidemark.api.peerpb.DescribeClusterResponse;
+import io.tidemark.common.concurrent.Futures;
+import io.tidemark.member.config.DirectoryIdentity;
+import io.tidemark.member.config.RaftMemberConfig;
+import io.tidemark.member.datadir.RecoveryAdvice;
+import io.tidemark.member.peer.MemberRpc;
+import io.tidemark.member.timeline.TimelineMonitor;
+import io.tidemark.raftcore.config.PeerInfo;
+import io.tidemark.raftcore.metrics.PeerMetrics;
+import io.tidemark.raftcore.ratis.RatisNode;
+import io.tidemark.raftcore.ratis.transport.TimelineHeader;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Probes the peer port of every other member, and logs and records which are reachable. Raft
+ * traffic alone does not show this, because followers do not contact each other. At most one probe
+ * per peer is in flight. The {@link TimelineMonitor} receives the responses. Confined to the timer
+ * thread, except where noted. Compare etcd's {@code addPeerToProber}.
+ */
+public final class PeerProber {
+  private static final Logger LOG = LoggerFactory.getLogger(PeerProber.class);
+
+  public static final Duration INTERVAL = Duration.ofSeconds(1);
+
+  /**
+   * The timeout of a probe, and the interval between warnings about an unreachable peer. Equals
+   * etcd's read timeout for peer connections.
+   */
+  private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+  private final RaftMemberConfig config;
+  private final Supplier<List<PeerInfo>> members;
+  private final BooleanSupplier hasLeader;
+  private final TimelineMonitor timelineMonitor;
+  private final MemberRpc rpc;
+  private final PeerMetrics peerMetrics;
+  private final Executor timer;
+  private final Map<Long, Probe> probes = new ConcurrentHashMap<>();
+  private final long startNanos = System.nanoTime();
+
+  /**
+   * Creates a prober.
+   *
+   * @param members supplies the members, which may include the local one
+   */
+  public PeerProber(
+      RaftMemberConfig config,
+      Supplier<List<PeerInfo>> members,
+      BooleanSupplier hasLeader,
+      TimelineMonitor timelineMonitor,
+      MemberRpc rpc,
+      PeerMetrics peerMetrics,
+      Executor timer) {
+    this.config = config;
+    this.members = members;
+    this.hasLeader = hasLeader;
+    this.timelineMonitor = timelineMonitor;
+    this.rpc = rpc;
+    this.peerMetrics = peerMetrics;
+    this.timer = timer;
+  }
+
+  /** Returns the time within which a running member is expected to have probed each peer. */
+  public static Duration silenceTimeout(RaftMemberConfig config) {
+    return Collections.max(List.of(INTERVAL, config.electionTimeout())).multipliedBy(3);
+  }
+
+  public void tick() {
+    List<PeerInfo> all = members.get();
+    List<PeerInfo> peers = all.stream().filter(peer -> peer.id() != config.memberId()).toList();
+    List<Long> ids = peers.stream().map(PeerInfo::id).toList();
+    probes.forEach(
+        (id, probe) -> {
+          if (!ids.contains(id)) {
+            probe.peer.setActive(false);
+          }
+        });
+    probes.keySet().retainAll(ids);
+    peers.forEach(peer -> probes.computeIfAbsent(peer.id(), Probe::new).send(request(peer, all)));
+  }
+
+  private DescribeClusterRequest request(PeerInfo recipient, List<PeerInfo> all) {
+    DescribeClusterRequest.Builder request =
+        timelineMonitor.rules().newProbe(timelineMonitor.isBootstrapping());
+    if (timeline().isEmpty()) {
+      return request.build();
+    }
+    DescribeClusterRequest.Caller.Builder caller =
+        DescribeClusterRequest.Caller.newBuilder()
+            .setClusterId(config.clusterId())
+            .setMemberId(config.memberId())
+            .setTimeline(timeline())
+            .setHasLeader(hasLeader.getAsBoolean())
+            .addAllRecipientUrls(recipient.urlStrings());
+    all.stream()
+        .filter(member -> member.id() == config.memberId())
+        .forEach(self -> caller.addAllPeerUrls(self.urlStrings()));
+    return request.setCaller(caller).build();
+  }
+
+  private String timeline() {
+    return timelineMonitor.rules().directory().timeline();
+  }
+
+  /** Records a probe of this member by another one. Thread-safe; may block for an fsync. */
+  public void onCall(DescribeClusterRequest request) {
+    DescribeClusterRequest.Caller caller = request.getCaller();
+    Probe probe = probes.get(caller.getMemberId());
+    if (probe != null && caller.getTimeline().equals(timeline())) {
+      probe.lastContactNanos = System.nanoTime();
+    }
+    timelineMonitor.onCall(request);
+  }
+
+  /**
+   * Returns whether a probe to or from a member has succeeded within the {@link #silenceTimeout}.
+   * Thread-safe.
+   */
+  public boolean isActive(long id) {
+    Probe probe = probes.get(id);
+    return probe != null && isRecent(probe.lastContactNanos);
+  }
+
+  /**
+   * Returns for how long a member had been serving clients at the last probe, or 0 if it was not or
+   * the probe failed. Thread-safe.
+   */
+  public long servingMillis(long id) {
+    Probe probe = probes.get(id);
+    DescribeClusterResponse response = probe == null ? null : probe.lastResponse;
+    return response == null || response.getMemberId() != id ? 0 : response.getServingMillis();
+  }
+
+  /** Returns whether this member has run for too short a time to rule out contact. Thread-safe. */
+  public boolean hasJustStarted() {
+    return isRecent(startNanos);
+  }
+
+  private boolean isRecent(long nanos) {
+    return System.nanoTime() - nanos < silenceTimeout(config).toNanos();
+  }
+
+  private void reportResponses() {
+    Map<PeerInfo, DescribeClusterResponse> responses = new LinkedHashMap<>();
+    for (PeerInfo member : members.get()) {
+      Probe probe = probes.get(member.id());
+      if (probe != null && probe.lastResponse != null) {
+        responses.put(member, probe.lastResponse);
+      } else if (member.id() != config.memberId() && (probe == null || !probe.completed)) {
+        return;
+      }
+    }
+    timelineMonitor.check(responses);
+  }
+
+  private final class Probe {
+    private final long id;
+    private final String peerId;
+    private final PeerMetrics.Peer peer;
+    private volatile long lastContactNanos = startNanos - silenceTimeout(config).toNanos();
+    private volatile @Nullable DescribeClusterResponse lastResponse;
+    private boolean completed;
+    private boolean inFlight;
+    private long warnAtNanos = System.nanoTime() + TIMEOUT_NANOS;
+
+    Probe(long id) {
+      this.id = id;
+      this.peerId = RatisNode.peerId(id);
+      this.peer = peerMetrics.peer(peerId);
+    }
+
+    void send(DescribeClusterRequest request) {
+      if (!inFlight) {
+        CompletableFuture<DescribeClusterResponse> response =
+            rpc.describe(peerId, request, TIMEOUT_NANOS);
+        inFlight = true;
+        Futures.whenComplete(response, this::onResponse, timer);
+      }
+    }
+
+    private void onResponse(
+        @Nullable DescribeClusterResponse response, @Nullable Throwable failure) {
+      inFlight = false;
+      if (probes.get(id) != this) {
+        return; // the peer was removed meanwhile
+      }
+      completed = true;
+      lastResponse = response;
+      reportResponses();
+      if (response == null) {
+        onFailure(RecoveryAdvice.rootCauseMessage(Objects.requireNonNull(failure)));
+      } else if (response.getClusterId() != config.clusterId()) {
+        onFailure(
+            "cluster ID mismatch: the peer URL leads to cluster "
+                + Long.toHexString(response.getClusterId()));
+      } else if (response.getMemberId() != id) {
+        onFailure(
+            "member ID mismatch: the peer URL leads to member "
+                + Long.toHexString(response.getMemberId()));
+      } else if (timeline().isEmpty()
+          || !DirectoryIdentity.of(response).timeline().equals(timeline())) {
+        onFailure(TimelineHeader.mismatch(DirectoryIdentity.of(response).timeline(), timeline()));
+      } else {
+        lastContactNanos = System.nanoTime();
+        if (peer.setActive(true)) {
+          LOG.atInfo().addKeyValue("peer-id", peerId).log("peer became active");
+        }
+      }
+    }
+
+    private void onFailure(String error) {
+      long now = System.nanoTime();
+      if (peer.setActive(false)) {
+        LOG.atWarn()
+            .addKeyValue("peer-id", peerId)
+            .addKeyValue("error", error)
+            .log("peer became inactive (message send to peer failed)");
+      } else if (now - warnAtNanos >= 0) {
+        LOG.atWarn()
+            .addKeyValue("remote-peer-id", peerId)
+            .addKeyValue("error", error)
+            .log("prober detected unhealthy status");
+      } else {
+        return;
+      }
+      warnAtNanos = now + TIMEOUT_NANOS;
+    }
+  }
+}

@@ -1,0 +1,100 @@
+package io.tidemark.member.peer;
+
+import com.google.protobuf.ByteString;
+import io.grpc.MethodDescriptor;
+import io.tidemark.api.errors.EtcdError;
+import io.tidemark.api.peerpb.DescribeClusterRequest;
+import io.tidemark.api.peerpb.DescribeClusterResponse;
+import io.tidemark.api.peerpb.LeaseRenewRequest;
+import io.tidemark.api.peerpb.LeaseRenewResponse;
+import io.tidemark.api.peerpb.PeerHashKvRequest;
+import io.tidemark.api.peerpb.PeerHashKvResponse;
+import io.tidemark.api.peerpb.PeerStatusRequest;
+import io.tidemark.api.peerpb.ValidateMemberChangeRequest;
+import io.tidemark.api.peerpb.ValidateMemberChangeResponse;
+import io.tidemark.api.tidemarkpb.MemberStatus;
+import io.tidemark.raftcore.peer.PeerClient;
+import io.tidemark.raftcore.peer.PeerRpcMethods;
+import io.tidemark.raftcore.readindex.NotLeaderException;
+import java.util.Arrays;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+
+/**
+ * The methods that a member adds to the {@code Peer} service, and their client. Thread-safe. No
+ * method blocks, and a returned future fails if the RPC fails.
+ */
+public final class MemberRpc {
+  public final MethodDescriptor<LeaseRenewRequest, LeaseRenewResponse> leaseRenew;
+  public final MethodDescriptor<ValidateMemberChangeRequest, ValidateMemberChangeResponse>
+      validateMemberChange;
+  public final MethodDescriptor<PeerHashKvRequest, PeerHashKvResponse> hashKv;
+  public final MethodDescriptor<PeerStatusRequest, MemberStatus> status;
+  private final PeerClient peers;
+
+  public MemberRpc(PeerClient peers) {
+    PeerRpcMethods methods = peers.methods();
+    this.peers = peers;
+    this.leaseRenew =
+        methods.unary("LeaseRenew", LeaseRenewRequest.parser(), LeaseRenewResponse.parser());
+    this.validateMemberChange =
+        methods.unary(
+            "ValidateMemberChange",
+            ValidateMemberChangeRequest.parser(),
+            ValidateMemberChangeResponse.parser());
+    this.hashKv = methods.unary("HashKv", PeerHashKvRequest.parser(), PeerHashKvResponse.parser());
+    this.status = methods.unary("Status", PeerStatusRequest.parser(), MemberStatus.parser());
+  }
+
+  /**
+   * Sends a lease renewal request. The result has one TTL per lease, or is empty if the peer could
+   * not renew them.
+   */
+  public CompletableFuture<long[]> keepAlive(String peerId, long[] ids, long timeoutNanos) {
+    LeaseRenewRequest.Builder request = LeaseRenewRequest.newBuilder();
+    Arrays.stream(ids).forEach(request::addIds);
+    return peers
+        .callLeader(peerId, leaseRenew, request.build(), timeoutNanos)
+        .thenApply(
+            response ->
+                IntStream.range(0, response.getTtlsCount()).mapToLong(response::getTtls).toArray());
+  }
+
+  /**
+   * Has the leader validate a membership change. The future holds the rejection, if any, and fails
+   * if the peer is not the leader.
+   */
+  public CompletableFuture<Optional<EtcdError>> validateMemberChange(
+      String peerId, ByteString entry, long timeoutNanos) {
+    ValidateMemberChangeRequest request =
+        ValidateMemberChangeRequest.newBuilder().setEntry(entry).build();
+    return peers
+        .callLeader(peerId, validateMemberChange, request, timeoutNanos)
+        .thenApply(
+            response -> {
+              if (!response.hasErrorId()) {
+                throw new NotLeaderException();
+              }
+              int id = response.getErrorId();
+              return id == 0 ? Optional.empty() : Optional.of(EtcdError.byId(id));
+            });
+  }
+
+  /** Requests a peer's KV hash. */
+  public CompletableFuture<PeerHashKvResponse> hashKv(
+      String peerId, PeerHashKvRequest request, long timeoutNanos) {
+    return peers.call(peerId, hashKv, request, timeoutNanos);
+  }
+
+  /** Requests a peer's status and statistics. */
+  public CompletableFuture<MemberStatus> memberStats(String peerId, long timeoutNanos) {
+    return peers.call(peerId, status, PeerStatusRequest.getDefaultInstance(), timeoutNanos);
+  }
+
+  /** Requests a peer's view of the cluster. */
+  public CompletableFuture<DescribeClusterResponse> describe(
+      String peerId, DescribeClusterRequest request, long timeoutNanos) {
+    return peers.call(peerId, DiscoveryRpc.DESCRIBE_CLUSTER, request, timeoutNanos);
+  }
+}

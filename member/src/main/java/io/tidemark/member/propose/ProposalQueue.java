@@ -1,0 +1,142 @@
+package io.tidemark.member.propose;
+
+import io.tidemark.common.flow.FairQueue;
+import io.tidemark.common.flow.Flow;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The proposals that are not yet in a batch, in a fair order by their size and their estimated
+ * apply time, at a byte per nanosecond. Guarded by the proposer's lock.
+ */
+final class ProposalQueue {
+  private final FairQueue<PendingProposal> fair = new FairQueue<>();
+
+  private final ApplyTimeEstimator estimator = new ApplyTimeEstimator();
+
+  /** The proposals that go before all others while the {@link WriteThrottle} delays those. */
+  private final Deque<PendingProposal> bypassing = new ArrayDeque<>();
+
+  private long bypassingBytes;
+
+  /**
+   * Returns whether a command keeps the queue within {@code maxBytes}, and its client within its
+   * share of them.
+   */
+  boolean admits(Flow flow, long size, long maxBytes) {
+    return fair.admits(flow, size, maxBytes - bypassingBytes);
+  }
+
+  /**
+   * Estimates the bytes that would be proposed before a new command: as many from each flow as its
+   * own flow has.
+   */
+  long bytesAhead(Flow flow, long size) {
+    return bypassingBytes
+        + Math.min(fair.totalCost(), (fair.costOf(flow.client()) + size) * fair.flowCount());
+  }
+
+  void add(PendingProposal proposal) {
+    add(proposal, /* first= */ false);
+  }
+
+  private void add(PendingProposal proposal, boolean first) {
+    if (proposal.bypassesThrottle) {
+      if (first) {
+        bypassing.addFirst(proposal);
+      } else {
+        bypassing.addLast(proposal);
+      }
+      bypassingBytes += proposal.size;
+    } else {
+      proposal.chargedNanos = estimator.estimateNanos(proposal);
+      proposal.position =
+          fair.add(proposal.flow, proposal, proposal.size, proposal.chargedNanos, first);
+    }
+  }
+
+  /** Puts already admitted proposals back at the head of their flows, in the given order. */
+  void requeue(List<PendingProposal> proposals) {
+    for (int i = proposals.size() - 1; i >= 0; i--) {
+      add(proposals.get(i), /* first= */ true);
+    }
+  }
+
+  /** Records how long an entry took to apply, and charges the flows whose scans took too long. */
+  void onApplied(List<PendingProposal> applied, long entryNanos) {
+    long scanNanos = estimator.record(applied, entryNanos);
+    for (PendingProposal proposal : applied) {
+      long excessNanos = proposal.work.scans() * scanNanos - proposal.chargedNanos;
+      // A client with nothing queued pays through the higher estimate of its next command.
+      if (excessNanos > 0 && fair.costOf(proposal.flow.client()) > 0) {
+        fair.charge(proposal.flow, excessNanos);
+      }
+    }
+  }
+
+  /** Returns the current estimate of the time that it takes to apply the proposals. */
+  long estimateNanos(List<PendingProposal> proposals) {
+    return proposals.stream().mapToLong(estimator::estimateNanos).sum();
+  }
+
+  @Nullable PendingProposal peek() {
+    return bypassing.isEmpty() ? fair.peek() : bypassing.peek();
+  }
+
+  /** Removes a proposal whose caller is no longer waiting. */
+  void remove(PendingProposal proposal) {
+    if (proposal.position != null) {
+      fair.remove(proposal.position);
+    } else {
+      bypassing.remove(proposal);
+      bypassingBytes -= proposal.size;
+    }
+  }
+
+  /**
+   * Removes the next proposal and as many of the following ones as fit into one batch.
+   *
+   * @param cancelled receives the proposals that were removed because their callers stopped waiting
+   * @return the batch, which is empty if only such proposals were left
+   */
+  List<PendingProposal> take(
+      long maxBytes, long maxApplyNanos, boolean throttled, List<PendingProposal> cancelled) {
+    List<PendingProposal> taken = new ArrayList<>();
+    long bytes = 0;
+    long applyNanos = 0;
+    int maxCommands = Integer.MAX_VALUE;
+    for (PendingProposal head = peek(); head != null; head = peek()) {
+      if (head.cancelled.getAsBoolean()) {
+        remove(head);
+        cancelled.add(head);
+        continue;
+      }
+      bytes += head.size;
+      applyNanos += estimator.estimateNanos(head);
+      maxCommands = Math.min(maxCommands, head.maxBatchCommands);
+      boolean fits = bytes <= maxBytes && applyNanos <= maxApplyNanos && taken.size() < maxCommands;
+      if (!taken.isEmpty() && (!fits || (throttled && !head.bypassesThrottle))) {
+        break;
+      }
+      if (bypassing.isEmpty()) {
+        fair.poll();
+      } else {
+        remove(head);
+      }
+      taken.add(head);
+    }
+    return taken;
+  }
+
+  int size() {
+    return bypassing.size() + fair.size();
+  }
+
+  /** Returns the total size of the queued commands. */
+  long bytes() {
+    return bypassingBytes + fair.totalCost();
+  }
+}

@@ -1,0 +1,615 @@
+package io.tidemark.member.propose;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import com.google.protobuf.ByteString;
+import io.tidemark.api.errors.EtcdError;
+import io.tidemark.common.concurrent.DaemonThreads;
+import io.tidemark.common.concurrent.Futures;
+import io.tidemark.common.flow.Flow;
+import io.tidemark.member.metrics.WriteMetrics;
+import io.tidemark.raftcore.config.RaftLimits;
+import io.tidemark.raftcore.peer.SubmitResult;
+import io.tidemark.statemachine.AppliedEntry;
+import io.tidemark.statemachine.ProposalDeduplicator;
+import io.tidemark.statemachine.command.ApplyWork;
+import io.tidemark.statemachine.command.BatchId;
+import io.tidemark.statemachine.command.Command;
+import io.tidemark.statemachine.command.CommandResult;
+import io.tidemark.statemachine.command.EntryCodec;
+import io.tidemark.statemachine.feature.FeatureLevel;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.locks.Condition;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.DoubleSupplier;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Batches commands into Raft entries, submits each entry until it has been applied exactly once,
+ * and completes the callers' futures from this member's own apply.
+ *
+ * <p>An idle proposer sends immediately; while entries are in flight, the next batch fills up (see
+ * {@link BatchingPolicy}). After a failed attempt or a leader change, an entry is resent as soon as
+ * there is a leader. The state machine's {@link ProposalDeduplicator} discards duplicates, and the
+ * proposer limits the sequence numbers in flight to the range that it remembers. A command that
+ * times out completes as {@code NotStarted} if it cannot be in any log, and as {@code Unknown}
+ * otherwise. A command that was rejected only because its entry exceeded the limit on apply work
+ * ({@code ApplyBudget}) is proposed again.
+ *
+ * <p>The queue is fair among clients by size and apply time, and bounded in bytes; when a client
+ * has filled its share, its proposals are rejected with "too many requests" (backpressure). While
+ * RocksDB is behind, the {@link WriteThrottle} delays or rejects key writes, and other commands
+ * overtake them. Thread-safe; {@link #propose} does not block. Futures complete in apply order on
+ * each executor, which is either the caller's or the completion executor.
+ */
+public final class Proposer implements Proposals {
+  private static final Logger LOG = LoggerFactory.getLogger(Proposer.class);
+
+  /** While responses of this size wait for their callers' threads, no batch is formed. */
+  private static final int LARGE_RESPONSES_BYTES = 4 << 20;
+
+  private final long memberId;
+  private final long incarnation;
+  private final RaftLimits limits;
+  private final long maxEntryBytes;
+  private final Supplier<FeatureLevel> featureLevel;
+  private final DoubleSupplier compactionPressure;
+  private final ProposalTransport transport;
+  private final Runnable requestTick;
+  private final Executor completionExecutor;
+  private final WriteMetrics metrics;
+  private final ProposalCompleter completer;
+  private final Consumer<Throwable> errorHandler;
+  private final Thread thread;
+  private final ReentrantLock lock = new ReentrantLock();
+  private final Condition workAvailable = lock.newCondition();
+
+  @GuardedBy("lock")
+  private final ProposalQueue queue = new ProposalQueue();
+
+  @GuardedBy("lock")
+  private final ProposalDeadlines deadlines;
+
+  @GuardedBy("lock")
+  private final Deque<ProposalBatch> sendable = new ArrayDeque<>();
+
+  @GuardedBy("lock")
+  private final InFlightBatches inFlight = new InFlightBatches();
+
+  @GuardedBy("lock")
+  private final BatchingPolicy batchingPolicy;
+
+  @GuardedBy("lock")
+  private final WriteThrottle throttle;
+
+  /** Whether the proposer thread is in a timed wait and will wake up without a signal. */
+  @GuardedBy("lock")
+  private boolean lingering;
+
+  @GuardedBy("lock")
+  private long nextSequence = 1;
+
+  /** The applied entries whose large responses have not reached their callers yet. */
+  @GuardedBy("lock")
+  private int undeliveredEntries;
+
+  @GuardedBy("lock")
+  private boolean closed;
+
+  @GuardedBy("lock")
+  private boolean stopped;
+
+  /**
+   * Creates a proposer, which sends nothing until {@link #start} is called.
+   *
+   * @param name the member's name, used in the thread name
+   * @param incarnationId identifies this member and this run of its process; the sequence number is
+   *     ignored
+   * @param maxEntryBytes the size of the largest entry that a leader accepts
+   * @param featureLevel supplies the applied feature level. The level is never lowered, so an entry
+   *     that uses its features follows the raise in the log.
+   * @param compactionPressure supplies how far RocksDB compactions are behind, from 0 to 1
+   * @param requestTick arranges for a call of {@link #tick} within a fraction of a second
+   * @param errorHandler notified if the proposer thread dies; later commands are accepted but never
+   *     sent
+   */
+  public Proposer(
+      String name,
+      BatchId incarnationId,
+      RaftLimits limits,
+      long maxEntryBytes,
+      Supplier<FeatureLevel> featureLevel,
+      DoubleSupplier compactionPressure,
+      Duration timeout,
+      ProposalTransport transport,
+      Runnable requestTick,
+      Executor completionExecutor,
+      WriteMetrics metrics,
+      Consumer<Throwable> errorHandler) {
+    this.memberId = incarnationId.memberId();
+    this.incarnation = incarnationId.incarnation();
+    this.limits = limits;
+    this.maxEntryBytes = maxEntryBytes;
+    this.featureLevel = featureLevel;
+    this.deadlines = new ProposalDeadlines(timeout);
+    this.throttle = new WriteThrottle(timeout);
+    this.batchingPolicy = new BatchingPolicy(limits, queue, inFlight, throttle);
+    this.compactionPressure = compactionPressure;
+    this.transport = transport;
+    this.requestTick = requestTick;
+    this.completionExecutor = completionExecutor;
+    this.metrics = metrics;
+    this.completer = new ProposalCompleter(completionExecutor, metrics);
+    this.errorHandler = errorHandler;
+    this.thread = DaemonThreads.create("tidemark-" + name + "-propose", this::run);
+  }
+
+  /** Starts the proposer thread. */
+  public void start() {
+    thread.start();
+  }
+
+  @Override
+  public CompletableFuture<ProposalResult> propose(Command command) {
+    return propose(command, Flow.INTERNAL, completionExecutor, () -> false);
+  }
+
+  @Override
+  public CompletableFuture<ProposalResult> propose(
+      Command command, Flow flow, Executor callbackExecutor, BooleanSupplier cancelled) {
+    ByteString encoded = command.encode();
+    ApplyWork work = ApplyWork.of(command);
+    lock.lock();
+    try {
+      if (closed) {
+        return reject(EtcdError.STOPPED);
+      }
+      if (EntryCodec.overheadBytes() + encoded.size() > maxEntryBytes) {
+        return reject(EtcdError.REQUEST_TOO_LARGE);
+      }
+      if (!queue.admits(flow, encoded.size(), limits.queueBytes())) {
+        return reject(EtcdError.TOO_MANY_REQUESTS);
+      }
+      if (!featureLevel.get().allows(encoded)) {
+        return reject(EtcdError.NOT_CAPABLE);
+      }
+      throttle.setPressure(compactionPressure.getAsDouble());
+      boolean throttled = throttle.isActive() && EntryCodec.isKvWrite(encoded);
+      if (throttled) {
+        boolean admitted = throttle.admits(queue.bytesAhead(flow, encoded.size()));
+        metrics.recordThrottled(admitted);
+        if (!admitted) {
+          return reject(EtcdError.TOO_MANY_REQUESTS);
+        }
+      }
+      PendingProposal proposal =
+          deadlines.register(encoded, work, flow, callbackExecutor, cancelled);
+      proposal.bypassesThrottle = throttle.isActive() && !throttled;
+      queue.add(proposal);
+      requestTick.run();
+      signalIfReady();
+      return proposal.future;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  public ProposerStats stats() {
+    lock.lock();
+    try {
+      return new ProposerStats(queue.size() + inFlight.commandCount(), queue.bytes());
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Returns whether a batch is this proposer's, and a caller still waits for it. */
+  public boolean isInFlight(BatchId id) {
+    if (!isOwn(id)) {
+      return false;
+    }
+    lock.lock();
+    try {
+      return inFlight.get(id.sequence()) != null;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private boolean isOwn(BatchId id) {
+    return id.memberId() == memberId && id.incarnation() == incarnation;
+  }
+
+  /**
+   * Completes the proposals of an applied entry, if it came from this proposer. Called on the apply
+   * thread.
+   *
+   * @param startNanos the {@link System#nanoTime} at which applying began
+   * @param endNanos the {@link System#nanoTime} at which it ended
+   */
+  public void onApplied(AppliedEntry entry, long startNanos, long endNanos) {
+    BatchId id = entry.id();
+    if (!isOwn(id)) {
+      return;
+    }
+    boolean large = responseBytes(entry.results()) >= LARGE_RESPONSES_BYTES;
+    ProposalBatch batch;
+    lock.lock();
+    try {
+      batch = inFlight.get(id.sequence());
+      if (batch == null) {
+        return;
+      }
+      undeliveredEntries += large ? 1 : 0;
+      batchingPolicy.onApplied(batch, endNanos);
+      List<PendingProposal> overBudget = batch.takeOverBudget(entry.results());
+      queue.onApplied(
+          batch.proposals.stream().filter(proposal -> proposal.batch != null).toList(),
+          endNanos - startNanos);
+      queue.requeue(overBudget);
+      finishBatch(batch);
+    } finally {
+      lock.unlock();
+    }
+    completer.complete(
+        batch,
+        entry.results(),
+        new ProposalTimestamps(batch.sentNanos, startNanos, endNanos),
+        large ? this::onDelivered : () -> {});
+  }
+
+  private static long responseBytes(List<CommandResult> results) {
+    long bytes = 0;
+    for (CommandResult result : results) {
+      bytes += result instanceof CommandResult.Success success ? success.response().size() : 0;
+    }
+    return bytes;
+  }
+
+  private void onDelivered() {
+    lock.lock();
+    try {
+      undeliveredEntries--;
+      signalIfReady();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /**
+   * Completes the batches contained in a newly installed snapshot, because this member will never
+   * apply them. Other batches stay in flight. Called on the apply thread.
+   *
+   * @param storedResults looks up a batch's results in the restored store
+   */
+  public void onRestored(Function<BatchId, Optional<List<CommandResult>>> storedResults) {
+    List<ProposalBatch> all;
+    lock.lock();
+    try {
+      all = List.copyOf(inFlight.all());
+    } finally {
+      lock.unlock();
+    }
+    for (ProposalBatch batch : all) {
+      storedResults
+          .apply(new BatchId(memberId, incarnation, batch.sequence))
+          .ifPresent(
+              results -> {
+                lock.lock();
+                try {
+                  queue.requeue(batch.takeOverBudget(results));
+                  finishBatch(batch);
+                } finally {
+                  lock.unlock();
+                }
+                long now = System.nanoTime();
+                completer.complete(
+                    batch, results, new ProposalTimestamps(batch.sentNanos, now, now), () -> {});
+              });
+    }
+  }
+
+  /**
+   * Resends waiting batches, and batches sent to a former leader. Called when the leader changes or
+   * becomes ready.
+   */
+  public void onLeaderEvent() {
+    String leader = transport.leader();
+    lock.lock();
+    try {
+      for (ProposalBatch batch : inFlight.all()) {
+        if (batch.state == ProposalBatch.State.WAITING_FOR_LEADER) {
+          if (leader != null && !sendable.contains(batch)) {
+            sendable.add(batch);
+          }
+        } else if (batch.state == ProposalBatch.State.SENDING
+            && leader != null
+            && !leader.equals(batch.target)) {
+          // The old leader may never respond.
+          batch.markMaybeAppended();
+          sendable.add(batch);
+        }
+      }
+      workAvailable.signal();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /**
+   * Fails timed-out proposals and retries rejected batches. Requests another tick while any
+   * proposal is pending.
+   */
+  public void tick() {
+    DeferredCompletions completions = new DeferredCompletions();
+    long now = System.nanoTime();
+    lock.lock();
+    try {
+      for (PendingProposal expired : deadlines.expired(now)) {
+        expire(expired, completions, EtcdError.TIMEOUT);
+      }
+      throttle.setPressure(compactionPressure.getAsDouble());
+      if (!deadlines.isEmpty()) {
+        requestTick.run();
+      }
+    } finally {
+      lock.unlock();
+    }
+    completions.run(completionExecutor);
+    onLeaderEvent();
+  }
+
+  /** Rejects new proposals. Those already accepted continue. */
+  public void close() {
+    lock.lock();
+    try {
+      closed = true;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Fails all pending proposals and stops the proposer thread. */
+  public void stop() {
+    DeferredCompletions completions = new DeferredCompletions();
+    lock.lock();
+    try {
+      closed = true;
+      stopped = true;
+      for (PendingProposal proposal : deadlines.all()) {
+        expire(proposal, completions, EtcdError.STOPPED);
+      }
+      workAvailable.signalAll();
+    } finally {
+      lock.unlock();
+    }
+    completions.run(completionExecutor);
+  }
+
+  private void run() {
+    try {
+      while (true) {
+        ProposalBatch batch;
+        lock.lock();
+        try {
+          for (batch = nextBatch(); batch == null; batch = nextBatch()) {
+            if (stopped) {
+              return;
+            }
+            awaitWork();
+          }
+        } finally {
+          lock.unlock();
+        }
+        send(batch);
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    } catch (RuntimeException | Error e) {
+      errorHandler.accept(e);
+    }
+  }
+
+  @GuardedBy("lock")
+  private @Nullable ProposalBatch nextBatch() {
+    for (ProposalBatch batch = sendable.poll(); batch != null; batch = sendable.poll()) {
+      if (batch.state == ProposalBatch.State.WAITING_FOR_LEADER) {
+        return batch;
+      }
+    }
+    return nanosUntilNextBatch() == 0 ? formBatch() : null;
+  }
+
+  @GuardedBy("lock")
+  private long nanosUntilNextBatch() {
+    return undeliveredEntries > 0
+        ? BatchingPolicy.BLOCKED
+        : batchingPolicy.nanosUntilNextBatch(nextSequence);
+  }
+
+  /** Blocks until there may be something to send. */
+  @GuardedBy("lock")
+  private void awaitWork() throws InterruptedException {
+    long nanos = nanosUntilNextBatch();
+    if (nanos == BatchingPolicy.BLOCKED) {
+      workAvailable.await();
+      return;
+    }
+    lingering = true;
+    try {
+      long unused = workAvailable.awaitNanos(nanos);
+    } finally {
+      lingering = false;
+    }
+  }
+
+  /**
+   * Wakes the proposer thread if a batch can be formed now. If one can be formed only after a
+   * delay, wakes the thread to start a timed wait, unless it is in one already.
+   */
+  @GuardedBy("lock")
+  private void signalIfReady() {
+    long nanos = nanosUntilNextBatch();
+    if (nanos == 0 || (nanos != BatchingPolicy.BLOCKED && !lingering)) {
+      workAvailable.signal();
+    }
+  }
+
+  @GuardedBy("lock")
+  private @Nullable ProposalBatch formBatch() {
+    long overhead = EntryCodec.overheadBytes();
+    DeferredCompletions dropped = new DeferredCompletions();
+    List<PendingProposal> cancelled = new ArrayList<>();
+    List<PendingProposal> proposals =
+        queue.take(
+            batchingPolicy.maxBatchBytes() - overhead,
+            batchingPolicy.maxBatchApplyNanos(),
+            throttle.nanosUntilNextBatch() > 0,
+            cancelled);
+    for (PendingProposal proposal : cancelled) {
+      metrics.recordFailedProposal();
+      deadlines.finish(proposal);
+      dropped.add(proposal, new ProposalResult.NotStarted(EtcdError.TIMEOUT));
+    }
+    dropped.run(completionExecutor);
+    if (proposals.isEmpty()) {
+      return null;
+    }
+    long bytes = overhead + proposals.stream().mapToLong(c -> c.size).sum();
+    ProposalBatch batch = new ProposalBatch(nextSequence++, proposals, bytes);
+    proposals.forEach(c -> c.batch = batch);
+    batch.applyNanos = queue.estimateNanos(proposals);
+    inFlight.add(batch);
+    batch.bytesInFlight = inFlight.bytes();
+    if (!proposals.get(proposals.size() - 1).bypassesThrottle) {
+      throttle.onBatchFormed(bytes);
+    }
+    return batch;
+  }
+
+  private void send(ProposalBatch batch) {
+    String leader = transport.leader();
+    if (leader == null) {
+      return; // retried when a leader is elected or on the next tick
+    }
+    ByteString entry = encode(batch);
+    long now = System.nanoTime();
+    int attempt;
+    long timeoutNanos = 0;
+    lock.lock();
+    try {
+      if (batch.state != ProposalBatch.State.WAITING_FOR_LEADER) {
+        return;
+      }
+      if (batch.sentNanos == 0) {
+        batch.sentNanos = now;
+        metrics.recordSent(
+            batch.proposals.size(), now - deadlines.startNanos(batch.proposals.get(0)));
+      }
+      batch.state = ProposalBatch.State.SENDING;
+      batch.target = leader;
+      batch.entry = entry;
+      attempt = ++batch.attempt;
+      for (PendingProposal proposal : batch.proposals) {
+        timeoutNanos = Math.max(timeoutNanos, proposal.deadlineNanos - now);
+      }
+    } finally {
+      lock.unlock();
+    }
+    Futures.logFailure(
+        send(leader, entry, timeoutNanos)
+            .thenAccept(result -> onSubmitResult(batch, attempt, result)));
+  }
+
+  /**
+   * Sends an entry. An exception such as {@link OutOfMemoryError} may occur before or after the
+   * send, so it counts as an unknown outcome.
+   */
+  private CompletableFuture<SubmitResult> send(String leader, ByteString entry, long timeoutNanos) {
+    try {
+      return transport.send(leader, entry, timeoutNanos);
+    } catch (RuntimeException | Error e) {
+      LOG.atWarn()
+          .addKeyValue("leader-member-id", leader)
+          .setCause(e)
+          .log("failed to send a proposal to the leader");
+      return CompletableFuture.completedFuture(SubmitResult.UNKNOWN);
+    }
+  }
+
+  /**
+   * Returns the batch as a Raft entry, which is encoded on first use and cached for retries. Only
+   * the proposer thread calls this, so no other call can be halfway through encoding it.
+   */
+  private ByteString encode(ProposalBatch batch) {
+    List<ByteString> encoded;
+    lock.lock();
+    try {
+      if (batch.entry != null) {
+        return batch.entry;
+      }
+      encoded = batch.seal();
+    } finally {
+      lock.unlock();
+    }
+    long timeMillis = featureLevel.get().stampsEntries() ? System.currentTimeMillis() : 0;
+    return EntryCodec.encode(
+        new BatchId(memberId, incarnation, batch.sequence), timeMillis, encoded);
+  }
+
+  private void onSubmitResult(ProposalBatch batch, int attempt, SubmitResult result) {
+    lock.lock();
+    try {
+      batch.onSubmitResult(attempt, result);
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  @GuardedBy("lock")
+  private void finishBatch(ProposalBatch batch) {
+    inFlight.remove(batch);
+    batch.state = ProposalBatch.State.FINISHED;
+    batch.entry = null;
+    for (PendingProposal proposal : batch.proposals) {
+      // A proposal that was requeued no longer belongs to this batch and stays pending.
+      if (proposal.batch == batch) {
+        deadlines.finish(proposal);
+      }
+    }
+    signalIfReady();
+  }
+
+  @GuardedBy("lock")
+  private void expire(PendingProposal proposal, DeferredCompletions completions, EtcdError error) {
+    metrics.recordFailedProposal();
+    deadlines.finish(proposal);
+    ProposalBatch batch = proposal.batch;
+    if (batch == null) {
+      queue.remove(proposal);
+      completions.add(proposal, new ProposalResult.NotStarted(error));
+      return;
+    }
+    completions.add(proposal, batch.abandon(proposal, error));
+    if (batch.waiters == 0) {
+      finishBatch(batch);
+    }
+  }
+
+  private CompletableFuture<ProposalResult> reject(EtcdError error) {
+    metrics.recordFailedProposal();
+    return CompletableFuture.completedFuture(new ProposalResult.NotStarted(error));
+  }
+}

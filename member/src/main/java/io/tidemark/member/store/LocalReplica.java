@@ -1,0 +1,353 @@
+package io.tidemark.member.store;
+
+import com.google.protobuf.ByteString;
+import io.tidemark.api.etcdserverpb.AlarmMember;
+import io.tidemark.api.etcdserverpb.AlarmType;
+import io.tidemark.api.etcdserverpb.Member;
+import io.tidemark.clusterconfig.types.GoDuration;
+import io.tidemark.common.concurrent.Futures;
+import io.tidemark.common.log.AppliedPosition;
+import io.tidemark.member.lease.LeaseState;
+import io.tidemark.member.metrics.OperationHistograms;
+import io.tidemark.mvcc.MvccStore;
+import io.tidemark.mvcc.ReadView;
+import io.tidemark.mvcc.model.MvccLimits;
+import io.tidemark.mvcc.model.StorageStats;
+import io.tidemark.raftcore.CheckpointSource;
+import io.tidemark.raftcore.metrics.BucketHistogram;
+import io.tidemark.raftcore.metrics.LabeledMetric;
+import io.tidemark.raftcore.metrics.SnapshotMetrics;
+import io.tidemark.raftcore.ratis.RatisNode;
+import io.tidemark.raftcore.snapshot.SnapshotStorage;
+import io.tidemark.statemachine.AppliedEntry;
+import io.tidemark.statemachine.KvStateMachine;
+import io.tidemark.statemachine.ProposalDeduplicator;
+import io.tidemark.statemachine.alarm.ActiveAlarms;
+import io.tidemark.statemachine.auth.AuthStore;
+import io.tidemark.statemachine.command.BatchId;
+import io.tidemark.statemachine.command.CommandResult;
+import io.tidemark.statemachine.feature.ClusterVersion;
+import io.tidemark.statemachine.feature.SupportedLevels;
+import io.tidemark.statemachine.kv.KvCounters;
+import io.tidemark.statemachine.lease.LeaseTable;
+import io.tidemark.statemachine.member.InitialCluster;
+import io.tidemark.statemachine.member.MemberTable;
+import io.tidemark.statemachine.policy.PolicyTable;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Holds this member's current MVCC store and the state machine that writes to it.
+ *
+ * <p>Entries are applied on the apply thread only; reads are thread-safe. Installing a snapshot
+ * replaces the store while readers are active. Views of the old store stay valid until they are
+ * closed.
+ *
+ * <p>Compare etcd's {@code applyAll} and {@code applySnapshot}.
+ */
+public final class LocalReplica implements LocalStore, CheckpointSource, LeaseState, AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(LocalReplica.class);
+
+  private final StoreDirectory storeDirectory;
+  private final InitialCluster initialCluster;
+  private final AuthStore authStore = new AuthStore();
+  private final SnapshotMetrics metrics;
+  private final KvCounters counters = new KvCounters();
+  private final LabeledMetric<BucketHistogram> applyDurations =
+      new LabeledMetric<>(
+          () -> BucketHistogram.exponential(0.0001, 2, 20), "op", "success", "version");
+  private final CommandReporter reporter =
+      new CommandReporter(
+          new OperationHistograms((op, success) -> applyDurations.labels(op, success, "v3")));
+  private volatile MvccStore store;
+  private volatile KvStateMachine stateMachine;
+
+  /** Opens the store, first completing any snapshot installation that a crash interrupted. */
+  public LocalReplica(
+      StoreDirectory storeDirectory, InitialCluster initialCluster, SnapshotMetrics metrics) {
+    this.storeDirectory = storeDirectory;
+    this.initialCluster = initialCluster;
+    this.metrics = metrics;
+    this.store = storeDirectory.open();
+    try {
+      this.stateMachine =
+          new KvStateMachine(
+              store, initialCluster, authStore, SupportedLevels.OF_PROCESS, counters, reporter);
+    } catch (RuntimeException | Error e) {
+      store.close(); // release the lock so that the store can be reopened
+      throw e;
+    }
+  }
+
+  /** Opens the store in a {@code member} directory. The caller closes it. */
+  public static LocalReplica open(
+      Path member,
+      InitialCluster initialCluster,
+      MvccLimits limits,
+      String name,
+      SnapshotMetrics metrics) {
+    Path snapshotDir = RatisNode.groupDirectory(member, initialCluster.clusterId()).resolve("sm");
+    return new LocalReplica(
+        new StoreDirectory(member.resolve("kv"), snapshotDir, limits, name),
+        initialCluster,
+        metrics);
+  }
+
+  /**
+   * Applies an entry; its effects are visible to reads on return. Must be called on the apply
+   * thread. Any exception is fatal for the member.
+   *
+   * @param responds whether a client of this member waits for the results
+   */
+  public AppliedEntry apply(long term, long index, ByteString entry, boolean responds) {
+    ActiveAlarms before = alarms();
+    ClusterVersion versionBefore = clusterVersion();
+    AppliedEntry applied = stateMachine.apply(term, index, entry, responds);
+    logVersionChanges(versionBefore);
+    logAlarmChanges(before);
+    return applied;
+  }
+
+  private void logVersionChanges(ClusterVersion before) {
+    ClusterVersion after = clusterVersion();
+    if (after.level().number() != before.level().number()) {
+      LOG.atInfo()
+          .addKeyValue("from", before.level().number())
+          .addKeyValue("to", after.level().number())
+          .addKeyValue("minimum-tidemark-version", after.level().release())
+          .log("raised the feature level");
+    }
+    if (!after.downgrade().equals(before.downgrade())) {
+      LOG.atInfo()
+          .addKeyValue("enabled", after.downgrade().getEnabled())
+          .addKeyValue("target-version", after.downgrade().getTargetVersion())
+          .addKeyValue("feature-level", after.level().number())
+          .log("updated the downgrade status");
+    }
+  }
+
+  private void logAlarmChanges(ActiveAlarms before) {
+    ActiveAlarms after = alarms();
+    if (after.equals(before)) {
+      return;
+    }
+    after.all().stream()
+        .filter(alarm -> !before.all().contains(alarm))
+        .forEach(alarm -> logAlarm("alarm raised", alarm));
+    before.all().stream()
+        .filter(alarm -> !after.all().contains(alarm))
+        .forEach(alarm -> logAlarm("alarm disarmed", alarm));
+  }
+
+  private static void logAlarm(String message, AlarmMember alarm) {
+    LOG.atWarn()
+        .addKeyValue("alarm", alarm.getAlarm())
+        .addKeyValue("from", Long.toHexString(alarm.getMemberID()))
+        .log(message);
+  }
+
+  @Override
+  public KvCounters counters() {
+    return counters;
+  }
+
+  /** Returns the apply latency histograms, keyed by etcd's operation names. */
+  public LabeledMetric<BucketHistogram> applyDurations() {
+    return applyDurations;
+  }
+
+  /**
+   * Advances the applied index past an entry without commands. Must be called on the apply thread.
+   * Any exception is fatal for the member.
+   */
+  public void advance(long term, long index) {
+    stateMachine.advance(term, index);
+  }
+
+  /**
+   * Makes {@code self} the only member, at the given term and index; see {@link
+   * KvStateMachine#forceNewCluster}. Must be called before Ratis starts.
+   */
+  public void forceNewCluster(long term, long index, Member self) {
+    stateMachine.forceNewCluster(term, index, self);
+  }
+
+  /**
+   * Replaces the store with a copy of a snapshot. Must be called on the apply thread.
+   *
+   * @throws IllegalStateException if the snapshot has not applied {@code index}
+   */
+  public void restore(Path snapshot, long index) {
+    long startNanos = System.nanoTime();
+    metrics.recordInstallStarted();
+    MvccStore old = store;
+    ActiveAlarms alarmsBefore = alarms();
+    ClusterVersion versionBefore = clusterVersion();
+    LOG.atInfo()
+        .addKeyValue("current-applied-index", old.applied().index())
+        .log("applying snapshot");
+    long retired = storeDirectory.currentGeneration();
+    MvccStore restored = storeDirectory.replaceWith(snapshot);
+    stateMachine =
+        new KvStateMachine(
+            restored, initialCluster, authStore, SupportedLevels.OF_PROCESS, counters, reporter);
+    store = restored;
+    old.close();
+    Futures.logFailure(old.released().thenRun(() -> storeDirectory.deleteGeneration(retired)));
+    metrics.recordInstallFinished();
+    LOG.atInfo()
+        .addKeyValue("incoming-leader-snapshot-index", restored.applied().index())
+        .addKeyValue("incoming-leader-snapshot-term", restored.applied().term())
+        .addKeyValue("previous-revision", old.revision())
+        .addKeyValue("current-revision", restored.revision())
+        .addKeyValue("size-bytes", SnapshotStorage.directorySize(snapshot))
+        .addKeyValue("took", GoDuration.formatMillis(System.nanoTime() - startNanos))
+        .log("applied snapshot");
+    logAlarmChanges(alarmsBefore);
+    logVersionChanges(versionBefore);
+    if (applied().index() < index) {
+      throw new IllegalStateException(
+          "rejected snapshot " + snapshot + ": its store has applied only " + applied());
+    }
+  }
+
+  @Override
+  public AuthStore authStore() {
+    return authStore;
+  }
+
+  /**
+   * Returns the results that deduplication has stored for a batch; see {@link
+   * ProposalDeduplicator#results}. Blocks on disk I/O.
+   */
+  public Optional<List<CommandResult>> storedResults(BatchId id) {
+    try (ReadView view = view()) {
+      return ProposalDeduplicator.results(view, id);
+    }
+  }
+
+  @Override
+  public ActiveAlarms alarms() {
+    return stateMachine.alarms();
+  }
+
+  @Override
+  public PolicyTable policies() {
+    return stateMachine.policies();
+  }
+
+  @Override
+  public ClusterVersion clusterVersion() {
+    return stateMachine.clusterVersion();
+  }
+
+  @Override
+  public AppliedPosition checkpoint(Path target) {
+    return store.checkpoint(target);
+  }
+
+  @Override
+  public AppliedPosition applied() {
+    return store.applied();
+  }
+
+  @Override
+  public ReadView view() {
+    while (true) {
+      MvccStore current = store;
+      try {
+        return current.view();
+      } catch (IllegalStateException e) {
+        if (current == store) {
+          throw e;
+        }
+        // A snapshot replaced and closed the store after it was read. Retry on the new store.
+      }
+    }
+  }
+
+  @Override
+  public long revision() {
+    return store.revision();
+  }
+
+  @Override
+  public long compactRevision() {
+    return store.compactRevision();
+  }
+
+  @Override
+  public long logicalBytes() {
+    return store.logicalBytes();
+  }
+
+  @Override
+  public long logicalBytesInUse() {
+    return store.logicalBytesInUse();
+  }
+
+  @Override
+  public StorageStats storageStats() {
+    return store.storageStats();
+  }
+
+  /** Returns the store's off-heap memory usage in bytes. */
+  public long memoryBytes() {
+    return store.memoryBytes();
+  }
+
+  @Override
+  public long openViews() {
+    return store.openViews();
+  }
+
+  @Override
+  public CompletableFuture<Void> physicalCompaction(long revision) {
+    return store.physicalCompaction(revision);
+  }
+
+  /** See {@link MvccStore#defragment}. */
+  public CompletableFuture<Void> defragment() {
+    return store.defragment();
+  }
+
+  @Override
+  public LeaseTable leases() {
+    return stateMachine.leases();
+  }
+
+  @Override
+  public boolean isExpiryBlocked() {
+    return stateMachine.alarms().isActive(AlarmType.CORRUPT);
+  }
+
+  /** Returns the current store, which a snapshot may replace at any time. */
+  public MvccStore store() {
+    return store;
+  }
+
+  @Override
+  public void close() {
+    store.close();
+  }
+
+  /**
+   * Returns whether a member is the only voter of the member table, or of the initial cluster
+   * before that.
+   */
+  public boolean isSoleVoter(long memberId) {
+    try (ReadView view = view()) {
+      List<Member> members = MemberTable.members(view);
+      return members.isEmpty()
+          ? initialCluster.initialMembers().stream()
+              .map(Member::getID)
+              .toList()
+              .equals(List.of(memberId))
+          : members.stream().allMatch(m -> m.getIsLearner() || m.getID() == memberId);
+    }
+  }
+}

@@ -1,0 +1,51 @@
+package io.tidemark.member.store;
+
+import io.tidemark.mvcc.model.StorageStats;
+import io.tidemark.statemachine.alarm.ActiveAlarms;
+import io.tidemark.statemachine.auth.AuthStore;
+import io.tidemark.statemachine.feature.ClusterVersion;
+import io.tidemark.statemachine.kv.KvCounters;
+import io.tidemark.statemachine.policy.PolicyTable;
+import io.tidemark.watch.history.HistorySource;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Read access to the state that this member has applied. It stays valid when a snapshot replaces
+ * the store. Thread-safe; only {@link #storageStats} blocks.
+ */
+public interface LocalStore extends HistorySource {
+  /** Returns the allocated size of the store in bytes. */
+  long logicalBytes();
+
+  /** Returns how many of the allocated bytes are in use. */
+  long logicalBytesInUse();
+
+  /** Returns RocksDB's statistics, which restart when a snapshot is installed. */
+  StorageStats storageStats();
+
+  /** Returns the auth store. The instance stays the same when a snapshot is installed. */
+  AuthStore authStore();
+
+  /** Returns the active alarms as of the last applied entry. */
+  ActiveAlarms alarms();
+
+  /** Returns the policies as of the last applied entry. */
+  PolicyTable policies();
+
+  /** Returns the feature level and the downgrade status as of the last applied entry. */
+  ClusterVersion clusterVersion();
+
+  /**
+   * Returns the counts of KV operations since startup. Installing a snapshot does not reset them.
+   */
+  KvCounters counters();
+
+  /** Returns the number of open read views. */
+  long openViews();
+
+  /**
+   * Returns a future that completes once the history compacted at {@code revision} has been removed
+   * from disk.
+   */
+  CompletableFuture<Void> physicalCompaction(long revision);
+}

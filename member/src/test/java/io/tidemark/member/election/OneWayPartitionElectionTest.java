@@ -1,0 +1,154 @@
+package io.tidemark.member.election;
+
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.ByteString;
+import io.grpc.ManagedChannel;
+import io.grpc.StatusRuntimeException;
+import io.grpc.netty.NettyChannelBuilder;
+import io.tidemark.member.config.RaftMemberConfig;
+import io.tidemark.member.testing.TestCluster;
+import io.tidemark.raftcore.config.PeerInfo;
+import io.tidemark.raftcore.ratis.RatisNode;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
+import org.apache.ratis.proto.RaftProtos.RaftGroupIdProto;
+import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
+import org.apache.ratis.proto.RaftProtos.TermIndexProto;
+import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
+import org.apache.ratis.protocol.RaftGroupId;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Tests the election after a one-way partition: the old leader can send but not receive, and keeps
+ * requesting pre-votes.
+ */
+@Timeout(120)
+class OneWayPartitionElectionTest {
+  /**
+   * Far below the election timeout, so a member that resets its timer on each pre-vote never
+   * campaigns.
+   */
+  private static final long INTERVAL_MILLIS = 200;
+
+  @TempDir Path directory;
+
+  @Test
+  void electsLeaderDespitePreVotesFromPartitionedMember() throws Exception {
+    try (TestCluster cluster = new TestCluster(directory, 3).startAll()) {
+      int oldLeader = cluster.awaitLeader(-1);
+      cluster.putSync(oldLeader, "k", "v");
+      long term = cluster.member(oldLeader).status().term();
+      RaftMemberConfig config = cluster.initialMemberConfig(oldLeader);
+      // Keep the others from electing a leader until the port no longer refuses connections.
+      cluster.partition((oldLeader + 1) % 3, (oldLeader + 2) % 3);
+      cluster.abort(oldLeader);
+
+      try (ServerSocket silent = listenAt(config.listenPeerUrls().get(0).getPort());
+          Candidate partitioned = new Candidate(config, term)) {
+        for (PeerInfo other : cluster.initialMembers()) {
+          if (other.id() != config.memberId()) {
+            partitioned.keepRequestingPreVotes(other);
+          }
+        }
+        TestCluster.await("granted pre-votes", () -> partitioned.granted.get() >= 2);
+        cluster.heal();
+
+        int newLeader = cluster.awaitLeader(oldLeader);
+        cluster.putSync(newLeader, "k", "w");
+        assertTrue(silent.isBound());
+      }
+    }
+  }
+
+  /** Listens without responding, once the aborted member has released its port. */
+  private static ServerSocket listenAt(int port) {
+    AtomicReference<ServerSocket> socket = new AtomicReference<>();
+    TestCluster.await(
+        "a free port",
+        () -> {
+          try {
+            socket.set(new ServerSocket(port, 50, InetAddress.getLoopbackAddress()));
+            return true;
+          } catch (IOException inUse) {
+            return false;
+          }
+        });
+    return Objects.requireNonNull(socket.get());
+  }
+
+  /** Sends PreVote requests on behalf of a member and never starts an election. */
+  private static final class Candidate implements AutoCloseable {
+    private final RaftMemberConfig self;
+    private final long term;
+    private final ScheduledExecutorService timer = Executors.newScheduledThreadPool(2);
+    private final List<ManagedChannel> channels = new ArrayList<>();
+    final AtomicInteger granted = new AtomicInteger();
+
+    Candidate(RaftMemberConfig self, long term) {
+      this.self = self;
+      this.term = term;
+    }
+
+    void keepRequestingPreVotes(PeerInfo voter) {
+      ManagedChannel channel =
+          NettyChannelBuilder.forAddress("127.0.0.1", voter.peerUrls().get(0).getPort())
+              .usePlaintext()
+              .build();
+      channels.add(channel);
+      var stub = RaftServerProtocolServiceGrpc.newBlockingStub(channel);
+      RequestVoteRequestProto request = request(voter);
+      var unused =
+          timer.scheduleAtFixedRate(
+              () -> {
+                try {
+                  if (stub.requestVote(request).getServerReply().getSuccess()) {
+                    granted.incrementAndGet();
+                  }
+                } catch (StatusRuntimeException rejected) {
+                  return; // a partitioned candidate would not see the error
+                }
+              },
+              0,
+              INTERVAL_MILLIS,
+              TimeUnit.MILLISECONDS);
+    }
+
+    private RequestVoteRequestProto request(PeerInfo voter) {
+      RaftGroupId group = RaftGroupId.valueOf(RatisNode.group(self.clusterId()));
+      return RequestVoteRequestProto.newBuilder()
+          .setServerRequest(
+              RaftRpcRequestProto.newBuilder()
+                  .setRequestorId(ratisId(self.memberId()))
+                  .setReplyId(ratisId(voter.id()))
+                  .setRaftGroupId(RaftGroupIdProto.newBuilder().setId(group.toByteString())))
+          .setCandidateTerm(term)
+          .setCandidateLastEntry(TermIndexProto.newBuilder().setTerm(term).setIndex(1L << 40))
+          .setPreVote(true)
+          .build();
+    }
+
+    private static ByteString ratisId(long member) {
+      return ByteString.copyFromUtf8(Long.toHexString(member));
+    }
+
+    @Override
+    public void close() {
+      timer.shutdownNow();
+      channels.forEach(ManagedChannel::shutdownNow);
+    }
+  }
+}

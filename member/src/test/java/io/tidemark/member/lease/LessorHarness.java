@@ -1,0 +1,254 @@
+package io.tidemark.member.lease;
+
+import com.codahale.metrics.MetricRegistry;
+import com.google.protobuf.ByteString;
+import io.tidemark.api.etcdserverpb.AlarmRequest;
+import io.tidemark.api.etcdserverpb.AlarmRequest.AlarmAction;
+import io.tidemark.api.etcdserverpb.AlarmType;
+import io.tidemark.api.etcdserverpb.LeaseGrantRequest;
+import io.tidemark.api.etcdserverpb.PutRequest;
+import io.tidemark.mvcc.MvccStore;
+import io.tidemark.mvcc.model.MvccLimits;
+import io.tidemark.raftcore.peer.SubmitResult;
+import io.tidemark.statemachine.AppliedEntry;
+import io.tidemark.statemachine.KvStateMachine;
+import io.tidemark.statemachine.auth.AuthStore;
+import io.tidemark.statemachine.command.BatchId;
+import io.tidemark.statemachine.command.Command;
+import io.tidemark.statemachine.command.CommandResult;
+import io.tidemark.statemachine.command.EntryCodec;
+import io.tidemark.statemachine.feature.ClusterVersion;
+import io.tidemark.statemachine.lease.LeaseExpiry;
+import io.tidemark.statemachine.lease.LeaseTable;
+import io.tidemark.statemachine.member.InitialCluster;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Runs a {@link Lessor} against a real state machine, with a fake log and a fake clock that the
+ * test controls.
+ */
+final class LessorHarness implements LeaderLog, LeaseExecutor, LeaseState, AutoCloseable {
+  static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(1);
+
+  final Deque<SubmittedEntry> submitted = new ArrayDeque<>();
+  final LeaseClock clock;
+  final MetricRegistry registry = new MetricRegistry();
+  final LeaseMetrics metrics = new LeaseMetrics(registry);
+  final Lessor lessor;
+  final KvStateMachine stateMachine;
+  private final MvccStore store;
+  private final Deque<Runnable> tasks = new ArrayDeque<>();
+  private final List<DelayedTask> delayed = new ArrayList<>();
+  private long nanos = 1_000_000_000L;
+  private boolean tickRequested;
+  private long term = -1;
+  private long index = -1;
+
+  LessorHarness(Path directory) {
+    this(directory, ELECTION_TIMEOUT);
+  }
+
+  LessorHarness(Path directory, Duration electionTimeout) {
+    store = MvccStore.open(directory, MvccLimits.defaults());
+    stateMachine = new KvStateMachine(store, new InitialCluster(1, List.of()), new AuthStore());
+    clock = new LeaseClock(() -> nanos, stateMachine.leases().clock());
+    lessor =
+        new Lessor(
+            this,
+            this,
+            clock,
+            electionTimeout,
+            new BatchId(7, 8, 0),
+            this,
+            () -> tickRequested = true,
+            metrics);
+  }
+
+  /** An entry that the lessor has submitted. */
+  record SubmittedEntry(ByteString entry, long term, CompletableFuture<SubmitResult> result) {
+    List<Command> commands() {
+      return EntryCodec.decode(entry).commands();
+    }
+
+    List<LeaseExpiry> expiries() {
+      return commands().stream()
+          .filter(Command.ExpireLease.class::isInstance)
+          .map(command -> ((Command.ExpireLease) command).expiry())
+          .toList();
+    }
+  }
+
+  private record DelayedTask(long at, Runnable task) {}
+
+  /** Makes this member the leader of the given term, or a follower if the term is -1. */
+  void setLeaderTerm(long newTerm) {
+    term = newTerm;
+    lessor.wakeUp();
+    runTasks();
+  }
+
+  /** Advances the clock with regular ticks, as on a member that does not stall. */
+  void advanceTicking(long millis) {
+    for (long left = millis; left > 0; left -= Lessor.TICK_MILLIS) {
+      stall(Math.min(left, Lessor.TICK_MILLIS));
+    }
+  }
+
+  /**
+   * Advances the clock in one jump, as in a process pause, and then ticks if the lessor has asked
+   * for it.
+   */
+  void stall(long millis) {
+    advanceClock(millis);
+    if (tickRequested) {
+      tickRequested = false;
+      tasks.add(lessor::tick);
+    }
+    runTasks();
+  }
+
+  /** Advances the clock and runs due tasks, without a tick. */
+  void advanceWithoutTick(long millis) {
+    advanceClock(millis);
+    runTasks();
+  }
+
+  private void advanceClock(long millis) {
+    nanos += TimeUnit.MILLISECONDS.toNanos(millis);
+    List<DelayedTask> due = delayed.stream().filter(d -> d.at <= nanos).toList();
+    delayed.removeAll(due);
+    due.forEach(d -> tasks.add(d.task));
+  }
+
+  /** Commits submitted entries until the lessor submits no more. */
+  void commitAll() {
+    runTasks();
+    while (!submitted.isEmpty()) {
+      commit(submitted.remove());
+    }
+  }
+
+  /** Advances the clock with regular ticks and commits every submitted entry. */
+  void advanceCommitting(long millis) {
+    for (long left = millis; left > 0; left -= Lessor.TICK_MILLIS) {
+      stall(Math.min(left, Lessor.TICK_MILLIS));
+      commitAll();
+    }
+  }
+
+  /** Applies a submitted entry and reports it as applied to the lessor. */
+  List<CommandResult> commit(SubmittedEntry entry) {
+    List<CommandResult> outcomes = apply(entry.entry);
+    entry.result.complete(SubmitResult.APPLIED);
+    runTasks();
+    return outcomes;
+  }
+
+  /** Applies an entry from any source, possibly from another leader's term. */
+  List<CommandResult> apply(ByteString entry) {
+    AppliedEntry applied = stateMachine.apply(Math.max(term, 0), ++index, entry);
+    if (applied.leases().clock() >= 0) {
+      clock.onLoggedTime(applied.leases().clock());
+    }
+    metrics.record(applied.leases(), stateMachine.leases());
+    lessor.onApplied(applied);
+    runTasks();
+    return applied.results();
+  }
+
+  List<CommandResult> apply(Command... commands) {
+    return apply(
+        EntryCodec.encode(
+            new BatchId(1, 1, index + 1),
+            List.of(commands).stream().map(Command::encode).toList()));
+  }
+
+  void grant(long id, long ttl) {
+    apply(new Command.LeaseGrant(LeaseGrantRequest.newBuilder().setID(id).setTTL(ttl).build()));
+  }
+
+  /** Puts {@code keys} keys attached to a lease, in one entry. */
+  void put(String prefix, int keys, long lease) {
+    Command[] puts = new Command[keys];
+    for (int key = 0; key < keys; key++) {
+      puts[key] =
+          new Command.Put(
+              PutRequest.newBuilder()
+                  .setKey(ByteString.copyFromUtf8(prefix + key))
+                  .setLease(lease)
+                  .build());
+    }
+    apply(puts);
+  }
+
+  /** Returns the fake clock's time in milliseconds. */
+  long millis() {
+    return TimeUnit.NANOSECONDS.toMillis(nanos);
+  }
+
+  boolean leaseExists(long id) {
+    return stateMachine.leases().find(id) != null;
+  }
+
+  void runTasks() {
+    for (Runnable task = tasks.poll(); task != null; task = tasks.poll()) {
+      task.run();
+    }
+  }
+
+  @Override
+  public LeaseTable leases() {
+    return stateMachine.leases();
+  }
+
+  @Override
+  public ClusterVersion clusterVersion() {
+    return stateMachine.clusterVersion();
+  }
+
+  @Override
+  public boolean isExpiryBlocked() {
+    return stateMachine.alarms().isActive(AlarmType.CORRUPT);
+  }
+
+  /** Activates or deactivates an alarm. */
+  void alarm(AlarmType type, AlarmAction action) {
+    apply(
+        new Command.Alarm(
+            AlarmRequest.newBuilder().setAction(action).setMemberID(1).setAlarm(type).build()));
+  }
+
+  @Override
+  public long readyLeaderTerm() {
+    return term;
+  }
+
+  @Override
+  public CompletableFuture<SubmitResult> submit(ByteString entry) {
+    SubmittedEntry submission = new SubmittedEntry(entry, term, new CompletableFuture<>());
+    submitted.add(submission);
+    return submission.result;
+  }
+
+  @Override
+  public void execute(Runnable task) {
+    tasks.add(task);
+  }
+
+  @Override
+  public void schedule(Runnable task, long delayNanos) {
+    delayed.add(new DelayedTask(nanos + delayNanos, task));
+  }
+
+  @Override
+  public void close() {
+    store.close();
+  }
+}

@@ -1,0 +1,73 @@
+package io.tidemark.member.maintenance;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.member.config.BackgroundTasksConfig;
+import io.tidemark.member.testing.TestCluster;
+import io.tidemark.raftcore.ratis.election.LeadershipTransferResult;
+import io.tidemark.statemachine.alarm.ActiveAlarms;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests auto-compaction and the corruption check in a three-member cluster. */
+@Timeout(120)
+class BackgroundTasksTest {
+  @TempDir Path directory;
+
+  @Test
+  void autoCompactsOnAllMembersAcrossLeaderChange() throws Exception {
+    BackgroundTasksConfig oneSecondRetention =
+        BackgroundTasksConfig.NONE.withRetention(Duration.ofSeconds(1));
+    try (TestCluster cluster = new TestCluster(directory, 3, oneSecondRetention).startAll()) {
+      int leader = cluster.awaitLeader(-1);
+      awaitCompaction(cluster, leader, 0);
+      long before = cluster.member(leader).store().compactRevision();
+      int next = (leader + 1) % 3;
+      assertEquals(
+          LeadershipTransferResult.DONE,
+          cluster
+              .member(leader)
+              .admin()
+              .transferLeadership(cluster.member(next).status().memberId())
+              .get());
+      awaitCompaction(cluster, next, before);
+      assertEquals(List.of(), List.copyOf(cluster.fatalErrors));
+    }
+  }
+
+  @Test
+  void matchingHashesRaiseNoAlarm() throws Exception {
+    BackgroundTasksConfig frequentChecks =
+        BackgroundTasksConfig.NONE
+            .withRetention(Duration.ofSeconds(1))
+            .withHashChecks(Duration.ofMillis(1), Duration.ofMillis(1));
+    try (TestCluster cluster = new TestCluster(directory, 3, frequentChecks).startAll()) {
+      int leader = cluster.awaitLeader(-1);
+      for (int i = 0; i < 5; i++) {
+        awaitCompaction(cluster, i % 3, cluster.member(leader).store().compactRevision());
+        assertEquals(List.of(), cluster.member(i % 3).backgroundTasks().findHashMismatches().get());
+      }
+      for (int i = 0; i < 3; i++) {
+        assertEquals(ActiveAlarms.NONE, cluster.member(i).store().alarms());
+      }
+      assertEquals(List.of(), List.copyOf(cluster.fatalErrors));
+    }
+  }
+
+  /** Writes until every member has compacted beyond the given revision. */
+  private static void awaitCompaction(TestCluster cluster, int writer, long beyond)
+      throws Exception {
+    for (int i = 0; i < 3; i++) {
+      while (cluster.member(i).store().compactRevision() <= Math.max(1, beyond)) {
+        cluster.putSync(writer, "k", "v");
+      }
+      assertTrue(
+          cluster.member(i).store().compactRevision() < cluster.member(writer).store().revision());
+    }
+  }
+}

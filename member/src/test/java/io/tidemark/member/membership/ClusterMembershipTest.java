@@ -1,0 +1,217 @@
+package io.tidemark.member.membership;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.api.errors.EtcdError;
+import io.tidemark.api.etcdserverpb.Member;
+import io.tidemark.common.failpoint.DelayedApply;
+import io.tidemark.member.RaftMember;
+import io.tidemark.member.config.BackgroundTasksConfig;
+import io.tidemark.member.propose.ProposalResult;
+import io.tidemark.member.testing.TestCluster;
+import io.tidemark.raftcore.config.PeerInfo;
+import io.tidemark.statemachine.command.Command;
+import io.tidemark.statemachine.command.CommandResult;
+import io.tidemark.statemachine.member.MemberChange;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Tests adding, promoting and removing members, and that the Ratis configuration follows the member
+ * table.
+ */
+@Timeout(120)
+public final class ClusterMembershipTest {
+  private static final long B = 0xB0;
+  private static final long C = 0xC0;
+  private static final Duration READY = Duration.ofSeconds(30);
+
+  @TempDir Path directory;
+
+  public static void applyChange(RaftMember member, MemberChange change) throws Exception {
+    TestCluster.await(
+        "a healthy cluster",
+        () ->
+            !member
+                .admin()
+                .validateMemberChange(change)
+                .join()
+                .equals(Optional.of(EtcdError.UNHEALTHY)));
+    assertEquals(
+        Optional.empty(), member.admin().validateMemberChange(change).get(20, TimeUnit.SECONDS));
+    ProposalResult result =
+        member.proposals().propose(new Command.ChangeMembers(change)).get(20, TimeUnit.SECONDS);
+    assertTrue(
+        result instanceof ProposalResult.Applied applied
+            && applied.commandResult() instanceof CommandResult.Success,
+        () -> change + ": " + result);
+    assertTrue(member.admin().awaitMemberChange(change).get(20, TimeUnit.SECONDS));
+  }
+
+  public static MemberChange add(PeerInfo member, boolean learner) {
+    return add(member, learner, true);
+  }
+
+  /** Skips the strict reconfiguration check, and so the wait for the health interval. */
+  public static MemberChange addUnchecked(PeerInfo member, boolean learner) {
+    return add(member, learner, false);
+  }
+
+  private static MemberChange add(PeerInfo member, boolean learner, boolean strict) {
+    return new MemberChange.Add(
+        Member.newBuilder()
+            .setID(member.id())
+            .addPeerURLs(member.peerUrls().get(0).toString())
+            .setIsLearner(learner)
+            .build(),
+        strict,
+        1);
+  }
+
+  private static List<Long> ids(RaftMember member) {
+    return TestCluster.memberTable(member).stream().map(Member::getID).toList();
+  }
+
+  private static List<PeerInfo> with(List<PeerInfo> members, PeerInfo extra) {
+    List<PeerInfo> more = new ArrayList<>(members);
+    more.add(extra);
+    return more;
+  }
+
+  /**
+   * A follower may already have responded to a client for an entry that the leader has not applied.
+   */
+  @Test
+  void leaderValidatesChangeAgainstAllCommittedEntries() throws Exception {
+    try (TestCluster cluster = new TestCluster(directory, 1).startAll()) {
+      RaftMember leader = cluster.member(0);
+      MemberChange addB = add(cluster.allocateMember(B), false);
+      MemberChange addC = add(cluster.allocateMember(C), false);
+      assertEquals(
+          Optional.of(EtcdError.MEMBER_NOT_ENOUGH_STARTED), validateAfter(leader, addB, addC));
+      assertEquals(Optional.empty(), validateAfter(leader, new MemberChange.Remove(B, true), addC));
+      assertEquals(
+          Optional.of(EtcdError.LEARNER_NOT_READY),
+          validateAfter(
+              leader, add(cluster.addedMembers().get(1), true), new MemberChange.Promote(C, true)));
+    }
+  }
+
+  private static Optional<EtcdError> validateAfter(
+      RaftMember leader, MemberChange committed, MemberChange next) throws Exception {
+    try (DelayedApply late = new DelayedApply()) {
+      var unused = leader.proposals().propose(new Command.ChangeMembers(committed));
+      TestCluster.await("the change to be committed", late::wasHit);
+      return leader.admin().validateMemberChange(next).get(20, TimeUnit.SECONDS);
+    }
+  }
+
+  @Test
+  void growsToThreeMembersAndShrinksToOne() throws Exception {
+    try (TestCluster cluster = new TestCluster(directory, 1).startAll()) {
+      RaftMember a = cluster.member(0);
+      cluster.putSync(0, "k", "1");
+      PeerInfo newB = cluster.allocateMember(B);
+      applyChange(a, add(newB, false));
+      cluster.putSync(0, "k", "2"); // an added member that has not started does not block writes
+      RaftMember b = cluster.join(newB, cluster.initialMembers());
+      assertTrue(b.awaitReady(READY));
+      assertEquals("2", cluster.read(1, "k"));
+
+      PeerInfo newC = cluster.allocateMember(C);
+      applyChange(b, add(newC, true));
+      RaftMember c = cluster.join(newC, with(cluster.initialMembers(), newB));
+      assertTrue(c.awaitReady(READY));
+      assertTrue(c.admin().isLearner());
+      MemberChange promote = new MemberChange.Promote(C, true);
+      TestCluster.await(
+          "the learner to catch up",
+          () -> a.admin().validateMemberChange(promote).join().isEmpty());
+      applyChange(c, promote);
+      assertFalse(c.admin().isLearner());
+      cluster.putSync(2, "k", "3");
+
+      long initialMember = cluster.initialMembers().get(0).id();
+      applyChange(b, new MemberChange.Remove(initialMember, true));
+      TestCluster.await(
+          "the initial member to detect its removal",
+          () -> cluster.removed.contains(initialMember));
+      cluster.stop(0);
+      cluster.putSync(1, "k", "4");
+      assertEquals(List.of(B, C), ids(b));
+      assertEquals("4", cluster.read(2, "k"));
+      assertEquals(List.of(B, C), ids(c));
+
+      applyChange(c, new MemberChange.Remove(C, true));
+      TestCluster.await("member C to detect its removal", () -> cluster.removed.contains(C));
+      cluster.stop(2);
+      cluster.putSync(1, "k", "5");
+      assertEquals("5", cluster.read(1, "k"));
+      assertEquals(List.of(B), ids(b));
+      assertEquals(List.of(), List.copyOf(cluster.fatalErrors));
+    }
+  }
+
+  @Test
+  void autoPromotesLearner() throws Exception {
+    BackgroundTasksConfig promoting = BackgroundTasksConfig.NONE.withLearnerAutoPromotion();
+    try (TestCluster cluster = new TestCluster(directory, 1, promoting).startAll()) {
+      cluster.putSync(0, "k", "1");
+      PeerInfo newMember = cluster.allocateMember(B);
+      applyChange(cluster.member(0), add(newMember, true));
+      RaftMember b = cluster.join(newMember, cluster.initialMembers());
+      assertTrue(b.awaitReady(READY));
+      TestCluster.await("the learner to be promoted", () -> !b.admin().isLearner());
+      cluster.putSync(1, "k", "2");
+      assertEquals("2", cluster.read(0, "k"));
+      assertEquals(List.of(), List.copyOf(cluster.fatalErrors));
+    }
+  }
+
+  @Test
+  void aDeadMemberIsReplaced() throws Exception {
+    try (TestCluster cluster = new TestCluster(directory, 3).startAll()) {
+      long dead = cluster.initialMembers().get(2).id();
+      cluster.stop(2);
+      cluster.awaitLeader(2);
+      cluster.putSync(0, "k", "1");
+      RaftMember a = cluster.member(0);
+      MemberChange.Remove healthy =
+          new MemberChange.Remove(cluster.initialMembers().get(1).id(), true);
+      TestCluster.await(
+          "the stopped member to count as inactive",
+          () ->
+              a.admin()
+                  .validateMemberChange(healthy)
+                  .join()
+                  .equals(Optional.of(EtcdError.UNHEALTHY)));
+      applyChange(a, new MemberChange.Remove(dead, true));
+      PeerInfo newMember = cluster.allocateMember(B);
+      List<PeerInfo> survivors = cluster.initialMembers().subList(0, 2);
+      IOException early = assertThrows(IOException.class, () -> cluster.join(newMember, survivors));
+      assertTrue(
+          String.valueOf(early.getMessage()).endsWith("member count is unequal"), early::toString);
+      applyChange(a, add(newMember, false));
+      RaftMember b = cluster.join(newMember, survivors);
+      assertTrue(b.awaitReady(READY));
+      cluster.putSync(3, "k", "2");
+      assertEquals("2", cluster.read(0, "k"));
+      // The removed member restarts and detects its removal.
+      cluster.start(2);
+      TestCluster.await(
+          "the restarted member to detect its removal", () -> cluster.removed.contains(dead));
+      assertEquals(List.of(), List.copyOf(cluster.fatalErrors));
+    }
+  }
+}

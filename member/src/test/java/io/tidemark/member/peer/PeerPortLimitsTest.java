@@ -1,0 +1,417 @@
+package io.tidemark.member.peer;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.ByteString;
+import io.grpc.ManagedChannel;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServiceDescriptor;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.grpc.netty.NettyChannelBuilder;
+import io.tidemark.api.peerpb.DescribeClusterRequest;
+import io.tidemark.api.peerpb.DescribeClusterResponse;
+import io.tidemark.api.peerpb.ReverseRequest;
+import io.tidemark.api.peerpb.ReverseResponse;
+import io.tidemark.member.testing.FakeRaftPeer;
+import io.tidemark.member.testing.TestCluster;
+import io.tidemark.raftcore.peer.PeerClient;
+import io.tidemark.raftcore.peer.PeerRpcMethods;
+import io.tidemark.raftcore.ratis.RatisNode;
+import java.io.ByteArrayOutputStream;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.net.SocketException;
+import java.net.SocketTimeoutException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.IntFunction;
+import java.util.stream.IntStream;
+import org.apache.ratis.proto.RaftProtos.RaftGroupIdProto;
+import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
+import org.apache.ratis.proto.RaftProtos.ReadIndexRequestProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
+import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
+import org.apache.ratis.proto.grpc.AdminProtocolServiceGrpc;
+import org.apache.ratis.proto.grpc.RaftClientProtocolServiceGrpc;
+import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
+import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc.RaftServerProtocolServiceBlockingStub;
+import org.apache.ratis.protocol.RaftGroupId;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.function.Executable;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Tests the limits on the resources that non-member clients can consume on a member's peer port.
+ */
+@Timeout(60)
+final class PeerPortLimitsTest {
+  private static final int MAX_CONNECTIONS = 128;
+  private static final long CALL_TIMEOUT_NANOS = TimeUnit.MINUTES.toNanos(1);
+  private static final String DESCRIBE = DiscoveryRpc.DESCRIBE_CLUSTER.getFullMethodName();
+  private static final String APPEND_ENTRIES =
+      RaftServerProtocolServiceGrpc.getAppendEntriesMethod().getFullMethodName();
+
+  private static final int DATA = 0;
+  private static final int HEADERS = 1;
+  private static final int RST_STREAM = 3;
+  private static final int SETTINGS = 4;
+
+  @TempDir Path directory;
+
+  private final List<Socket> sockets = new ArrayList<>();
+  private TestCluster cluster;
+  private UUID group;
+  private int port;
+  private ManagedChannel channel;
+
+  @BeforeEach
+  void start() {
+    cluster = new TestCluster(directory, 3);
+    port = cluster.start(0).peerPort();
+    group = RatisNode.group(cluster.initialMemberConfig(0).clusterId());
+    channel = NettyChannelBuilder.forAddress("127.0.0.1", port).usePlaintext().build();
+  }
+
+  @AfterEach
+  void stop() throws IOException {
+    for (Socket socket : sockets) {
+      socket.close();
+    }
+    channel.shutdownNow();
+    cluster.close();
+  }
+
+  @Test
+  void aFloodEvictsOnlyUnidentifiedConnectionsOfItsOwnHost() throws Exception {
+    Socket member = connectAsMember();
+    Socket handshaking = connect("127.0.0.2");
+    Socket oldest = connect("127.0.0.1");
+    for (int i = 0; i < MAX_CONNECTIONS; i++) {
+      connect("127.0.0.1");
+      connectHttp2();
+    }
+    awaitClosed(oldest);
+    ping(member);
+    handshake(handshaking);
+    assertAcceptsEntries();
+  }
+
+  @Test
+  void evictsLeastRecentlyUsedIdentifiedConnection() throws Exception {
+    Socket active = connectAsMember();
+    Socket idle = connectAsMember();
+    for (int i = 0; i < MAX_CONNECTIONS; i++) {
+      connectAsMember();
+      ping(active);
+    }
+    awaitClosed(idle);
+    assertAcceptsEntries();
+  }
+
+  @Test
+  void connectionsThatExceedALimitAreClosed() throws Exception {
+    byte[] largeMessagePrefix = ByteBuffer.allocate(5).putInt(1, 4 << 20).array();
+    for (String method : List.of(DESCRIBE, APPEND_ENTRIES)) {
+      byte[] start = concat(headers(1, method), frame(DATA, 1, largeMessagePrefix));
+      assertClosedBy(start, repeat(5, i -> frame(DATA, 1, new byte[16_000])));
+      assertClosedBy(start, repeat(600, i -> frame(DATA, 1, new byte[1])));
+      assertClosedBy(repeat(33, i -> headers(2 * i + 1, method)));
+    }
+    assertClosedBy(
+        repeat(
+            600,
+            i -> concat(headers(2 * i + 1, DESCRIBE), frame(RST_STREAM, 2 * i + 1, new byte[4]))));
+    assertClosedBy(repeat(8000, i -> frame(SETTINGS, 0, new byte[0])));
+    assertClosedBy(repeat(4097, i -> headers(2 * i + 1, reverseMethod().getFullMethodName())));
+    assertAcceptsEntries();
+  }
+
+  @Test
+  void compressedRequestsAreRejected() {
+    RequestVoteRequestProto request =
+        RequestVoteRequestProto.newBuilder().setServerRequest(header(group, id(1), id(0))).build();
+    Executable call = () -> stub().withCompression("gzip").requestVote(request);
+    Status status = assertThrows(StatusRuntimeException.class, call).getStatus();
+    assertEquals(Status.Code.UNIMPLEMENTED, status.getCode());
+  }
+
+  @Test
+  @Tag("long")
+  void evictsStaleConnectionsOfManyHostsBeforeHandshakesOfOneHost() throws Exception {
+    Socket oldest = connectHttp2();
+    for (int i = 1; i < MAX_CONNECTIONS; i++) {
+      handshake(connect("127.0.1." + i));
+    }
+    oldest.setSoTimeout(5100); // Below the quota, even a stale connection stays open.
+    assertThrows(SocketTimeoutException.class, () -> awaitClosed(oldest));
+    List<Socket> member = List.of(connect("127.0.0.2"), connect("127.0.0.2"));
+    handshake(connect("127.0.0.3"));
+    for (Socket socket : member) {
+      handshake(socket);
+    }
+    awaitClosed(oldest);
+  }
+
+  @Test
+  void aLargeFirstRequestOfAMemberIsAccepted() throws Exception {
+    try (FakeRaftPeer leader = new FakeRaftPeer(cluster, 1, 1, 0)) {
+      // About 100 KiB, which is more than an unidentified connection may send.
+      assertTrue(leader.append(0, 0, 5000).get().getServerReply().getSuccess());
+    }
+  }
+
+  @Test
+  void reverseStreamsOfUnknownSendersAreRejected() {
+    for (String sender : List.of("a".repeat(1 << 20), "abc")) {
+      ReverseResponse ping =
+          ReverseResponse.newBuilder()
+              .setPing(ReverseResponse.Ping.newBuilder().setSender(sender).setRecipient(id(0)))
+              .build();
+      CompletableFuture<ReverseRequest> response =
+          PeerClient.call(channel, reverseMethod(), ping, CALL_TIMEOUT_NANOS);
+      Status status = Status.fromThrowable(assertThrows(ExecutionException.class, response::get));
+      assertEquals("the sender is not a known member", status.getDescription());
+    }
+  }
+
+  @Test
+  void onlyAFewUnknownRaftSendersAreRemembered() throws Exception {
+    preVote(header(group, id(1), id(0))); // lifts the limits of an unidentified connection
+    String unknown = "the sender is not a member of this cluster";
+    String huge = "a".repeat(1 << 20);
+    assertRejected(unknown, () -> preVote(header(group, huge, id(0))));
+    assertRejected(unknown, () -> preVote(header(group, "not hex", id(0))));
+    ReadIndexRequestProto readIndex =
+        ReadIndexRequestProto.newBuilder().setServerRequest(header(group, huge, id(0))).build();
+    assertEquals(
+        Status.Code.UNIMPLEMENTED,
+        assertThrows(StatusRuntimeException.class, () -> stub().readIndex(readIndex))
+            .getStatus()
+            .getCode());
+    assertRejected(
+        unknown,
+        () ->
+            stub()
+                .startLeaderElection(
+                    StartLeaderElectionRequestProto.newBuilder()
+                        .setServerRequest(header(group, huge, id(0)))
+                        .build()));
+    assertRejected(
+        "member ID mismatch: the peer URL leads to member " + id(0),
+        () -> preVote(header(group, id(1), huge)));
+    assertRejected(
+        "cluster ID mismatch: the peer URL leads to member " + id(0) + " of another cluster",
+        () -> preVote(header(new UUID(1, 2), "abc", id(0))));
+
+    for (int i = 1; i <= 64; i++) {
+      assertFalse(preVote(header(group, Integer.toHexString(i), id(0))));
+    }
+    assertRejected(unknown, () -> preVote(header(group, "fff", id(0))));
+    assertFalse(preVote(header(group, "1", id(0))));
+    assertAcceptsEntries();
+    Set<String> series = cluster.member(0).peerMetrics().peerIds();
+    assertEquals(64, series.stream().filter(id -> !Set.of(id(1), id(2)).contains(id)).count());
+  }
+
+  /** Through these services, anyone could append raw entries or change the configuration. */
+  @Test
+  void servesNeitherClientsNorAdministratorsOfRatis() {
+    for (ServiceDescriptor service :
+        List.of(
+            RaftClientProtocolServiceGrpc.getServiceDescriptor(),
+            AdminProtocolServiceGrpc.getServiceDescriptor())) {
+      for (MethodDescriptor<?, ?> method : service.getMethods()) {
+        CompletableFuture<?> response = callWithEmptyRequest(method);
+        Status status = Status.fromThrowable(assertThrows(ExecutionException.class, response::get));
+        assertEquals(Status.Code.UNIMPLEMENTED, status.getCode(), method.getFullMethodName());
+      }
+    }
+  }
+
+  private <Q> CompletableFuture<?> callWithEmptyRequest(MethodDescriptor<Q, ?> method) {
+    return PeerClient.call(
+        channel, method, method.parseRequest(InputStream.nullInputStream()), CALL_TIMEOUT_NANOS);
+  }
+
+  /** Without a leader, a linearizable request waits for two seconds. */
+  @Test
+  void waitingDescribeRequestsDoNotDisplaceProbes() throws Exception {
+    preVote(header(group, id(1), id(0))); // lifts the limits of an unidentified connection
+    long timeoutNanos = TimeUnit.SECONDS.toNanos(60);
+    for (int round = 0; round < 12; round++) {
+      for (int i = 0; i < 100; i++) {
+        var unused =
+            DiscoveryRpc.describe(
+                channel,
+                DescribeClusterRequest.newBuilder().setLinearizable(true).build(),
+                timeoutNanos);
+      }
+      DescribeClusterResponse probe =
+          DiscoveryRpc.describe(channel, DescribeClusterRequest.getDefaultInstance(), timeoutNanos)
+              .get();
+      assertEquals(id(0), RatisNode.peerId(probe.getMemberId()));
+    }
+  }
+
+  private void assertAcceptsEntries() throws Exception {
+    try (FakeRaftPeer leader = new FakeRaftPeer(cluster, 1, 1, 0)) {
+      assertEquals(1, leader.append(0, 0, 1).get().getMatchIndex());
+    }
+  }
+
+  private static void assertRejected(String description, Executable request) {
+    Status status = assertThrows(StatusRuntimeException.class, request).getStatus();
+    assertEquals(Status.Code.FAILED_PRECONDITION, status.getCode());
+    assertEquals(description, status.getDescription());
+  }
+
+  private String id(int member) {
+    return RatisNode.peerId(cluster.initialMembers().get(member).id());
+  }
+
+  private RaftServerProtocolServiceBlockingStub stub() {
+    return RaftServerProtocolServiceGrpc.newBlockingStub(channel);
+  }
+
+  private boolean preVote(RaftRpcRequestProto header) {
+    return stub()
+        .requestVote(
+            RequestVoteRequestProto.newBuilder().setServerRequest(header).setPreVote(true).build())
+        .getServerReply()
+        .getSuccess();
+  }
+
+  private static RaftRpcRequestProto header(UUID group, String sender, String recipient) {
+    return RaftRpcRequestProto.newBuilder()
+        .setRequestorId(ByteString.copyFromUtf8(sender))
+        .setReplyId(ByteString.copyFromUtf8(recipient))
+        .setRaftGroupId(
+            RaftGroupIdProto.newBuilder().setId(RaftGroupId.valueOf(group).toByteString()))
+        .build();
+  }
+
+  private MethodDescriptor<ReverseResponse, ReverseRequest> reverseMethod() {
+    PeerRpcMethods methods = new PeerRpcMethods(group);
+    return methods.reverse(methods.forward);
+  }
+
+  private Socket connect(String from) throws IOException {
+    Socket socket = new Socket("127.0.0.1", port, InetAddress.getByName(from), 0);
+    sockets.add(socket);
+    socket.setTcpNoDelay(true);
+    socket.setSoTimeout(30_000);
+    return socket;
+  }
+
+  private Socket connectHttp2() throws IOException {
+    Socket socket = connect("127.0.0.1");
+    handshake(socket);
+    return socket;
+  }
+
+  private Socket connectAsMember() throws IOException {
+    Socket socket = connectHttp2();
+    socket.getOutputStream().write(headers(1, reverseMethod().getFullMethodName()));
+    ping(socket);
+    return socket;
+  }
+
+  private static void handshake(Socket socket) throws IOException {
+    byte[] preface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(US_ASCII);
+    socket.getOutputStream().write(preface);
+    ping(socket);
+  }
+
+  /** Performs a round trip with a SETTINGS frame, because gRPC rate-limits PING frames. */
+  private static void ping(Socket socket) throws IOException {
+    socket.getOutputStream().write(frame(SETTINGS, 0, new byte[0]));
+    DataInputStream in = new DataInputStream(socket.getInputStream());
+    boolean acknowledged = false;
+    while (!acknowledged) {
+      int lengthAndType = in.readInt();
+      int flags = in.readByte();
+      in.skipNBytes(Integer.BYTES + (lengthAndType >>> 8));
+      acknowledged = lengthAndType == SETTINGS && flags == 1;
+    }
+  }
+
+  private void assertClosedBy(byte[]... frames) throws IOException {
+    Socket socket = connectHttp2();
+    try {
+      socket.getOutputStream().write(concat(frames));
+    } catch (SocketException reset) {
+      return;
+    }
+    awaitClosed(socket);
+  }
+
+  /** Throws a {@link SocketTimeoutException} if the connection stays open. */
+  private static void awaitClosed(Socket socket) throws IOException {
+    try {
+      socket.getInputStream().transferTo(OutputStream.nullOutputStream());
+    } catch (SocketException reset) {
+      // The member closed the connection with unread data.
+    }
+  }
+
+  /** Encodes the headers of a gRPC request as HPACK literals (RFC 7541, section 6.2.2). */
+  private static byte[] headers(int stream, String method) {
+    ByteArrayOutputStream block = new ByteArrayOutputStream();
+    for (String field :
+        List.of(
+            ":method=POST",
+            ":scheme=http",
+            ":path=/" + method,
+            "content-type=application/grpc",
+            "te=trailers")) {
+      block.write(0);
+      for (String text : field.split("=", 2)) {
+        block.write(text.length());
+        block.writeBytes(text.getBytes(US_ASCII));
+      }
+    }
+    return frame(HEADERS, stream, block.toByteArray());
+  }
+
+  private static byte[] frame(int type, int stream, byte[] payload) {
+    byte flags = (byte) (type == HEADERS ? 4 : 0); // END_HEADERS
+    return ByteBuffer.allocate(9 + payload.length)
+        .putInt(payload.length << 8 | type)
+        .put(flags)
+        .putInt(stream)
+        .put(payload)
+        .array();
+  }
+
+  private static byte[] repeat(int count, IntFunction<byte[]> frames) {
+    return concat(IntStream.range(0, count).mapToObj(frames).toArray(byte[][]::new));
+  }
+
+  private static byte[] concat(byte[]... parts) {
+    ByteArrayOutputStream all = new ByteArrayOutputStream();
+    for (byte[] part : parts) {
+      all.writeBytes(part);
+    }
+    return all.toByteArray();
+  }
+}

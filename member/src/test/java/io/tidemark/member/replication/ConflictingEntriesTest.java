@@ -1,0 +1,196 @@
+package io.tidemark.member.replication;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.ByteString;
+import io.tidemark.member.RaftMember;
+import io.tidemark.member.store.ClusterSnapshotTest;
+import io.tidemark.member.testing.FakeRaftPeer;
+import io.tidemark.member.testing.TestCluster;
+import io.tidemark.raftcore.config.RaftLimits;
+import io.tidemark.raftcore.ratis.RatisNode;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
+import org.apache.ratis.util.CodeInjectionForTesting;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * Tests a real member whose log has uncommitted entries of a deposed leader. These entries must
+ * never count toward an acknowledgement or a commit.
+ */
+@Timeout(120)
+final class ConflictingEntriesTest {
+  private static final String LOG_WORKER = "SegmentedRaftLogWorker.runWorker";
+  private static final Duration NO_ELECTION = Duration.ofSeconds(50);
+
+  @TempDir Path directory;
+
+  @ParameterizedTest
+  @ValueSource(longs = {1, 3, 4, 9})
+  void followerAcknowledgesAndAppliesOnlyDurableEntries(long staleEnd) throws Exception {
+    try (StalledDisk disk = new StalledDisk(NO_ELECTION)) {
+      CompletableFuture<AppendEntriesReplyProto> first = disk.replaceTail(staleEnd);
+      RaftMember follower = disk.cluster.member(0);
+
+      assertEquals(1, disk.next.resend(4).getMatchIndex());
+      assertEquals(1, disk.next.commit(4).getMatchIndex());
+      assertEquals(1, follower.status().commitIndex());
+
+      disk.resume();
+      assertEquals(4, first.get().getMatchIndex());
+      assertEquals(4, disk.next.resend(4).getMatchIndex());
+      assertEquals(4, disk.next.commit(4).getMatchIndex());
+      assertEquals(4, follower.status().commitIndex());
+    }
+  }
+
+  /** Otherwise a crash right after the truncation would look like a loss of fsynced entries. */
+  @Test
+  void durableIndexIsLoweredBeforeTheLogIsTruncated() throws Exception {
+    try (StalledDisk disk = new StalledDisk(NO_ELECTION)) {
+      CompletableFuture<AppendEntriesReplyProto> reply = disk.replaceTail(9);
+      assertEquals(1, disk.durableIndex());
+
+      disk.resume();
+      assertEquals(4, reply.get().getMatchIndex());
+      assertEquals(4, disk.durableIndex());
+      disk.cluster.abort(0);
+      disk.cluster.start(0);
+      assertEquals(4, disk.durableIndex());
+    }
+  }
+
+  @Test
+  void leaderCommitsOnlyDurableEntries() throws Exception {
+    try (StalledDisk disk = new StalledDisk(TestCluster.ELECTION_TIMEOUT)) {
+      var unused = disk.replaceTail(9);
+      TestCluster cluster = disk.cluster;
+      // A member that is appending entries does not campaign until it sees a candidate with a newer
+      // term.
+      try (FakeRaftPeer candidate = new FakeRaftPeer(cluster, 2, 3, 0)) {
+        assertFalse(candidate.requestVote(1, 1).get().getServerReply().getSuccess());
+      }
+      cluster.start(1);
+      assertEquals(0, cluster.awaitLeader(-1));
+      String follower = RatisNode.peerId(cluster.initialMembers().get(1).id());
+      String match = "ratis.log_appender.follower_" + follower + "_match_index";
+      // The new leader's first entry is 5. The follower's acknowledgement has been processed once
+      // the next heartbeat response arrives.
+      TestCluster.await(
+          "the follower to acknowledge entry 5", () -> cluster.gaugeOr(0, match, -1) >= 5);
+      String heartbeatTimer = "ratis.log_appender." + follower + "_latency_heartbeat";
+      long before = cluster.timerCount(0, heartbeatTimer);
+      TestCluster.await(
+          "the next heartbeat response", () -> cluster.timerCount(0, heartbeatTimer) > before);
+
+      assertEquals(FakeRaftPeer.NO_INDEX, cluster.member(0).status().commitIndex());
+
+      disk.resume();
+      assertEquals(2, cluster.putSync(0, "k", "v"));
+      assertEquals(List.of(), List.copyOf(cluster.fatalErrors));
+    }
+  }
+
+  /** Otherwise the member would replicate the conflicting entries after becoming the leader. */
+  @Test
+  void snapshotInstallDiscardsConflictingEntries() throws Exception {
+    try (TestCluster cluster =
+        new TestCluster(directory, 3, ClusterSnapshotTest.SMALL_LIMITS).startAll()) {
+      int old = cluster.awaitLeader(-1);
+      int stale = (old + 1) % 3;
+      int third = (old + 2) % 3;
+      cluster.putSync(stale, "early", "e");
+      long shared = cluster.committedIndex(stale);
+      long term = cluster.member(stale).status().term();
+      List.of(third, old).forEach(cluster::abort);
+      try (FakeRaftPeer leader = new FakeRaftPeer(cluster, old, term, stale)) {
+        assertEquals(
+            shared + 500, leader.append(term, shared + 1, shared + 500).get().getMatchIndex());
+      }
+      cluster.stop(stale);
+      List.of(third, old).forEach(cluster::start);
+      int next = cluster.awaitLeader(-1);
+      ByteString value = ByteString.copyFrom(new byte[4 << 10]);
+      while (cluster.gauge(next, "tidemark_raft_log_start_index") <= shared + 1) {
+        TestCluster.revision(cluster.put(next, "k", value).get(20, TimeUnit.SECONDS));
+      }
+
+      cluster.start(stale);
+      cluster.awaitRevision(stale, cluster.member(next).store().revision());
+      cluster.awaitRevision(next, cluster.putSync(stale, "after", "a"));
+
+      assertEquals(1, cluster.counter(stale, "tidemark_snapshot_installs_total"));
+      assertTrue(cluster.committedIndex(next) < shared + 500);
+      assertTrue(cluster.gauge(stale, "tidemark_raft_log_start_index") > shared + 1);
+      assertEquals(cluster.kvHash(next), cluster.kvHash(stale));
+      assertEquals(List.of(), List.copyOf(cluster.fatalErrors));
+    }
+  }
+
+  /** A new three-member cluster in which the log worker of member 0 can be blocked. */
+  private final class StalledDisk implements AutoCloseable {
+    final TestCluster cluster;
+    final FakeRaftPeer next;
+    private final CompletableFuture<Boolean> resumed = new CompletableFuture<>();
+
+    StalledDisk(Duration electionTimeout) {
+      cluster = new TestCluster(directory, 3, RaftLimits.defaults(1 << 20), electionTimeout);
+      next = new FakeRaftPeer(cluster, 2, 2, 0);
+    }
+
+    /**
+     * Leaves member 0 with entries of term 1 on disk, and entries 2 to 4 of term 2 only in memory.
+     *
+     * @return the response to the entries of term 2
+     */
+    CompletableFuture<AppendEntriesReplyProto> replaceTail(long staleEnd) throws Exception {
+      cluster.start(0);
+      try (FakeRaftPeer old = new FakeRaftPeer(cluster, 1, 1, 0)) {
+        assertEquals(staleEnd, old.append(0, 0, staleEnd).get().getMatchIndex());
+      }
+      cluster.stop(0);
+      String id = RatisNode.peerId(cluster.initialMembers().get(0).id());
+      CodeInjectionForTesting.put(
+          LOG_WORKER, (local, remote, none) -> id.equals(String.valueOf(local)) && resumed.join());
+      cluster.start(0);
+      CompletableFuture<AppendEntriesReplyProto> first = next.append(1, 2, 4);
+      TestCluster.await("the new entries", () -> next.hasEntry(4));
+      return first;
+    }
+
+    long durableIndex() throws IOException {
+      Path file =
+          cluster
+              .directoryOf(0)
+              .resolve("member/raft")
+              .resolve(RatisNode.group(cluster.initialMemberConfig(0).clusterId()).toString())
+              .resolve("current/durable-index");
+      return ByteBuffer.wrap(Files.readAllBytes(file)).getLong(1);
+    }
+
+    void resume() {
+      resumed.complete(true);
+    }
+
+    @Override
+    public void close() {
+      resume();
+      CodeInjectionForTesting.remove(LOG_WORKER);
+      next.close();
+      cluster.close();
+    }
+  }
+}

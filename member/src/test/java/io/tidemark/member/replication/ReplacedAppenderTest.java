@@ -1,0 +1,98 @@
+package io.tidemark.member.replication;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.member.RaftMember;
+import io.tidemark.member.testing.TestCluster;
+import java.lang.reflect.Field;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import org.apache.ratis.grpc.server.GrpcServicesImpl;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
+import org.apache.ratis.protocol.ClientId;
+import org.apache.ratis.protocol.RaftPeer;
+import org.apache.ratis.protocol.SetConfigurationRequest;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.util.CodeInjectionForTesting;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Tests that a leader outside the voter set counts acknowledgements that arrive through a
+ * replacement appender.
+ *
+ * <p>Tidemark transfers leadership before it removes a leader, so the test calls Ratis directly.
+ * The leader is demoted to a listener rather than removed, because a removed Ratis leader closes
+ * itself and may hang.
+ */
+@Timeout(120)
+final class ReplacedAppenderTest {
+  /**
+   * The number of AppendEntries sends to fail. Each failure makes the leader replace the follower's
+   * appender, and one replacement must happen after Ratis has cached its follower list.
+   */
+  private static final int FAILURES = 10;
+
+  @TempDir Path directory;
+
+  @Test
+  void leaderCommitsItsDemotionDespiteAppenderRestarts() throws Exception {
+    CountDownLatch failures = new CountDownLatch(FAILURES);
+    try (TestCluster cluster = new TestCluster(directory, 2).startAll()) {
+      int leader = cluster.awaitLeader(-1);
+      cluster.putSync(leader, "k", "v");
+      RaftServer ratis = ratisOf(cluster.member(leader));
+      CodeInjectionForTesting.put(
+          GrpcServicesImpl.GRPC_SEND_SERVER_REQUEST,
+          (local, remote, request) -> {
+            if (failures.getCount() > 0
+                && request[0] instanceof AppendEntriesRequestProto append
+                && append.getEntriesList().stream()
+                    .anyMatch(ReplacedAppenderTest::isSingleVoterConfiguration)) {
+              failures.countDown();
+              throw new IllegalStateException("injected appender failure");
+            }
+            return false;
+          });
+
+      assertTrue(
+          ratis.setConfigurationAsync(demotion(ratis)).get(30, TimeUnit.SECONDS).isSuccess());
+      assertEquals(0, failures.getCount());
+    } finally {
+      CodeInjectionForTesting.remove(GrpcServicesImpl.GRPC_SEND_SERVER_REQUEST);
+    }
+  }
+
+  private static boolean isSingleVoterConfiguration(LogEntryProto entry) {
+    return entry.getConfigurationEntry().getPeersCount() == 1
+        && entry.getConfigurationEntry().getOldPeersCount() == 0;
+  }
+
+  private static SetConfigurationRequest demotion(RaftServer ratis) throws Exception {
+    var group = ratis.getGroups().iterator().next();
+    List<RaftPeer> others =
+        group.getPeers().stream().filter(peer -> !peer.getId().equals(ratis.getId())).toList();
+    RaftPeer self =
+        RaftPeer.newBuilder(group.getPeer(ratis.getId()))
+            .setStartupRole(RaftPeerRole.LISTENER)
+            .build();
+    return new SetConfigurationRequest(
+        ClientId.randomId(), ratis.getId(), group.getGroupId(), 1, others, List.of(self));
+  }
+
+  private static RaftServer ratisOf(RaftMember member) throws Exception {
+    Object owner = member;
+    for (String name : List.of("node", "server")) {
+      Field field = owner.getClass().getDeclaredField(name);
+      field.setAccessible(true);
+      owner = field.get(owner);
+    }
+    return (RaftServer) owner;
+  }
+}

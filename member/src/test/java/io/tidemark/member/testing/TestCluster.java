@@ -1,0 +1,474 @@
+package io.tidemark.member.testing;
+
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+
+import com.codahale.metrics.Gauge;
+import com.codahale.metrics.MetricRegistry;
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.tidemark.api.etcdserverpb.Member;
+import io.tidemark.api.etcdserverpb.PutRequest;
+import io.tidemark.api.etcdserverpb.PutResponse;
+import io.tidemark.api.mvccpb.KeyValue;
+import io.tidemark.member.FatalErrorHandler;
+import io.tidemark.member.RaftMember;
+import io.tidemark.member.bootstrap.ClusterBootstrap;
+import io.tidemark.member.bootstrap.ForceNewCluster;
+import io.tidemark.member.config.BackgroundTasksConfig;
+import io.tidemark.member.config.DirectoryIdentity;
+import io.tidemark.member.config.MemberEnvironment;
+import io.tidemark.member.config.RaftMemberConfig;
+import io.tidemark.member.config.WalConfig;
+import io.tidemark.member.propose.ProposalResult;
+import io.tidemark.member.read.ReadBarrierResult;
+import io.tidemark.member.status.RaftStatus;
+import io.tidemark.mvcc.ReadView;
+import io.tidemark.mvcc.hash.KvHash;
+import io.tidemark.mvcc.model.MvccLimits;
+import io.tidemark.raftcore.config.PeerAddressMapper;
+import io.tidemark.raftcore.config.PeerInfo;
+import io.tidemark.raftcore.config.RaftLimits;
+import io.tidemark.statemachine.command.Command;
+import io.tidemark.statemachine.command.CommandResult;
+import io.tidemark.statemachine.feature.SupportedLevels;
+import io.tidemark.statemachine.member.MemberTable;
+import io.tidemark.watch.model.WatchLimits;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
+import org.apache.ratis.util.CodeInjectionForTesting;
+import org.jspecify.annotations.Nullable;
+
+/** A cluster of real members in this JVM, using real sockets and disks. */
+public final class TestCluster implements AutoCloseable {
+  public static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(1);
+  private static final Duration SLOW_APPLY_THRESHOLD = Duration.ofMillis(100);
+
+  private static final AtomicInteger CLUSTERS = new AtomicInteger();
+
+  public final Queue<String> fatalErrors = new ConcurrentLinkedQueue<>();
+  public final Queue<Long> removed = new ConcurrentLinkedQueue<>();
+  private final List<PeerInfo> addedMembers = new ArrayList<>();
+  private final Duration electionTimeout;
+  private final BackgroundTasksConfig backgroundTasks;
+  private final Path directory;
+  private final RaftLimits limits;
+  private final List<PeerInfo> initialMembers = new ArrayList<>();
+  private final List<@Nullable RaftMember> members = new ArrayList<>();
+  private final List<MetricRegistry> metrics = new ArrayList<>();
+  private final Set<String> blockedLinks = ConcurrentHashMap.newKeySet();
+  private final AtomicInteger droppedMessages = new AtomicInteger();
+  private final long clusterId;
+  private boolean timelines;
+
+  public TestCluster(Path directory, int size) {
+    this(directory, size, RaftLimits.defaults(1 << 20));
+  }
+
+  public TestCluster(Path directory, int size, RaftLimits limits) {
+    this(directory, size, limits, ELECTION_TIMEOUT);
+  }
+
+  public TestCluster(Path directory, int size, BackgroundTasksConfig backgroundTasks) {
+    this(directory, size, RaftLimits.defaults(1 << 20), ELECTION_TIMEOUT, backgroundTasks);
+  }
+
+  public TestCluster(Path directory, int size, RaftLimits limits, Duration electionTimeout) {
+    this(directory, size, limits, electionTimeout, BackgroundTasksConfig.NONE);
+  }
+
+  private TestCluster(
+      Path directory,
+      int size,
+      RaftLimits limits,
+      Duration electionTimeout,
+      BackgroundTasksConfig backgroundTasks) {
+    this.backgroundTasks = backgroundTasks;
+    this.electionTimeout = electionTimeout;
+    this.directory = directory;
+    this.limits = limits;
+    // Ports are reused, so IDs and names come from a counter.
+    int base = CLUSTERS.addAndGet(size);
+    this.clusterId = 0xC0FFEE00L + base;
+    for (int i = 0; i < size; i++) {
+      initialMembers.add(
+          new PeerInfo(
+              0xA000_0000_0000_0000L + base + i,
+              "m" + i + "-" + base,
+              List.of(URI.create("http://127.0.0.1:" + FreePorts.take()))));
+      members.add(null);
+      metrics.add(new MetricRegistry());
+    }
+    CodeInjectionForTesting.Code partition =
+        (local, remote, args) -> {
+          if (remote != null && blockedLinks.contains(remote + ">" + local)) {
+            droppedMessages.incrementAndGet();
+            throw new IllegalStateException("simulated network partition");
+          }
+          return false;
+        };
+    CodeInjectionForTesting.put("RaftServerImpl.appendEntries", partition);
+    CodeInjectionForTesting.put("RaftServerImpl.requestVote", partition);
+    CodeInjectionForTesting.put("RaftServerImpl.installSnapshot", partition);
+  }
+
+  /**
+   * Lets new members agree on a random timeline. By default they have the fixed one of release
+   * 0.1.0, so that a {@link FakeRaftPeer} can stand in for members that are not running.
+   */
+  public TestCluster withTimelines() {
+    timelines = true;
+    return this;
+  }
+
+  public TestCluster startAll() throws InterruptedException {
+    for (int i = 0; i < initialMembers.size(); i++) {
+      start(i);
+    }
+    for (RaftMember member : runningMembers()) {
+      if (!member.awaitReady(Duration.ofSeconds(30))) {
+        close();
+        throw new AssertionError("not ready: " + member.status());
+      }
+    }
+    // Otherwise the entry that raises the level could be appended during the test.
+    for (RaftMember member : runningMembers()) {
+      await(
+          "the highest feature level",
+          () -> member.store().clusterVersion().level().equals(SupportedLevels.OF_PROCESS.max()));
+    }
+    return this;
+  }
+
+  public RaftMember start(int i) {
+    return start(i, initialMemberConfig(i));
+  }
+
+  /** Starts an initial member with {@code --force-new-cluster}. */
+  public RaftMember forceNewCluster(int i) throws IOException {
+    return start(i, ForceNewCluster.apply(initialMemberConfig(i)).orElseThrow());
+  }
+
+  /** Returns the configuration that the flags of an initial member would produce. */
+  public RaftMemberConfig initialMemberConfig(int i) {
+    return config(initialMembers.get(i), initialMembers);
+  }
+
+  private RaftMemberConfig config(PeerInfo self, List<PeerInfo> initialCluster) {
+    return new RaftMemberConfig(
+        clusterId,
+        self.id(),
+        timelines
+            ? DirectoryIdentity.create(new SecureRandom())
+            : DirectoryIdentity.ofFirstRelease(clusterId),
+        self.name(),
+        initialCluster,
+        List.of("http://127.0.0.1:1"),
+        directory.resolve(self.name()),
+        WalConfig.DEFAULTS,
+        List.of(self.peerUrls().get(0)),
+        null,
+        electionTimeout.dividedBy(10),
+        electionTimeout,
+        SLOW_APPLY_THRESHOLD,
+        limits,
+        MvccLimits.defaults(),
+        WatchLimits.defaults(),
+        backgroundTasks);
+  }
+
+  private RaftMember start(int i, RaftMemberConfig config) {
+    metrics.set(i, new MetricRegistry());
+    RaftMember member =
+        RaftMember.start(
+            config,
+            MemberEnvironment.ofProcess(),
+            new RecordingErrorHandler(config.memberId()),
+            metrics.get(i));
+    members.set(i, member);
+    return member;
+  }
+
+  /** Reserves an index and a port for a new member, without adding it to the cluster. */
+  public PeerInfo allocateMember(long id) {
+    int port = FreePorts.take();
+    members.add(null);
+    metrics.add(new MetricRegistry());
+    PeerInfo newMember =
+        new PeerInfo(id, "n" + port, List.of(URI.create("http://127.0.0.1:" + port)));
+    addedMembers.add(newMember);
+    return newMember;
+  }
+
+  /**
+   * Starts a new member that joins the cluster, with {@code others} and itself as {@code
+   * --initial-cluster}.
+   */
+  public RaftMember join(PeerInfo newMember, List<PeerInfo> others) throws IOException {
+    List<PeerInfo> initialCluster = new ArrayList<>(others);
+    initialCluster.add(newMember);
+    int i = initialMembers.size() + addedMembers.indexOf(newMember);
+    return start(
+        i,
+        ClusterBootstrap.resolveConfig(
+            config(newMember, initialCluster),
+            ClusterBootstrap.Mode.JOIN,
+            PeerAddressMapper.fromSystemProperty()));
+  }
+
+  public List<PeerInfo> initialMembers() {
+    return initialMembers;
+  }
+
+  public List<PeerInfo> addedMembers() {
+    return addedMembers;
+  }
+
+  public static List<Member> memberTable(RaftMember member) {
+    try (ReadView view = member.store().view()) {
+      return MemberTable.members(view);
+    }
+  }
+
+  private final class RecordingErrorHandler implements FatalErrorHandler {
+    private final long id;
+
+    RecordingErrorHandler(long id) {
+      this.id = id;
+    }
+
+    @Override
+    public void onFatalError(String name, String operation, Throwable cause) {
+      fatalErrors.add(name + " " + operation + ": " + cause);
+    }
+
+    @Override
+    public void onRemoved(String name) {
+      removed.add(id);
+    }
+  }
+
+  public void stop(int i) {
+    RaftMember member = members.set(i, null);
+    if (member != null) {
+      member.stop(Duration.ofSeconds(2));
+    }
+  }
+
+  /** Stops a member as if it were killed: its log has entries that its store has not flushed. */
+  public void abort(int i) {
+    RaftMember member = members.set(i, null);
+    if (member != null) {
+      member.abort();
+    }
+  }
+
+  public RaftMember member(int i) {
+    RaftMember member = members.get(i);
+    if (member == null) {
+      throw new AssertionError("member " + i + " is stopped");
+    }
+    return member;
+  }
+
+  /** Returns the value of a gauge from the member's latest run. */
+  public long gauge(int i, String name) {
+    Gauge<?> gauge = Objects.requireNonNull(metrics.get(i).getGauges().get(name), name);
+    return ((Number) Objects.requireNonNull(gauge.getValue(), name)).longValue();
+  }
+
+  /** Returns the value of a gauge, or {@code absent} if the gauge is not registered. */
+  public long gaugeOr(int i, String name, long absent) {
+    return metrics.get(i).getGauges().containsKey(name) ? gauge(i, name) : absent;
+  }
+
+  /** Returns the count of a timer from the member's latest run. */
+  public long timerCount(int i, String name) {
+    return metrics.get(i).timer(name).getCount();
+  }
+
+  /** Returns the value of a counter from the member's latest run. */
+  public long counter(int i, String name) {
+    return Objects.requireNonNull(metrics.get(i).getCounters().get(name), name).getCount();
+  }
+
+  public Path directoryOf(int i) {
+    List<PeerInfo> all = Stream.concat(initialMembers.stream(), addedMembers.stream()).toList();
+    return directory.resolve(all.get(i).name());
+  }
+
+  public List<RaftMember> runningMembers() {
+    List<RaftMember> alive = new ArrayList<>();
+    for (RaftMember member : members) {
+      if (member != null) {
+        alive.add(member);
+      }
+    }
+    return alive;
+  }
+
+  /**
+   * Waits until a member other than {@code excluded} considers itself the leader, and returns its
+   * index.
+   */
+  public int awaitLeader(int excluded) {
+    int[] found = {-1};
+    await(
+        "a leader",
+        () -> {
+          for (int i = 0; i < members.size(); i++) {
+            RaftMember member = members.get(i);
+            if (i != excluded && member != null) {
+              RaftStatus status = member.status();
+              if (status.leaderId() == status.memberId()) {
+                found[0] = i;
+                return true;
+              }
+            }
+          }
+          return false;
+        });
+    return found[0];
+  }
+
+  /** Drops the Raft messages between two initial members, in both directions. */
+  public void partition(int i, int j) {
+    String one = Long.toHexString(initialMembers.get(i).id());
+    String other = Long.toHexString(initialMembers.get(j).id());
+    blockedLinks.add(one + ">" + other);
+    blockedLinks.add(other + ">" + one);
+  }
+
+  /** Partitions a member from all others, in both directions. */
+  public void isolate(int i) {
+    for (int other = 0; other < initialMembers.size(); other++) {
+      if (other != i) {
+        partition(i, other);
+      }
+    }
+  }
+
+  /**
+   * Drops the Raft messages from the initial members to a new member. Tidemark's own peer RPCs
+   * still get through.
+   */
+  public void blockInbound(long newMember) {
+    initialMembers.forEach(
+        initialMember ->
+            blockedLinks.add(
+                Long.toHexString(initialMember.id()) + ">" + Long.toHexString(newMember)));
+  }
+
+  /** Returns the number of messages that partitions have dropped so far. */
+  public int droppedMessages() {
+    return droppedMessages.get();
+  }
+
+  public void heal() {
+    blockedLinks.clear();
+  }
+
+  public CompletableFuture<ProposalResult> put(int i, String key, ByteString value) {
+    PutRequest request =
+        PutRequest.newBuilder().setKey(ByteString.copyFromUtf8(key)).setValue(value).build();
+    return member(i).proposals().propose(new Command.Put(request));
+  }
+
+  /** Puts a key and returns the revision. Fails the test if the put is not applied. */
+  public long putSync(int i, String key, String value) throws Exception {
+    return revision(put(i, key, ByteString.copyFromUtf8(value)).get(20, TimeUnit.SECONDS));
+  }
+
+  public static long revision(ProposalResult result) {
+    if (result instanceof ProposalResult.Applied applied
+        && applied.commandResult() instanceof CommandResult.Success success) {
+      try {
+        return PutResponse.parseFrom(success.response()).getHeader().getRevision();
+      } catch (InvalidProtocolBufferException e) {
+        throw new AssertionError(e);
+      }
+    }
+    throw new AssertionError("not applied: " + result);
+  }
+
+  public ReadBarrierResult readBarrier(int i) throws Exception {
+    return member(i).reads().readBarrier().get(20, TimeUnit.SECONDS);
+  }
+
+  /**
+   * Returns an index that covers every write that any member has acknowledged. The leader's applied
+   * index is not enough, because a follower may apply and acknowledge an entry first.
+   */
+  public long committedIndex(int i) throws Exception {
+    assertInstanceOf(ReadBarrierResult.Passed.class, readBarrier(i));
+    return member(i).status().appliedIndex();
+  }
+
+  /**
+   * Performs a linearizable read. Returns null if the read barrier fails or the key does not exist.
+   */
+  public @Nullable String read(int i, String key) throws Exception {
+    return readBarrier(i) instanceof ReadBarrierResult.Passed ? readSerializable(i, key) : null;
+  }
+
+  public @Nullable String readSerializable(int i, String key) {
+    try (ReadView view = member(i).store().view()) {
+      KeyValue kv = view.get(ByteString.copyFromUtf8(key), 0);
+      return kv == null ? null : kv.getValue().toStringUtf8();
+    }
+  }
+
+  /**
+   * Returns the hash of a member's store, independent of how far physical compaction has
+   * progressed.
+   */
+  public KvHash kvHash(int i) {
+    try (ReadView view = member(i).store().view()) {
+      KvHash hash = view.hash(0);
+      return new KvHash(hash.revision(), hash.compactRevision(), 0, hash.hash());
+    }
+  }
+
+  public void awaitRevision(int i, long revision) {
+    await("revision " + revision, () -> member(i).store().revision() >= revision);
+  }
+
+  /**
+   * Waits up to 60 s for a condition. The timeout is long because a leader takes up to 12 s to
+   * notice that the receiver of a snapshot has restarted.
+   */
+  public static void await(String description, BooleanSupplier condition) {
+    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
+    while (!condition.getAsBoolean()) {
+      if (System.nanoTime() - deadline > 0) {
+        throw new AssertionError("timed out waiting for " + description);
+      }
+      LockSupport.parkNanos(5_000_000);
+    }
+  }
+
+  @Override
+  public void close() {
+    for (int i = 0; i < members.size(); i++) {
+      stop(i);
+    }
+    for (String point : List.of("appendEntries", "requestVote", "installSnapshot")) {
+      CodeInjectionForTesting.remove("RaftServerImpl." + point);
+    }
+  }
+}

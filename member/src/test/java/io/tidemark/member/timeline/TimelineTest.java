@@ -1,0 +1,273 @@
+package io.tidemark.member.timeline;
+
+import static io.tidemark.member.membership.ClusterMembershipTest.addUnchecked;
+import static io.tidemark.member.membership.ClusterMembershipTest.applyChange;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.member.RaftMember;
+import io.tidemark.member.config.DirectoryIdentity;
+import io.tidemark.member.datadir.TimelineFile;
+import io.tidemark.member.testing.FakeRaftPeer;
+import io.tidemark.member.testing.TestCluster;
+import io.tidemark.raftcore.config.PeerInfo;
+import io.tidemark.raftcore.config.RaftLimits;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Tests that real members of two clusters with the same flags never exchange entries. */
+@Timeout(120)
+final class TimelineTest {
+  private static final Duration READY = Duration.ofSeconds(30);
+
+  @TempDir Path directory;
+
+  private TestCluster newCluster(int size) {
+    return new TestCluster(directory, size, RaftLimits.defaults(1 << 20), Duration.ofMillis(500))
+        .withTimelines();
+  }
+
+  private Path detach(TestCluster cluster, int member, String name) throws IOException {
+    cluster.stop(member);
+    return Files.move(cluster.directoryOf(member), directory.resolve(name + member));
+  }
+
+  private static String awaitFatalError(TestCluster cluster) {
+    TestCluster.await("a fatal error", () -> !cluster.fatalErrors.isEmpty());
+    return cluster.fatalErrors.remove();
+  }
+
+  @Test
+  void volumeOfAnEarlierClusterStopsAndKeepsItsData() throws Exception {
+    try (TestCluster cluster = newCluster(3).startAll()) {
+      cluster.awaitRevision(0, cluster.putSync(0, "k", "old"));
+      String oldTimeline = cluster.member(0).timeline();
+      Path volume = detach(cluster, 0, "old");
+      detach(cluster, 1, "old");
+      detach(cluster, 2, "old");
+      cluster.startAll();
+      for (int i = 0; i < 5; i++) {
+        cluster.putSync(1, "k", "new");
+      }
+      String newTimeline = cluster.member(1).timeline();
+      detach(cluster, 0, "new");
+      Files.move(volume, cluster.directoryOf(0));
+
+      cluster.start(0);
+      String error = awaitFatalError(cluster);
+      assertTrue(
+          error.matches(
+              ".*timeline "
+                  + oldTimeline
+                  + ", but .* timeline "
+                  + newTimeline
+                  + "; nothing was changed.*"),
+          error);
+      assertEquals("old", cluster.readSerializable(0, "k"));
+      assertEquals(2, cluster.member(0).store().revision());
+      assertEquals(7, cluster.putSync(1, "k", "after"));
+      assertEquals(List.of(), List.copyOf(cluster.fatalErrors));
+    }
+  }
+
+  @Test
+  void raftMessagesNeedTheSameTimeline() throws Exception {
+    try (TestCluster cluster = newCluster(3)) {
+      cluster.start(0);
+      assertRejectsRaftMessages(cluster, "have not agreed on a timeline");
+      cluster.start(1);
+      assertTrue(cluster.member(0).awaitReady(READY));
+      assertRejectsRaftMessages(cluster, "timeline mismatch");
+    }
+  }
+
+  private static void assertRejectsRaftMessages(TestCluster cluster, String reason) {
+    try (FakeRaftPeer peer = new FakeRaftPeer(cluster, 2, 100, 0)) {
+      for (CompletableFuture<?> call : List.of(peer.append(0, 0, 0), peer.requestVote(100, 100))) {
+        String error =
+            String.valueOf(assertThrows(CompletionException.class, call::join).getMessage());
+        assertTrue(error.contains(reason), error);
+      }
+    }
+    assertTrue(cluster.member(0).statusReporter().term() < 100);
+  }
+
+  @Test
+  void lateMemberEntersOnlyOnce() throws Exception {
+    try (TestCluster cluster = newCluster(3)) {
+      cluster.start(1);
+      assertTrue(cluster.start(2).awaitReady(READY));
+      cluster.putSync(2, "k", "1");
+      assertTrue(cluster.start(0).awaitReady(READY));
+      assertEquals("1", cluster.read(0, "k"));
+      assertEquals("1", cluster.read(1, "k"));
+
+      // It loses its disk, and starts while no peer can tell it so.
+      detach(cluster, 0, "lost");
+      cluster.stop(1);
+      cluster.stop(2);
+      RaftMember empty = cluster.start(0);
+      cluster.start(1);
+      String error = awaitFatalError(cluster);
+      assertTrue(
+          error.endsWith(TimelineRules.alreadyBootstrapped(empty.status().memberId())), error);
+      assertEquals(0, empty.statusReporter().term());
+    }
+  }
+
+  @Test
+  void firstMemberOfAGrownClusterStopsAfterBootstrappingAgain() throws Exception {
+    try (TestCluster cluster = newCluster(1).startAll()) {
+      List<PeerInfo> members = new ArrayList<>(cluster.initialMembers());
+      for (long id : List.of(0xB1L, 0xB2L)) {
+        PeerInfo added = cluster.allocateMember(id);
+        applyChange(cluster.member(0), addUnchecked(added, false));
+        RaftMember joined = cluster.join(added, members);
+        assertTrue(joined.awaitReady(READY));
+        TestCluster.await("a voter", joined.statusReporter()::isVoterOrReadReplica);
+        assertTrue(cluster.member(0).admin().awaitMemberChange(addUnchecked(added, false)).join());
+        members.add(added);
+      }
+      cluster.putSync(1, "k", "old");
+      detach(cluster, 0, "lost");
+
+      RaftMember again = cluster.start(0);
+      String error = awaitFatalError(cluster);
+      assertTrue(
+          error.contains(again.timeline()) && error.contains(cluster.member(1).timeline()), error);
+      assertNull(cluster.readSerializable(0, "k"));
+      assertEquals(3, cluster.putSync(1, "k", "after"));
+    }
+  }
+
+  @Test
+  void forcedClusterBeginsATimelineAndItsOldMembersLearnOfTheirRemoval() throws Exception {
+    try (TestCluster cluster = newCluster(3).startAll()) {
+      String before = cluster.member(0).timeline();
+      for (int i = 0; i < 3; i++) {
+        cluster.stop(i);
+      }
+      assertNotEquals(before, cluster.forceNewCluster(0).timeline());
+      long removed = cluster.start(1).status().memberId();
+      TestCluster.await("the removal", () -> cluster.removed.contains(removed));
+      assertEquals(2, cluster.putSync(0, "k", "1"));
+      assertEquals(List.of(), List.copyOf(cluster.fatalErrors));
+    }
+  }
+
+  /**
+   * Two members return to older copies of their directories, and elect a leader.
+   *
+   * @param termsBefore the elections that the copies have missed; with one, both histories have
+   *     entries of the same term
+   */
+  @ParameterizedTest
+  @CsvSource({"0, 9", "1, 1"})
+  void memberStopsBeforeRolledBackPeersOverwriteItsHistory(int termsBefore, int writesAfter)
+      throws Exception {
+    try (TestCluster cluster = newCluster(3).startAll()) {
+      int witness = cluster.awaitLeader(-1);
+      List<Integer> others = List.of((witness + 1) % 3, (witness + 2) % 3);
+      for (int member : others) {
+        cluster.stop(member);
+        copy(cluster.directoryOf(member), directory.resolve("copy" + member));
+        assertTrue(cluster.start(member).awaitReady(READY));
+      }
+      if (termsBefore > 0) {
+        cluster.stop(witness);
+        cluster.awaitLeader(witness);
+        assertTrue(cluster.start(witness).awaitReady(READY));
+      }
+      long revision = 0;
+      for (int i = 0; i < 4; i++) {
+        revision = cluster.putSync(witness, "k", "acknowledged");
+      }
+      long term = cluster.member(witness).status().term();
+      cluster.abort(others.get(0));
+      cluster.abort(others.get(1));
+      cluster.stop(witness);
+      for (int member : others) {
+        detach(cluster, member, "current");
+        Files.move(directory.resolve("copy" + member), cluster.directoryOf(member));
+        cluster.start(member);
+      }
+      while (cluster.member(cluster.awaitLeader(witness)).status().term() < term) {
+        int leader = cluster.awaitLeader(witness);
+        cluster.stop(leader);
+        cluster.start(leader);
+      }
+      for (int i = 0; i < writesAfter; i++) {
+        cluster.putSync(cluster.awaitLeader(witness), "k", "other");
+      }
+
+      cluster.start(witness);
+      String error = awaitFatalError(cluster);
+      assertTrue(error.contains("the history of this member differs from the leader's"), error);
+      assertEquals(revision, cluster.member(witness).store().revision());
+      assertEquals("acknowledged", cluster.readSerializable(witness, "k"));
+    }
+  }
+
+  @Tag("long")
+  @ParameterizedTest
+  @CsvSource({"0, 1", "1, 9"})
+  void memberStopsWhicheverLogIsLonger(int termsBefore, int writesAfter) throws Exception {
+    memberStopsBeforeRolledBackPeersOverwriteItsHistory(termsBefore, writesAfter);
+  }
+
+  private static void copy(Path from, Path to) throws IOException {
+    try (Stream<Path> paths = Files.walk(from)) {
+      for (Path path : paths.toList()) {
+        Files.copy(path, to.resolve(from.relativize(path)));
+      }
+    }
+  }
+
+  @Test
+  void learnerIsNeverReportedAsAVoter() throws Exception {
+    try (TestCluster cluster = newCluster(1).startAll()) {
+      PeerInfo added = cluster.allocateMember(0xB3);
+      applyChange(cluster.member(0), addUnchecked(added, true));
+      RaftMember learner = cluster.join(added, cluster.initialMembers());
+      do {
+        assertFalse(learner.statusReporter().isVoterOrReadReplica());
+      } while (!learner.awaitReady(Duration.ofMillis(1)));
+      assertFalse(learner.statusReporter().isVoterOrReadReplica());
+    }
+  }
+
+  @Test
+  void fileFormat() throws IOException {
+    assertEquals(
+        DirectoryIdentity.ofFirstRelease(0xC), TimelineFile.open(directory, 0xC).identity());
+    Map<DirectoryIdentity, String> golden =
+        Map.of(
+            new DirectoryIdentity(0xA, 0, "", "", Map.of(), Map.of()), "1 a 0  \n",
+            new DirectoryIdentity(-1, 0xB, "new", "old", Map.of(1L, -1L), Map.of(2L, 0xCL)),
+                "1 ffffffffffffffff b new old\ninitial 1 ffffffffffffffff\nadmitted 2 c\n");
+    for (Map.Entry<DirectoryIdentity, String> entry : golden.entrySet()) {
+      TimelineFile.write(directory, entry.getKey());
+      assertEquals(entry.getValue(), Files.readString(directory.resolve("timeline")));
+      assertEquals(Optional.of(entry.getKey()), TimelineFile.read(directory));
+    }
+  }
+}

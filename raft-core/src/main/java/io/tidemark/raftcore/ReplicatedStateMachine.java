@@ -1,0 +1,29 @@
+package io.tidemark.raftcore;
+
+import com.google.protobuf.ByteString;
+import java.nio.file.Path;
+
+/**
+ * The application of a replicated log. It receives each committed entry once and in order, on the
+ * apply thread. Any exception is fatal for the member.
+ */
+public interface ReplicatedStateMachine {
+  /** Applies an entry that a member has proposed. */
+  void apply(long term, long index, ByteString entry);
+
+  /** Records that an entry of the log itself, such as a configuration change, is applied. */
+  void advance(long term, long index);
+
+  /**
+   * Replaces the state with a checkpoint that the leader has sent.
+   *
+   * @param index the last index that the checkpoint must contain
+   */
+  void restore(Path checkpoint, long index);
+
+  /**
+   * Returns whether the leader may append an entry that a peer has forwarded. An entry that cannot
+   * be applied would stop every member. Called on an event loop; must not block.
+   */
+  boolean accepts(ByteString entry);
+}

@@ -1,0 +1,35 @@
+package io.tidemark.raftcore.config;
+
+import java.net.URI;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+
+/**
+ * The configuration of one member's end of the replicated log.
+ *
+ * @param initialMembers the initial cluster; a member that is not listed joins an existing cluster
+ * @param soleVoter whether this member is the only voter at the start, and so campaigns at once
+ * @param directory the parent of the log, the snapshots and the leader history
+ * @param fsync whether an entry is acknowledged only once it is durable
+ * @param listenPeerUrls at least one; either all TCP or all Unix sockets
+ * @param defaultTimeline the timeline of a sender that names none
+ */
+public record RaftNodeConfig(
+    long clusterId,
+    long memberId,
+    List<PeerInfo> initialMembers,
+    boolean soleVoter,
+    Path directory,
+    boolean fsync,
+    List<URI> listenPeerUrls,
+    String defaultTimeline,
+    Duration heartbeatInterval,
+    Duration electionTimeout,
+    RaftLimits limits) {
+
+  /** Returns the interval at which timeouts are checked. */
+  public static Duration tickInterval(Duration electionTimeout) {
+    return Duration.ofMillis(Math.max(20, Math.min(100, electionTimeout.toMillis() / 10)));
+  }
+}

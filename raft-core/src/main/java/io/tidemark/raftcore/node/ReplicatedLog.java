@@ -1,0 +1,252 @@
+package io.tidemark.raftcore.node;
+
+import com.codahale.metrics.MetricRegistry;
+import com.google.protobuf.ByteString;
+import io.grpc.ManagedChannel;
+import io.grpc.ServerServiceDefinition;
+import io.tidemark.api.peerpb.ForwardRequest;
+import io.tidemark.api.peerpb.ForwardResponse;
+import io.tidemark.api.peerpb.ReadIndexRequest;
+import io.tidemark.api.peerpb.ReadIndexResponse;
+import io.tidemark.common.concurrent.OnDemandTimer;
+import io.tidemark.raftcore.CheckpointSource;
+import io.tidemark.raftcore.RaftEventListener;
+import io.tidemark.raftcore.ReplicatedStateMachine;
+import io.tidemark.raftcore.config.RaftNodeConfig;
+import io.tidemark.raftcore.metrics.PeerMetrics;
+import io.tidemark.raftcore.metrics.SnapshotMetrics;
+import io.tidemark.raftcore.metrics.TidemarkMetricRegistries;
+import io.tidemark.raftcore.peer.PeerClient;
+import io.tidemark.raftcore.peer.PeerHandler;
+import io.tidemark.raftcore.peer.PeerRpcMethods;
+import io.tidemark.raftcore.peer.PeerServices;
+import io.tidemark.raftcore.peer.ReverseStreamDialer;
+import io.tidemark.raftcore.peer.ReverseStreamRegistry;
+import io.tidemark.raftcore.peer.SubmitResult;
+import io.tidemark.raftcore.ratis.RatisNode;
+import io.tidemark.raftcore.ratis.transport.PeerAddressBook;
+import io.tidemark.raftcore.ratis.transport.PeerTransport;
+import io.tidemark.raftcore.readindex.AppliedIndexTracker;
+import io.tidemark.raftcore.readindex.NotLeaderException;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ScheduledExecutorService;
+
+/**
+ * One member's end of the replicated log, like the {@code Node} of etcd's Raft library. It routes
+ * proposals and ReadIndex requests to the leader, and passes committed entries to a {@link
+ * ReplicatedStateMachine}.
+ *
+ * <p>The application drives its clock: it calls {@link #tick} and {@link #maintainConnections} on
+ * the timer thread. Thread-safe otherwise; only {@link #start}, {@link #stop} and {@link #close}
+ * block.
+ */
+public final class ReplicatedLog implements AutoCloseable {
+  private final RaftNodeConfig config;
+  private final PeerRpcMethods methods;
+  private final PeerMetrics peerMetrics;
+  private final RatisNode node;
+  private final ReverseStreamRegistry reverseStreams;
+  private final PeerClient peers;
+  private final ReverseStreamDialer reverseDialer;
+  private final ElectionLogger electionLogger;
+  private final OnDemandTimer readIndexTimer;
+
+  /**
+   * Builds the log without opening it or binding the peer port.
+   *
+   * @param transport remains the caller's to close
+   * @param timer a single thread, which must not block
+   * @param background takes the snapshots
+   * @throws IOException if the directory is unusable
+   */
+  public ReplicatedLog(
+      RaftNodeConfig config,
+      PeerAddressBook addressBook,
+      PeerTransport transport,
+      CheckpointSource store,
+      ScheduledExecutorService timer,
+      Executor background,
+      MetricRegistry registry,
+      SnapshotMetrics snapshotMetrics)
+      throws IOException {
+    String self = RatisNode.peerId(config.memberId());
+    this.config = config;
+    this.methods = new PeerRpcMethods(RatisNode.group(config.clusterId()));
+    this.peerMetrics = new PeerMetrics(registry, self);
+    TidemarkMetricRegistries.register(self, registry);
+    try {
+      this.node =
+          new RatisNode(
+              config, addressBook, transport, store, background, peerMetrics, snapshotMetrics);
+    } catch (IOException | RuntimeException e) {
+      TidemarkMetricRegistries.unregister(self);
+      throw e;
+    }
+    this.reverseStreams =
+        new ReverseStreamRegistry(methods, self, addressBook::contains, config.electionTimeout());
+    this.peers = new PeerClient(methods, node::openChannel, reverseStreams, peerMetrics);
+    this.reverseDialer = new ReverseStreamDialer(methods, self, peers);
+    this.electionLogger = new ElectionLogger(self);
+    this.readIndexTimer =
+        new OnDemandTimer(
+            timer, RaftNodeConfig.tickInterval(config.electionTimeout()), this::tickReadIndex);
+  }
+
+  /**
+   * Binds the peer port, opens the log and joins the group. The entries after the store's applied
+   * position are then applied again.
+   *
+   * @param appliedIndex advanced by the state machine; a follower reads no entries far beyond it
+   */
+  public void start(
+      ReplicatedStateMachine stateMachine,
+      AppliedIndexTracker appliedIndex,
+      RaftEventListener events,
+      PeerServices services)
+      throws IOException {
+    List<PeerHandler<?, ?>> leaderMethods = new ArrayList<>();
+    leaderMethods.add(
+        new PeerHandler<>(methods.forward, request -> onForward(stateMachine, request)));
+    leaderMethods.add(new PeerHandler<>(methods.readIndex, this::onReadIndex));
+    leaderMethods.addAll(services.leaderMethods());
+    reverseDialer.serve(leaderMethods);
+
+    ServerServiceDefinition.Builder unary = ServerServiceDefinition.builder(methods.service);
+    unary.addMethod(new PeerHandler<>(methods.ping, CompletableFuture::completedFuture).unary());
+    leaderMethods.forEach(method -> unary.addMethod(method.unary()));
+    services.otherMethods().forEach(method -> unary.addMethod(method.unary()));
+    node.start(
+        stateMachine,
+        appliedIndex,
+        events,
+        services,
+        List.of(unary.build(), reverseStreams.service(leaderMethods)));
+  }
+
+  /** Returns the Raft state of this member, and the operations of a leader. */
+  public RatisNode node() {
+    return node;
+  }
+
+  /** Returns the client for the methods of the {@link PeerServices}. */
+  public PeerClient peers() {
+    return peers;
+  }
+
+  public PeerMetrics peerMetrics() {
+    return peerMetrics;
+  }
+
+  /** Returns the number of leaders that this member has seen since it started. */
+  public long leaderChanges() {
+    return electionLogger.leaderChanges();
+  }
+
+  /**
+   * Tries once to append an entry to the log of a leader, which may be this member. The future
+   * never completes exceptionally. Compare etcd's {@code MsgProp}.
+   */
+  public CompletableFuture<SubmitResult> propose(
+      String leader, ByteString entry, long timeoutNanos) {
+    return leader.equals(node.id())
+        ? node.submit(entry)
+        : peers.forward(leader, entry, timeoutNanos);
+  }
+
+  /**
+   * Asks the leader for an index that covers every entry committed before this call. The future
+   * fails if there is no leader or the request does not reach it.
+   */
+  public CompletableFuture<Long> readIndex(long timeoutNanos) {
+    String leader = node.leader();
+    if (leader == null) {
+      return CompletableFuture.failedFuture(new NotLeaderException());
+    }
+    return leader.equals(node.id())
+        ? retryingHeartbeats(node.readIndexCoordinator().readIndex())
+        : peers.readIndex(
+            leader,
+            ReadIndexRequest.newBuilder().setPeerId(node.id()).setTerm(node.term()).build(),
+            timeoutNanos);
+  }
+
+  /**
+   * Polls what Ratis has no events for: a lost leader, silent followers and a stalled log. Must be
+   * called at least once per heartbeat interval.
+   */
+  public void tick() {
+    node.failureDetector().tick();
+    node.leadershipTransfers().checkQuorum();
+    node.leadershipTransfers().checkLogStall();
+    electionLogger.sample(node);
+  }
+
+  /** Must be called on the timer thread after {@link RaftEventListener#onLeadershipChanged}. */
+  public void onLeadershipChanged() {
+    electionLogger.sample(node);
+    if (!node.isLeader()) {
+      node.readIndexCoordinator().onLeadershipLost();
+    }
+  }
+
+  /**
+   * Keeps the connections to the other members open, so that an election needs no handshake. Must
+   * be called twice per election timeout.
+   */
+  public void maintainConnections(Collection<Long> otherMembers) {
+    for (ManagedChannel channel : node.channelsToVoters()) {
+      peers.connect(channel, config.electionTimeout().toNanos() / 2);
+    }
+    peers.tick();
+    reverseDialer.maintain(otherMembers.stream().map(RatisNode::peerId).toList(), node.isLeader());
+  }
+
+  /**
+   * Closes the log and the peer port. Idempotent.
+   *
+   * @return false if the apply thread may still be using the store
+   */
+  public boolean stop() {
+    return node.close();
+  }
+
+  /** Stops the log, and closes the channels to the peers. */
+  @Override
+  public void close() {
+    stop();
+    peers.close();
+    TidemarkMetricRegistries.unregister(node.id());
+  }
+
+  private CompletableFuture<ForwardResponse> onForward(
+      ReplicatedStateMachine stateMachine, ForwardRequest request) {
+    return stateMachine.accepts(request.getEntry())
+        ? node.submit(request.getEntry()).thenApply(SubmitResult::toProto)
+        : CompletableFuture.completedFuture(SubmitResult.REJECTED.toProto());
+  }
+
+  private CompletableFuture<ReadIndexResponse> onReadIndex(ReadIndexRequest request) {
+    return retryingHeartbeats(
+            node.readIndexCoordinator().readIndex(request.getPeerId(), request.getTerm()))
+        .thenApply(index -> ReadIndexResponse.newBuilder().setIndex(index).build())
+        .exceptionally(failure -> ReadIndexResponse.getDefaultInstance());
+  }
+
+  private CompletableFuture<Long> retryingHeartbeats(CompletableFuture<Long> round) {
+    if (!round.isDone()) {
+      readIndexTimer.arm();
+    }
+    return round;
+  }
+
+  private void tickReadIndex() {
+    if (node.readIndexCoordinator().tick()) {
+      readIndexTimer.arm();
+    }
+  }
+}
