@@ -168,10 +168,7 @@ public final class RaftMember implements AutoCloseable {
     OnDemandTimer requestTimer =
         new OnDemandTimer(executors.timer, tickInterval(), this::tickRequests);
     BatchId incarnationId =
-        new BatchId(
-            config.memberId(),
-            IncarnationFile.increment(config.dataDirectory().resolve("member")),
-            0);
+        new BatchId(config.memberId(), IncarnationFile.increment(config.memberDirectory()), 0);
     WriteMetrics writeMetrics = new WriteMetrics(registry);
     this.leases =
         resources.add(

@@ -94,7 +94,7 @@ final class AutopilotBootstrap {
 
   /** Stores the directory ID before a peer learns it, so that it survives a restart. */
   private DirectoryIdentity durableDirectory() throws IOException {
-    Path member = configured.dataDirectory().resolve("member");
+    Path member = configured.memberDirectory();
     DirectoryIdentity directory =
         TimelineFile.read(member)
             .filter(stored -> !stored.hasTimeline())

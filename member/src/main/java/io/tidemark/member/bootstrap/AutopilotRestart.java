@@ -62,7 +62,7 @@ final class AutopilotRestart {
       requireOwnPeerUrl(
           configured, stored, views.stream().filter(rules::isOnSameTimeline).toList());
     } else if (InstanceFile.isNewInstance(stored)) {
-      Path member = stored.dataDirectory().resolve("member");
+      Path member = stored.memberDirectory();
       Path aside = member.resolveSibling("member.removed-" + Long.toHexString(stored.memberId()));
       DurableFiles.move(member, aside);
       LOG.atWarn()
@@ -84,8 +84,7 @@ final class AutopilotRestart {
       RaftMemberConfig configured, RaftMemberConfig stored, List<PeerView> peers)
       throws IOException {
     List<PeerInfo> members =
-        MembersFile.open(stored.dataDirectory().resolve("member"), stored.initialMembers())
-            .members();
+        MembersFile.open(stored.memberDirectory(), stored.initialMembers()).members();
     Set<String> registered = new TreeSet<>();
     members.stream()
         .filter(member -> member.id() == stored.memberId())

@@ -87,7 +87,8 @@ public final class ClusterBootstrap {
    */
   public static RaftMemberConfig resolveConfig(
       RaftMemberConfig configured, Mode mode, PeerAddressMapper addressMapper) throws IOException {
-    Path directory = configured.dataDirectory().resolve("member");
+    Path directory = configured.memberDirectory();
+    FeatureLevelFile.requireSupported(directory);
     Optional<MemberIdentityFile.Ids> storedIds = MemberIdentityFile.read(directory);
     boolean autopilot = configured.backgroundTasks().autopilot() != null;
     if (storedIds.isEmpty()) {

@@ -4,6 +4,7 @@ import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.common.log.AppliedPosition;
 import io.tidemark.member.config.DirectoryIdentity;
 import io.tidemark.member.config.RaftMemberConfig;
+import io.tidemark.member.datadir.FeatureLevelFile;
 import io.tidemark.member.datadir.MemberIdentityFile;
 import io.tidemark.member.datadir.StorageOpener;
 import io.tidemark.member.datadir.TimelineFile;
@@ -51,7 +52,8 @@ public final class ForceNewCluster {
    *     {@code --autopilot}, if a listed member has a leader
    */
   public static Optional<RaftMemberConfig> apply(RaftMemberConfig configured) throws IOException {
-    Path directory = configured.dataDirectory().resolve("member");
+    Path directory = configured.memberDirectory();
+    FeatureLevelFile.requireSupported(directory);
     Optional<MemberIdentityFile.Ids> storedIds = MemberIdentityFile.read(directory);
     if (storedIds.isEmpty()) {
       return Optional.empty();
@@ -125,7 +127,7 @@ public final class ForceNewCluster {
                   .formatted(config.memberId()));
         }
       }
-      Path directory = config.dataDirectory().resolve("member");
+      Path directory = config.memberDirectory();
       // Leave the timeline first, so that a changed store can never meet the old members.
       TimelineFile.write(directory, config.directory());
       // The new timeline may reuse terms.

@@ -2,6 +2,7 @@ package io.tidemark.member.bootstrap;
 
 import io.tidemark.common.log.AppliedPosition;
 import io.tidemark.member.config.RaftMemberConfig;
+import io.tidemark.member.datadir.FeatureLevelFile;
 import io.tidemark.member.datadir.InitialClusterFile;
 import io.tidemark.member.datadir.MemberIdentityFile;
 import io.tidemark.member.datadir.StorageOpener;
@@ -62,6 +63,7 @@ public final class OfflineBackup {
   public static Result write(Path dataDirectory, Path scratchParent, ViewWriter writer)
       throws IOException {
     Path member = dataDirectory.resolve("member");
+    FeatureLevelFile.requireSupported(member);
     long clusterId =
         MemberIdentityFile.read(member)
             .orElseThrow(() -> new IOException(dataDirectory + " is not a Tidemark data directory"))

@@ -6,6 +6,7 @@ import io.tidemark.common.io.DurableFiles;
 import io.tidemark.common.log.AppliedPosition;
 import io.tidemark.member.config.DirectoryIdentity;
 import io.tidemark.member.config.RaftMemberConfig;
+import io.tidemark.member.datadir.FeatureLevelFile;
 import io.tidemark.member.datadir.MemberIdentityFile;
 import io.tidemark.member.datadir.TimelineFile;
 import io.tidemark.member.store.StoreDirectory;
@@ -68,6 +69,7 @@ public final class RestoredDataDir {
   public static <T> T create(RaftMemberConfig config, StoreLoader<T> loader) throws IOException {
     Path data = config.dataDirectory();
     Path member = data.resolve("member");
+    FeatureLevelFile.requireSupported(member);
     if (MemberIdentityFile.read(member).isPresent()) {
       throw new IOException(member + " already exists");
     }

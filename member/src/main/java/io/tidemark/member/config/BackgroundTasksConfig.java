@@ -40,46 +40,4 @@ public record BackgroundTasksConfig(
           "retention period and retention revisions are mutually exclusive");
     }
   }
-
-  /** Returns a copy with periodic auto-compaction that retains {@code time} of history. */
-  public BackgroundTasksConfig withRetention(Duration time) {
-    return new BackgroundTasksConfig(
-        time, 0, compactHashCheckInterval, corruptCheckInterval, autoPromoteLearners, autopilot);
-  }
-
-  /** Returns a copy with auto-compaction that retains the given number of revisions. */
-  public BackgroundTasksConfig withRetention(long revisions) {
-    return new BackgroundTasksConfig(
-        Duration.ZERO,
-        revisions,
-        compactHashCheckInterval,
-        corruptCheckInterval,
-        autoPromoteLearners,
-        autopilot);
-  }
-
-  /**
-   * Returns a copy with the given intervals for the compaction hash check and the periodic
-   * corruption check.
-   */
-  public BackgroundTasksConfig withHashChecks(Duration afterCompaction, Duration period) {
-    return new BackgroundTasksConfig(
-        retentionPeriod,
-        retentionRevisions,
-        afterCompaction,
-        period,
-        autoPromoteLearners,
-        autopilot);
-  }
-
-  /** Returns a copy with automatic learner promotion enabled. */
-  public BackgroundTasksConfig withLearnerAutoPromotion() {
-    return new BackgroundTasksConfig(
-        retentionPeriod,
-        retentionRevisions,
-        compactHashCheckInterval,
-        corruptCheckInterval,
-        true,
-        autopilot);
-  }
 }

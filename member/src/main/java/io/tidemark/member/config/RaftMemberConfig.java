@@ -76,6 +76,11 @@ public record RaftMemberConfig(
         .toList();
   }
 
+  /** Returns the subdirectory of the data directory that holds all files of the member. */
+  public Path memberDirectory() {
+    return dataDirectory.resolve("member");
+  }
+
   /** Returns the part of this configuration that concerns the replicated log. */
   public RaftNodeConfig nodeConfig(boolean soleVoter) {
     return new RaftNodeConfig(
@@ -83,7 +88,7 @@ public record RaftMemberConfig(
         memberId,
         initialMembers,
         soleVoter,
-        dataDirectory.resolve("member"),
+        memberDirectory(),
         wal.fsync(),
         listenPeerUrls,
         DirectoryIdentity.ofFirstRelease(clusterId).timeline(),

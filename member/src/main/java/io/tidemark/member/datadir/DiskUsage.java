@@ -23,7 +23,7 @@ import java.util.Set;
 public record DiskUsage(long storeBytes, long logBytes, long snapshotBytes) {
   /** Lists the member's files. Blocks on disk I/O. */
   public static DiskUsage of(RaftMemberConfig config) {
-    Path member = config.dataDirectory().resolve("member");
+    Path member = config.memberDirectory();
     Path raft = member.resolve("raft");
     // The final "." follows the symbolic link of --wal-dir.
     Path log = RatisNode.groupDirectory(member, config.clusterId()).resolve("current/.");

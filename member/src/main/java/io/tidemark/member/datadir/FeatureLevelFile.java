@@ -54,6 +54,14 @@ public final class FeatureLevelFile {
   }
 
   /**
+   * Fails unless this build supports the level of a {@code member} directory. The first step in
+   * using one.
+   */
+  public static void requireSupported(Path directory) throws IOException {
+    open(directory);
+  }
+
+  /**
    * Fails if this build does not support a level.
    *
    * @param action what the member is about to do, for the error message

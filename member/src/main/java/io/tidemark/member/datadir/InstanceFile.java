@@ -32,7 +32,7 @@ public final class InstanceFile {
   }
 
   private static Path file(RaftMemberConfig config) {
-    return config.dataDirectory().resolve("member").resolve(FILE_NAME);
+    return config.memberDirectory().resolve(FILE_NAME);
   }
 
   private static String content(RaftMemberConfig config) {

@@ -87,15 +87,9 @@ public final class MemberIdentityFile {
     }
   }
 
-  /**
-   * Returns the stored IDs, or empty if the directory is new. This is the first step in using a
-   * data directory.
-   *
-   * @throws IOException if the file is unreadable, or this build does not support the directory's
-   *     feature level
-   */
+  /** Returns the stored IDs, or empty if the directory is new. */
   public static Optional<Ids> read(Path directory) throws IOException {
-    FeatureLevelFile.open(directory);
+
     Path file = directory.resolve(FILE);
     return Files.exists(file) ? Optional.of(parse(file)) : Optional.empty();
   }

@@ -24,7 +24,7 @@ public final class MemberStorage implements AutoCloseable {
    * Checks or writes the member's identity, and opens the store. On failure, releases everything.
    */
   public MemberStorage(RaftMemberConfig config, SnapshotMetrics metrics) throws IOException {
-    Path member = config.dataDirectory().resolve("member");
+    Path member = config.memberDirectory();
     ResourceCloser opened = new ResourceCloser();
     try {
       this.wal = WalDirectory.lock(config);

@@ -40,7 +40,7 @@ public final class StorageOpener {
    * marker file.
    */
   public static void openLog(RaftMemberConfig config, LogStarter log) throws IOException {
-    Path member = config.dataDirectory().resolve("member");
+    Path member = config.memberDirectory();
     Path raft = member.resolve("raft");
     Path marker = member.resolve(LOG_CREATED_MARKER);
     boolean logCreated = Files.exists(marker);

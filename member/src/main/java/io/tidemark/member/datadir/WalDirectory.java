@@ -68,7 +68,7 @@ public final class WalDirectory implements AutoCloseable {
    * @throws IOException if the log is elsewhere or in use, or its directory is not writable
    */
   public static @Nullable WalDirectory lock(RaftMemberConfig config) throws IOException {
-    Path member = config.dataDirectory().resolve("member");
+    Path member = config.memberDirectory();
     Path group = RatisNode.groupDirectory(member, config.clusterId());
     Path current = group.resolve("current");
     Path linked = Files.isSymbolicLink(current) ? Files.readSymbolicLink(current) : null;

@@ -101,8 +101,8 @@ public final class MembershipManager implements ClusterAdmin, AutoCloseable {
     this.timelineFile = timelineFile;
     this.group = node.group();
     this.health = new PeerHealthTracker(group, config.electionTimeout(), System::nanoTime);
-    this.file = MembersFile.open(config.dataDirectory().resolve("member"), config.initialMembers());
-    this.levelFile = FeatureLevelFile.open(config.dataDirectory().resolve("member"));
+    this.file = MembersFile.open(config.memberDirectory(), config.initialMembers());
+    this.levelFile = FeatureLevelFile.open(config.memberDirectory());
     long self = config.memberId();
     this.reconciler =
         new ConfStateReconciler(self, group, () -> members, this::isRunning, executors.timer);

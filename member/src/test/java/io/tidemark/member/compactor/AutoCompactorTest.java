@@ -10,6 +10,7 @@ import io.tidemark.member.propose.ProposalResult;
 import io.tidemark.member.propose.ProposalTimestamps;
 import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.command.CommandResult;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -24,7 +25,12 @@ class AutoCompactorTest {
   private final AutoCompactor compactor =
       new AutoCompactor(
           "m",
-          CompactionSchedule.of(BackgroundTasksConfig.NONE.withRetention(100), 0, 1).orElseThrow(),
+          CompactionSchedule.of(
+                  new BackgroundTasksConfig(
+                      Duration.ZERO, 100, Duration.ZERO, Duration.ZERO, false, null),
+                  0,
+                  1)
+              .orElseThrow(),
           new AutoCompactor.Dependencies(
               () -> 0, () -> revision, () -> isLeader, this::propose, Runnable::run));
 

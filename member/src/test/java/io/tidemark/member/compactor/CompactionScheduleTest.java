@@ -26,7 +26,10 @@ class CompactionScheduleTest {
 
     ScheduleDriver(Duration period) {
       this.schedule =
-          CompactionSchedule.of(BackgroundTasksConfig.NONE.withRetention(period), 0, revision)
+          CompactionSchedule.of(
+                  new BackgroundTasksConfig(period, 0, Duration.ZERO, Duration.ZERO, false, null),
+                  0,
+                  revision)
               .orElseThrow();
     }
 
@@ -121,7 +124,12 @@ class CompactionScheduleTest {
   @Test
   void revisionModeRetainsFixedNumberOfRevisions() {
     CompactionSchedule thousand =
-        CompactionSchedule.of(BackgroundTasksConfig.NONE.withRetention(1000), 0, 1).orElseThrow();
+        CompactionSchedule.of(
+                new BackgroundTasksConfig(
+                    Duration.ZERO, 1000, Duration.ZERO, Duration.ZERO, false, null),
+                0,
+                1)
+            .orElseThrow();
     assertEquals(MINUTE.multipliedBy(5), thousand.pollInterval());
     assertEquals(OptionalLong.empty(), thousand.poll(0, 1000, true));
     assertEquals(OptionalLong.of(1), thousand.poll(0, 1001, true));

@@ -34,7 +34,7 @@ class CorruptionCheckerTest {
   private CorruptionChecker checker(Duration afterCompaction, Duration period) {
     return new CorruptionChecker(
         "m1",
-        BackgroundTasksConfig.NONE.withHashChecks(afterCompaction, period),
+        new BackgroundTasksConfig(Duration.ZERO, 0, afterCompaction, period, false, null),
         cluster,
         () -> cluster.now.toNanos());
   }

@@ -22,7 +22,8 @@ class BackgroundTasksTest {
   @Test
   void autoCompactsOnAllMembersAcrossLeaderChange() throws Exception {
     BackgroundTasksConfig oneSecondRetention =
-        BackgroundTasksConfig.NONE.withRetention(Duration.ofSeconds(1));
+        new BackgroundTasksConfig(
+            Duration.ofSeconds(1), 0, Duration.ZERO, Duration.ZERO, false, null);
     try (TestCluster cluster = new TestCluster(directory, 3, oneSecondRetention).startAll()) {
       int leader = cluster.awaitLeader(-1);
       awaitCompaction(cluster, leader, 0);
@@ -43,9 +44,8 @@ class BackgroundTasksTest {
   @Test
   void matchingHashesRaiseNoAlarm() throws Exception {
     BackgroundTasksConfig frequentChecks =
-        BackgroundTasksConfig.NONE
-            .withRetention(Duration.ofSeconds(1))
-            .withHashChecks(Duration.ofMillis(1), Duration.ofMillis(1));
+        new BackgroundTasksConfig(
+            Duration.ofSeconds(1), 0, Duration.ofMillis(1), Duration.ofMillis(1), false, null);
     try (TestCluster cluster = new TestCluster(directory, 3, frequentChecks).startAll()) {
       int leader = cluster.awaitLeader(-1);
       for (int i = 0; i < 5; i++) {
