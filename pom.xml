@@ -49,7 +49,9 @@
     <module>libraries/jetcd-cache</module>
     <module>libraries/spring-boot-starter</module>
     <module>libraries/bom</module>
-    <module>tools</module>
+    <module>devtools/bench</module>
+    <module>devtools/chaos</module>
+    <module>devtools/compare</module>
     <module>dist</module>
     <module>it-tests</module>
   </modules>
@@ -442,7 +444,17 @@
       </dependency>
       <dependency>
         <groupId>io.tidemark</groupId>
-        <artifactId>tidemark-tools</artifactId>
+        <artifactId>tidemark-bench</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.tidemark</groupId>
+        <artifactId>tidemark-chaos</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.tidemark</groupId>
+        <artifactId>tidemark-compare</artifactId>
         <version>${project.version}</version>
       </dependency>
     </dependencies>
@@ -522,7 +534,7 @@
                 <goal>add-third-party</goal>
               </goals>
               <configuration>
-                <includeScopes>compile,runtime</includeScopes>
+                <includeScopes>compile,provided,runtime</includeScopes>
                 <excludedGroups>io\.tidemark</excludedGroups>
                 <failOnMissing>true</failOnMissing>
                 <fileTemplate>/org/codehaus/mojo/license/third-party-file-groupByLicense.ftl</fileTemplate>
@@ -530,6 +542,11 @@
               </configuration>
             </execution>
           </executions>
+        </plugin>
+        <plugin>
+          <groupId>org.codehaus.mojo</groupId>
+          <artifactId>build-helper-maven-plugin</artifactId>
+          <version>3.6.1</version>
         </plugin>
         <plugin>
           <artifactId>maven-site-plugin</artifactId>

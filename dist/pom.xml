@@ -31,8 +31,10 @@
       <artifactId>tidemark-ctl</artifactId>
     </dependency>
     <dependency>
+      <!-- This scope keeps it off a member's class path. The installation has it in lib/bench. -->
       <groupId>io.tidemark</groupId>
-      <artifactId>tidemark-tools</artifactId>
+      <artifactId>tidemark-bench</artifactId>
+      <scope>provided</scope>
     </dependency>
     <dependency>
       <groupId>io.tidemark</groupId>

@@ -34,7 +34,15 @@
     </dependency>
     <dependency>
       <groupId>io.tidemark</groupId>
-      <artifactId>tidemark-tools</artifactId>
+      <artifactId>tidemark-bench</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.tidemark</groupId>
+      <artifactId>tidemark-chaos</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.tidemark</groupId>
+      <artifactId>tidemark-compare</artifactId>
     </dependency>
     <dependency>
       <groupId>io.tidemark</groupId>

@@ -56,6 +56,23 @@ exec_installed() {
   exec "$INSTALLATION/bin/$1" "${@:2}"
 }
 
+# exec_devtool JVM_FLAGS... CLASS ARGUMENTS...: builds the installation and the tools that are not part of it, if
+# their sources have changed, and replaces this shell with one of those tools.
+exec_devtool() {
+  local stamp=$ROOT/devtools/compare/target/built path="$INSTALLATION/lib/tidemark.jar:$INSTALLATION/lib/bench/*" module
+  local modules=(devtools/{checker,chaos,compare} libraries/testkit) maven=(mvn -q -B -f "$ROOT" -Pquick -pl devtools/compare -am package)
+  "$ROOT/scripts/cluster" build
+  if [[ ! -e $stamp || -n $(cd "$ROOT" && find "${modules[@]/%//src/main}" "$INSTALLATION/lib" -newer "$stamp" -print -quit) ]]; then
+    say 'building the tools (mvn package) ...'
+    "${maven[@]}" -o >/dev/null 2>&1 || "${maven[@]}" >&2 || die 'the build failed'
+    touch "$stamp"
+  fi
+  for module in "${modules[@]}"; do path+=:$ROOT/$module/target/classes; done
+  find_jdk
+  if ! jdk_before 24; then set -- --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow "$@"; fi
+  exec "$JDK/bin/java" -XX:+UseSerialGC -XX:-UsePerfData -cp "$path" "$@"
+}
+
 # Sets REPLY to the letter for the state of a process, or to nothing.
 process_state() {
   local stat=''

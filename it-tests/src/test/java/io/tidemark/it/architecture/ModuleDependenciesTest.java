@@ -109,7 +109,7 @@ final class ModuleDependenciesTest {
   static final ArchRule TOOLS_DEPENDENCIES =
       dependsOnlyOn("tools", "api", "common", "checker", "testkit", "backup", "clusterconfig");
 
-  /** The distribution contains the benchmark, but neither the checker nor the test kit. */
+  /** The distribution contains the benchmark, but no other tool. */
   @ArchTest
   static final ArchRule BENCH_DEPENDENCIES =
       dependsOnlyOn("tools.bench", "tools.report", "api", "common", "clusterconfig.types");

@@ -112,7 +112,7 @@ class DistributionIT {
   @Test
   void thirdPartyNoticesListEveryJar() throws IOException {
     String notices = Files.readString(home.resolve("THIRD-PARTY.txt"));
-    try (Stream<Path> jars = Files.list(home.resolve("lib"))) {
+    try (Stream<Path> jars = Files.walk(home.resolve("lib"))) {
       for (Path jar :
           jars.filter(file -> file.toString().endsWith(".jar"))
               .filter(file -> !file.getFileName().toString().matches("tidemark[-.].*"))

@@ -5,7 +5,7 @@
  *
  * <p>The test that creates a cluster owns it and must close it. This module depends on {@code
  * server}. It must not contain Tidemark's own test cases or checkers, which belong in {@code
- * it-tests} and {@code tools}.
+ * it-tests} and {@code chaos}.
  */
 @NullMarked
 package io.tidemark.testkit;

@@ -3,7 +3,7 @@
  * which can hold back or delay traffic or reset connections.
  *
  * <p>The relays are protocol-agnostic and identify members only by index and port. This package is
- * internal to {@code testkit} and the process harness in {@code tools}. All I/O of a cluster runs
+ * internal to {@code testkit} and the process harness in {@code chaos}. All I/O of a cluster runs
  * on one event loop; faults may be injected from any thread.
  */
 @NullMarked

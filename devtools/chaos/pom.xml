@@ -7,34 +7,28 @@
     <groupId>io.tidemark</groupId>
     <artifactId>tidemark</artifactId>
     <version>${revision}</version>
+    <relativePath>../../pom.xml</relativePath>
   </parent>
-  <artifactId>tidemark-tools</artifactId>
-  <name>Tidemark tools</name>
-  <description>The benchmark, the comparison with etcd, the process harness and the chaos test.</description>
+  <artifactId>tidemark-chaos</artifactId>
+  <name>Tidemark chaos test</name>
+  <description>The harness for member processes, and the chaos test with its checkers.</description>
 
   <dependencies>
-    <dependency>
-      <groupId>io.tidemark</groupId>
-      <artifactId>tidemark-common</artifactId>
-    </dependency>
     <dependency>
       <groupId>io.tidemark</groupId>
       <artifactId>tidemark-api</artifactId>
     </dependency>
     <dependency>
       <groupId>io.tidemark</groupId>
-      <artifactId>tidemark-cluster-config</artifactId>
+      <artifactId>tidemark-bench</artifactId>
     </dependency>
-    <!-- The optional modules serve only the tools that run from a checkout, and stay out of the distribution. -->
     <dependency>
       <groupId>io.tidemark</groupId>
       <artifactId>tidemark-checker</artifactId>
-      <optional>true</optional>
     </dependency>
     <dependency>
       <groupId>io.tidemark</groupId>
       <artifactId>tidemark-testkit</artifactId>
-      <optional>true</optional>
     </dependency>
     <dependency>
       <groupId>com.google.code.gson</groupId>
@@ -55,10 +49,6 @@
     <dependency>
       <groupId>io.grpc</groupId>
       <artifactId>grpc-stub</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.hdrhistogram</groupId>
-      <artifactId>HdrHistogram</artifactId>
     </dependency>
     <dependency>
       <groupId>ch.qos.logback</groupId>
