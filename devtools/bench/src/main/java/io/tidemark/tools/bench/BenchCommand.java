@@ -3,14 +3,11 @@ package io.tidemark.tools.bench;
 import io.grpc.StatusRuntimeException;
 import io.tidemark.tools.bench.client.BenchEndpoint;
 import io.tidemark.tools.bench.client.BenchException;
-import io.tidemark.tools.bench.report.BenchHtmlReport;
 import io.tidemark.tools.bench.report.BenchReport;
 import io.tidemark.tools.bench.runner.BenchRunner;
 import io.tidemark.tools.bench.workload.BenchWorkload;
 import io.tidemark.tools.report.ReportJson;
-import java.io.IOException;
 import java.io.PrintWriter;
-import java.nio.file.Files;
 import java.util.List;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -42,15 +39,7 @@ import picocli.CommandLine.Spec;
       KvBenchCommands.KubernetesBenchCommand.class,
       BenchCommand.WatchFanOutCommand.class,
       BenchCommand.WatchLatencyCommand.class,
-      BenchCommand.WatchIdleCommand.class,
-      BenchCommand.WatchMoveCommand.class,
-      BenchCommand.WatchStallCommand.class,
-      BenchCommand.WatchBehindCommand.class,
-      LeaseBenchCommands.KeepAliveCommand.class,
-      LeaseBenchCommands.ChurnCommand.class,
-      LeaseBenchCommands.ExpireCommand.class,
       BenchCommand.NoisyNeighborCommand.class,
-      BenchCommand.BackupCommand.class
     })
 public final class BenchCommand implements Runnable {
   static final String ENDPOINTS_OPTION = "--endpoints";
@@ -104,10 +93,7 @@ public final class BenchCommand implements Runnable {
           runner.fill();
         }
         report = runner.run(workload);
-        if (options.html != null) {
-          Files.writeString(options.html, BenchHtmlReport.render(report));
-        }
-      } catch (BenchException | IOException | StatusRuntimeException e) {
+      } catch (BenchException | StatusRuntimeException e) {
         commandLine.getErr().println("Error: " + BenchException.describe(e));
         return 1;
       }
@@ -187,95 +173,6 @@ public final class BenchCommand implements Runnable {
   }
 
   @Command(
-      name = "watch-idle",
-      description = "Measure put latency while idle watchers are registered.")
-  static final class WatchIdleCommand extends BackgroundPutsCommand {
-    @Option(
-        names = "--watchers",
-        defaultValue = "10000",
-        description = "Number of watchers, one key each (default: ${DEFAULT-VALUE}).")
-    private int watchers;
-
-    @Option(
-        names = "--streams",
-        defaultValue = "100",
-        description = "Number of watch streams (default: ${DEFAULT-VALUE}).")
-    private int streams;
-
-    @Override
-    BenchWorkload workload() {
-      return new BenchWorkload.WatchIdle(watchers, streams, rate());
-    }
-  }
-
-  @Command(
-      name = "watch-move",
-      description =
-          "Measure how fast idle watchers reconnect to --watch-endpoints after a disconnect,"
-              + " and put latency meanwhile.")
-  static final class WatchMoveCommand extends WatchWorkloadCommand {
-    @Option(
-        names = "--watchers",
-        defaultValue = "100000",
-        description = "Number of watchers, one key each (default: ${DEFAULT-VALUE}).")
-    private int watchers;
-
-    @Option(
-        names = "--streams",
-        defaultValue = "1000",
-        description = "Number of watch streams (default: ${DEFAULT-VALUE}).")
-    private int streams;
-
-    @Override
-    BenchWorkload workload() {
-      return new BenchWorkload.WatchMove(watchEndpoints(), watchers, streams, rate());
-    }
-  }
-
-  @Command(
-      name = "watch-stall",
-      description =
-          "Stall watch streams for --duration, then measure their catch-up rate and put"
-              + " latency meanwhile.")
-  static final class WatchStallCommand extends BackgroundPutsCommand {
-    @Option(
-        names = "--streams",
-        defaultValue = "1000",
-        description = "Number of streams that watch the prefix (default: ${DEFAULT-VALUE}).")
-    private int streams;
-
-    @Override
-    BenchWorkload workload() {
-      return new BenchWorkload.WatchStall(streams, rate());
-    }
-  }
-
-  @Command(
-      name = "watch-behind",
-      description =
-          "Measure the catch-up rate of watchers that start at an old revision (one at a"
-              + " time, at most 30 s each), and put latency meanwhile.")
-  static final class WatchBehindCommand extends BackgroundPutsCommand {
-    @Option(
-        names = "--revisions",
-        defaultValue = "100000",
-        description =
-            "Number of revisions that a watcher starts behind (default: ${DEFAULT-VALUE}).")
-    private int revisions;
-
-    @Option(
-        names = "--matching-one-in",
-        defaultValue = "1",
-        description = "One in this many revisions matches the watch (default: ${DEFAULT-VALUE}).")
-    private int matchingOneIn;
-
-    @Override
-    BenchWorkload workload() {
-      return new BenchWorkload.WatchBehind(revisions, matchingOneIn, rate());
-    }
-  }
-
-  @Command(
       name = "noisy-neighbor",
       description =
           "Measure put latency while another client saturates the cluster with large puts.")
@@ -295,29 +192,6 @@ public final class BenchCommand implements Runnable {
     @Override
     BenchWorkload workload() {
       return new BenchWorkload.NoisyNeighbor(puts, valueBytes, rate());
-    }
-  }
-
-  @Command(
-      name = "backup",
-      description = "Measure put latency while snapshots are downloaded from the first endpoint.")
-  static final class BackupCommand extends BackgroundPutsCommand {
-    @Option(
-        names = "--fill",
-        negatable = true,
-        defaultValue = "true",
-        fallbackValue = "true",
-        description = FILL_DESCRIPTION)
-    private boolean fill;
-
-    @Override
-    BenchWorkload workload() {
-      return new BenchWorkload.Backup(rate());
-    }
-
-    @Override
-    boolean shouldFill() {
-      return fill;
     }
   }
 }

@@ -6,10 +6,8 @@ import io.tidemark.tools.bench.report.BenchPhases;
 import io.tidemark.tools.bench.report.MeasurementListener;
 import io.tidemark.tools.bench.runner.BenchRunner;
 import io.tidemark.tools.bench.workload.BenchKeySpace;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /** The options common to all workloads. Populated by picocli. */
@@ -71,9 +69,6 @@ final class BenchOptions {
 
   @Option(names = "--json", description = "Print the report as one JSON object.")
   boolean json;
-
-  @Option(names = "--html", description = "Write an HTML report with plots to this file.")
-  @Nullable Path html;
 
   BenchRunner newRunner(List<BenchEndpoint> endpoints) {
     return new BenchRunner(

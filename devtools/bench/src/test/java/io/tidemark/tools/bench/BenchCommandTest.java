@@ -68,41 +68,6 @@ final class BenchCommandTest {
   }
 
   @Test
-  void parsesLeaseWorkloadFlags() {
-    assertEquals(
-        new BenchWorkload.LeaseKeepAlive(10_000, 16, 60, Duration.ofSeconds(20)),
-        parse("lease-keepalive").workload());
-    assertEquals(
-        new BenchWorkload.LeaseKeepAlive(100, 2, 10, Duration.ZERO),
-        parse("lease-keepalive", "--leases=100", "--streams=2", "--ttl=10", "--interval=0s")
-            .workload());
-    assertEquals(new BenchWorkload.LeaseChurn(8), parse("lease-churn", "--clients=8").workload());
-    assertEquals(
-        new BenchWorkload.LeaseExpire(50, 30, 200),
-        parse("lease-expire", "--leases=50", "--ttl=30", "--rate=200").workload());
-    assertEquals(new BenchWorkload.Backup(300), parse("backup", "--rate=300").workload());
-  }
-
-  @Test
-  void parsesWatchWorkloadFlags() {
-    assertEquals(new BenchWorkload.WatchIdle(10_000, 100, 1000), parse("watch-idle").workload());
-    assertEquals(
-        new BenchWorkload.WatchIdle(50, 5, 20),
-        parse("watch-idle", "--watchers=50", "--streams=5", "--rate=20").workload());
-    assertEquals(
-        new BenchWorkload.WatchMove(List.of(new BenchEndpoint("a", 1)), 50, 5, 20),
-        parse("watch-move", "--watch-endpoints=a:1", "--watchers=50", "--streams=5", "--rate=20")
-            .workload());
-    assertEquals(
-        new BenchWorkload.WatchStall(5, 20),
-        parse("watch-stall", "--streams=5", "--rate=20").workload());
-    assertEquals(new BenchWorkload.WatchBehind(100_000, 1, 1000), parse("watch-behind").workload());
-    assertEquals(
-        new BenchWorkload.WatchBehind(500, 100, 20),
-        parse("watch-behind", "--revisions=500", "--matching-one-in=100", "--rate=20").workload());
-  }
-
-  @Test
   void acceptsEndpointsBeforeSubcommand() {
     assertEquals(
         List.of(new BenchEndpoint("a", 1), new BenchEndpoint("b", 2)),

@@ -59,7 +59,7 @@ final class ChaosFlags {
       names = "--out",
       paramLabel = "<directory>",
       description =
-          "Directory for report.html, result.json, history.jsonl.gz and logs (default:"
+          "Directory for result.json, history.jsonl.gz and logs (default:"
               + " target/chaos/seed-<seed>).")
   private @Nullable Path out;
 

@@ -5,7 +5,6 @@ import io.tidemark.tools.chaos.checker.RecordingChecker;
 import io.tidemark.tools.chaos.checker.RecordingFile;
 import io.tidemark.tools.chaos.checker.RunRecording;
 import io.tidemark.tools.chaos.nemesis.FaultKind;
-import io.tidemark.tools.chaos.report.HtmlReport;
 import io.tidemark.tools.chaos.report.JsonReport;
 import io.tidemark.tools.harness.ProcessCluster;
 import java.io.IOException;
@@ -104,11 +103,8 @@ public final class ChaosMain {
     violations.stream().limit(MAX_PRINTED_VIOLATIONS).forEach(System.out::println);
     ChaosResult result = ChaosResult.of(runRecording, violations);
     Files.createDirectories(directory);
-    Path reportFile = directory.resolve("report.html");
-    Files.writeString(reportFile, HtmlReport.of(runRecording, violations, result.summary()));
-    Files.writeString(
-        directory.resolve("result.json"),
-        JsonReport.of(runRecording, violations, result.passed(), result));
+    Path reportFile = directory.resolve("result.json");
+    Files.writeString(reportFile, JsonReport.of(runRecording, violations, result.passed(), result));
     System.out.println("report: " + reportFile);
     System.out.println(result.summary());
     return result.passed();

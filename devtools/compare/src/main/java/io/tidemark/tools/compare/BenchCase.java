@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
  * @param description the text for the results table; {@code %s} stands for the value size
  * @param keySpace derives the row's keys and values from those of the command line
  * @param freshPhases if not null, every run starts a cluster of its own, and has these phases
- * @param warmupWorkload the workload for the warm-up: the same one, a smaller one if it takes
- *     minutes, or a faster one if it is too slow to warm up the client
+ * @param warmupWorkload the workload for the warm-up: the same one, or a faster one if it is too
+ *     slow to warm up the client
  */
 record BenchCase(
     String name,
@@ -64,18 +64,6 @@ record BenchCase(
 
   /** The puts per second that keep a cluster busy without saturating it. */
   private static final int HALF_LOAD_RATE = 3_000;
-
-  private static final int FEW_WATCHERS = 1_000;
-  private static final int IDLE_WATCHERS = 10_000;
-  private static final int IDLE_STREAMS = 100;
-  private static final int MANY_WATCHERS = 100_000;
-  private static final int MANY_STREAMS = 1_000;
-  private static final int REVISIONS_BEHIND = 100_000;
-  private static final int REVISIONS_FAR_BEHIND = 1_000_000;
-  private static final int RARE_MATCH_ONE_IN = 100;
-  private static final int LEASES = 50_000;
-  private static final int KEEP_ALIVE_STREAMS = 16;
-  private static final long LEASE_TTL_SECONDS = 60;
 
   private BenchCase(
       String name, Routing routing, BiFunction<BenchCluster, Integer, BenchWorkload> workload) {
@@ -293,16 +281,9 @@ record BenchCase(
   }
 
   /**
-   * Returns the watch, lease, backup and cluster event rows. Most of them measure background puts.
+   * Returns the watch, noisy neighbor and cluster event rows. Most of them measure background puts.
    */
   private static List<BenchCase> featureCases(Routing routing, int rate) {
-    BenchCase behind =
-        fixed("watch-behind", routing, new BenchWorkload.WatchBehind(REVISIONS_BEHIND, 1, rate));
-    BenchCase behindRare =
-        fixed(
-            "watch-behind-rare",
-            routing,
-            new BenchWorkload.WatchBehind(REVISIONS_BEHIND, RARE_MATCH_ONE_IN, rate));
     return List.of(
         watch("watch-latency-leader", routing, Routing.LEADER, 1, HIGH_CONCURRENCY, rate),
         watch("watch-latency-follower", routing, Routing.FOLLOWER, 1, HIGH_CONCURRENCY, rate),
@@ -315,39 +296,6 @@ record BenchCase(
         watch("watch-fanout", routing, Routing.SPREAD, FANOUT_STREAMS, FANOUT_WRITERS, 0)
             .withDescription("watch events of %s to 1,000 streams", FANOUT_WRITERS),
         fixed(
-            "watch-idle-1k",
-            routing,
-            new BenchWorkload.WatchIdle(FEW_WATCHERS, IDLE_STREAMS, rate)),
-        fixed(
-            "watch-idle-10k",
-            routing,
-            new BenchWorkload.WatchIdle(IDLE_WATCHERS, IDLE_STREAMS, rate)),
-        fixed(
-            "watch-idle-100k",
-            routing,
-            new BenchWorkload.WatchIdle(MANY_WATCHERS, MANY_STREAMS, rate)),
-        watchMove("watch-move-100k", routing, MANY_WATCHERS, rate)
-            .withWarmup(watchMove("watch-move-10k", routing, IDLE_WATCHERS, rate)),
-        fixed("watch-stall", routing, new BenchWorkload.WatchStall(FANOUT_STREAMS, rate)),
-        behind,
-        fixed(
-                "watch-behind-1m",
-                routing,
-                new BenchWorkload.WatchBehind(REVISIONS_FAR_BEHIND, 1, rate))
-            .withWarmup(behind),
-        behindRare,
-        fixed(
-                "watch-behind-rare-1m",
-                routing,
-                new BenchWorkload.WatchBehind(REVISIONS_FAR_BEHIND, RARE_MATCH_ONE_IN, rate))
-            .withWarmup(behindRare),
-        fixed("lease-churn-256", routing, new BenchWorkload.LeaseChurn(HIGH_CONCURRENCY)),
-        fixed("lease-keepalive", routing, keepAlive(Duration.ZERO)),
-        fixed(
-            "lease-expire",
-            routing,
-            new BenchWorkload.LeaseExpire(LEASES, LEASE_TTL_SECONDS, rate)),
-        fixed(
                 "noisy-neighbor",
                 routing,
                 new BenchWorkload.NoisyNeighbor(NOISY_PUTS, NOISY_VALUE_BYTES, QUIET_RATE))
@@ -355,27 +303,9 @@ record BenchCase(
                 "puts of %s, "
                     + QUIET_RATE
                     + "/s, beside a client with 500 concurrent puts of 64 KiB"),
-        fixed("backup", routing, new BenchWorkload.Backup(rate)),
         duringEvent("compaction", routing, rate, cluster -> cluster::compact),
         duringEvent("leader-move", routing, rate, cluster -> cluster::moveLeader),
         duringEvent("new-member", routing, rate, cluster -> cluster::replaceFollower));
-  }
-
-  private static BenchCase watchMove(String name, Routing routing, int watchers, int rate) {
-    return new BenchCase(
-        name,
-        routing,
-        (cluster, leader) ->
-            new BenchWorkload.WatchMove(
-                Routing.FOLLOWER.selectEndpoints(cluster.endpoints(), leader),
-                watchers,
-                MANY_STREAMS,
-                rate));
-  }
-
-  private static BenchWorkload keepAlive(Duration interval) {
-    return new BenchWorkload.LeaseKeepAlive(
-        LEASES, KEEP_ALIVE_STREAMS, LEASE_TTL_SECONDS, interval);
   }
 
   private static BenchCase fixed(String name, Routing routing, BenchWorkload workload) {

@@ -200,13 +200,6 @@ record BenchCaseResult(
     return runs.isEmpty() ? "-" : MinMedianMax.of(putP99Ratios(runs)).toText();
   }
 
-  /** Counts the runs that timed out, whose throughput covers only part of the work. */
-  private static long incompleteRuns(List<BenchRunResult> runs) {
-    return runs.stream()
-        .filter(run -> run.report().notes().containsKey(BenchReport.REVISIONS_LEFT))
-        .count();
-  }
-
   private String remarks() {
     StringBuilder remarks = new StringBuilder();
     if (!putP99Ratios(etcd).isEmpty() || !putP99Ratios(tidemark).isEmpty()) {
@@ -215,13 +208,6 @@ record BenchCaseResult(
           .append(formatPutP99Ratios(etcd))
           .append(" / ")
           .append(formatPutP99Ratios(tidemark));
-    }
-    if (incompleteRuns(etcd) + incompleteRuns(tidemark) > 0) {
-      remarks
-          .append("  incomplete runs ")
-          .append(incompleteRuns(etcd))
-          .append('/')
-          .append(incompleteRuns(tidemark));
     }
     if (errors(etcd) + errors(tidemark) > 0) {
       remarks.append("  ").append(errorCounts());

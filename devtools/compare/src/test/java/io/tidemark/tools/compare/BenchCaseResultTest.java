@@ -73,16 +73,6 @@ final class BenchCaseResultTest {
   }
 
   @Test
-  void detailsListIncompleteRuns() {
-    BenchRunResult incomplete = runResult(1000, 8, 0.2, Map.of(BenchReport.REVISIONS_LEFT, 5L));
-    String line =
-        new BenchCaseResult(
-                result.benchCase(), "", List.of(incomplete, incomplete), result.tidemark())
-            .toDetails();
-    assertEquals("| incomplete runs 2/0 |", line.substring(line.lastIndexOf("| ")));
-  }
-
-  @Test
   void rendersMarkdownReport() {
     List<RecoveryResult> recoveries =
         Stream.of("w: 3.5 9.0 2 1000", "w: 4.0 9.0 2 2000", "w: 4.0 9.0 2 1200")
@@ -198,9 +188,6 @@ final class BenchCaseResultTest {
             .filter(benchCase -> !benchCase.forWarmup().workload().equals(benchCase.workload()))
             .map(BenchCase::name)
             .toList();
-    assertEquals(
-        List.of(
-            "watch-move-100k", "watch-behind-1m", "watch-behind-rare-1m", "cold-steady", "steady"),
-        names);
+    assertEquals(List.of("cold-steady", "steady"), names);
   }
 }

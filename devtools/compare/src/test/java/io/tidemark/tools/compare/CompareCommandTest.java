@@ -28,8 +28,8 @@ final class CompareCommandTest {
 
   @Test
   void caseNameMayOverrideRouting() {
-    assertEquals(0, commandLine.execute("--list", "--rows=backup,put-1@follower,put-1"));
-    assertEquals("backup via leader\nput-1 via follower\nput-1 via leader\n", out.toString());
+    assertEquals(0, commandLine.execute("--list", "--rows=compaction,put-1@follower,put-1"));
+    assertEquals("compaction via leader\nput-1 via follower\nput-1 via leader\n", out.toString());
   }
 
   @Test

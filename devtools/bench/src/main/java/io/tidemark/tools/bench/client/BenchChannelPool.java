@@ -38,22 +38,12 @@ public final class BenchChannelPool implements AutoCloseable {
     InternalLoggerFactory.setDefaultFactory(JdkLoggerFactory.INSTANCE);
   }
 
-  private final int windowBytes;
   private final EventLoopGroup eventLoops;
   private final List<ManagedChannel> managedChannels = new ArrayList<>();
   private final List<List<Channel>> channels = new ArrayList<>();
 
   public BenchChannelPool(BenchTarget benchTarget) {
-    this(benchTarget, FLOW_CONTROL_WINDOW_BYTES);
-  }
 
-  /**
-   * Opens the channels with a custom HTTP/2 flow-control window.
-   *
-   * @param windowBytes how many bytes a server may send on a stream that the client does not read
-   */
-  public BenchChannelPool(BenchTarget benchTarget, int windowBytes) {
-    this.windowBytes = windowBytes;
     boolean epoll = Epoll.isAvailable();
     IoHandlerFactory handlers = epoll ? EpollIoHandler.newFactory() : NioIoHandler.newFactory();
     Class<? extends SocketChannel> type = epoll ? EpollSocketChannel.class : NioSocketChannel.class;
@@ -93,7 +83,7 @@ public final class BenchChannelPool implements AutoCloseable {
             .eventLoopGroup(eventLoops)
             .directExecutor()
             .disableRetry()
-            .flowControlWindow(windowBytes)
+            .flowControlWindow(FLOW_CONTROL_WINDOW_BYTES)
             .maxInboundMessageSize(MAX_INBOUND_MESSAGE_BYTES);
     benchEndpoint.credentials().configureTransport(builder);
     return builder.build();

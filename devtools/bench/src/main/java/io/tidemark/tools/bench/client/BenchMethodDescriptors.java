@@ -6,8 +6,6 @@ import io.grpc.KnownLength;
 import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.MethodType;
 import io.tidemark.api.etcdserverpb.KVGrpc;
-import io.tidemark.api.etcdserverpb.LeaseGrpc;
-import io.tidemark.api.etcdserverpb.MaintenanceGrpc;
 import io.tidemark.api.etcdserverpb.WatchGrpc;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -42,20 +40,6 @@ public final class BenchMethodDescriptors {
 
   public static final MethodDescriptor<MessageLite, byte[]> WATCH =
       method(WatchGrpc.getWatchMethod(), new ResponseMarshaller(true));
-
-  /** Discards the response. */
-  public static final MethodDescriptor<MessageLite, byte[]> LEASE_GRANT =
-      method(LeaseGrpc.getLeaseGrantMethod(), new ResponseMarshaller(false));
-
-  /** Discards the response. */
-  public static final MethodDescriptor<MessageLite, byte[]> LEASE_REVOKE =
-      method(LeaseGrpc.getLeaseRevokeMethod(), new ResponseMarshaller(false));
-
-  public static final MethodDescriptor<MessageLite, byte[]> KEEP_ALIVE =
-      method(LeaseGrpc.getLeaseKeepAliveMethod(), new ResponseMarshaller(true));
-
-  public static final MethodDescriptor<MessageLite, byte[]> SNAPSHOT =
-      method(MaintenanceGrpc.getSnapshotMethod(), new ResponseMarshaller(true));
 
   private BenchMethodDescriptors() {}
 

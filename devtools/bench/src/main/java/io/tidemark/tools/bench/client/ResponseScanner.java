@@ -2,7 +2,6 @@ package io.tidemark.tools.bench.client;
 
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.WireFormat;
-import io.tidemark.api.etcdserverpb.LeaseKeepAliveResponse;
 import io.tidemark.api.etcdserverpb.RangeResponse;
 import io.tidemark.api.etcdserverpb.TxnResponse;
 import io.tidemark.api.etcdserverpb.WatchResponse;
@@ -59,18 +58,6 @@ public final class ResponseScanner {
       in.skipField(tag);
     }
     return false;
-  }
-
-  /** Returns the TTL in a keep-alive response, in seconds; 0 if the lease does not exist. */
-  public static long keepAliveTtl(byte[] keepAliveResponse) throws IOException {
-    CodedInputStream in = CodedInputStream.newInstance(keepAliveResponse);
-    for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
-      if (WireFormat.getTagFieldNumber(tag) == LeaseKeepAliveResponse.TTL_FIELD_NUMBER) {
-        return in.readInt64();
-      }
-      in.skipField(tag);
-    }
-    return 0;
   }
 
   public static WatchFlags scanWatchResponse(byte[] watchResponse, EventListener listener)

@@ -36,12 +36,6 @@ public record BenchReport(
    */
   public static final String P99_RATIO = "put_p99_ratio";
 
-  /**
-   * The key in {@code notes} for the number of revisions that a watcher had not reached when it
-   * timed out. Absent if it caught up.
-   */
-  public static final String REVISIONS_LEFT = "revisions_left";
-
   /** The key in {@code notes} for the duration of a cluster event, in seconds. */
   public static final String EVENT_SECONDS = "event_seconds";
 
@@ -61,15 +55,6 @@ public record BenchReport(
         new TreeMap<>(recorder.notes()),
         measurement.cpuSeconds(),
         recorder.series());
-  }
-
-  /**
-   * Returns a copy with another operation count, for workloads that count one kind of operation and
-   * measure the latency of another.
-   */
-  public BenchReport withOperations(long newOperations) {
-    return new BenchReport(
-        workload, seconds, newOperations, latencySummary, errors, notes, clientCpuSeconds, series);
   }
 
   public BenchReport withLatency(LatencySummary newLatency) {

@@ -15,10 +15,6 @@ record BenchConfig(
     BenchKeySpace keys,
     BenchPhases benchPhases,
     MeasurementListener listener) {
-  BenchConfig withKeys(BenchKeySpace newKeys) {
-    return new BenchConfig(benchTarget, newKeys, benchPhases, listener);
-  }
-
   BenchConfig withListener(MeasurementListener newListener) {
     return new BenchConfig(benchTarget, keys, benchPhases, newListener);
   }

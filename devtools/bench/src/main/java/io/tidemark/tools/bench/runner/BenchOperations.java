@@ -2,8 +2,6 @@ package io.tidemark.tools.bench.runner;
 
 import com.google.protobuf.ByteString;
 import io.tidemark.api.etcdserverpb.Compare;
-import io.tidemark.api.etcdserverpb.LeaseGrantRequest;
-import io.tidemark.api.etcdserverpb.LeaseRevokeRequest;
 import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.api.etcdserverpb.RequestOp;
@@ -17,7 +15,6 @@ import io.tidemark.tools.bench.workload.BenchWorkload;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.SplittableRandom;
-import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
 /** The {@link BenchOperation} implementations that {@code ClientLoops} runs. */
@@ -176,51 +173,5 @@ final class BenchOperations {
                 .setResult(Compare.CompareResult.EQUAL)
                 .setModRevision(modRevision))
         .addSuccess(RequestOp.newBuilder().setRequestPut(put));
-  }
-
-  /** Grants a lease, attaches a random key to it and revokes the lease. */
-  static final class LeaseChurn implements BenchOperation {
-    private static final long TTL_SECONDS = 600;
-
-    private final BenchKeySpace keys;
-    private final SplittableRandom random;
-    private long lease;
-    private int responseCount;
-
-    LeaseChurn(BenchKeySpace keys, SplittableRandom random) {
-      this.keys = keys;
-      this.random = random;
-    }
-
-    @Override
-    public UnaryCall firstCall() {
-      responseCount = 0;
-      // The lease ID is not derived from the benchmark's random seed, because an aborted run may
-      // have left leases with the
-      // same IDs behind.
-      lease = ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE);
-      return new UnaryCall(
-          BenchMethodDescriptors.LEASE_GRANT,
-          LeaseGrantRequest.newBuilder().setID(lease).setTTL(TTL_SECONDS).build());
-    }
-
-    @Override
-    public @Nullable UnaryCall nextCall(byte[] response) {
-      return switch (responseCount++) {
-        case 0 ->
-            new UnaryCall(
-                BenchMethodDescriptors.PUT,
-                PutRequest.newBuilder()
-                    .setKey(keys.randomKey(random))
-                    .setValue(keys.randomValue(random))
-                    .setLease(lease)
-                    .build());
-        case 1 ->
-            new UnaryCall(
-                BenchMethodDescriptors.LEASE_REVOKE,
-                LeaseRevokeRequest.newBuilder().setID(lease).build());
-        default -> null;
-      };
-    }
   }
 }

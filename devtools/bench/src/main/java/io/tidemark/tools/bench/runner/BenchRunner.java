@@ -149,32 +149,6 @@ public final class BenchRunner {
               }
 
               @Override
-              public WorkloadTask visitLeaseKeepAlive(BenchWorkload.LeaseKeepAlive keepAlive) {
-                return () -> leaseRunner().runKeepAlive(keepAlive);
-              }
-
-              @Override
-              public WorkloadTask visitLeaseChurn(BenchWorkload.LeaseChurn churn) {
-                return () ->
-                    runClientLoops(
-                        workload,
-                        BenchWorkload.Concurrency.closedLoop(churn.clients()),
-                        recorder,
-                        i ->
-                            new BenchOperations.LeaseChurn(config.keys(), config.keys().random(i)));
-              }
-
-              @Override
-              public WorkloadTask visitLeaseExpire(BenchWorkload.LeaseExpire expire) {
-                return () -> leaseRunner().runExpire(expire);
-              }
-
-              @Override
-              public WorkloadTask visitBackup(BenchWorkload.Backup backup) {
-                return () -> new BackupWorkloadRunner(config).run(backup);
-              }
-
-              @Override
               public WorkloadTask visitNoisyNeighbor(BenchWorkload.NoisyNeighbor noisy) {
                 return () -> runNoisyNeighbor(noisy, recorder);
               }
@@ -183,36 +157,8 @@ public final class BenchRunner {
               public WorkloadTask visitDuringEvent(BenchWorkload.DuringEvent duringEvent) {
                 return () -> new ClusterEventWorkloadRunner(config).run(duringEvent);
               }
-
-              @Override
-              public WorkloadTask visitWatchIdle(BenchWorkload.WatchIdle idle) {
-                return () -> watchRunner().runIdle(idle);
-              }
-
-              @Override
-              public WorkloadTask visitWatchMove(BenchWorkload.WatchMove move) {
-                return () -> watchRunner().runMove(move);
-              }
-
-              @Override
-              public WorkloadTask visitWatchStall(BenchWorkload.WatchStall stall) {
-                return () -> watchRunner().runStall(stall);
-              }
-
-              @Override
-              public WorkloadTask visitWatchBehind(BenchWorkload.WatchBehind behind) {
-                return () -> watchRunner().runBehind(behind);
-              }
             })
         .run();
-  }
-
-  private LeaseWorkloadRunner leaseRunner() {
-    return new LeaseWorkloadRunner(config);
-  }
-
-  private WatchWorkloadRunner watchRunner() {
-    return new WatchWorkloadRunner(config);
   }
 
   private interface WorkloadTask {
@@ -289,7 +235,7 @@ public final class BenchRunner {
         new BenchChannelPool(new BenchTarget(config.benchTarget().endpoints(), 1, 1))) {
       // The measurement does not reset this recorder, so a watch lost in the warm-up is an error.
       LatencyRecorder events = new LatencyRecorder();
-      new FanOutWatches(events, 1).open(pool, CountingWatch.prefixRequest(keys).setPrevKv(true), 1);
+      new FanOutWatches(events, 1).open(pool, FanOutWatches.prefixRequest(keys).setPrevKv(true), 1);
       LatencyRecorder gets = new LatencyRecorder();
       ClientLoops putLoops = new ClientLoops(pool, puts, writers, workload.rate());
       ClientLoops getLoops = new ClientLoops(pool, gets, readers, workload.rate());
@@ -343,7 +289,7 @@ public final class BenchRunner {
         BenchChannelPool writers = new BenchChannelPool(config.benchTarget())) {
       LatencyRecorder puts = new LatencyRecorder();
       FanOutWatches streams = new FanOutWatches(events, watch.streams());
-      streams.open(readers, CountingWatch.prefixRequest(config.keys()), watch.streams());
+      streams.open(readers, FanOutWatches.prefixRequest(config.keys()), watch.streams());
       RateLimitedPuts putGenerator =
           new RateLimitedPuts(writers, config.keys(), watch.writers(), watch.rate(), puts);
       Measurement measurement =

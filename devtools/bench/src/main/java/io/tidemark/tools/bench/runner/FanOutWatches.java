@@ -13,6 +13,7 @@ import io.tidemark.tools.bench.client.BenchMethodDescriptors;
 import io.tidemark.tools.bench.client.ClientLoops;
 import io.tidemark.tools.bench.client.ResponseScanner;
 import io.tidemark.tools.bench.report.LatencyRecorder;
+import io.tidemark.tools.bench.workload.BenchKeySpace;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.concurrent.CountDownLatch;
@@ -38,6 +39,11 @@ final class FanOutWatches {
   FanOutWatches(LatencyRecorder recorder, int streams) {
     this.recorder = recorder;
     this.created = new CountDownLatch(streams);
+  }
+
+  /** Returns a request that watches all keys of a key space. */
+  static WatchCreateRequest.Builder prefixRequest(BenchKeySpace keys) {
+    return WatchCreateRequest.newBuilder().setKey(keys.prefixKey()).setRangeEnd(keys.prefixEnd());
   }
 
   /** Opens the streams and waits for the created response of each. */

@@ -59,7 +59,7 @@ final class KubernetesWorkloadRunner {
       int streams = config.benchTarget().endpoints().size();
       LatencyRecorder events = new LatencyRecorder();
       FanOutWatches watches = new FanOutWatches(events, streams);
-      watches.open(pool, CountingWatch.prefixRequest(keys).setPrevKv(true), streams);
+      watches.open(pool, FanOutWatches.prefixRequest(keys).setPrevKv(true), streams);
       List<BenchOperation> clients =
           IntStream.range(0, workload.clients())
               .<BenchOperation>mapToObj(i -> new GuardedUpdate(keys.random(i)))

@@ -29,25 +29,9 @@ public sealed interface BenchWorkload {
 
     R visitWatch(Watch watch);
 
-    R visitLeaseKeepAlive(LeaseKeepAlive keepAlive);
-
-    R visitLeaseChurn(LeaseChurn churn);
-
-    R visitLeaseExpire(LeaseExpire expire);
-
-    R visitBackup(Backup backup);
-
     R visitNoisyNeighbor(NoisyNeighbor noisy);
 
     R visitDuringEvent(DuringEvent duringEvent);
-
-    R visitWatchIdle(WatchIdle idle);
-
-    R visitWatchMove(WatchMove move);
-
-    R visitWatchStall(WatchStall stall);
-
-    R visitWatchBehind(WatchBehind behind);
   }
 
   private static void requirePositive(int count, String name) {
@@ -255,97 +239,6 @@ public sealed interface BenchWorkload {
   }
 
   /**
-   * Keep-alives for leases with one key each. One operation is one keep-alive; a response for an
-   * expired lease counts as an error.
-   *
-   * @param interval the time between two keep-alives of a lease; zero for no rate limit
-   */
-  record LeaseKeepAlive(int leases, int streams, long ttlSeconds, Duration interval)
-      implements BenchWorkload {
-    public LeaseKeepAlive {
-      requirePositive(streams, "streams");
-      if (leases < streams) {
-        throw new IllegalArgumentException(
-            "the number of leases must be at least the number of streams");
-      }
-    }
-
-    @Override
-    public String name() {
-      return "lease-keepalive";
-    }
-
-    @Override
-    public <R> R accept(Visitor<R> visitor) {
-      return visitor.visitLeaseKeepAlive(this);
-    }
-  }
-
-  /**
-   * Clients that each grant a lease, attach a key and revoke the lease in a closed loop. The three
-   * RPCs count as one operation.
-   */
-  record LeaseChurn(int clients) implements BenchWorkload {
-    public LeaseChurn {
-      requirePositive(clients, "the number of clients");
-    }
-
-    @Override
-    public String name() {
-      return "lease-churn";
-    }
-
-    @Override
-    public <R> R accept(Visitor<R> visitor) {
-      return visitor.visitLeaseChurn(this);
-    }
-  }
-
-  /**
-   * Leases with one key each that expire together. One operation is one expired lease; the latency
-   * is that of background puts.
-   *
-   * @param rate background puts per second
-   */
-  record LeaseExpire(int leases, long ttlSeconds, int rate) implements BenchWorkload {
-    public LeaseExpire {
-      requirePositive(leases, "leases");
-      requirePositive(rate, "rate");
-    }
-
-    @Override
-    public String name() {
-      return "lease-expire";
-    }
-
-    @Override
-    public <R> R accept(Visitor<R> visitor) {
-      return visitor.visitLeaseExpire(this);
-    }
-  }
-
-  /**
-   * Back-to-back snapshot downloads. The operations and latency are those of background puts.
-   *
-   * @param rate background puts per second
-   */
-  record Backup(int rate) implements BenchWorkload {
-    public Backup {
-      requirePositive(rate, "rate");
-    }
-
-    @Override
-    public String name() {
-      return "backup";
-    }
-
-    @Override
-    public <R> R accept(Visitor<R> visitor) {
-      return visitor.visitBackup(this);
-    }
-  }
-
-  /**
    * One client that saturates the cluster with large puts, over one connection to each endpoint.
    * The operations, latency and errors are those of another client's background puts.
    *
@@ -387,107 +280,6 @@ public sealed interface BenchWorkload {
     @Override
     public <R> R accept(Visitor<R> visitor) {
       return visitor.visitDuringEvent(this);
-    }
-  }
-
-  /**
-   * Watchers on keys that are never written. The operations and latency are those of background
-   * puts.
-   *
-   * @param rate background puts per second
-   */
-  record WatchIdle(int watchers, int streams, int rate) implements BenchWorkload {
-    public WatchIdle {
-      requirePositive(watchers, "watchers");
-      requirePositive(streams, "streams");
-      requirePositive(rate, "rate");
-    }
-
-    @Override
-    public String name() {
-      return "watch-idle";
-    }
-
-    @Override
-    public <R> R accept(Visitor<R> visitor) {
-      return visitor.visitWatchIdle(this);
-    }
-  }
-
-  /**
-   * Idle watchers that all lose their connections at the same time and are re-created on other
-   * members. One operation is one re-created watcher; the latency is that of background puts.
-   *
-   * @param destinations the endpoints on which the watchers are re-created
-   * @param rate background puts per second
-   */
-  record WatchMove(List<BenchEndpoint> destinations, int watchers, int streams, int rate)
-      implements BenchWorkload {
-    public WatchMove {
-      requirePositive(destinations.size(), "the number of watch endpoints");
-      requirePositive(watchers, "watchers");
-      requirePositive(streams, "streams");
-      requirePositive(rate, "rate");
-      destinations = List.copyOf(destinations);
-    }
-
-    @Override
-    public String name() {
-      return "watch-move";
-    }
-
-    @Override
-    public <R> R accept(Visitor<R> visitor) {
-      return visitor.visitWatchMove(this);
-    }
-  }
-
-  /**
-   * Streams that watch all puts, stop reading for a while and then catch up. One operation is one
-   * event received after the stall; the latency is that of background puts.
-   *
-   * @param rate background puts per second
-   */
-  record WatchStall(int streams, int rate) implements BenchWorkload {
-    public WatchStall {
-      requirePositive(streams, "streams");
-      requirePositive(rate, "rate");
-    }
-
-    @Override
-    public String name() {
-      return "watch-stall";
-    }
-
-    @Override
-    public <R> R accept(Visitor<R> visitor) {
-      return visitor.visitWatchStall(this);
-    }
-  }
-
-  /**
-   * Watchers that start at an old revision and catch up, one after another. One operation is one
-   * replayed revision; the latency is that of background puts.
-   *
-   * @param revisions how many revisions a watcher starts behind; each revision is one put
-   * @param matchingOneIn one in this many revisions matches the watch; 1 for all
-   * @param rate background puts per second
-   */
-  record WatchBehind(int revisions, int matchingOneIn, int rate) implements BenchWorkload {
-    public WatchBehind {
-      requirePositive(revisions, "revisions");
-      requirePositive(matchingOneIn, "matching-one-in");
-      requirePositive(rate, "rate");
-    }
-
-    @Override
-    public String name() {
-      return "watch-behind";
-    }
-
-    @Override
-    public <R> R accept(Visitor<R> visitor) {
-      return visitor.visitWatchBehind(this);
     }
   }
 }

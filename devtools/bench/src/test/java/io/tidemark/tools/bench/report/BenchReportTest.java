@@ -1,7 +1,6 @@
 package io.tidemark.tools.bench.report;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.tools.report.ReportJson;
 import java.util.List;
@@ -46,15 +45,6 @@ final class BenchReportTest {
         conflicts: 3
         """,
         report.toText());
-  }
-
-  @Test
-  void htmlPlotsEachIntervalAndEscapesText() {
-    String html = BenchHtmlReport.render(report.withErrors(Map.of("<b> & more", 1L)));
-    assertTrue(html.contains("400.4 operations per second: 1001 in 2.50 s, 4 errors."), html);
-    assertTrue(html.contains("<polyline points='437,60 987,127' "), html);
-    assertTrue(html.contains("<polyline points='437,224 987,220' "), html);
-    assertTrue(html.contains("<tr><td>&lt;b&gt; &amp; more<td>1</tr>"), html);
   }
 
   @Test

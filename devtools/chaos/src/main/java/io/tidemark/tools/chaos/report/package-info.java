@@ -1,5 +1,5 @@
 /**
- * Renders a recording and its violations as a self-contained HTML page or as JSON.
+ * Renders a recording and its violations as JSON.
  *
  * <p>The renderers are pure functions. Used by {@code scripts/chaos}.
  */

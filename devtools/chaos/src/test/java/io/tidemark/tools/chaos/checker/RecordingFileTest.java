@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.checker.Violation;
 import io.tidemark.tools.chaos.ChaosResult;
-import io.tidemark.tools.chaos.report.HtmlReport;
 import io.tidemark.tools.chaos.report.JsonReport;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -60,13 +59,10 @@ class RecordingFileTest {
     RecordingFixtures.InvalidRecording invalid = RecordingFixtures.INVALID.get(0);
     List<Violation> violations = RecordingChecker.check(invalid.runRecording());
     ChaosResult result = ChaosResult.of(invalid.runRecording(), violations);
-    String html = HtmlReport.of(invalid.runRecording(), violations, result.summary());
-    assertTrue(html.contains("<h3 style='color: #c53030'>" + invalid.kind() + "</h3>"), html);
-    assertTrue(html.contains("fill='red'><title>" + invalid.kind() + " at revision "), html);
-    assertTrue(html.contains("m0 delivered PUT"), html);
-    assertEquals(-1, html.indexOf("http-equiv"));
+
     String json = JsonReport.of(invalid.runRecording(), violations, result.passed(), result);
     assertTrue(json.contains("\"passed\": false"), json);
+    assertTrue(json.contains("m0 delivered PUT"), json);
     assertTrue(json.contains("\"kind\": \"" + invalid.kind() + "\""), json);
   }
 

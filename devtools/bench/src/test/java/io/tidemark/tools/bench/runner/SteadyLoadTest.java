@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import io.grpc.Server;
-import io.grpc.Status;
 import io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.StreamObserver;
 import io.tidemark.api.etcdserverpb.KVGrpc;
@@ -21,8 +20,6 @@ import io.tidemark.api.etcdserverpb.WatchRequest;
 import io.tidemark.api.etcdserverpb.WatchResponse;
 import io.tidemark.api.mvccpb.Event;
 import io.tidemark.api.mvccpb.KeyValue;
-import io.tidemark.tools.bench.client.BenchChannelPool;
-import io.tidemark.tools.bench.client.BenchEndpoint;
 import io.tidemark.tools.bench.client.BenchTarget;
 import io.tidemark.tools.bench.report.BenchPhases;
 import io.tidemark.tools.bench.report.BenchReport;
@@ -35,14 +32,11 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-final class WatchWorkloadRunnerTest {
+final class SteadyLoadTest {
   private static final BenchKeySpace KEYS = new BenchKeySpace("p/", 10, 16, 1);
   private static final BenchPhases PHASES = BenchPhases.of(Duration.ZERO, Duration.ofMillis(400));
 
@@ -65,117 +59,13 @@ final class WatchWorkloadRunnerTest {
   }
 
   @Test
-  void idleWatchersUseDistinctKeys() throws InterruptedException {
-    BenchReport report = run(new BenchWorkload.WatchIdle(25, 4, 100));
-    assertEquals(Map.of(), report.errors());
-    assertTrue(report.operations() > 0, report::toText);
-    assertEquals(25, report.notes().get(WatchWorkloadRunner.WATCHERS));
-    assertTrue(report.notes().containsKey(BenchReport.P99_RATIO), report::toText);
-    assertEquals(idleKeys(), watchedKeys(store.created()));
-  }
-
-  @Test
   void steadyLoadHoldsOnePrefixWatchWithPreviousValues() throws InterruptedException {
     BenchReport report = run(new BenchWorkload.Steady(100));
     assertEquals(Map.of(), report.errors());
     assertTrue(report.operations() > 0, report::toText);
     assertEquals(0L, report.notes().get(BenchRunner.UNFINISHED));
     assertEquals(
-        List.of(CountingWatch.prefixRequest(KEYS).setPrevKv(true).build()), store.created());
-  }
-
-  @Test
-  void moveReopensSameWatches() throws InterruptedException {
-    BenchEndpoint destination = new BenchEndpoint("127.0.0.1", server.getPort());
-    BenchReport report = run(new BenchWorkload.WatchMove(List.of(destination), 25, 4, 100));
-    assertEquals(Map.of(), report.errors());
-    assertEquals(25, report.operations());
-    List<WatchCreateRequest> created = store.created();
-    assertEquals(50, created.size());
-    assertEquals(idleKeys(), watchedKeys(created.subList(0, 25)));
-    assertEquals(idleKeys(), watchedKeys(created.subList(25, 50)));
-  }
-
-  private static Set<String> idleKeys() {
-    return IntStream.range(0, 25).mapToObj("p/idle/%09d"::formatted).collect(Collectors.toSet());
-  }
-
-  /** Returns the keys of the watches that start at the current revision. */
-  private static Set<String> watchedKeys(List<WatchCreateRequest> watches) {
-    return watches.stream()
-        .filter(watch -> watch.getStartRevision() == 0)
-        .map(watch -> watch.getKey().toStringUtf8())
-        .collect(Collectors.toSet());
-  }
-
-  @Test
-  void stalledStreamsReceiveMissedEvents() throws InterruptedException {
-    BenchReport report = run(new BenchWorkload.WatchStall(3, 200));
-    assertEquals(Map.of(), report.errors());
-    // Each stream receives at least the end marker; the number of earlier events depends on timing.
-    assertTrue(report.operations() >= 3, report::toText);
-    assertTrue(report.notes().containsKey(WatchWorkloadRunner.WHILE_STALLED), report::toText);
-  }
-
-  @Test
-  void laggingWatcherReceivesEveryHistoricalEvent() throws InterruptedException {
-    BenchReport report = run(new BenchWorkload.WatchBehind(300, 1, 100));
-    assertEquals(Map.of(), report.errors());
-    long watchers = store.created().size();
-    assertEquals(300 * watchers, report.operations());
-    assertEquals(300 * watchers, report.notes().get(WatchWorkloadRunner.EVENTS));
-    store.created().forEach(watch -> assertEquals(1, watch.getStartRevision()));
-  }
-
-  @Test
-  void nonMatchingRevisionsCountAsOperationsButNotEvents() throws InterruptedException {
-    BenchReport report = run(new BenchWorkload.WatchBehind(300, 100, 100));
-    assertEquals(Map.of(), report.errors());
-    long watchers = store.created().size();
-    assertEquals(300 * watchers, report.operations());
-    // Only revisions 100, 200 and 300 (the end marker) match.
-    assertEquals(3 * watchers, report.notes().get(WatchWorkloadRunner.EVENTS));
-  }
-
-  @Test
-  void timedOutCatchUpReportsPartialProgress() throws InterruptedException {
-    store.limitReplayedEvents(7);
-    BenchConfig config =
-        new BenchConfig(LoopbackServer.target(server), KEYS, PHASES, MeasurementListener.noop());
-    BenchReport report =
-        new WatchWorkloadRunner(config, Duration.ofSeconds(3))
-            .runBehind(new BenchWorkload.WatchBehind(300, 10, 100));
-    assertEquals(Map.of(), report.errors());
-    assertEquals(1, store.created().size());
-    assertEquals(70, report.operations());
-    assertEquals(230L, report.notes().get(BenchReport.REVISIONS_LEFT));
-  }
-
-  @Test
-  void reusesHistoryUntilStale() throws InterruptedException {
-    assertEquals(1, firstRevision(100));
-    assertEquals(101, store.revision());
-    store.addRevisions(5);
-    assertEquals(1, firstRevision(100));
-    assertEquals(106, store.revision());
-    store.addRevisions(1);
-    assertEquals(108, firstRevision(100));
-  }
-
-  @Test
-  void rewritesHistoryIfCompactedOrOfDifferentLength() throws InterruptedException {
-    assertEquals(1, firstRevision(100));
-    assertEquals(102, firstRevision(200));
-    store.compact(103);
-    assertEquals(303, firstRevision(200));
-  }
-
-  private long firstRevision(int revisions) throws InterruptedException {
-    try (BenchChannelPool benchChannelPool = new BenchChannelPool(LoopbackServer.target(server))) {
-      return new CatchUpHistory(
-              benchChannelPool, KEYS, new BenchWorkload.WatchBehind(revisions, 10, 1))
-          .prepare();
-    }
+        List.of(FanOutWatches.prefixRequest(KEYS).setPrevKv(true).build()), store.created());
   }
 
   /**
@@ -193,33 +83,8 @@ final class WatchWorkloadRunnerTest {
     private final Map<StreamObserver<WatchResponse>, WatchCreateRequest> syncedWatches =
         new HashMap<>();
 
-    @GuardedBy("this")
-    private long compacted;
-
-    @GuardedBy("this")
-    private long maxReplayedEvents = Long.MAX_VALUE;
-
-    synchronized void limitReplayedEvents(int events) {
-      maxReplayedEvents = events;
-    }
-
-    synchronized void compact(long revision) {
-      compacted = revision;
-    }
-
-    synchronized void addRevisions(int revisions) {
-      IntStream.range(0, revisions).forEach(i -> add(PutRequest.getDefaultInstance()));
-    }
-
-    /**
-     * Responds with the latest value of the key, ignoring the requested revision unless it is
-     * compacted.
-     */
+    /** Responds with the latest value of the key. */
     private synchronized void read(RangeRequest request, StreamObserver<RangeResponse> observer) {
-      if (request.getRevision() > 0 && request.getRevision() < compacted) {
-        observer.onError(Status.OUT_OF_RANGE.asRuntimeException());
-        return;
-      }
       RangeResponse.Builder response =
           RangeResponse.newBuilder().setHeader(ResponseHeader.newBuilder().setRevision(revision()));
       puts.stream()
@@ -282,7 +147,6 @@ final class WatchWorkloadRunnerTest {
       }
       return puts.subList((int) watch.getStartRevision() - 1, puts.size()).stream()
           .filter(put -> isWithin(put.getKey(), watch))
-          .limit(maxReplayedEvents)
           .toList();
     }
 
