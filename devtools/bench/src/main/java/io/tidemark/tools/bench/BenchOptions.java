@@ -62,18 +62,13 @@ final class BenchOptions {
       description = "Number of client event loop threads (default: ${DEFAULT-VALUE}).")
   int eventLoops;
 
-  @Option(
-      names = "--zipf",
-      description = "Choose keys from a Zipf distribution instead of uniformly.")
-  boolean zipf;
-
   @Option(names = "--json", description = "Print the report as one JSON object.")
   boolean json;
 
   BenchRunner newRunner(List<BenchEndpoint> endpoints) {
     return new BenchRunner(
         new BenchTarget(endpoints, connections, eventLoops),
-        new BenchKeySpace(prefix, keySpace, valueBytes, seed, zipf),
+        new BenchKeySpace(prefix, keySpace, valueBytes, seed),
         BenchPhases.of(warmup, duration),
         MeasurementListener.noop());
   }

@@ -88,7 +88,6 @@ final class BenchCommandTest {
     assertEquals(Duration.ofMinutes(2), options.duration);
     assertEquals(Duration.ofMillis(500), options.warmup);
     assertTrue(options.json);
-    assertTrue(parse("put", "--zipf").options().zipf);
     for (String bad : List.of("", "10", "s", "-1s", "1d", "1,5s", "12345678901s")) {
       assertThrows(
           TypeConversionException.class,

@@ -1,7 +1,6 @@
 package io.tidemark.tools.compare;
 
 import io.tidemark.tools.bench.client.BenchAdminClient;
-import io.tidemark.tools.bench.client.BenchCredentials;
 import io.tidemark.tools.bench.client.BenchEndpoint;
 import io.tidemark.tools.bench.client.BenchException;
 import io.tidemark.tools.bench.client.BenchMemberStatus;
@@ -37,8 +36,6 @@ final class BenchCluster implements AutoCloseable {
   private static final double IDLE_CORES = 0.2;
   private static final int MAX_IDLE_POLLS = 5;
 
-  private static final BenchCredentials ROOT = new BenchCredentials(true, "root", "compare");
-
   private final SystemUnderTest system;
   private final List<BenchEndpoint> endpoints = new ArrayList<>();
   private final List<MemberProcess> members = new ArrayList<>();
@@ -49,19 +46,17 @@ final class BenchCluster implements AutoCloseable {
   private double readyCpuSeconds;
 
   /** Creates the cluster without starting its members. */
-  BenchCluster(SystemUnderTest system, List<MemberSpec> specs, boolean secured) {
+  BenchCluster(SystemUnderTest system, List<MemberSpec> specs) {
     this.system = system;
     for (MemberSpec spec : specs) {
       members.add(MemberProcess.forBenchmark(system.program(), spec));
-      endpoints.add(
-          new BenchEndpoint(
-              HOST, spec.clientPort(), secured ? ROOT.withoutUser() : BenchCredentials.PLAINTEXT));
+      endpoints.add(new BenchEndpoint(HOST, spec.clientPort()));
     }
   }
 
   /**
    * Starts the members on free ports, in a new subdirectory of {@code parent}, and waits until they
-   * are ready. Enables authentication if the configuration is secured.
+   * are ready.
    */
   static BenchCluster start(SystemUnderTest system, Path parent, BenchClusterConfig config)
       throws IOException, InterruptedException {
@@ -74,8 +69,7 @@ final class BenchCluster implements AutoCloseable {
       throws IOException, InterruptedException {
     Path directory = Files.createTempDirectory(parent.toAbsolutePath(), system.name() + "-");
     int firstPort = PortAllocator.allocateBlock(2 * config.members());
-    BenchCluster cluster =
-        new BenchCluster(system, config.memberSpecs(directory, firstPort), config.secured());
+    BenchCluster cluster = new BenchCluster(system, config.memberSpecs(directory, firstPort));
     for (int i = 0; i < cgroups.size(); i++) {
       cluster.members.get(i).setCgroup(cgroups.get(i));
     }
@@ -83,10 +77,7 @@ final class BenchCluster implements AutoCloseable {
       cluster.members.forEach(MemberProcess::start);
       cluster.awaitReady();
       cluster.readyCpuSeconds = cluster.usage().cpuSeconds() / config.members();
-      if (config.secured()) {
-        ROOT.enableAuth(cluster.endpoints.get(0));
-        cluster.endpoints.replaceAll(each -> each.withCredentials(ROOT));
-      }
+
     } catch (UncheckedIOException e) {
       cluster.close();
       throw e.getCause();

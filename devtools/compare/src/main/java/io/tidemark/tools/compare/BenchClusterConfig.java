@@ -12,10 +12,8 @@ import java.util.stream.IntStream;
  *
  * @param members the number of members per cluster, at least 1
  * @param flags extra command-line flags for every member
- * @param secured whether clients connect over TLS with self-signed certificates ({@code
- *     --auto-tls})
  */
-record BenchClusterConfig(int members, List<String> flags, boolean secured) {
+record BenchClusterConfig(int members, List<String> flags) {
   BenchClusterConfig {
     flags = List.copyOf(flags);
   }
@@ -42,13 +40,6 @@ record BenchClusterConfig(int members, List<String> flags, boolean secured) {
                     initialCluster,
                     flags,
                     Map.of()))
-        .map(spec -> secured ? withClientTls(spec) : spec)
         .toList();
-  }
-
-  private static MemberSpec withClientTls(MemberSpec spec) {
-    String url = "https://" + spec.endpoint();
-    return spec.withFlags(
-        "--auto-tls", "--listen-client-urls=" + url, "--advertise-client-urls=" + url);
   }
 }

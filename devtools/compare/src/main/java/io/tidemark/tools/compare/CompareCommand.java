@@ -153,11 +153,6 @@ final class CompareCommand implements Callable<Integer> {
   private boolean tidemarkOnly;
 
   @Option(
-      names = "--secured",
-      description = "Connect over TLS with self-signed certificates and authenticate as root.")
-  private boolean secured;
-
-  @Option(
       names = "--value-bytes",
       defaultValue = "256",
       description = "Value size in bytes (default: ${DEFAULT-VALUE}).")
@@ -280,21 +275,10 @@ final class CompareCommand implements Callable<Integer> {
       }
       cases.addAll(matching);
     }
-    if (secured
-        && cases.stream()
-            .anyMatch(benchCase -> benchCase.generator() == LoadGeneratorKind.BENCHMARK)) {
-      throw new ParameterException(
-          spec.commandLine(),
-          "etcd's benchmark does not accept the self-signed certificates of --secured; choose other rows with --rows");
-    }
     if (pairs < 1 || freshPairs < 1 || jitWarmup.isZero() || Duration.ZERO.equals(freshDuration)) {
       throw new ParameterException(
           spec.commandLine(),
           "--pairs, --fresh-pairs, --jit-warmup and --fresh-duration must be above 0");
-    }
-    if (secured && recoveryPairs() > 0) {
-      throw new ParameterException(
-          spec.commandLine(), "--recovery-pairs and --secured are mutually exclusive");
     }
     if (etcdOnly && tidemarkOnly) {
       throw new ParameterException(
@@ -351,7 +335,7 @@ final class CompareCommand implements Callable<Integer> {
   private BenchClusterConfig clusterConfig(long quotaBytes) {
     List<String> flags = new ArrayList<>(List.of("--quota-backend-bytes=" + quotaBytes));
     flags.addAll(memberFlags);
-    return new BenchClusterConfig(members, flags, secured);
+    return new BenchClusterConfig(members, flags);
   }
 
   private void measure(List<BenchCase> cases, Path directory, PrintWriter stdout)
@@ -426,13 +410,12 @@ final class CompareCommand implements Callable<Integer> {
     return String.format(
         Locale.ROOT,
         "%s (JDK %d), %s: %d members each, with the same flags and scheduling priority. Members and"
-            + " client share %d cores and one disk%s.%n",
+            + " client share %d cores and one disk.%n",
         systems().stream().map(SystemUnderTest::version).collect(Collectors.joining(" and ")),
         Runtime.version().feature(),
         LocalDate.now(ZoneOffset.UTC),
         members,
-        Runtime.getRuntime().availableProcessors(),
-        secured ? "; clients use TLS and passwords" : "");
+        Runtime.getRuntime().availableProcessors());
   }
 
   private String describeMethod() {

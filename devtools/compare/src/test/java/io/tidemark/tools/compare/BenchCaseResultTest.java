@@ -167,8 +167,7 @@ final class BenchCaseResultTest {
     BenchCluster cluster =
         new BenchCluster(
             new SystemUnderTest("x", "prog"),
-            new BenchClusterConfig(3, List.of(), false).memberSpecs(Path.of("/d"), 26000),
-            false);
+            new BenchClusterConfig(3, List.of()).memberSpecs(Path.of("/d"), 26000));
     BenchCase latency =
         BenchCase.all(Routing.LEADER, 500).stream()
             .filter(benchCase -> benchCase.name().equals("watch-latency-follower"))

@@ -43,7 +43,6 @@ final class CompareCommandTest {
   void invalidArgumentsAreUsageErrors() {
     assertEquals(2, commandLine.execute("--list", "--rows=put-1@nobody"));
     assertEquals(2, commandLine.execute("--list", "--rows=put-2"));
-    assertEquals(2, commandLine.execute("--list", "--rows=benchmark-put-1", "--secured"));
     assertEquals(2, commandLine.execute("--list", "--etcd-only", "--tidemark-only"));
     assertEquals(2, commandLine.execute("--routing=nobody"));
     assertEquals(2, commandLine.execute("--list", "--members=10"));
@@ -66,19 +65,7 @@ final class CompareCommandTest {
             "--listen-peer-urls=http://127.0.0.1:26004",
             "--initial-cluster-state=new",
             "--more"),
-        secondMember(new BenchClusterConfig(3, List.of("--more"), false)).allFlags());
-  }
-
-  @Test
-  void securedMembersUseTlsForClients() {
-    MemberSpec member = secondMember(new BenchClusterConfig(3, List.of(), true));
-    assertEquals(
-        List.of(
-            "--auto-tls",
-            "--listen-client-urls=https://127.0.0.1:26001",
-            "--advertise-client-urls=https://127.0.0.1:26001"),
-        member.flags());
-    assertEquals("http://127.0.0.1:26004", member.peerUrl().toString());
+        secondMember(new BenchClusterConfig(3, List.of("--more"))).allFlags());
   }
 
   private static MemberSpec secondMember(BenchClusterConfig config) {

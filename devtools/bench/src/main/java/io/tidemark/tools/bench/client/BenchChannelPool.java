@@ -64,29 +64,28 @@ public final class BenchChannelPool implements AutoCloseable {
 
   private List<Channel> open(
       BenchEndpoint benchEndpoint, int connections, Class<? extends SocketChannel> type) {
-    List<ManagedChannel> endpointChannels = new ArrayList<>();
+    List<Channel> endpointChannels = new ArrayList<>();
     for (int i = 0; i < connections; i++) {
       ManagedChannel channel = open(benchEndpoint, type);
       managedChannels.add(channel);
       endpointChannels.add(channel);
     }
-    return benchEndpoint.credentials().authenticate(endpointChannels);
+    return endpointChannels;
   }
 
   private ManagedChannel open(BenchEndpoint benchEndpoint, Class<? extends SocketChannel> type) {
     // Resolves the address once, here, so that no resolver threads add to the measured client CPU
     // time.
-    NettyChannelBuilder builder =
-        NettyChannelBuilder.forAddress(
-                new InetSocketAddress(benchEndpoint.host(), benchEndpoint.port()))
-            .channelType(type)
-            .eventLoopGroup(eventLoops)
-            .directExecutor()
-            .disableRetry()
-            .flowControlWindow(FLOW_CONTROL_WINDOW_BYTES)
-            .maxInboundMessageSize(MAX_INBOUND_MESSAGE_BYTES);
-    benchEndpoint.credentials().configureTransport(builder);
-    return builder.build();
+    return NettyChannelBuilder.forAddress(
+            new InetSocketAddress(benchEndpoint.host(), benchEndpoint.port()))
+        .channelType(type)
+        .eventLoopGroup(eventLoops)
+        .directExecutor()
+        .disableRetry()
+        .flowControlWindow(FLOW_CONTROL_WINDOW_BYTES)
+        .maxInboundMessageSize(MAX_INBOUND_MESSAGE_BYTES)
+        .usePlaintext()
+        .build();
   }
 
   /**

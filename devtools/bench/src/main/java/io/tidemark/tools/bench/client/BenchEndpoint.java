@@ -3,23 +3,14 @@ package io.tidemark.tools.bench.client;
 import java.util.Arrays;
 import java.util.List;
 
-/** A member's client address and the credentials to use for it. */
-public record BenchEndpoint(String host, int port, BenchCredentials credentials) {
+/** A member's client address. */
+public record BenchEndpoint(String host, int port) {
   private static final String SCHEME = "http://";
 
   public BenchEndpoint {
     if (host.isEmpty() || port < 1 || port > 65535) {
       throw new IllegalArgumentException("invalid endpoint: " + host + ":" + port);
     }
-  }
-
-  /** Creates an endpoint without TLS or authentication. */
-  public BenchEndpoint(String host, int port) {
-    this(host, port, BenchCredentials.PLAINTEXT);
-  }
-
-  public BenchEndpoint withCredentials(BenchCredentials newCredentials) {
-    return new BenchEndpoint(host, port, newCredentials);
   }
 
   /** Parses {@code host:port} or {@code http://host:port}. */

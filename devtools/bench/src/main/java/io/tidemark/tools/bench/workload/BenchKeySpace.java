@@ -19,12 +19,6 @@ public final class BenchKeySpace {
   /** The length of the alternating runs of random bytes and zeros in a half-compressible value. */
   private static final int RUN_BYTES = 128;
 
-  /**
-   * The multiplier that spreads hot keys over the key space. As a prime larger than any key space
-   * size, it never maps two popularity ranks to the same key.
-   */
-  private static final long SCATTER_PRIME = 2_147_483_647;
-
   private final String prefix;
   private final byte[] prefixBytes;
   private final int size;
@@ -32,25 +26,13 @@ public final class BenchKeySpace {
   private final int valueSpreadBytes;
   private final long seed;
   private final byte[] valuePool;
-  private final boolean zipf;
 
   /** Creates a key space with a uniform key distribution. */
   public BenchKeySpace(String prefix, int size, int valueBytes, long seed) {
-    this(prefix, size, valueBytes, seed, false);
+    this(prefix, size, valueBytes, 0, seed);
   }
 
-  /**
-   * Creates a key space.
-   *
-   * @param zipf whether keys follow a Zipf distribution, in which the k-th most popular key is
-   *     chosen about 1/k as often as the first
-   */
-  public BenchKeySpace(String prefix, int size, int valueBytes, long seed, boolean zipf) {
-    this(prefix, size, valueBytes, 0, seed, zipf);
-  }
-
-  private BenchKeySpace(
-      String prefix, int size, int valueBytes, int valueSpreadBytes, long seed, boolean zipf) {
+  private BenchKeySpace(String prefix, int size, int valueBytes, int valueSpreadBytes, long seed) {
     if (prefix.isEmpty() || size < 1 || size > 999_999_999 || valueBytes < 0) {
       throw new IllegalArgumentException(
           "a key space requires a non-empty prefix, 1 to 999,999,999 keys and a non-negative"
@@ -62,7 +44,7 @@ public final class BenchKeySpace {
     this.valueBytes = valueBytes;
     this.valueSpreadBytes = valueSpreadBytes;
     this.seed = seed;
-    this.zipf = zipf;
+
     this.valuePool = new byte[POOL_BYTES + valueBytes + valueSpreadBytes];
     new SplittableRandom(seed).nextBytes(valuePool);
   }
@@ -73,7 +55,7 @@ public final class BenchKeySpace {
    * @param spreadBytes the maximum by which a value is shorter or longer than {@link #valueBytes}
    */
   public BenchKeySpace halfCompressible(int spreadBytes) {
-    BenchKeySpace copy = new BenchKeySpace(prefix, size, valueBytes, spreadBytes, seed, zipf);
+    BenchKeySpace copy = new BenchKeySpace(prefix, size, valueBytes, spreadBytes, seed);
     for (int end = 2 * RUN_BYTES; end <= copy.valuePool.length; end += 2 * RUN_BYTES) {
       Arrays.fill(copy.valuePool, end - RUN_BYTES, end, (byte) 0);
     }
@@ -116,20 +98,7 @@ public final class BenchKeySpace {
   }
 
   public int randomIndex(SplittableRandom random) {
-    return zipf ? scatter(zipfRank(random.nextDouble())) : random.nextInt(size);
-  }
-
-  /**
-   * Maps a uniform sample in [0, 1) to a key's popularity rank (0 is the most popular),
-   * approximating a Zipf distribution.
-   */
-  private int zipfRank(double uniform) {
-    return (int) Math.min(Math.pow(size + 1.0, uniform) - 1, size - 1);
-  }
-
-  /** Maps each popularity rank to a distinct key index, so that hot keys are not adjacent. */
-  private int scatter(int rank) {
-    return (int) (rank * SCATTER_PRIME % size);
+    return random.nextInt(size);
   }
 
   public ByteString randomValue(SplittableRandom random) {

@@ -18,11 +18,7 @@ import io.tidemark.tools.bench.client.BenchOperation;
 import io.tidemark.tools.bench.report.LatencyRecorder;
 import io.tidemark.tools.bench.workload.BenchKeySpace;
 import io.tidemark.tools.bench.workload.BenchWorkload;
-import java.util.Comparator;
-import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
-import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
 final class BenchOperationsTest {
@@ -35,23 +31,6 @@ final class BenchOperationsTest {
     assertEquals(ByteString.copyFromUtf8("p/000000000"), keys.key(0));
     assertEquals(ByteString.copyFromUtf8("p/000000907"), keys.key(907));
     assertEquals(ByteString.copyFromUtf8("p0"), keys.prefixEnd());
-  }
-
-  /**
-   * With 1,000 keys, ln(1001) is 6.9, so the top two keys get about 1/10 and 1/17 of the samples.
-   */
-  @Test
-  void zipfIsSkewedAndCoversAllKeys() {
-    BenchKeySpace skewed = new BenchKeySpace("p/", 1000, 0, 7, true);
-    SplittableRandom random = skewed.random(0);
-    Map<ByteString, Integer> frequencies = new HashMap<>();
-    for (int i = 0; i < 200_000; i++) {
-      frequencies.merge(skewed.randomKey(random), 1, Integer::sum);
-    }
-    List<Integer> counts = frequencies.values().stream().sorted(Comparator.reverseOrder()).toList();
-    assertEquals(1000, counts.size());
-    assertEquals(20_060, counts.get(0), 600);
-    assertEquals(11_740, counts.get(1), 500);
   }
 
   @Test
