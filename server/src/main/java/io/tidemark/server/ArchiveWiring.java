@@ -27,14 +27,14 @@ final class ArchiveWiring {
 
   /** Starts the continuous backup, if it is configured, and registers its metrics in any case. */
   static void startBackup(
-      MemberConfig config, RaftMember raft, MetricRegistry metrics, ResourceCloser closer)
+      MemberConfig config, RaftMember raft, MetricRegistry metrics, ResourceCloser resources)
       throws IOException {
     BackupConfig settings = config.backup();
     Optional<ContinuousBackup> backup =
         settings == null
             ? Optional.empty()
             : Optional.of(
-                closer.add(
+                resources.add(
                     "continuous backup",
                     new ContinuousBackup(
                         config.name(),

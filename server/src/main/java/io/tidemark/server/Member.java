@@ -1,32 +1,49 @@
 package io.tidemark.server;
 
+import com.codahale.metrics.Counter;
 import com.codahale.metrics.MetricRegistry;
 import io.tidemark.api.errors.EtcdError;
+import io.tidemark.clusterconfig.AuditLogConfig;
 import io.tidemark.clusterconfig.MemberConfig;
 import io.tidemark.clusterconfig.TidemarkVersion;
+import io.tidemark.clusterconfig.model.TracingConfig;
 import io.tidemark.common.concurrent.DaemonThreads;
 import io.tidemark.common.io.ResourceCloser;
-import io.tidemark.member.FatalErrorHandler;
 import io.tidemark.member.RaftMember;
+import io.tidemark.member.config.RaftMemberConfig;
+import io.tidemark.member.datadir.StorageOpener;
 import io.tidemark.member.status.RaftStatus;
 import io.tidemark.raftcore.ratis.workaround.RatisVersion;
-import io.tidemark.server.request.ReadHandler;
+import io.tidemark.server.audit.AuditLogWriter;
+import io.tidemark.server.metrics.Scrape;
+import io.tidemark.server.request.Authorizer;
+import io.tidemark.server.request.ReadExecutors;
+import io.tidemark.server.request.ServiceContext;
+import io.tidemark.server.rpc.CallTracer;
+import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.rpc.ReadinessGate;
 import io.tidemark.server.service.auth.AuthBootstrap;
+import io.tidemark.server.service.auth.AuthenticationManager;
 import io.tidemark.server.service.health.ServingState;
+import io.tidemark.server.service.kv.KvService;
+import io.tidemark.server.tracing.OpenTelemetryTracer;
+import io.tidemark.server.transport.TransportConfig;
 import io.tidemark.server.transport.TransportServer;
 import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.URI;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * A running cluster member: its Raft replica, gRPC services and client listeners. The counterpart
- * of etcd's {@code embed.Etcd}. It only manages the lifecycle of these components and closes them
- * in reverse order of creation. Several members may run in one JVM.
+ * of etcd's {@code embed.Etcd}. The constructor builds each component from those before it, and
+ * they are closed in reverse order. Several members may run in one JVM.
  *
  * <p>Thread-safe. {@link #start} and {@link #close} block.
  */
@@ -34,42 +51,113 @@ public final class Member implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Member.class);
   private static final Duration NOT_READY_LOG_INTERVAL = Duration.ofSeconds(10);
 
-  private final String name;
-  private final RaftMember raft;
-  private final AuthBootstrap authBootstrap;
-  private final ReadHandler readHandler;
-  private final WarmUp warmUp;
-  private final TransportServer transport;
-  private final MetricRegistry metrics;
-  private final ServingState servingState;
-  private final ReadinessGate readiness;
-  private final ResourceCloser closer;
-  private final TerminationListener termination;
-  private final CompletableFuture<Void> ready = new CompletableFuture<>();
+  private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(2);
 
-  Member(
-      String name,
-      RaftMember raft,
-      AuthBootstrap authBootstrap,
-      ReadHandler readHandler,
-      WarmUp warmUp,
-      TransportServer transport,
-      MetricRegistry metrics,
-      ServingState servingState,
-      ReadinessGate readiness,
-      ResourceCloser closer,
-      TerminationListener termination) {
-    this.name = name;
-    this.raft = raft;
-    this.authBootstrap = authBootstrap;
-    this.readHandler = readHandler;
-    this.warmUp = warmUp;
-    this.transport = transport;
-    this.metrics = metrics;
-    this.servingState = servingState;
-    this.readiness = readiness;
-    this.closer = closer;
-    this.termination = termination;
+  /** How long a stopping member completes the requests that it has accepted. */
+  private static final Duration DRAIN_TIMEOUT = Duration.ofMillis(500);
+
+  private final MetricRegistry metrics = new MetricRegistry();
+  private final ServingState servingState = new ServingState();
+  private final ReadinessGate readiness = new ReadinessGate();
+  private final CompletableFuture<Void> ready = new CompletableFuture<>();
+  private final String name;
+  private final ResourceCloser resources;
+  private final TerminationListener termination;
+  private final TransportServer transport;
+  private final RaftMember raft;
+  private final Authorizer authorizer;
+  private final AuthBootstrap authBootstrap;
+  private final WarmUp warmUp;
+
+  private Member(
+      MemberConfig config,
+      TidemarkVersion version,
+      EmbeddingOptions options,
+      ResourceCloser resources)
+      throws IOException {
+    this.name = config.name();
+    this.resources = resources;
+    this.termination = new TerminationListener(options.fatalErrorHandler());
+
+    // Closed last, after the calls that the shutdown cancels.
+    AuditLogConfig audit = config.logging().audit();
+    Counter auditDropped = metrics.counter("tidemark_audit_dropped_total");
+    AuditLogWriter auditWriter =
+        audit == null
+            ? null
+            : resources.add("audit log", AuditLogWriter.open(audit, auditDropped, name));
+    ReadExecutors readExecutors = resources.add("read executors", new ReadExecutors(name));
+
+    // As in etcd, bind the ports and read the key files before writing to the data directory. A
+    // start that fails because of a wrong flag then leaves no state that would override the
+    // corrected flags.
+    RaftMemberConfig configured = MemberConfigMapper.raftConfig(config);
+    StorageOpener.probePeerPort(configured);
+    ArchiveWiring.validate(config.backup());
+    AuthenticationManager.Config authConfig = MemberConfigMapper.authConfig(config);
+    AuthenticationManager.validate(authConfig);
+    // Closed after the Raft member, so that clients still get responses to the last writes.
+    TransportConfig transportConfig = MemberConfigMapper.transportConfig(config);
+    this.transport = resources.add("client transport", TransportServer.listen(transportConfig));
+    List<URI> metricsUrls = config.urls().listenMetrics();
+    TransportServer metricsTransport =
+        metricsUrls.isEmpty()
+            ? null
+            : resources.add(
+                "metrics transport",
+                TransportServer.listen(transportConfig.forMetricsUrls(metricsUrls)));
+    TracingConfig tracing = config.tracing();
+    CallTracer tracer =
+        tracing == null
+            ? CallTracer.DISABLED
+            : resources.add("tracer", new OpenTelemetryTracer(tracing));
+
+    RaftMemberConfig raftConfig =
+        MemberBootstrap.resolve(config, configured, options.environment());
+    this.raft = RaftMember.start(raftConfig, options.environment(), termination, metrics);
+    resources.add("replica", () -> raft.stop(SHUTDOWN_TIMEOUT));
+    if (config.corruption().initialCheck()) {
+      MemberBootstrap.runInitialCorruptCheck(raft);
+    }
+    ArchiveWiring.startBackup(config, raft, metrics, resources);
+    servingState.addListener(raft.statusReporter()::setServing);
+    AuthenticationManager authManager =
+        resources.add(
+            "authentication manager",
+            new AuthenticationManager(name, authConfig, raft.store(), raft.statusReporter()));
+    this.authBootstrap =
+        new AuthBootstrap(
+            config.security().rootPassword(),
+            authManager,
+            raft.store().authStore(),
+            raft.proposals());
+
+    // Closed after the services, which end their streams.
+    resources.add("calls in progress", () -> transport.awaitDrained(DRAIN_TIMEOUT));
+    ServiceWiring services = new ServiceWiring(config, version, raftConfig, raft, metrics);
+    ServiceContext context = services.newContext(authManager.authenticator(), readExecutors);
+    this.authorizer = context.authorizer();
+    MethodRegistry methods = services.newRegistry(authorizer, readiness, tracer, auditWriter);
+    services.register(methods, context, authManager, servingState, resources);
+    HttpWiring http =
+        new HttpWiring(
+            services,
+            context,
+            methods,
+            scrape -> addRejections(scrape, metricsTransport),
+            resources);
+
+    transport.serve(methods, http.clientRouter);
+    if (metricsTransport != null) {
+      metricsTransport.serve(
+          new MethodRegistry(transportConfig.maxMessageBytes()), http.probeRouter);
+      resources.add("metrics listeners", metricsTransport); // before the member that they report on
+    }
+    StartupLog.logListeners(config.urls());
+    resources.add("client listeners", transport::drain);
+    this.warmUp =
+        new WarmUp(
+            raft, transportConfig, new KvService(context, config.limits().maxRequestBytes()));
   }
 
   /**
@@ -78,12 +166,6 @@ public final class Member implements AutoCloseable {
    */
   public static Member start(MemberConfig config) throws IOException {
     return start(config, EmbeddingOptions.defaults());
-  }
-
-  /** Starts a member with the default options and the given fatal error handler. */
-  public static Member start(MemberConfig config, FatalErrorHandler fatalErrorHandler)
-      throws IOException {
-    return start(config, EmbeddingOptions.defaults().withFatalErrorHandler(fatalErrorHandler));
   }
 
   /**
@@ -104,10 +186,20 @@ public final class Member implements AutoCloseable {
       throws IOException {
     RatisVersion.check();
     TidemarkVersion version = TidemarkVersion.reported(System.getenv("ETCD_COMPAT_VERSION"));
-    TerminationListener termination = new TerminationListener(options.fatalErrorHandler());
-    Member member = new MemberWiring(config, version, options.environment()).start(termination);
-    member.startReadinessWaiter(ownsJvm);
-    return member;
+    StartupLog.logStarting(config, version);
+    MemberConfig prepared = MemberBootstrap.prepare(config);
+    ResourceCloser resources = new ResourceCloser();
+    try {
+      Member member = new Member(prepared, version, options, resources);
+      member.startReadinessWaiter(ownsJvm);
+      return member;
+    } catch (UncheckedIOException e) {
+      resources.closeAll();
+      throw new IOException(e.getMessage(), e.getCause());
+    } catch (IOException | RuntimeException e) {
+      resources.closeAll();
+      throw e;
+    }
   }
 
   /**
@@ -179,7 +271,7 @@ public final class Member implements AutoCloseable {
   public void close() {
     servingState.setServing(false);
     ready.cancel(false);
-    closer.closeAll();
+    resources.closeAll();
     termination.onClosed();
   }
 
@@ -194,7 +286,7 @@ public final class Member implements AutoCloseable {
     ready.cancel(false);
     transport.close();
     raft.abort();
-    closer.closeAll();
+    resources.closeAll();
     termination.onClosed();
   }
 
@@ -206,9 +298,16 @@ public final class Member implements AutoCloseable {
     raft.cancelBackgroundWork();
   }
 
+  private void addRejections(Scrape scrape, @Nullable TransportServer metricsTransport) {
+    String metric = "tidemark_connections_rejected_total";
+    long onMetricsPort = metricsTransport == null ? 0 : metricsTransport.rejectedConnections();
+    scrape.add(metric, (double) transport.rejectedConnections(), "listener", "client");
+    scrape.add(metric, (double) onMetricsPort, "listener", "metrics");
+  }
+
   private void startReadinessWaiter(boolean ownsJvm) {
     Thread waiter = DaemonThreads.create("tidemark-" + name + "-ready", () -> awaitReady(ownsJvm));
-    closer.add("readiness waiter", waiter::interrupt);
+    resources.add("readiness waiter", waiter::interrupt);
     waiter.start();
   }
 
@@ -223,7 +322,7 @@ public final class Member implements AutoCloseable {
     try {
       // Readiness requires a ReadIndex round. Start it now, so that it overlaps with publishing
       // this member's name and client URLs to the cluster.
-      CompletableFuture<Optional<EtcdError>> barrier = readHandler.readBarrier();
+      CompletableFuture<Optional<EtcdError>> barrier = authorizer.readBarrier();
       while (!raft.awaitReady(NOT_READY_LOG_INTERVAL)) {
         logNotReady(
             raft.statusReporter().hasLeader()
@@ -233,7 +332,7 @@ public final class Member implements AutoCloseable {
       Optional<EtcdError> failure = barrier.join().or(authBootstrap::run);
       while (failure.isPresent() && !Thread.interrupted()) {
         logNotReady(failure.get().message());
-        failure = readHandler.readBarrier().join().or(authBootstrap::run);
+        failure = authorizer.readBarrier().join().or(authBootstrap::run);
       }
       if (failure.isEmpty() && ownsJvm) {
         warmUp.run();

@@ -17,6 +17,7 @@ import java.net.URI;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -51,7 +52,8 @@ final class MemberConfigMapper {
             RaftConfigMapper.memoryBudget(config.limits()),
             config.limits().maxMessageBytes(),
             RaftLimits.defaults(config.limits().maxRequestBytes()).queueBytes()),
-        HttpAccessPolicy.of(config.http().cors(), config.http().hostWhitelist()));
+        new HttpAccessPolicy(
+            Set.copyOf(config.http().cors()), Set.copyOf(config.http().hostWhitelist())));
   }
 
   static AuthenticationManager.Config authConfig(MemberConfig config) {

@@ -1,5 +1,6 @@
 package io.tidemark.server;
 
+import io.tidemark.clusterconfig.MemberConfig;
 import io.tidemark.clusterconfig.TidemarkVersion;
 import io.tidemark.clusterconfig.types.MemberIds;
 import io.tidemark.member.RaftMember;
@@ -13,18 +14,8 @@ import java.util.function.BooleanSupplier;
  * Exports a member's status and its watch statistics, under etcd's metric names where they exist.
  * Thread-safe.
  */
-final class MemberGauges {
-  private final RaftMember raft;
-  private final TidemarkVersion version;
-  private final long quotaBytes;
-  private final BooleanSupplier ready;
-
-  MemberGauges(RaftMember raft, TidemarkVersion version, long quotaBytes, BooleanSupplier ready) {
-    this.raft = raft;
-    this.version = version;
-    this.quotaBytes = quotaBytes;
-    this.ready = ready;
-  }
+record MemberGauges(
+    RaftMember raft, TidemarkVersion version, MemberConfig config, BooleanSupplier ready) {
 
   void addTo(Scrape scrape) {
     RaftStatus status = raft.status();
@@ -38,7 +29,7 @@ final class MemberGauges {
         "etcd_cluster_version", 1, "cluster_version", version.cluster().replaceFirst("\\.0$", ""));
     scrape.add("etcd_server_proposals_committed_total", status.commitIndex());
     scrape.add("etcd_server_proposals_applied_total", status.appliedIndex());
-    scrape.add("etcd_server_quota_backend_bytes", quotaBytes);
+    scrape.add("etcd_server_quota_backend_bytes", config.limits().quotaBackendBytes());
     scrape.add("etcd_mvcc_db_total_size_in_bytes", status.dbSize());
     scrape.add("etcd_mvcc_db_total_size_in_use_in_bytes", status.dbSizeInUse());
     scrape.add("etcd_debugging_mvcc_watch_stream_total", watchStats.streams());
@@ -47,6 +38,9 @@ final class MemberGauges {
         "etcd_debugging_mvcc_slow_watcher_total", watchStats.unsynced() + watchStats.victims());
     scrape.add("etcd_debugging_mvcc_pending_events_total", watchStats.pendingEvents());
     scrape.add("etcd_debugging_mvcc_events_total", watchStats.events());
+    addFeatureGate(scrape, "InitialCorruptCheck", config.corruption().initialCheck());
+    addFeatureGate(
+        scrape, "CompactHashCheck", !config.corruption().compactHashCheckInterval().isZero());
     scrape.add("tidemark_build_info", 1, "version", TidemarkVersion.TIDEMARK);
     scrape.add("tidemark_feature_level", raft.store().clusterVersion().level().number());
     scrape.add("tidemark_min_feature_level", SupportedLevels.OF_PROCESS.min().number());
@@ -78,5 +72,10 @@ final class MemberGauges {
       scrape.add("tidemark_applied_revision", status.appliedRevision());
       scrape.add("tidemark_watch_dispatched_revision", status.dispatchedRevision());
     }
+  }
+
+  /** Exports an etcd feature gate that Tidemark implements. */
+  private static void addFeatureGate(Scrape scrape, String name, boolean enabled) {
+    scrape.add("etcd_server_feature_enabled", enabled ? 1 : 0, "name", name, "stage", "ALPHA");
   }
 }

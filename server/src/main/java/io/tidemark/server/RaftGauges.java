@@ -24,14 +24,7 @@ import java.util.TreeMap;
  * Exports the Raft, proposal, ReadIndex, store and peer metrics of a member, under etcd's metric
  * names where they exist. Thread-safe.
  */
-final class RaftGauges {
-  private final RaftMember raft;
-  private final RaftMemberConfig config;
-
-  RaftGauges(RaftMember raft, RaftMemberConfig config) {
-    this.raft = raft;
-    this.config = config;
-  }
+record RaftGauges(RaftMember raft, RaftMemberConfig config) {
 
   void addTo(Scrape scrape) {
     scrape.add("etcd_server_leader_changes_seen_total", (double) raft.leaderChanges());

@@ -4,38 +4,30 @@ import com.google.protobuf.ByteString;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.AlarmType;
 import io.tidemark.member.status.StatusReporter;
-import io.tidemark.member.store.LocalStore;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.server.http.probes.HealthChecks;
-import io.tidemark.server.request.ReadExecutors;
-import io.tidemark.server.request.ReadHandler;
+import io.tidemark.server.request.ServiceContext;
 import io.tidemark.server.rpc.ReadinessGate;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.function.BooleanSupplier;
 
 /** Implements the health checks by performing real reads on the local replica. */
 record ReplicaHealthChecks(
-    LocalStore store,
-    StatusReporter statusReporter,
-    BooleanSupplier leaderKnown,
-    ReadinessGate readiness,
-    ReadHandler readHandler,
-    ReadExecutors readExecutors)
+    ServiceContext context, StatusReporter statusReporter, ReadinessGate readiness)
     implements HealthChecks {
   private static final ByteString PROBE_KEY = ByteString.copyFromUtf8("health");
 
   @Override
   public boolean hasLeader() {
-    return leaderKnown.getAsBoolean();
+    return statusReporter.hadLeaderRecently();
   }
 
   @Override
   public List<String> alarms() {
-    return store.alarms().all().stream()
+    return context.store().alarms().all().stream()
         .map(
             alarm ->
                 alarm.getAlarm() == AlarmType.UNRECOGNIZED ? "UNKNOWN" : alarm.getAlarm().name())
@@ -50,7 +42,7 @@ record ReplicaHealthChecks(
   @Override
   public CompletionStage<String> serializableRead() {
     try {
-      return CompletableFuture.supplyAsync(this::read, readExecutors.healthProbes());
+      return CompletableFuture.supplyAsync(this::read, context.readExecutors().healthProbes());
     } catch (RejectedExecutionException full) {
       return CompletableFuture.completedFuture(EtcdError.TOO_MANY_REQUESTS.message());
     }
@@ -63,7 +55,8 @@ record ReplicaHealthChecks(
     }
     // ReadIndex succeeds on a leader whose disk has stalled, whereas in etcd it blocks and the
     // probe fails. To match etcd, also wait for the Raft log fsync in progress.
-    return readHandler
+    return context
+        .authorizer()
         .readBarrier()
         .thenCombine(
             statusReporter.logFlushed(),
@@ -86,7 +79,7 @@ record ReplicaHealthChecks(
   }
 
   private String read() {
-    try (ReadView view = store.view()) {
+    try (ReadView view = context.store().view()) {
       view.get(PROBE_KEY, 0);
       return "";
     } catch (RuntimeException e) {

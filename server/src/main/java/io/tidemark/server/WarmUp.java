@@ -1,6 +1,5 @@
 package io.tidemark.server;
 
-import com.codahale.metrics.MetricRegistry;
 import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
@@ -11,14 +10,15 @@ import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.KVGrpc;
 import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.clusterconfig.types.GoDuration;
+import io.tidemark.common.flow.ClientRegistry;
 import io.tidemark.member.RaftMember;
 import io.tidemark.server.http.HttpRouter;
+import io.tidemark.server.rpc.CallClassifier;
 import io.tidemark.server.rpc.CallFilter;
-import io.tidemark.server.rpc.CallTracer;
-import io.tidemark.server.rpc.GrpcServerMetrics;
+import io.tidemark.server.rpc.CallInterceptors;
 import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.rpc.ReadinessGate;
-import io.tidemark.server.rpc.SlowCallLogger;
+import io.tidemark.server.service.kv.KvService;
 import io.tidemark.server.transport.TransportConfig;
 import io.tidemark.server.transport.TransportServer;
 import java.io.IOException;
@@ -30,7 +30,6 @@ import java.security.MessageDigest;
 import java.time.Duration;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -59,16 +58,13 @@ final class WarmUp {
 
   private final RaftMember raft;
   private final TransportConfig transportConfig;
-  private final Consumer<MethodRegistry> registerKvService;
+  private final KvService kvService;
   private final long indexAtStart;
 
-  WarmUp(
-      RaftMember raft,
-      TransportConfig transportConfig,
-      Consumer<MethodRegistry> registerKvService) {
+  WarmUp(RaftMember raft, TransportConfig transportConfig, KvService kvService) {
     this.raft = raft;
     this.transportConfig = transportConfig;
-    this.registerKvService = registerKvService;
+    this.kvService = kvService;
     this.indexAtStart = raft.status().appliedIndex();
   }
 
@@ -81,10 +77,8 @@ final class WarmUp {
     long startNanos = System.nanoTime();
     String secret = UUID.randomUUID().toString();
     try (TransportServer server =
-        TransportServer.open(
-            transportConfig.forPrivateUrl(URI.create("http://127.0.0.1:0")),
-            newRegistry(secret),
-            new HttpRouter())) {
+        TransportServer.listen(transportConfig.forPrivateUrl(URI.create("http://127.0.0.1:0")))) {
+      server.serve(newRegistry(secret), new HttpRouter());
       int requests = sendReads(server.ports().get(0), secret, startNanos + MAX_DURATION.toNanos());
       LOG.atInfo()
           .addKeyValue("requests", requests)
@@ -107,12 +101,10 @@ final class WarmUp {
     MethodRegistry registry =
         new MethodRegistry(
             transportConfig.maxMessageBytes(),
-            requireSecret(secret),
-            new GrpcServerMetrics(new MetricRegistry(), false),
-            SlowCallLogger.DISABLED,
-            CallTracer.DISABLED,
-            ReadinessGate.alreadyOpen());
-    registerKvService.accept(registry);
+            new ClientRegistry(),
+            CallInterceptors.unobserved(
+                ReadinessGate.alreadyOpen(), requireSecret(secret), CallClassifier.BY_CONNECTION));
+    kvService.register(registry);
     return registry;
   }
 

@@ -67,7 +67,7 @@ final class DiscoveryTest {
   private String token = "";
   private final ExecutorService threads = Executors.newCachedThreadPool();
   private final List<Logger> loggers =
-      Stream.of(Discovery.class, MemberWiring.class, ClusterBootstrap.class)
+      Stream.of(Discovery.class, MemberBootstrap.class, ClusterBootstrap.class)
           .map(type -> (Logger) LoggerFactory.getLogger(type))
           .toList();
   private final BlockingQueue<String> log = new LinkedBlockingQueue<>();

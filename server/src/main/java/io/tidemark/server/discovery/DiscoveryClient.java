@@ -35,6 +35,7 @@ import io.tidemark.api.etcdserverpb.WatchResponse;
 import io.tidemark.clusterconfig.DiscoveryConfig;
 import io.tidemark.clusterconfig.tls.ClientTls;
 import io.tidemark.clusterconfig.types.HostPort;
+import io.tidemark.mvcc.model.KeyRange;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -161,7 +162,10 @@ final class DiscoveryClient implements AutoCloseable {
 
   RangeResponse getPrefix(String prefix) {
     return kv().range(
-            RangeRequest.newBuilder().setKey(bytes(prefix)).setRangeEnd(end(prefix)).build());
+            RangeRequest.newBuilder()
+                .setKey(bytes(prefix))
+                .setRangeEnd(KeyRange.prefix(bytes(prefix)).rangeEnd())
+                .build());
   }
 
   /** Puts a key, unless a key with the prefix was written after {@code revision}. */
@@ -169,7 +173,7 @@ final class DiscoveryClient implements AutoCloseable {
     Compare.Builder unchanged =
         Compare.newBuilder()
             .setKey(bytes(prefix))
-            .setRangeEnd(end(prefix))
+            .setRangeEnd(KeyRange.prefix(bytes(prefix)).rangeEnd())
             .setTarget(Compare.CompareTarget.MOD)
             .setResult(Compare.CompareResult.LESS)
             .setModRevision(revision + 1);
@@ -189,7 +193,7 @@ final class DiscoveryClient implements AutoCloseable {
     WatchCreateRequest.Builder create =
         WatchCreateRequest.newBuilder()
             .setKey(bytes(prefix))
-            .setRangeEnd(end(prefix))
+            .setRangeEnd(KeyRange.prefix(bytes(prefix)).rangeEnd())
             .setStartRevision(revision + 1);
     requests.onNext(WatchRequest.newBuilder().setCreateRequest(create).build());
     try {
@@ -228,16 +232,6 @@ final class DiscoveryClient implements AutoCloseable {
 
   private static ByteString bytes(String text) {
     return ByteString.copyFromUtf8(text);
-  }
-
-  /**
-   * Returns the range end of a prefix. UTF-8 never contains the byte 0xff, so the increment cannot
-   * overflow.
-   */
-  private static ByteString end(String prefix) {
-    byte[] end = bytes(prefix).toByteArray();
-    end[end.length - 1]++;
-    return ByteString.copyFrom(end);
   }
 
   /** Completes a future on the first event or compaction of a watch. Called on gRPC threads. */

@@ -1,12 +1,12 @@
 package io.tidemark.server.request;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.tidemark.server.rpc.CallAttributes;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.function.BiConsumer;
 
 /**
@@ -38,16 +38,7 @@ final class EventLoopBatcher<T> {
       batch = byEventLoop.computeIfAbsent(eventLoop, Batch::new);
     }
     if (batch.add(item)) {
-      execute(eventLoop, batch);
-    }
-  }
-
-  /** Runs a task on an event loop, or drops it if the loop has shut down. */
-  static void execute(Executor eventLoop, Runnable task) {
-    try {
-      eventLoop.execute(task);
-    } catch (RejectedExecutionException stopping) {
-      // The event loop has closed its connections, so no client is waiting.
+      CallAttributes.execute(eventLoop, batch);
     }
   }
 

@@ -20,17 +20,9 @@ import java.util.function.Supplier;
  * All calls without a user are together one client of low priority. Otherwise each connection is
  * one client, and gets the priority that it requests. Thread-safe.
  */
-public final class PolicyClassifier implements CallClassifier {
-  private final Authorizer authorizer;
-  private final Supplier<PolicyTable> policies;
-  private final ClientRegistry clients;
-
-  public PolicyClassifier(
-      Authorizer authorizer, Supplier<PolicyTable> policies, ClientRegistry clients) {
-    this.policies = policies;
-    this.authorizer = authorizer;
-    this.clients = clients;
-  }
+public record PolicyClassifier(
+    Authorizer authorizer, Supplier<PolicyTable> policies, ClientRegistry clients)
+    implements CallClassifier {
 
   @Override
   public Classification classify(Metadata headers, Attributes attributes, ClientOptions requested) {

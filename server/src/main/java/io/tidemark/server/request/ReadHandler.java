@@ -13,6 +13,8 @@ import io.tidemark.member.store.LocalStore;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.model.ResponseTooLargeException;
 import io.tidemark.mvcc.model.RevisionException;
+import io.tidemark.raftcore.metrics.BucketHistogram;
+import io.tidemark.raftcore.metrics.LabeledMetric;
 import io.tidemark.server.rpc.CallAttributes;
 import io.tidemark.server.rpc.CallStage;
 import io.tidemark.server.rpc.CompositeMessage;
@@ -26,8 +28,6 @@ import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -86,7 +86,8 @@ public final class ReadHandler {
   private final Authorizer authorizer;
   private final Executor scanExecutor;
   private final Executor oversizeExecutor;
-  private final RangeDurationMetrics rangeMetrics;
+  private final BucketHistogram successSeconds;
+  private final BucketHistogram failureSeconds;
 
   /**
    * Creates the handler.
@@ -104,7 +105,14 @@ public final class ReadHandler {
     this.authorizer = authorizer;
     this.scanExecutor = scanExecutor;
     this.oversizeExecutor = oversizeExecutor;
-    this.rangeMetrics = new RangeDurationMetrics(metrics);
+    LabeledMetric<BucketHistogram> seconds =
+        LabeledMetric.getOrRegister(
+            metrics,
+            "etcd_server_range_duration_seconds",
+            () -> BucketHistogram.exponential(0.0001, 2, 20),
+            "success");
+    this.successSeconds = seconds.labels("true");
+    this.failureSeconds = seconds.labels("false");
   }
 
   /**
@@ -183,7 +191,8 @@ public final class ReadHandler {
   /** The barrier starts after all the reads have arrived, so it is valid for each of them. */
   private void dispatchAfterBarrier(Executor eventLoop, List<PendingRead> reads) {
     Futures.whenComplete(
-        readBarrier()
+        authorizer
+            .readBarrier()
             .thenAccept(
                 failure ->
                     failure.ifPresentOrElse(
@@ -268,7 +277,7 @@ public final class ReadHandler {
       // The view could not be opened. Each of the remaining reads tries again and reports its
       // error.
     }
-    EventLoopBatcher.execute(eventLoop, () -> sends.forEach(Runnable::run));
+    CallAttributes.execute(eventLoop, () -> sends.forEach(Runnable::run));
     batch.subList(next, batch.size()).forEach(this::submitSeparately);
   }
 
@@ -305,11 +314,6 @@ public final class ReadHandler {
     } else {
       sends.add(() -> runOrFail(responder, () -> responder.sendAndClose(response)));
     }
-  }
-
-  /** Starts a read barrier; see {@link Authorizer#readBarrier}. */
-  public CompletableFuture<Optional<EtcdError>> readBarrier() {
-    return authorizer.readBarrier();
   }
 
   /**
@@ -368,16 +372,6 @@ public final class ReadHandler {
     return authorization.state() == before && view.applied().index() >= before.index();
   }
 
-  /** Returns this member's latest applied revision. */
-  public long revision() {
-    return store.revision();
-  }
-
-  /** Returns this member's compact revision. */
-  public long compactRevision() {
-    return store.compactRevision();
-  }
-
   private void readAndSend(
       RequiredPermission required,
       Responder responder,
@@ -414,14 +408,14 @@ public final class ReadHandler {
             () -> readAndSend(required, responder, reader, MAX_OVERSIZE_RESPONSE_BYTES));
         return null;
       }
-      rangeMetrics.recordFailure(System.nanoTime() - startNanos);
+      failureSeconds.observe((System.nanoTime() - startNanos) / 1e9);
       throw e;
     }
     if (response == null) {
       return null;
     }
     long elapsedNanos = System.nanoTime() - startNanos;
-    rangeMetrics.recordSuccess(elapsedNanos);
+    successSeconds.observe(elapsedNanos / 1e9);
     responder.recordRead(elapsedNanos, response.size());
     responder.enterStage(CallStage.REPLY);
     // If the network buffers are full, drop the response and repeat the read once they have

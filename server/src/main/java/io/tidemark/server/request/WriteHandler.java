@@ -21,32 +21,16 @@ import java.util.function.UnaryOperator;
  * deadline drops a command that is still queued; afterwards it only discards the response. Compare
  * etcd's {@code processInternalRaftRequestOnce}.
  */
-public final class WriteHandler {
-  private final Proposals proposals;
-  private final ClusterAdmin admin;
-  private final LocalStore store;
-  private final Authorizer authorizer;
-  private final ResponseHeaders responseHeaders;
-
-  public WriteHandler(
-      Proposals proposals,
-      ClusterAdmin admin,
-      LocalStore store,
-      Authorizer authorizer,
-      ResponseHeaders responseHeaders) {
-    this.proposals = proposals;
-    this.admin = admin;
-    this.store = store;
-    this.authorizer = authorizer;
-    this.responseHeaders = responseHeaders;
-  }
+public record WriteHandler(
+    Proposals proposals,
+    ClusterAdmin admin,
+    LocalStore store,
+    Authorizer authorizer,
+    ResponseHeaders responseHeaders) {
 
   /** Authorizes and proposes a command, and sends its response. Does not block. */
   public void propose(Command command, Responder responder) {
-    authorizeAndPropose(
-        command,
-        responder,
-        response -> responder.sendAndClose(responseHeaders.withHeader(response)));
+    propose(command, responder, UnaryOperator.identity());
   }
 
   /**
@@ -163,43 +147,17 @@ public final class WriteHandler {
                 CallAttributes.eventLoop(responder.attributes()),
                 responder::isDone)
             .thenAccept(
-                result -> result.accept(new ResultHandler(responder, onSuccess, onRejected))));
-  }
-
-  private record ResultHandler(
-      Responder responder, Consumer<ByteString> onSuccess, Consumer<EtcdError> onRejected)
-      implements ProposalResult.Visitor<Void>, CommandResult.Visitor<Void> {
-    @Override
-    public Void applied(ProposalResult.Applied applied) {
-      responder.recordWriteStages(applied.timestamps());
-      return applied.commandResult().accept(this);
-    }
-
-    @Override
-    public Void notStarted(ProposalResult.NotStarted notStarted) {
-      return fail(notStarted.error());
-    }
-
-    @Override
-    public Void unknown(ProposalResult.Unknown unknown) {
-      return fail(unknown.error());
-    }
-
-    @Override
-    public Void success(CommandResult.Success success) {
-      onSuccess.accept(success.response());
-      return null;
-    }
-
-    @Override
-    public Void rejected(CommandResult.Rejected rejected) {
-      onRejected.accept(rejected.error());
-      return null;
-    }
-
-    private Void fail(EtcdError error) {
-      responder.fail(error);
-      return null;
-    }
+                result -> {
+                  if (!(result instanceof ProposalResult.Applied applied)) {
+                    responder.fail(result.failure().orElseThrow());
+                    return;
+                  }
+                  responder.recordWriteStages(applied.timestamps());
+                  if (applied.commandResult() instanceof CommandResult.Success success) {
+                    onSuccess.accept(success.response());
+                  } else {
+                    onRejected.accept(result.failure().orElseThrow());
+                  }
+                }));
   }
 }

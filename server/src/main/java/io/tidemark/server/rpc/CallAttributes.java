@@ -12,6 +12,8 @@ import java.security.cert.Certificate;
 import java.security.cert.X509Certificate;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
@@ -62,6 +64,15 @@ public final class CallAttributes {
       throw new IllegalStateException("the transport did not set the call's event loop attribute");
     }
     return eventLoop;
+  }
+
+  /** Runs a task on an event loop, or drops it if the loop has shut down. */
+  public static void execute(Executor eventLoop, Runnable task) {
+    try {
+      eventLoop.execute(task);
+    } catch (RejectedExecutionException stopping) {
+      // The event loop has closed its connections, so no client is waiting.
+    }
   }
 
   /** Returns the common name of the connection's verified client certificate, if there is one. */

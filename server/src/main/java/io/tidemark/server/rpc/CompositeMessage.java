@@ -2,8 +2,10 @@ package io.tidemark.server.rpc;
 
 import com.google.protobuf.ByteOutput;
 import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.UnsafeByteOperations;
+import com.google.protobuf.WireFormat;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
@@ -47,6 +49,20 @@ public final class CompositeMessage {
     all.add(part);
     all.addAll(parts);
     return of(all);
+  }
+
+  /** Returns the tag and the length that precede a nested message. The field number is below 16. */
+  public static ByteString fieldPrefix(int fieldNumber, int size) {
+    byte[] bytes = new byte[1 + CodedOutputStream.computeUInt32SizeNoTag(size)];
+    try {
+      CodedOutputStream out = CodedOutputStream.newInstance(bytes);
+      out.writeTag(fieldNumber, WireFormat.WIRETYPE_LENGTH_DELIMITED);
+      out.writeUInt32NoTag(size);
+    } catch (IOException e) {
+      throw new IllegalStateException(
+          "failed to encode the field tag into an exactly sized buffer", e);
+    }
+    return UnsafeByteOperations.unsafeWrap(bytes);
   }
 
   public int size() {

@@ -4,8 +4,10 @@ import static io.tidemark.raftcore.metrics.LabeledMetric.counters;
 
 import com.codahale.metrics.Counter;
 import com.codahale.metrics.MetricRegistry;
+import com.google.common.base.CaseFormat;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
+import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
 import io.tidemark.raftcore.metrics.BucketHistogram;
 import io.tidemark.raftcore.metrics.LabeledMetric;
@@ -20,7 +22,10 @@ import org.jspecify.annotations.Nullable;
  * Records gRPC call metrics under the names that etcd exports ({@code grpc_server_*}). The series
  * of every method start at 0, because dashboards subtract one series from another. Thread-safe.
  */
-public final class GrpcServerMetrics {
+public final class GrpcServerMetrics extends ServerStreamTracer.Factory {
+  /** Distinguishes the errors that this member generates from transport errors. */
+  private static final String ETCD_ERROR_PREFIX = "etcdserver: ";
+
   private static final Metadata.Key<String> CLIENT_VERSION =
       Metadata.Key.of("client-api-version", Metadata.ASCII_STRING_MARSHALLER);
   private static final Pattern VERSION = Pattern.compile("\\d{1,2}\\.\\d{1,3}");
@@ -72,6 +77,12 @@ public final class GrpcServerMetrics {
     (methodMetrics.unary ? versionMetrics.unary : versionMetrics.stream).inc();
     methodMetrics.started.inc();
     return new CallMetrics(methodMetrics);
+  }
+
+  @Override
+  public ServerStreamTracer newServerStreamTracer(String methodName, Metadata headers) {
+    CallMetrics callMetrics = startCall(methodName, headers);
+    return callMetrics == null ? new ServerStreamTracer() {} : callMetrics;
   }
 
   /** Records a response that is written in parts, which gRPC does not see. */
@@ -161,27 +172,15 @@ public final class GrpcServerMetrics {
    * InvalidArgument}.
    */
   private static String codeLabel(Status.Code code) {
-    if (code == Status.Code.OK) {
-      return "OK";
-    }
-    if (code == Status.Code.CANCELLED) {
-      return "Canceled";
-    }
-    StringBuilder name = new StringBuilder();
-    boolean capital = true;
-    for (char letter : code.name().toCharArray()) {
-      if (letter == '_') {
-        capital = true;
-      } else {
-        name.append(capital ? letter : Character.toLowerCase(letter));
-        capital = false;
-      }
-    }
-    return name.toString();
+    return switch (code) {
+      case OK -> "OK";
+      case CANCELLED -> "Canceled";
+      default -> CaseFormat.UPPER_UNDERSCORE.to(CaseFormat.UPPER_CAMEL, code.name());
+    };
   }
 
   /** Records the metrics of one call. Thread-safe. */
-  public final class CallMetrics {
+  public final class CallMetrics extends ServerStreamTracer {
     private final MethodMetrics methodMetrics;
     private final long startNanos = System.nanoTime();
 
@@ -189,20 +188,36 @@ public final class GrpcServerMetrics {
       this.methodMetrics = methodMetrics;
     }
 
-    public void onMessageReceived() {
+    @Override
+    public void inboundMessage(int sequence) {
       methodMetrics.received.inc();
     }
 
-    public void onMessageSent() {
+    @Override
+    public void outboundMessage(int sequence) {
       methodMetrics.sent.inc();
     }
 
-    public void onBytesReceived(long bytes) {
+    @Override
+    public void inboundWireSize(long bytes) {
       receivedBytes.inc(bytes);
     }
 
-    public void onBytesSent(long bytes) {
+    @Override
+    public void outboundWireSize(long bytes) {
       sentBytes.inc(bytes);
+    }
+
+    /**
+     * Counts a client's disconnect, which the transport reports as UNAVAILABLE, as a cancellation.
+     * Watches usually end this way, and etcd's alerting rules would count them as failures.
+     */
+    @Override
+    public void streamClosed(Status status) {
+      boolean disconnected =
+          status.getCode() == Status.Code.UNAVAILABLE
+              && !String.valueOf(status.getDescription()).startsWith(ETCD_ERROR_PREFIX);
+      onClosed(disconnected ? Status.CANCELLED : status);
     }
 
     /** Records the call's final status. Must be called once, as the last event of the call. */

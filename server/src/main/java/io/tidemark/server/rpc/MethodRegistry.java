@@ -1,6 +1,5 @@
 package io.tidemark.server.rpc;
 
-import com.codahale.metrics.MetricRegistry;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.DiscardUnknownFieldsParser;
 import com.google.protobuf.InvalidProtocolBufferException;
@@ -8,10 +7,10 @@ import com.google.protobuf.Message;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
 import io.grpc.Attributes;
-import io.grpc.HandlerRegistry;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.MethodType;
+import io.grpc.MethodDescriptor.PrototypeMarshaller;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerMethodDefinition;
@@ -22,6 +21,7 @@ import io.tidemark.common.flow.ClientOptions;
 import io.tidemark.common.flow.ClientRegistry;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,30 +30,22 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Populated by one thread before the port opens, and read by all event loops afterwards.
  */
-public final class MethodRegistry extends HandlerRegistry {
+public final class MethodRegistry {
   private final Map<String, ServerMethodDefinition<RawRequest, CompositeMessage>> byName =
       new HashMap<>();
   private final RawRequestMarshaller requestMarshaller;
   private final CompositeMessageMarshaller responseMarshaller = new CompositeMessageMarshaller();
   private final int maxMessageBytes;
-  private final CallFilter callFilter;
-  private final GrpcServerMetrics grpcMetrics;
-  private final SlowCallLogger slowCallLogger;
-  private final CallTracer tracer;
-  private final ReadinessGate readiness;
-  private final ClientRegistry clients = new ClientRegistry();
-  private CallClassifier classifier = CallClassifier.BY_CONNECTION;
-  private @Nullable CallAuditor auditor;
+  private final ClientRegistry clients;
+  private final CallInterceptors interceptors;
 
   /** Creates a registry that accepts all calls, exports no metrics and logs no slow requests. */
   public MethodRegistry(int maxMessageBytes) {
     this(
         maxMessageBytes,
-        CallFilter.ALLOW_ALL,
-        new GrpcServerMetrics(new MetricRegistry(), false),
-        SlowCallLogger.DISABLED,
-        CallTracer.DISABLED,
-        ReadinessGate.alreadyOpen());
+        new ClientRegistry(),
+        CallInterceptors.unobserved(
+            ReadinessGate.alreadyOpen(), CallFilter.ALLOW_ALL, CallClassifier.BY_CONNECTION));
   }
 
   /**
@@ -61,25 +53,13 @@ public final class MethodRegistry extends HandlerRegistry {
    *
    * @param maxMessageBytes the request size limit; larger requests are rejected with the same error
    *     as in etcd
-   * @param callFilter checked before a call reaches its handler
-   * @param grpcMetrics counts the calls
-   * @param slowCallLogger receives the duration of each unary call
-   * @param tracer traces unary calls
-   * @param readiness holds back all calls until it opens
+   * @param clients the accounts of the clients that call these methods
    */
   public MethodRegistry(
-      int maxMessageBytes,
-      CallFilter callFilter,
-      GrpcServerMetrics grpcMetrics,
-      SlowCallLogger slowCallLogger,
-      CallTracer tracer,
-      ReadinessGate readiness) {
+      int maxMessageBytes, ClientRegistry clients, CallInterceptors interceptors) {
     this.maxMessageBytes = maxMessageBytes;
-    this.callFilter = callFilter;
-    this.grpcMetrics = grpcMetrics;
-    this.slowCallLogger = slowCallLogger;
-    this.tracer = tracer;
-    this.readiness = readiness;
+    this.clients = clients;
+    this.interceptors = interceptors;
     this.requestMarshaller = new RawRequestMarshaller(maxMessageBytes);
   }
 
@@ -88,8 +68,8 @@ public final class MethodRegistry extends HandlerRegistry {
    * the Raft log, they would change the outcome on members of a later release that knows them.
    */
   public <ReqT extends Message> MethodRegistry add(
-      MethodDescriptor<ReqT, ?> method, Parser<ReqT> parser, RequestHandler<ReqT> handler) {
-    return add(method, method.getType(), parser, handler);
+      MethodDescriptor<ReqT, ?> method, RequestHandler<ReqT> handler) {
+    return add(method, method.getType(), handler);
   }
 
   /**
@@ -98,22 +78,22 @@ public final class MethodRegistry extends HandlerRegistry {
    * wire, or it would insist on sending one message itself.
    */
   public <ReqT extends Message> MethodRegistry addWithLargeResponse(
-      MethodDescriptor<ReqT, ?> method, Parser<ReqT> parser, RequestHandler<ReqT> handler) {
-    return add(method, MethodType.SERVER_STREAMING, parser, handler);
+      MethodDescriptor<ReqT, ?> method, RequestHandler<ReqT> handler) {
+    return add(method, MethodType.SERVER_STREAMING, handler);
   }
 
   private <ReqT extends Message> MethodRegistry add(
-      MethodDescriptor<ReqT, ?> method,
-      MethodType grpcType,
-      Parser<ReqT> parser,
-      RequestHandler<ReqT> handler) {
+      MethodDescriptor<ReqT, ?> method, MethodType grpcType, RequestHandler<ReqT> handler) {
     boolean timed =
         method.getType() == MethodType.UNARY && SlowCallLogger.isTimed(method.getFullMethodName());
     String name = method.getFullMethodName();
+    @SuppressWarnings("unchecked") // the prototype is a ReqT
+    Parser<ReqT> parser =
+        (Parser<ReqT>) prototype(method.getRequestMarshaller()).getParserForType();
     Parser<ReqT> discarding = DiscardUnknownFieldsParser.wrap(parser);
     RequestHandler<ReqT> filtered =
         (request, responder) -> {
-          EtcdError rejection = callFilter.check(name, responder.headers(), request);
+          EtcdError rejection = interceptors.filter().check(name, responder.headers(), request);
           if (rejection != null) {
             responder.fail(rejection);
           } else {
@@ -134,7 +114,7 @@ public final class MethodRegistry extends HandlerRegistry {
         method,
         method.getType(),
         (call, headers) -> {
-          EtcdError rejection = callFilter.check(name, headers, null);
+          EtcdError rejection = interceptors.filter().check(name, headers, null);
           try {
             if (rejection == null) {
               classify(headers, call.getAttributes()).client().add(Usage.REQUESTS, 1);
@@ -148,42 +128,30 @@ public final class MethodRegistry extends HandlerRegistry {
         });
   }
 
+  /** Returns the default instance of the messages of a generated protobuf marshaller. */
+  public static Message prototype(MethodDescriptor.Marshaller<?> marshaller) {
+    return (Message)
+        Objects.requireNonNull(((PrototypeMarshaller<?>) marshaller).getMessagePrototype());
+  }
+
   private MethodRegistry addRaw(
       MethodDescriptor<?, ?> method,
       MethodType grpcType,
       ServerCallHandler<RawRequest, CompositeMessage> handler) {
     MethodDescriptor<RawRequest, CompositeMessage> descriptor =
         method.toBuilder(requestMarshaller, responseMarshaller).setType(grpcType).build();
-    grpcMetrics.register(method);
+    interceptors.grpcMetrics().register(method);
     byName.put(
         descriptor.getFullMethodName(),
         ServerMethodDefinition.create(
-            descriptor, (call, headers) -> readiness.interceptCall(call, headers, handler)));
+            descriptor,
+            (call, headers) -> interceptors.readiness().interceptCall(call, headers, handler)));
     return this;
   }
 
-  @Override
-  public @Nullable ServerMethodDefinition<?, ?> lookupMethod(
-      String methodName, @Nullable String authority) {
-    return byName.get(methodName);
-  }
-
-  /** Looks up a method for an in-process caller. Returns null if the method is not registered. */
+  /** Returns a method by its full name, or null if it is not registered. */
   public @Nullable ServerMethodDefinition<RawRequest, CompositeMessage> find(String methodName) {
     return byName.get(methodName);
-  }
-
-  /**
-   * Replaces the default classifier, {@link CallClassifier#BY_CONNECTION}. Must be called before
-   * the port opens.
-   */
-  public void setClassifier(CallClassifier classifier) {
-    this.classifier = classifier;
-  }
-
-  /** Sets the auditor of all requests. Must be called before the port opens. */
-  public void setAuditor(CallAuditor auditor) {
-    this.auditor = auditor;
   }
 
   /**
@@ -193,6 +161,7 @@ public final class MethodRegistry extends HandlerRegistry {
    */
   public void audit(
       ServerCall<?, ?> call, Metadata credentials, Message request, @Nullable EtcdError error) {
+    CallAuditor auditor = interceptors.auditor();
     if (auditor != null) {
       String method = call.getMethodDescriptor().getFullMethodName();
       auditor.onOutcome(
@@ -215,20 +184,19 @@ public final class MethodRegistry extends HandlerRegistry {
     } catch (IllegalArgumentException e) {
       throw new InvalidMessageException(Status.INVALID_ARGUMENT.withDescription(e.getMessage()));
     }
-    return classifier.classify(headers, attributes, requested);
+    return interceptors.classifier().classify(headers, attributes, requested);
   }
 
-  /** Returns the accounts of the clients that call these methods. */
   public ClientRegistry clients() {
     return clients;
   }
 
   public ReadinessGate readiness() {
-    return readiness;
+    return interceptors.readiness();
   }
 
   public GrpcServerMetrics grpcMetrics() {
-    return grpcMetrics;
+    return interceptors.grpcMetrics();
   }
 
   /** Returns the maximum request size in bytes. Larger requests are rejected. */
@@ -290,7 +258,7 @@ public final class MethodRegistry extends HandlerRegistry {
       this.parser = parser;
       this.handler = handler;
       this.timed = timed;
-      this.responder = new Responder(call, headers, slowCallLogger, grpcMetrics, auditor);
+      this.responder = new Responder(call, headers, interceptors);
 
       // Request two messages, to detect a client that sends more than one.
       call.request(2);
@@ -321,7 +289,7 @@ public final class MethodRegistry extends HandlerRegistry {
                 .flow(RequestKeys.firstKey(message)),
             received.bytes().size());
         if (timed) {
-          responder.onRequest(message, tracer);
+          responder.onRequest(message);
         }
         handler.handle(message, responder);
       } catch (InvalidMessageException e) {

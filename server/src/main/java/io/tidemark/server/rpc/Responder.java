@@ -45,8 +45,7 @@ public final class Responder extends CallStageTimer {
 
   private final ServerCall<RawRequest, CompositeMessage> call;
   private final Metadata headers;
-  private final SlowCallLogger slowCallLogger;
-  private final GrpcServerMetrics grpcMetrics;
+  private final CallInterceptors interceptors;
   private final @Nullable CallAuditor auditor;
   private final Object lock = new Object();
 
@@ -90,14 +89,12 @@ public final class Responder extends CallStageTimer {
   Responder(
       ServerCall<RawRequest, CompositeMessage> call,
       Metadata headers,
-      SlowCallLogger slowCallLogger,
-      GrpcServerMetrics grpcMetrics,
-      @Nullable CallAuditor auditor) {
-    this.grpcMetrics = grpcMetrics;
-    this.auditor = auditor;
+      CallInterceptors interceptors) {
+    this.interceptors = interceptors;
+    this.auditor = interceptors.auditor();
     this.call = call;
     this.headers = headers;
-    this.slowCallLogger = slowCallLogger;
+
     this.flow = connectionFlow(call);
   }
 
@@ -172,8 +169,8 @@ public final class Responder extends CallStageTimer {
   }
 
   /** Starts timing a unary call. */
-  void onRequest(MessageLite message, CallTracer tracer) {
-    startTiming(tracer.start(call.getMethodDescriptor(), headers));
+  void onRequest(MessageLite message) {
+    startTiming(interceptors.tracer().start(call.getMethodDescriptor(), headers));
     synchronized (lock) {
       request = message;
     }
@@ -188,7 +185,7 @@ public final class Responder extends CallStageTimer {
   public void recordRead(long nanos, long bytes) {
     synchronized (lock) {
       if (request != null) {
-        slowCallLogger.onRead(nanos, request, bytes);
+        interceptors.slowCallLogger().onRead(nanos, request, bytes);
       }
     }
   }
@@ -219,6 +216,10 @@ public final class Responder extends CallStageTimer {
     synchronized (lock) {
       return done || closed || limiter().acquire(bytes, onReserved);
     }
+  }
+
+  public void sendAndClose(MessageLite message) {
+    sendAndClose(CompositeMessage.of(message));
   }
 
   /** Sends the final or only response message and closes the call with OK. */
@@ -275,7 +276,9 @@ public final class Responder extends CallStageTimer {
         audit(Status.OK, CompositeMessage.of(first));
         headersSent = true;
         call.sendHeaders(new Metadata());
-        grpcMetrics.onMessageSentInParts(call.getMethodDescriptor().getFullMethodName(), size);
+        interceptors
+            .grpcMetrics()
+            .onMessageSentInParts(call.getMethodDescriptor().getFullMethodName(), size);
         countSent(size);
         // gRPC over HTTP/2, "Length-Prefixed-Message": the compression flag, and the length.
         sendPart(
@@ -470,8 +473,14 @@ public final class Responder extends CallStageTimer {
     if (timedRequest != null) {
       request = null;
       endTrace(status);
-      slowCallLogger.onCallCompleted(
-          this, call.getMethodDescriptor().getFullMethodName(), timedRequest, status, sentBytes);
+      interceptors
+          .slowCallLogger()
+          .onCallCompleted(
+              this,
+              call.getMethodDescriptor().getFullMethodName(),
+              timedRequest,
+              status,
+              sentBytes);
     }
   }
 }

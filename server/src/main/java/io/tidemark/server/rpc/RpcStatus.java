@@ -1,8 +1,8 @@
 package io.tidemark.server.rpc;
 
+import com.google.common.base.CaseFormat;
 import io.grpc.Status;
 import io.tidemark.api.errors.EtcdError;
-import java.util.Locale;
 
 /**
  * Converts errors to the gRPC statuses that etcd clients match: code and message, without details.
@@ -28,11 +28,11 @@ public final class RpcStatus {
    * cancel_reason}.
    */
   public static String toGoErrorString(EtcdError error) {
-    StringBuilder code = new StringBuilder();
-    for (String word : Status.fromCodeValue(error.code()).getCode().name().split("_", -1)) {
-      code.append(word.charAt(0)).append(word.substring(1).toLowerCase(Locale.ROOT));
-    }
-    return "rpc error: code = " + code + " desc = " + error.message();
+    String code = of(error).getCode().name();
+    return "rpc error: code = "
+        + CaseFormat.UPPER_UNDERSCORE.to(CaseFormat.UPPER_CAMEL, code)
+        + " desc = "
+        + error.message();
   }
 
   static Status tooLarge(int size, int max) {

@@ -18,10 +18,6 @@ import org.slf4j.spi.LoggingEventBuilder;
  * passwords are never logged. Thread-safe.
  */
 public final class SlowCallLogger {
-  /** A logger that never logs. */
-  public static final SlowCallLogger DISABLED =
-      new SlowCallLogger(
-          Duration.ofNanos(Long.MAX_VALUE), Duration.ofNanos(Long.MAX_VALUE), new MetricRegistry());
 
   private static final Logger LOG = LoggerFactory.getLogger(SlowCallLogger.class);
 

@@ -21,6 +21,7 @@ import io.tidemark.common.flow.Flow;
 import io.tidemark.server.rpc.CallAttributes;
 import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.transport.limits.Budget;
+import io.tidemark.server.transport.limits.ConnectionLimiter;
 import io.tidemark.server.transport.limits.ResponseLimiter;
 import io.tidemark.server.transport.limits.SendProgressTracker;
 import io.tidemark.server.transport.limits.StallDetector;
@@ -305,7 +306,6 @@ final class ClientConnection extends ChannelDuplexHandler {
     LOG.atWarn()
         .addKeyValue("remote-addr", channel.remoteAddress())
         .log("closing the connection of a stalled client");
-    // Bypass the pipeline, because the HTTP/2 handler would wait for open streams to finish.
-    channel.unsafe().close(channel.voidPromise());
+    ConnectionLimiter.closeNow(channel);
   }
 }

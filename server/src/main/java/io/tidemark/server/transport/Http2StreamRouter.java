@@ -101,8 +101,7 @@ final class Http2StreamRouter extends Http2FrameListenerDecorator {
     } else if (!isGrpc(headers)) {
       startHttpRequest(ctx, stream, headers, endOfStream);
     } else if (ConnectionLimiter.isOverflow(ctx.channel())) {
-      // Bypass the pipeline, because the HTTP/2 handler would wait for open streams to finish.
-      ctx.channel().unsafe().close(ctx.channel().voidPromise());
+      ConnectionLimiter.closeNow(ctx.channel());
     } else {
       super.onHeadersRead(
           ctx, streamId, headers, dependency, weight, exclusive, padding, endOfStream);

@@ -1,6 +1,5 @@
 package io.tidemark.server.transport;
 
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -19,10 +18,6 @@ public record HttpAccessPolicy(Set<String> origins, Set<String> hosts) {
   public HttpAccessPolicy {
     origins = Set.copyOf(origins);
     hosts = Set.copyOf(hosts);
-  }
-
-  public static HttpAccessPolicy of(List<String> origins, List<String> hosts) {
-    return new HttpAccessPolicy(Set.copyOf(origins), Set.copyOf(hosts));
   }
 
   /** Returns a policy without restrictions, for listeners that do not serve the client API. */

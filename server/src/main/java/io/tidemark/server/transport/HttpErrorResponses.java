@@ -42,11 +42,11 @@ final class HttpErrorResponses {
   private HttpErrorResponses() {}
 
   static ServerHttpResponse tooManyRequests() {
-    return error(429, EtcdError.TOO_MANY_REQUESTS.message());
+    return ServerHttpResponse.text(429, EtcdError.TOO_MANY_REQUESTS.message());
   }
 
   static ServerHttpResponse badRequest() {
-    return error(400, "400 Bad Request");
+    return ServerHttpResponse.text(400, "400 Bad Request");
   }
 
   /** Returns the error response for a request that failed to decode, or null if it was decoded. */
@@ -57,13 +57,13 @@ final class HttpErrorResponses {
     Throwable cause = request.decoderResult().cause();
     if (cause instanceof HttpRequestLimiter.RequestRejectedException rejected) {
       return switch (rejected.status()) {
-        case 408 -> error(408, "408 Request Timeout");
-        case 413 -> error(413, "413 Request Entity Too Large");
+        case 408 -> ServerHttpResponse.text(408, "408 Request Timeout");
+        case 413 -> ServerHttpResponse.text(413, "413 Request Entity Too Large");
         default -> tooManyRequests();
       };
     }
     return cause instanceof TooLongHttpHeaderException || cause instanceof TooLongHttpLineException
-        ? error(431, "431 Request Header Fields Too Large")
+        ? ServerHttpResponse.text(431, "431 Request Header Fields Too Large")
         : badRequest();
   }
 
@@ -75,7 +75,7 @@ final class HttpErrorResponses {
     List<String> hosts = request.headers().getAll(HttpHeaderNames.HOST);
     if (hosts.isEmpty()) {
       return request.protocolVersion().equals(HttpVersion.HTTP_1_1)
-          ? error(400, "400 Bad Request: missing required Host header")
+          ? ServerHttpResponse.text(400, "400 Bad Request: missing required Host header")
           : null;
     }
     if (hosts.size() > 1) {
@@ -83,7 +83,7 @@ final class HttpErrorResponses {
     }
     return VALID_HOST.matcher(hosts.get(0)).matches()
         ? null
-        : error(400, "400 Bad Request: malformed Host header");
+        : ServerHttpResponse.text(400, "400 Bad Request: malformed Host header");
   }
 
   /**
@@ -92,9 +92,5 @@ final class HttpErrorResponses {
   static ServerHttpResponse misdirectedRequest(@Nullable String host) {
     return ServerHttpResponse.text(
         421, MISDIRECTED_MESSAGE.formatted(HttpAccessPolicy.hostName(host)));
-  }
-
-  private static ServerHttpResponse error(int status, String text) {
-    return ServerHttpResponse.text(status, text);
   }
 }

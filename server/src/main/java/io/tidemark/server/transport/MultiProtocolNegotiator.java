@@ -20,11 +20,11 @@ import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.AsciiString;
 import io.tidemark.raftcore.tls.TlsAcceptor;
-import io.tidemark.server.http.HttpHandler;
 import io.tidemark.server.rpc.CallAttributes;
 import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.transport.tls.ServerTlsContext;
 import java.util.Set;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -47,28 +47,27 @@ final class MultiProtocolNegotiator implements InternalProtocolNegotiator.Protoc
 
   private final TransportConfig config;
   private final ListenerMode mode;
-  private final HttpHandler httpHandler;
+
   private final ChannelGroup connections;
   private final TransportLimiters limiters;
-  private final MethodRegistry methodRegistry;
+  private final Supplier<TransportServer.Handlers> handlers;
 
   MultiProtocolNegotiator(
       @Nullable ServerTlsContext tls,
       boolean tlsOptional,
       TransportConfig config,
       ListenerMode mode,
-      HttpHandler httpHandler,
       ChannelGroup connections,
       TransportLimiters limiters,
-      MethodRegistry methodRegistry) {
+      Supplier<TransportServer.Handlers> handlers) {
     this.tls = tls;
     this.tlsOptional = tlsOptional;
     this.config = config;
     this.mode = mode;
-    this.httpHandler = httpHandler;
+
     this.connections = connections;
     this.limiters = limiters;
-    this.methodRegistry = methodRegistry;
+    this.handlers = handlers;
   }
 
   @Override
@@ -115,7 +114,8 @@ final class MultiProtocolNegotiator implements InternalProtocolNegotiator.Protoc
     ChannelPipeline pipeline = ctx.pipeline();
     HttpRequestLimiter requestLimiter = newRequestLimiter(ctx.channel());
     HttpConnectionHandler connectionHandler =
-        HttpConnectionHandler.http1(httpHandler, accessPolicy(ctx.channel()), requestLimiter);
+        HttpConnectionHandler.http1(
+            handlers.get().http(), accessPolicy(ctx.channel()), requestLimiter);
     HttpObjectAggregator aggregator = new HttpObjectAggregator(maxBodyBytes());
     HttpServerCodec codec =
         new HttpServerCodec(
@@ -165,7 +165,7 @@ final class MultiProtocolNegotiator implements InternalProtocolNegotiator.Protoc
             requestLimiter,
             new HttpObjectAggregator(maxBodyBytes()),
             HttpConnectionHandler.http2Stream(
-                httpHandler, accessPolicy(stream.parent()), requestLimiter));
+                handlers.get().http(), accessPolicy(stream.parent()), requestLimiter));
   }
 
   /**
@@ -194,6 +194,7 @@ final class MultiProtocolNegotiator implements InternalProtocolNegotiator.Protoc
     @Override
     public void handlerAdded(ChannelHandlerContext ctx) {
       ChannelPipeline pipeline = ctx.pipeline();
+      MethodRegistry methodRegistry = handlers.get().grpc();
       connections.add(ctx.channel());
       ClientConnection.install(ctx.channel(), limiters, methodRegistry);
       pipeline.addAfter(

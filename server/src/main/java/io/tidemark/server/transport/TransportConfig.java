@@ -84,9 +84,6 @@ public record TransportConfig(
    */
   public record Keepalive(
       Duration minClientPingInterval, Duration serverPingInterval, Duration serverPingTimeout) {
-    public static Keepalive defaults() {
-      return new Keepalive(Duration.ofSeconds(5), Duration.ofHours(2), Duration.ofSeconds(20));
-    }
 
     /** Returns whether the server sends pings. A zero interval or timeout disables them. */
     boolean isServerPingEnabled() {

@@ -1,19 +1,30 @@
 package io.tidemark.server.transport;
 
+import com.google.common.base.Throwables;
+import io.grpc.HandlerRegistry;
+import io.grpc.Metadata;
 import io.grpc.Server;
+import io.grpc.ServerMethodDefinition;
+import io.grpc.ServerStreamTracer;
 import io.grpc.netty.InternalNettyServerBuilder;
 import io.grpc.netty.NettyServerBuilder;
+import io.netty.channel.EventLoopGroup;
 import io.netty.channel.ServerChannel;
+import io.netty.channel.epoll.Epoll;
+import io.netty.channel.epoll.EpollServerDomainSocketChannel;
+import io.netty.channel.epoll.EpollServerSocketChannel;
 import io.netty.channel.group.ChannelGroup;
 import io.netty.channel.group.DefaultChannelGroup;
+import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.channel.unix.DomainSocketAddress;
 import io.netty.util.concurrent.GlobalEventExecutor;
 import io.tidemark.clusterconfig.tls.TlsConfig;
 import io.tidemark.clusterconfig.types.Urls;
+import io.tidemark.common.concurrent.ThreadCounts;
 import io.tidemark.raftcore.metrics.ConnectionQuota;
+import io.tidemark.raftcore.ratis.transport.PeerTransport;
 import io.tidemark.server.http.HttpHandler;
 import io.tidemark.server.rpc.MethodRegistry;
-import io.tidemark.server.rpc.MetricsTracerFactory;
 import io.tidemark.server.transport.limits.ConnectionLimiter;
 import io.tidemark.server.transport.tls.ServerTlsContext;
 import java.io.IOException;
@@ -27,8 +38,10 @@ import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -51,7 +64,11 @@ public final class TransportServer implements AutoCloseable {
   // handshake. ProtocolDetectionHandler enforces the timeout instead.
   private static final long HANDSHAKE_TIMEOUT_DAYS = 10_000;
 
-  private final TransportEventLoops eventLoops;
+  private static final long EVENT_LOOP_SHUTDOWN_SECONDS = 2;
+
+  private final TransportConfig config;
+  private final EventLoopGroup bossGroup;
+  private final EventLoopGroup workerGroup;
   private final List<Server> servers = new ArrayList<>();
 
   /**
@@ -70,8 +87,18 @@ public final class TransportServer implements AutoCloseable {
   private @Nullable ServerTlsContext tls;
   private int grpcListenerCount;
 
-  private TransportServer(TransportEventLoops eventLoops, TransportConfig config) {
-    this.eventLoops = eventLoops;
+  /** Completed by {@link #serve}, before the first connection is accepted. */
+  private final CompletableFuture<Handlers> handlers = new CompletableFuture<>();
+
+  record Handlers(MethodRegistry grpc, HttpHandler http) {}
+
+  private TransportServer(TransportConfig config) {
+    this.config = config;
+    String threadPrefix = "tidemark-" + config.member();
+    this.bossGroup = PeerTransport.newEventLoops(threadPrefix + "-accept", 1);
+    this.workerGroup =
+        PeerTransport.newEventLoops(
+            threadPrefix + "-transport", ThreadCounts.current().clientEventLoops());
     this.limiters = TransportLimiters.of(config.limits(), connections::size);
     String listener = config.listenUrls().isEmpty() ? "metrics" : "client";
     this.quota = new ConnectionQuota(listener, config.limits().maxConnections());
@@ -79,38 +106,23 @@ public final class TransportServer implements AutoCloseable {
   }
 
   /**
-   * Binds all URLs and starts accepting connections. Blocks until they are bound. On failure, no
-   * port is left open.
+   * Binds all URLs, and leaves connections in the listen backlog until {@link #serve}. Blocks. On
+   * failure, no port is left open.
    *
    * @throws IOException if a URL cannot be bound or the TLS files cannot be read
    */
-  public static TransportServer open(
-      TransportConfig config, MethodRegistry methodRegistry, HttpHandler httpHandler)
-      throws IOException {
-    TransportServer transport = listen(config, methodRegistry, httpHandler);
-    transport.startAccepting();
-    return transport;
-  }
-
-  /**
-   * Binds all URLs like {@link #open}, but leaves connections in the listen backlog until {@link
-   * #startAccepting}. Until then the calling thread may register gRPC methods and HTTP handlers.
-   */
-  public static TransportServer listen(
-      TransportConfig config, MethodRegistry methodRegistry, HttpHandler httpHandler)
-      throws IOException {
-    TransportServer transport =
-        new TransportServer(new TransportEventLoops(config.member()), config);
+  public static TransportServer listen(TransportConfig config) throws IOException {
+    TransportServer transport = new TransportServer(config);
     try {
       TlsConfig tlsConfig = config.tls();
       transport.tls = tlsConfig == null ? null : new ServerTlsContext(config.member(), tlsConfig);
       ListenerMode mode = config.httpUrls().isEmpty() ? ListenerMode.BOTH : ListenerMode.GRPC;
       for (Listener listener : listeners(config.listenUrls())) {
-        transport.bind(listener, mode, config, methodRegistry, httpHandler);
+        transport.bind(listener, mode);
       }
       transport.grpcListenerCount = transport.servers.size();
       for (Listener listener : listeners(config.httpUrls())) {
-        transport.bind(listener, ListenerMode.HTTP, config, methodRegistry, httpHandler);
+        transport.bind(listener, ListenerMode.HTTP);
       }
       return transport;
     } catch (IOException | RuntimeException e) {
@@ -120,7 +132,8 @@ public final class TransportServer implements AutoCloseable {
   }
 
   /** Starts accepting connections. Must be called once, by the thread that bound the ports. */
-  public void startAccepting() {
+  public void serve(MethodRegistry methodRegistry, HttpHandler httpHandler) {
+    handlers.complete(new Handlers(methodRegistry, httpHandler));
     listenerChannels.forEach(listener -> listener.config().setAutoRead(true));
   }
 
@@ -130,7 +143,7 @@ public final class TransportServer implements AutoCloseable {
   }
 
   /** Returns the number of open connections of any protocol. */
-  public int connectionCount() {
+  int connectionCount() {
     return connections.size();
   }
 
@@ -181,7 +194,10 @@ public final class TransportServer implements AutoCloseable {
         interrupted = true;
       }
     }
-    eventLoops.close();
+    Stream.of(bossGroup, workerGroup)
+        .map(group -> group.shutdownGracefully(0, EVENT_LOOP_SHUTDOWN_SECONDS, TimeUnit.SECONDS))
+        .toList()
+        .forEach(done -> done.awaitUninterruptibly(EVENT_LOOP_SHUTDOWN_SECONDS, TimeUnit.SECONDS));
     if (tls != null) {
       tls.close();
     }
@@ -190,13 +206,7 @@ public final class TransportServer implements AutoCloseable {
     }
   }
 
-  private void bind(
-      Listener listener,
-      ListenerMode mode,
-      TransportConfig config,
-      MethodRegistry methodRegistry,
-      HttpHandler httpHandler)
-      throws IOException {
+  private void bind(Listener listener, ListenerMode mode) throws IOException {
     URI url = listener.url();
     MultiProtocolNegotiator negotiator =
         new MultiProtocolNegotiator(
@@ -204,22 +214,18 @@ public final class TransportServer implements AutoCloseable {
             listener.tlsOptional(),
             config,
             mode,
-            httpHandler,
             connections,
             limiters,
-            methodRegistry);
+            handlers::join);
     boolean unix = Urls.isUnix(url);
     TransportConfig.Keepalive keepalive = config.keepalive();
     NettyServerBuilder builder =
         NettyServerBuilder.forAddress(
                 unix ? new DomainSocketAddress(Urls.address(url)) : address(url))
             .directExecutor()
-            .bossEventLoopGroup(eventLoops.bossGroup())
-            .workerEventLoopGroup(eventLoops.workerGroup())
-            .channelFactory(
-                () ->
-                    withConnectionLimiter(
-                        unix ? eventLoops.newUnixChannel() : eventLoops.newTcpChannel()))
+            .bossEventLoopGroup(bossGroup)
+            .workerEventLoopGroup(workerGroup)
+            .channelFactory(() -> withConnectionLimiter(newChannel(unix)))
             .protocolNegotiator(negotiator)
             .permitKeepAliveTime(permittedPingInterval(keepalive).toMillis(), TimeUnit.MILLISECONDS)
             .permitKeepAliveWithoutCalls(true)
@@ -228,8 +234,25 @@ public final class TransportServer implements AutoCloseable {
             .maxInboundMetadataSize(MAX_METADATA_BYTES)
             .maxConcurrentCallsPerConnection(config.maxConcurrentStreams())
             .handshakeTimeout(HANDSHAKE_TIMEOUT_DAYS, TimeUnit.DAYS)
-            .addStreamTracerFactory(new MetricsTracerFactory(methodRegistry.grpcMetrics()))
-            .fallbackHandlerRegistry(methodRegistry);
+            .addStreamTracerFactory(
+                new ServerStreamTracer.Factory() {
+                  @Override
+                  public ServerStreamTracer newServerStreamTracer(String method, Metadata headers) {
+                    return handlers
+                        .join()
+                        .grpc()
+                        .grpcMetrics()
+                        .newServerStreamTracer(method, headers);
+                  }
+                })
+            .fallbackHandlerRegistry(
+                new HandlerRegistry() {
+                  @Override
+                  public @Nullable ServerMethodDefinition<?, ?> lookupMethod(
+                      String method, @Nullable String authority) {
+                    return handlers.join().grpc().find(method);
+                  }
+                });
     if (keepalive.isServerPingEnabled()) {
       builder
           .keepAliveTime(keepalive.serverPingInterval().toMillis(), TimeUnit.MILLISECONDS)
@@ -240,7 +263,8 @@ public final class TransportServer implements AutoCloseable {
     try {
       servers.add(builder.build().start());
     } catch (IOException e) {
-      throw new IOException("cannot listen on " + url + ": " + rootMessage(e), e);
+      throw new IOException(
+          "cannot listen on " + url + ": " + Throwables.getRootCause(e).getMessage(), e);
     }
   }
 
@@ -280,12 +304,14 @@ public final class TransportServer implements AutoCloseable {
     return keepalive.minClientPingInterval().multipliedBy(9).dividedBy(10);
   }
 
-  private static String rootMessage(Throwable e) {
-    Throwable root = e;
-    while (root.getCause() != null) {
-      root = root.getCause();
+  private static ServerChannel newChannel(boolean unix) {
+    if (Epoll.isAvailable()) {
+      return unix ? new EpollServerDomainSocketChannel() : new EpollServerSocketChannel();
     }
-    return String.valueOf(root.getMessage());
+    if (unix) {
+      throw new UnsupportedOperationException("unix sockets need epoll");
+    }
+    return new NioServerSocketChannel();
   }
 
   /** Returns the size above which gRPC rejects a message without reading it. */

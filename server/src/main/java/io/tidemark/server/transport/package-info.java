@@ -3,8 +3,8 @@
  * one listener.
  *
  * <p>All code that depends on grpc-netty's internal types is confined to this package. It contains
- * no service logic; {@code MemberWiring} supplies the handlers. All handlers run on event loops,
- * and none blocks.
+ * no service logic; {@code Member} supplies the handlers. All handlers run on event loops, and none
+ * blocks.
  */
 @NullMarked
 package io.tidemark.server.transport;

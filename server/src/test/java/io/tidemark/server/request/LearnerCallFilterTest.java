@@ -19,6 +19,7 @@ import io.tidemark.api.etcdserverpb.SnapshotRequest;
 import io.tidemark.api.etcdserverpb.SnapshotResponse;
 import io.tidemark.api.etcdserverpb.StatusRequest;
 import io.tidemark.clusterconfig.MemberConfig;
+import io.tidemark.server.EmbeddingOptions;
 import io.tidemark.server.Member;
 import io.tidemark.server.testing.EmptyRpcs;
 import io.tidemark.server.testing.SingleMemberCluster;
@@ -81,7 +82,9 @@ final class LearnerCallFilterTest {
                 .addPeerURLs(peerUrl(second).toString())
                 .setIsLearner(true)
                 .build());
-    learner = Member.start(second, (name, what, cause) -> {});
+    learner =
+        Member.start(
+            second, EmbeddingOptions.defaults().withFatalErrorHandler((name, what, cause) -> {}));
     learner.ready().get(30, TimeUnit.SECONDS);
     channel =
         NettyChannelBuilder.forAddress("127.0.0.1", learner.clientPorts().get(0))

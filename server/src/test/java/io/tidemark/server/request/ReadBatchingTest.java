@@ -68,10 +68,10 @@ final class ReadBatchingTest {
       Metadata.Key<String> name = Metadata.Key.of("name", Metadata.ASCII_STRING_MARSHALLER);
       Map<String, ClientAccount> clients =
           Map.of("a", new ClientAccount("a"), "b", new ClientAccount("b"));
-      services.methodRegistry.setClassifier(
+      services.classifier =
           (headers, attributes, requested) ->
               new CallClassifier.Classification(
-                  Objects.requireNonNull(clients.get(headers.get(name))), range -> requested));
+                  Objects.requireNonNull(clients.get(headers.get(name))), range -> requested);
       BlockingQueue<FairExecutor.Task> tasks = new LinkedBlockingQueue<>();
       List<Runnable> arrivals =
           deferReads(
@@ -137,7 +137,6 @@ final class ReadBatchingTest {
     List<Runnable> arrivals = new ArrayList<>();
     services.methodRegistry.add(
         KVGrpc.getRangeMethod(),
-        RangeRequest.parser(),
         (request, responder) ->
             arrivals.add(
                 () ->

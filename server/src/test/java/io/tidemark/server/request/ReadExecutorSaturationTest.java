@@ -72,12 +72,7 @@ public final class ReadExecutorSaturationTest {
     try (SingleMemberCluster server = SingleMemberCluster.start(data);
         ServiceFixture services = new ServiceFixture(server.member);
         HashRpcHandler hashRpcHandler =
-            new HashRpcHandler(
-                "direct",
-                services.authorizer,
-                services.newReadHandler(services.readExecutors.scans()),
-                services.responseHeaders,
-                new MetricRegistry())) {
+            new HashRpcHandler(services.newContext(), "direct", new MetricRegistry())) {
       hashRpcHandler.register(services.methodRegistry);
       saturate(services.readExecutors.scans(), unblock);
       saturate(services.readExecutors.shortReads(), unblock);

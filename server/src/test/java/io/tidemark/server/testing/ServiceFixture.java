@@ -5,6 +5,7 @@ import com.google.protobuf.MessageLite;
 import io.grpc.Attributes;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
+import io.tidemark.common.flow.ClientRegistry;
 import io.tidemark.member.RaftMember;
 import io.tidemark.member.propose.Proposals;
 import io.tidemark.member.store.LocalStore;
@@ -18,8 +19,13 @@ import io.tidemark.server.request.LeaderLossMonitor;
 import io.tidemark.server.request.ReadExecutors;
 import io.tidemark.server.request.ReadHandler;
 import io.tidemark.server.request.ResponseHeaders;
+import io.tidemark.server.request.ServiceContext;
 import io.tidemark.server.request.WriteHandler;
+import io.tidemark.server.rpc.CallClassifier;
+import io.tidemark.server.rpc.CallFilter;
+import io.tidemark.server.rpc.CallInterceptors;
 import io.tidemark.server.rpc.MethodRegistry;
+import io.tidemark.server.rpc.ReadinessGate;
 import io.tidemark.server.service.concurrency.ConcurrencyServices;
 import io.tidemark.server.service.lease.LeaseGrantFactory;
 import io.tidemark.server.transport.limits.Budget;
@@ -47,7 +53,16 @@ public final class ServiceFixture implements AutoCloseable {
   static final int MAX_MESSAGE_BYTES = 1 << 21;
 
   public final ReadExecutors readExecutors = new ReadExecutors("direct");
-  public final MethodRegistry methodRegistry = new MethodRegistry(MAX_MESSAGE_BYTES);
+  public volatile CallClassifier classifier = CallClassifier.BY_CONNECTION;
+  public final MethodRegistry methodRegistry =
+      new MethodRegistry(
+          MAX_MESSAGE_BYTES,
+          new ClientRegistry(),
+          CallInterceptors.unobserved(
+              ReadinessGate.alreadyOpen(),
+              CallFilter.ALLOW_ALL,
+              (headers, attributes, requested) ->
+                  classifier.classify(headers, attributes, requested)));
   public final ResponseHeaders responseHeaders = new ResponseHeaders(1, 2, () -> 3);
   public final AdmissionValidator validator =
       new AdmissionValidator(new RequestLimits(128, MAX_MESSAGE_BYTES));
@@ -117,23 +132,21 @@ public final class ServiceFixture implements AutoCloseable {
   /** Registers the Lock and Election services. */
   public void registerLockAndElectionServices() {
     LeaseGrantFactory grants = new LeaseGrantFactory(Duration.ofSeconds(1));
-    new ConcurrencyServices(
-            new ConcurrencyServices.Dependencies(
-                authorizer,
-                backendQuota,
-                validator,
-                proposals,
-                raft.watchableStore(),
-                newReadHandler(readExecutors.scans()),
-                readExecutors,
-                grants),
-            leaderLossMonitor,
-            responseHeaders)
+    new ConcurrencyServices(newContext(), leaderLossMonitor, raft.watchableStore(), grants)
         .register(methodRegistry);
   }
 
-  public WriteHandler newWriteHandler() {
-    return new WriteHandler(proposals, raft.admin(), store, authorizer, responseHeaders);
+  public ServiceContext newContext() {
+    return new ServiceContext(
+        store,
+        proposals,
+        authorizer,
+        backendQuota,
+        validator,
+        readExecutors,
+        newReadHandler(readExecutors.scans()),
+        new WriteHandler(proposals, raft.admin(), store, authorizer, responseHeaders),
+        responseHeaders);
   }
 
   public ReadHandler newReadHandler(Executor scans) {

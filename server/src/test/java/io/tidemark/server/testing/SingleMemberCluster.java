@@ -14,6 +14,7 @@ import io.tidemark.api.etcdserverpb.AuthenticateRequest;
 import io.tidemark.clusterconfig.ConfigResult;
 import io.tidemark.clusterconfig.MemberConfig;
 import io.tidemark.clusterconfig.MemberConfigReader;
+import io.tidemark.server.EmbeddingOptions;
 import io.tidemark.server.Member;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -40,14 +41,22 @@ public final class SingleMemberCluster implements AutoCloseable {
   }
 
   public static SingleMemberCluster start(MemberConfig config) throws Exception {
-    Member member = Member.start(config, SingleMemberCluster::failOnFatalError);
+    Member member =
+        Member.start(
+            config,
+            EmbeddingOptions.defaults()
+                .withFatalErrorHandler(SingleMemberCluster::failOnFatalError));
     member.ready().get(60, TimeUnit.SECONDS);
     return new SingleMemberCluster(member);
   }
 
   /** Starts a member without waiting for it to become ready, which may require other members. */
   public static SingleMemberCluster launch(MemberConfig config) throws Exception {
-    return new SingleMemberCluster(Member.start(config, SingleMemberCluster::failOnFatalError));
+    return new SingleMemberCluster(
+        Member.start(
+            config,
+            EmbeddingOptions.defaults()
+                .withFatalErrorHandler(SingleMemberCluster::failOnFatalError)));
   }
 
   /** Creates the user root with the password {@code r}, and enables authentication. */

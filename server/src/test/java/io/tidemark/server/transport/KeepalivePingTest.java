@@ -47,8 +47,10 @@ final class KeepalivePingTest {
   @Test
   void allowsPingEveryFiveSecondsButNotEverySecond() throws Exception {
     ExecutorService clients = Executors.newCachedThreadPool();
-    try (TestTransportServer plain = TestTransportServer.open(Wire.PLAIN, Keepalive.defaults());
-        TestTransportServer tls = TestTransportServer.open(Wire.TLS, Keepalive.defaults())) {
+    try (TestTransportServer plain =
+            TestTransportServer.open(Wire.PLAIN, TestTransportServer.DEFAULT_KEEPALIVE);
+        TestTransportServer tls =
+            TestTransportServer.open(Wire.TLS, TestTransportServer.DEFAULT_KEEPALIVE)) {
       List<Callable<Integer>> scenarios = new ArrayList<>();
       for (TestTransportServer server : List.of(plain, tls)) {
         scenarios.add(() -> countAcksOfSteadyPings(server, false));

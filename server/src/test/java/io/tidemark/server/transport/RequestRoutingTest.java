@@ -6,7 +6,6 @@ import static io.tidemark.server.transport.Http2FrameClient.HEADERS;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import com.codahale.metrics.MetricRegistry;
 import com.google.protobuf.ByteString;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
@@ -14,19 +13,18 @@ import io.grpc.Status;
 import io.netty.handler.codec.http2.DefaultHttp2Headers;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.tidemark.api.etcdserverpb.KVGrpc;
-import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.api.etcdserverpb.WatchGrpc;
 import io.tidemark.api.tidemarkpb.ConsoleGrpc;
+import io.tidemark.common.flow.ClientRegistry;
 import io.tidemark.server.http.HttpRouter;
 import io.tidemark.server.http.gateway.GatewayHandler;
+import io.tidemark.server.rpc.CallClassifier;
 import io.tidemark.server.rpc.CallFilter;
-import io.tidemark.server.rpc.CallTracer;
+import io.tidemark.server.rpc.CallInterceptors;
 import io.tidemark.server.rpc.CompositeMessage;
-import io.tidemark.server.rpc.GrpcServerMetrics;
 import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.rpc.RawRequest;
 import io.tidemark.server.rpc.ReadinessGate;
-import io.tidemark.server.rpc.SlowCallLogger;
 import io.tidemark.server.testing.TestPortAllocator;
 import io.tidemark.server.transport.TestTransportServer.Wire;
 import java.io.BufferedReader;
@@ -229,16 +227,10 @@ final class RequestRoutingTest {
     MethodRegistry methods =
         new MethodRegistry(
             1 << 20,
-            CallFilter.ALLOW_ALL,
-            new GrpcServerMetrics(new MetricRegistry(), false),
-            SlowCallLogger.DISABLED,
-            CallTracer.DISABLED,
-            gate);
+            new ClientRegistry(),
+            CallInterceptors.unobserved(gate, CallFilter.ALLOW_ALL, CallClassifier.BY_CONNECTION));
     methods
-        .add(
-            KVGrpc.getRangeMethod(),
-            RangeRequest.parser(),
-            (request, responder) -> responder.sendAndClose(readData()))
+        .add(KVGrpc.getRangeMethod(), (request, responder) -> responder.sendAndClose(readData()))
         .addClientStreaming(ConsoleGrpc.getMembersMethod(), this::respondOnce)
         .addClientStreaming(WatchGrpc.getWatchMethod(), this::respondOnce);
     HttpRouter router = new HttpRouter();
@@ -246,7 +238,7 @@ final class RequestRoutingTest {
     String url = (wire == Wire.TLS ? "https" : "http") + "://127.0.0.1:";
     int httpPort = TestPortAllocator.take();
     TransportServer server =
-        TransportServer.open(
+        TransportServer.listen(
             new TransportConfig(
                 "routing",
                 List.of(URI.create(url + 0)),
@@ -254,18 +246,19 @@ final class RequestRoutingTest {
                 wire == Wire.TLS ? TestTlsFiles.server() : null,
                 1 << 20,
                 Integer.MAX_VALUE,
-                TransportConfig.Keepalive.defaults(),
+                TestTransportServer.DEFAULT_KEEPALIVE,
                 TransportConfig.Timeouts.defaults(),
                 TestTransportServer.limits(64 << 20, 64 << 20, 100),
-                HttpAccessPolicy.allowAll()),
-            methods,
-            request -> {
-              var response = router.handle(request);
-              if ("http1".equals(request.headers().get("host"))) {
-                http1Dispatched.release();
-              }
-              return response;
-            });
+                HttpAccessPolicy.allowAll()));
+    server.serve(
+        methods,
+        request -> {
+          var response = router.handle(request);
+          if ("http1".equals(request.headers().get("host"))) {
+            http1Dispatched.release();
+          }
+          return response;
+        });
     resources.add(server);
     return mode == ListenerMode.HTTP ? httpPort : server.ports().get(0);
   }

@@ -20,9 +20,12 @@ import io.tidemark.common.memory.MemoryBudget;
 import io.tidemark.server.http.ServerHttpRequest;
 import io.tidemark.server.http.ServerHttpResponse;
 import io.tidemark.server.rpc.CallClassifier;
+import io.tidemark.server.rpc.CallFilter;
+import io.tidemark.server.rpc.CallInterceptors;
 import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.rpc.RawRequest;
+import io.tidemark.server.rpc.ReadinessGate;
 import io.tidemark.server.rpc.Responder;
 import io.tidemark.server.transport.TransportConfig.Keepalive;
 import java.io.IOException;
@@ -62,6 +65,9 @@ final class TestTransportServer implements AutoCloseable {
 
   /** The minimum interval between client pings; short to keep the tests fast. */
   static final Duration MIN_PING_INTERVAL = Duration.ofMillis(50);
+
+  static final Keepalive DEFAULT_KEEPALIVE =
+      new Keepalive(Duration.ofSeconds(5), Duration.ofHours(2), Duration.ofSeconds(20));
 
   /** Whether connections use plaintext or TLS. */
   enum Wire {
@@ -116,38 +122,41 @@ final class TestTransportServer implements AutoCloseable {
 
   private TestTransportServer(Wire wire, TransportConfig config) throws IOException {
     this.wire = wire;
-    MethodRegistry methodRegistry =
-        new MethodRegistry(MAX_MESSAGE_BYTES)
-            .add(
-                ECHO,
-                BytesValue.parser(),
-                (request, responder) ->
-                    responder.sendAndClose(CompositeMessage.of(request.toByteString())))
-            .add(
-                FAIL,
-                StringValue.parser(),
-                (request, responder) ->
-                    responder.fail(Status.FAILED_PRECONDITION.withDescription(request.getValue())))
-            .add(
-                BIG,
-                Int64Value.parser(),
-                (request, responder) -> responder.sendAndClose(CompositeMessage.of(zeros(request))))
-            .add(NEVER, BytesValue.parser(), (request, responder) -> pendingReplies.add(responder))
-            .addClientStreaming(ECHO_STREAM, (call, headers) -> openStream(call))
-            .addClientStreaming(FLOOD, (call, headers) -> new Flood(call));
-    methodRegistry.setClassifier(
+    ClientRegistry clients = new ClientRegistry();
+    CallClassifier classifier =
         (headers, attributes, requested) -> {
           if (!authEnabled) {
             return CallClassifier.BY_CONNECTION.classify(headers, attributes, requested);
           }
           String user =
               headers.get(Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER));
-          ClientRegistry clients = methodRegistry.clients();
+
           return new CallClassifier.Classification(
               user == null ? clients.anonymous() : clients.user(user, name -> true),
               range -> requested);
-        });
-    transport = TransportServer.open(config, methodRegistry, this::handleHttp);
+        };
+    MethodRegistry methodRegistry =
+        new MethodRegistry(
+                MAX_MESSAGE_BYTES,
+                clients,
+                CallInterceptors.unobserved(
+                    ReadinessGate.alreadyOpen(), CallFilter.ALLOW_ALL, classifier))
+            .add(
+                ECHO,
+                (request, responder) ->
+                    responder.sendAndClose(CompositeMessage.of(request.toByteString())))
+            .add(
+                FAIL,
+                (request, responder) ->
+                    responder.fail(Status.FAILED_PRECONDITION.withDescription(request.getValue())))
+            .add(
+                BIG,
+                (request, responder) -> responder.sendAndClose(CompositeMessage.of(zeros(request))))
+            .add(NEVER, (request, responder) -> pendingReplies.add(responder))
+            .addClientStreaming(ECHO_STREAM, (call, headers) -> openStream(call))
+            .addClientStreaming(FLOOD, (call, headers) -> new Flood(call));
+    transport = TransportServer.listen(config);
+    transport.serve(methodRegistry, this::handleHttp);
   }
 
   static TestTransportServer open(Wire wire) throws IOException {
@@ -165,7 +174,7 @@ final class TestTransportServer implements AutoCloseable {
 
   static TestTransportServer tls(TlsConfig files) throws IOException {
     return new TestTransportServer(
-        Wire.TLS, config("https://127.0.0.1:0", files, Keepalive.defaults()));
+        Wire.TLS, config("https://127.0.0.1:0", files, DEFAULT_KEEPALIVE));
   }
 
   /** Returns limits under which no request or response waits for admission. */
@@ -177,7 +186,7 @@ final class TestTransportServer implements AutoCloseable {
   static TestTransportServer open(TransportLimits limits, TransportConfig.Timeouts timeouts)
       throws IOException {
     return new TestTransportServer(
-        Wire.PLAIN, config("http://127.0.0.1:0", null, Keepalive.defaults(), limits, timeouts));
+        Wire.PLAIN, config("http://127.0.0.1:0", null, DEFAULT_KEEPALIVE, limits, timeouts));
   }
 
   private static TransportConfig config(String url, @Nullable TlsConfig tls, Keepalive keepalive) {

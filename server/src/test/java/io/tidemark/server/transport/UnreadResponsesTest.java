@@ -66,7 +66,6 @@ final class UnreadResponsesTest {
       ReadHandler readHandler, BiFunction<ReadView, RangeRequest, ByteString> responder) {
     services.methodRegistry.add(
         KVGrpc.getRangeMethod(),
-        RangeRequest.parser(),
         (request, reply) ->
             readHandler.read(
                 false,
@@ -162,17 +161,7 @@ final class UnreadResponsesTest {
   }
 
   private void serveKv(int chunkBytes) {
-    new KvService(
-            services.authorizer,
-            services.backendQuota,
-            services.validator,
-            services.newReadHandler(services.readExecutors.scans()),
-            services.newWriteHandler(),
-            services.readExecutors,
-            services.responseHeaders,
-            services.store.counters(),
-            chunkBytes)
-        .register(services.methodRegistry);
+    new KvService(services.newContext(), chunkBytes).register(services.methodRegistry);
   }
 
   /** Two such responses together could exceed the heap. */

@@ -1,5 +1,6 @@
 package io.tidemark.server.http.console;
 
+import com.google.common.hash.Hashing;
 import com.google.protobuf.ByteString;
 import io.tidemark.server.http.HttpHandler;
 import io.tidemark.server.http.HttpRouter;
@@ -8,10 +9,7 @@ import io.tidemark.server.http.ServerHttpResponse;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.HashMap;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -135,12 +133,9 @@ public final class ConsoleAssetHandler implements HttpHandler {
   }
 
   private static String etag(ByteString content) {
-    try {
-      byte[] digest = MessageDigest.getInstance("SHA-256").digest(content.toByteArray());
-      return '"' + HexFormat.of().formatHex(digest, 0, 12) + '"';
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("SHA-256 is not available", e);
-    }
+    return '"'
+        + Hashing.sha256().hashBytes(content.toByteArray()).toString().substring(0, 24)
+        + '"';
   }
 
   private static CompletionStage<ServerHttpResponse> completed(ServerHttpResponse response) {

@@ -24,20 +24,11 @@ import java.util.stream.Collectors;
  *
  * <p>{@code cmdline} lists the member's effective settings rather than the process's arguments,
  * which may contain passwords for the JVM or for an embedding application.
+ *
+ * @param settings the effective settings by flag name
  */
-public final class DebugVarsHandler implements HttpHandler {
-  private final Map<String, Object> settings;
-  private final RaftMember raft;
-
-  /**
-   * Creates the handler.
-   *
-   * @param settings the effective settings by flag name
-   */
-  public DebugVarsHandler(Map<String, Object> settings, RaftMember raft) {
-    this.settings = settings;
-    this.raft = raft;
-  }
+public record DebugVarsHandler(Map<String, Object> settings, RaftMember raft)
+    implements HttpHandler {
 
   @Override
   public CompletionStage<ServerHttpResponse> handle(ServerHttpRequest request) {

@@ -7,9 +7,4 @@ final class BadRequestException extends Exception {
   BadRequestException(String message) {
     super(message, null, false, false);
   }
-
-  /** Returns the message for the client. */
-  String text() {
-    return String.valueOf(getMessage());
-  }
 }

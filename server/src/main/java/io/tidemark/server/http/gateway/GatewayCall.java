@@ -62,13 +62,13 @@ final class GatewayCall extends ServerCall<RawRequest, CompositeMessage> impleme
   private final ScheduledExecutorService eventLoop;
   private final Executor encodeExecutor;
   private final JsonRequestReader requestReader;
+  private final GrpcServerMetrics.@Nullable CallMetrics callMetrics;
   private final CompletableFuture<ServerHttpResponse> httpResponse = new CompletableFuture<>();
   private final AtomicInteger requestedMessages = new AtomicInteger();
   private final AtomicLong unsentBytes = new AtomicLong();
   private volatile int readyThresholdBytes = DEFAULT_READY_THRESHOLD_BYTES;
   private volatile boolean cancelled;
 
-  private GrpcServerMetrics.@Nullable CallMetrics callMetrics;
   private Listener<RawRequest> listener = new Listener<>() {};
   private boolean delivering;
   private boolean halfClosed;
@@ -93,22 +93,19 @@ final class GatewayCall extends ServerCall<RawRequest, CompositeMessage> impleme
       MethodDescriptor<RawRequest, CompositeMessage> method,
       HttpRequestContext context,
       JsonRequestReader requestReader,
-      Executor encodeExecutor) {
+      Executor encodeExecutor,
+      GrpcServerMetrics.@Nullable CallMetrics callMetrics) {
     this.gatewayRoute = gatewayRoute;
     this.method = method;
     this.context = context;
     this.eventLoop = CallAttributes.eventLoop(context.attributes());
     this.requestReader = requestReader;
     this.encodeExecutor = encodeExecutor;
+    this.callMetrics = callMetrics;
   }
 
   CompletableFuture<ServerHttpResponse> response() {
     return httpResponse;
-  }
-
-  /** Sets the metrics recorder of this call. Must be called before the call starts. */
-  void setMetrics(GrpcServerMetrics.@Nullable CallMetrics call) {
-    callMetrics = call;
   }
 
   /**
@@ -144,7 +141,7 @@ final class GatewayCall extends ServerCall<RawRequest, CompositeMessage> impleme
   @Override
   public void request(int count) {
     requestedMessages.addAndGet(count);
-    runOnEventLoop(this::deliverRequests);
+    CallAttributes.execute(eventLoop, this::deliverRequests);
   }
 
   /**
@@ -168,13 +165,13 @@ final class GatewayCall extends ServerCall<RawRequest, CompositeMessage> impleme
         } else {
           requestedMessages.decrementAndGet();
           if (callMetrics != null) {
-            callMetrics.onMessageReceived();
+            callMetrics.inboundMessage(-1);
           }
           listener.onMessage(next);
         }
       }
     } catch (BadRequestException e) {
-      cancel(Status.INVALID_ARGUMENT.withDescription(e.text()));
+      cancel(Status.INVALID_ARGUMENT.withDescription(e.getMessage()));
     } finally {
       delivering = false;
     }
@@ -185,21 +182,20 @@ final class GatewayCall extends ServerCall<RawRequest, CompositeMessage> impleme
 
   @Override
   public void sendMessage(CompositeMessage message) {
-    GrpcServerMetrics.CallMetrics metrics = callMetrics;
-    if (metrics != null) {
-      metrics.onMessageSent();
+    if (callMetrics != null) {
+      callMetrics.outboundMessage(-1);
     }
     if (!gatewayRoute.serverStreaming()) {
-      runOnEventLoop(() -> unaryResponse = message);
+      CallAttributes.execute(eventLoop, () -> unaryResponse = message);
       return;
     }
     unsentBytes.addAndGet(message.size());
-    runOnEventLoop(() -> sendLine(message));
+    CallAttributes.execute(eventLoop, () -> sendLine(message));
   }
 
   @Override
   public void close(Status status, Metadata trailers) {
-    runOnEventLoop(() -> end(status));
+    CallAttributes.execute(eventLoop, () -> end(status));
   }
 
   @Override
@@ -384,14 +380,6 @@ final class GatewayCall extends ServerCall<RawRequest, CompositeMessage> impleme
       listener.onCancel();
     } else {
       listener.onComplete();
-    }
-  }
-
-  private void runOnEventLoop(Runnable task) {
-    try {
-      eventLoop.execute(task);
-    } catch (RejectedExecutionException stopped) {
-      LOG.debug("dropped a task of a gateway call; the event loop has shut down");
     }
   }
 }

@@ -26,8 +26,11 @@ import org.slf4j.LoggerFactory;
  * The JSON gateway, the counterpart of etcd's grpc-gateway. Serves etcd's API under {@code /v3/}
  * and the legacy {@code /v3beta/}, the console's API under {@code /console/api/}, and policies
  * under {@code /tidemark/policy/}. May be called from any event loop.
+ *
+ * @param encodeExecutor encodes large responses to JSON
  */
-public final class GatewayHandler implements HttpHandler {
+public record GatewayHandler(MethodRegistry methodRegistry, Executor encodeExecutor)
+    implements HttpHandler {
   private static final Logger LOG = LoggerFactory.getLogger(GatewayHandler.class);
   private static final GatewayRoutes ETCD_ROUTES = GatewayRoutes.etcdRoutes();
   private static final Map<String, GatewayRoutes> ROUTES_BY_PREFIX =
@@ -40,19 +43,6 @@ public final class GatewayHandler implements HttpHandler {
           GatewayRoutes.consoleRoutes(),
           "/tidemark/policy/",
           GatewayRoutes.policyRoutes());
-
-  private final MethodRegistry methodRegistry;
-  private final Executor encodeExecutor;
-
-  /**
-   * Creates a gateway to the methods of a registry.
-   *
-   * @param encodeExecutor encodes large responses to JSON
-   */
-  public GatewayHandler(MethodRegistry methodRegistry, Executor encodeExecutor) {
-    this.methodRegistry = methodRegistry;
-    this.encodeExecutor = encodeExecutor;
-  }
 
   public void register(HttpRouter router) {
     ROUTES_BY_PREFIX.keySet().forEach(prefix -> router.add(prefix, this));
@@ -122,22 +112,23 @@ public final class GatewayHandler implements HttpHandler {
           new JsonRequestReader(
               gatewayRoute, request.body(), socket, methodRegistry.maxMessageBytes());
       long timeout = GatewayHeaders.timeoutNanos(request.headers());
+      Metadata headers = GatewayHeaders.toMetadata(request.headers());
       GatewayCall call =
           new GatewayCall(
               gatewayRoute,
               method.getMethodDescriptor(),
               request.context(),
               requestReader,
-              encodeExecutor);
+              encodeExecutor,
+              methodRegistry.grpcMetrics().startCall(gatewayRoute.method(), headers));
       if (socket != null) {
         socket.onMessage(call::deliverRequests);
       }
-      Metadata headers = GatewayHeaders.toMetadata(request.headers());
-      call.setMetrics(methodRegistry.grpcMetrics().startCall(gatewayRoute.method(), headers));
+
       call.start(method.getServerCallHandler(), headers, timeout);
       return call.response();
     } catch (BadRequestException e) {
-      return errorResponse(Status.INVALID_ARGUMENT.withDescription(e.text()));
+      return errorResponse(Status.INVALID_ARGUMENT.withDescription(e.getMessage()));
     }
   }
 

@@ -2,8 +2,7 @@ package io.tidemark.server.http.gateway;
 
 import com.google.protobuf.Message;
 import io.grpc.MethodDescriptor;
-import io.grpc.MethodDescriptor.PrototypeMarshaller;
-import java.util.Objects;
+import io.tidemark.server.rpc.MethodRegistry;
 
 /**
  * The gRPC method that a gateway path maps to.
@@ -26,14 +25,7 @@ record GatewayRoute(
         method.getFullMethodName(),
         !method.getType().clientSendsOneMessage(),
         !method.getType().serverSendsOneMessage(),
-        prototype(method.getRequestMarshaller()),
-        prototype(method.getResponseMarshaller()));
-  }
-
-  private static Message prototype(MethodDescriptor.Marshaller<?> marshaller) {
-    if (marshaller instanceof PrototypeMarshaller<?> generated) {
-      return (Message) Objects.requireNonNull(generated.getMessagePrototype());
-    }
-    throw new IllegalArgumentException("method has no generated protobuf marshaller");
+        MethodRegistry.prototype(method.getRequestMarshaller()),
+        MethodRegistry.prototype(method.getResponseMarshaller()));
   }
 }

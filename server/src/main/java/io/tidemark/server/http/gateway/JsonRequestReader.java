@@ -17,10 +17,6 @@ final class JsonRequestReader {
   private JsonValueSplitter values;
   private boolean exhausted;
 
-  JsonRequestReader(GatewayRoute gatewayRoute, ByteString body, int maxBytes) {
-    this(gatewayRoute, body, null, maxBytes);
-  }
-
   JsonRequestReader(
       GatewayRoute gatewayRoute, ByteString body, @Nullable WebSocket socket, int maxBytes) {
     this.socket = socket;

@@ -20,21 +20,12 @@ import java.util.function.Supplier;
  * <p>The leader's commit index is the last one that this member received, and {@code
  * leaderCommitAgeMillis} is its age. On a partitioned member the age keeps growing, so a stale lag
  * cannot be mistaken for a current one.
+ *
+ * @param ready whether the member has caught up since it started; until then its revision and
+ *     indexes may be lower than those it reported before, and the response is 503
  */
-public final class StatusHandler implements HttpHandler {
-  private final Supplier<RaftStatus> status;
-  private final BooleanSupplier ready;
-
-  /**
-   * Creates the handler.
-   *
-   * @param ready whether the member has caught up since it started; until then its revision and
-   *     indexes may be lower than those it reported before, and the response is 503
-   */
-  public StatusHandler(Supplier<RaftStatus> status, BooleanSupplier ready) {
-    this.ready = ready;
-    this.status = status;
-  }
+public record StatusHandler(Supplier<RaftStatus> status, BooleanSupplier ready)
+    implements HttpHandler {
 
   @Override
   public CompletionStage<ServerHttpResponse> handle(ServerHttpRequest request) {

@@ -6,8 +6,8 @@ import io.grpc.Status;
 import io.tidemark.api.authpb.User;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.AuthenticateRequest;
-import io.tidemark.server.request.Authorizer;
 import io.tidemark.server.request.ReadHandler;
+import io.tidemark.server.request.ServiceContext;
 import io.tidemark.server.rpc.Responder;
 import io.tidemark.statemachine.auth.AuthState;
 import java.util.concurrent.Executor;
@@ -19,30 +19,16 @@ import org.slf4j.LoggerFactory;
  * hashing thread, and then issues a token for the auth revision at which the password was verified.
  * Compare etcd's {@code CheckPassword}.
  */
-final class AuthenticateHandler {
+record AuthenticateHandler(
+    ServiceContext context, PasswordHasher passwordHasher, TokenIssuer issuer) {
   private static final Logger LOG = LoggerFactory.getLogger(AuthenticateHandler.class);
-
-  private final Authorizer authorizer;
-  private final ReadHandler readHandler;
-  private final PasswordHasher passwordHasher;
-  private final TokenIssuer issuer;
-
-  AuthenticateHandler(
-      Authorizer authorizer,
-      ReadHandler readHandler,
-      PasswordHasher passwordHasher,
-      TokenIssuer issuer) {
-    this.authorizer = authorizer;
-    this.readHandler = readHandler;
-    this.passwordHasher = passwordHasher;
-    this.issuer = issuer;
-  }
 
   void authenticate(AuthenticateRequest request, Responder responder) {
     responder.useConnectionFlow();
     Executor pool = passwordHasher.executor();
-    readHandler.afterReadBarrier(
-        true, pool, responder, () -> checkPassword(pool, request, responder));
+    context
+        .readHandler()
+        .afterReadBarrier(true, pool, responder, () -> checkPassword(pool, request, responder));
   }
 
   private void submitCheck(Executor executor, AuthenticateRequest request, Responder responder) {
@@ -54,7 +40,7 @@ final class AuthenticateHandler {
    * the check moves to another one if the bcrypt cost of the user's hash requires it.
    */
   private void checkPassword(Executor current, AuthenticateRequest request, Responder responder) {
-    AuthState state = authorizer.authState();
+    AuthState state = context.authorizer().authState();
     if (!state.isEnabled()) {
       responder.fail(EtcdError.AUTH_NOT_ENABLED);
       return;
@@ -97,7 +83,7 @@ final class AuthenticateHandler {
    * stored hash has changed or authentication has been disabled.
    */
   private void retry(AuthenticateRequest request, ByteString verifiedHash, Responder responder) {
-    AuthState state = authorizer.authState();
+    AuthState state = context.authorizer().authState();
     User user = state.user(request.getName());
     if (state.isEnabled() && user != null && user.getPassword().equals(verifiedHash)) {
       issue(request, verifiedHash, state, responder);

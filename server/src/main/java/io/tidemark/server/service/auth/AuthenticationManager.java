@@ -7,8 +7,7 @@ import io.tidemark.api.etcdserverpb.AuthenticateResponse;
 import io.tidemark.member.status.StatusReporter;
 import io.tidemark.member.store.LocalStore;
 import io.tidemark.server.request.Authenticator;
-import io.tidemark.server.request.ResponseHeaders;
-import io.tidemark.server.request.WriteHandler;
+import io.tidemark.server.request.ServiceContext;
 import io.tidemark.statemachine.auth.AuthChange;
 import io.tidemark.statemachine.command.Command;
 import java.io.IOException;
@@ -44,22 +43,9 @@ public final class AuthenticationManager implements AutoCloseable {
    */
   public record Config(String token, Duration tokenTtl, int bcryptCost, boolean clientCertAuth) {}
 
-  private AuthenticationManager(
-      PasswordHasher passwordHasher,
-      Authenticator authenticator,
-      @Nullable JwtTokenProvider jwt,
-      StatusReporter statusReporter,
-      BooleanSupplier isLevel1) {
-    this.passwordHasher = passwordHasher;
-    this.authenticator = authenticator;
-    this.jwt = jwt;
-    this.statusReporter = statusReporter;
-    this.isLevel1 = isLevel1;
-  }
-
   /**
-   * Validates the configuration before the store is open. Throws the same exceptions as {@link
-   * #open}.
+   * Validates the configuration before the store is open. Throws the same exceptions as the
+   * constructor.
    */
   public static void validate(Config config) throws IOException {
     if (JwtTokenProvider.isSelected(config.token())) {
@@ -73,12 +59,13 @@ public final class AuthenticationManager implements AutoCloseable {
    * @throws IOException if a key file cannot be read or its key is unusable
    * @throws IllegalArgumentException if the token options are invalid
    */
-  public static AuthenticationManager open(
+  public AuthenticationManager(
       String member, Config config, LocalStore store, StatusReporter statusReporter)
       throws IOException {
-    JwtTokenProvider jwt =
+    this.statusReporter = statusReporter;
+    this.jwt =
         JwtTokenProvider.isSelected(config.token()) ? JwtTokenProvider.open(config.token()) : null;
-    BooleanSupplier isLevel1 = () -> store.clusterVersion().level().number() == 1;
+    this.isLevel1 = () -> store.clusterVersion().level().number() == 1;
     TokenProvider tokenProvider;
     if (jwt == null) {
       SimpleTokenProvider simple =
@@ -92,12 +79,8 @@ public final class AuthenticationManager implements AutoCloseable {
     } else {
       tokenProvider = jwt;
     }
-    return new AuthenticationManager(
-        new PasswordHasher(member, config.bcryptCost()),
-        new CredentialsAuthenticator(tokenProvider, config.clientCertAuth()),
-        jwt,
-        statusReporter,
-        isLevel1);
+    this.authenticator = new CredentialsAuthenticator(tokenProvider, config.clientCertAuth());
+    this.passwordHasher = new PasswordHasher(member, config.bcryptCost());
   }
 
   public Authenticator authenticator() {
@@ -108,10 +91,9 @@ public final class AuthenticationManager implements AutoCloseable {
     return passwordHasher;
   }
 
-  AuthenticateHandler.TokenIssuer tokenIssuer(
-      WriteHandler writeHandler, ResponseHeaders responseHeaders) {
+  AuthenticateHandler.TokenIssuer tokenIssuer(ServiceContext context) {
     if (jwt != null) {
-      return jwt.issuer(() -> responseHeaders.build(statusReporter.status().appliedRevision()));
+      return jwt.issuer(() -> context.header(statusReporter.status().appliedRevision()));
     }
     return (user, authRevision, responder, onStaleRevision) ->
         responder.failOnException(
@@ -120,17 +102,20 @@ public final class AuthenticationManager implements AutoCloseable {
                     plaintext -> {
                       String secret = randomTokenPrefix();
                       String logged = plaintext ? secret : SimpleTokenProvider.hash(secret);
-                      writeHandler.proposeWithoutAuthorization(
-                          new Command.Auth(new AuthChange.IssueToken(user, logged, authRevision)),
-                          responder,
-                          response -> replaceInToken(response, logged, secret),
-                          error -> {
-                            if (error == EtcdError.AUTH_OLD_REVISION) {
-                              onStaleRevision.run();
-                            } else {
-                              responder.fail(error);
-                            }
-                          });
+                      context
+                          .writeHandler()
+                          .proposeWithoutAuthorization(
+                              new Command.Auth(
+                                  new AuthChange.IssueToken(user, logged, authRevision)),
+                              responder,
+                              response -> replaceInToken(response, logged, secret),
+                              error -> {
+                                if (error == EtcdError.AUTH_OLD_REVISION) {
+                                  onStaleRevision.run();
+                                } else {
+                                  responder.fail(error);
+                                }
+                              });
                     }));
   }
 

@@ -15,8 +15,12 @@ import org.jspecify.annotations.Nullable;
  * Authenticates a call by its token or, if it has none and client certificate authentication is on,
  * by the common name of its certificate. Credentials are not checked while authentication is
  * disabled. Thread-safe. Compare etcd's {@code AuthInfoFromCtx} and {@code AuthInfoFromTLS}.
+ *
+ * @param clientCertAuth whether the common name of a verified client certificate is used as the
+ *     user name
  */
-final class CredentialsAuthenticator implements Authenticator {
+record CredentialsAuthenticator(TokenProvider tokenProvider, boolean clientCertAuth)
+    implements Authenticator {
   private static final Metadata.Key<String> TOKEN =
       Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
   private static final Metadata.Key<String> AUTHORIZATION =
@@ -30,20 +34,6 @@ final class CredentialsAuthenticator implements Authenticator {
       Metadata.Key.of("grpcgateway-accept", Metadata.ASCII_STRING_MARSHALLER);
 
   private static final String BEARER_PREFIX = "Bearer ";
-
-  private final TokenProvider tokenProvider;
-  private final boolean clientCertAuth;
-
-  /**
-   * Creates the authenticator.
-   *
-   * @param clientCertAuth whether the common name of a verified client certificate is used as the
-   *     user name
-   */
-  CredentialsAuthenticator(TokenProvider tokenProvider, boolean clientCertAuth) {
-    this.tokenProvider = tokenProvider;
-    this.clientCertAuth = clientCertAuth;
-  }
 
   @Override
   public AuthenticationResult authenticate(

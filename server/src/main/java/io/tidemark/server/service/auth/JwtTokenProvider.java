@@ -12,7 +12,6 @@ import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.AuthenticateResponse;
 import io.tidemark.api.etcdserverpb.ResponseHeader;
 import io.tidemark.server.request.AuthenticationResult;
-import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.statemachine.auth.AuthInfo;
 import io.tidemark.statemachine.auth.AuthState;
 import java.io.IOException;
@@ -78,13 +77,11 @@ final class JwtTokenProvider implements TokenProvider {
    * @throws IllegalArgumentException if the token type is neither {@code jwt} nor {@code simple}
    */
   static boolean isSelected(String flag) {
-    if (flag.equals("simple") || flag.startsWith("simple,") || flag.isEmpty()) {
-      return false;
+    String type = flag.split(",", -1)[0];
+    if (!flag.isEmpty() && !type.equals("simple") && !type.equals(TOKEN_TYPE)) {
+      throw new IllegalArgumentException("--auth-token: unknown token type: " + type);
     }
-    if (flag.equals(TOKEN_TYPE) || flag.startsWith(TOKEN_TYPE + ",")) {
-      return true;
-    }
-    throw new IllegalArgumentException("--auth-token: unknown token type: " + tokenType(flag));
+    return type.equals(TOKEN_TYPE);
   }
 
   static JwtTokenProvider open(String flag) throws IOException {
@@ -129,11 +126,10 @@ final class JwtTokenProvider implements TokenProvider {
         return;
       }
       responder.sendAndClose(
-          CompositeMessage.of(
-              AuthenticateResponse.newBuilder()
-                  .setHeader(header.get())
-                  .setToken(sign(user, authRevision, signer))
-                  .build()));
+          AuthenticateResponse.newBuilder()
+              .setHeader(header.get())
+              .setToken(sign(user, authRevision, signer))
+              .build());
     };
   }
 
@@ -179,10 +175,5 @@ final class JwtTokenProvider implements TokenProvider {
 
   private static @Nullable Instant instant(@Nullable Date date) {
     return date == null ? null : date.toInstant();
-  }
-
-  private static String tokenType(String flag) {
-    int comma = flag.indexOf(',');
-    return comma < 0 ? flag : flag.substring(0, comma);
   }
 }

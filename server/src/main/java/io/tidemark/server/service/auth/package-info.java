@@ -4,7 +4,7 @@
  *
  * <p>Passwords are hashed and verified on dedicated threads, never on an event loop or the apply
  * thread. Permission checks belong to the {@code request} package, which delegates them to the
- * state machine. Used only by {@code MemberWiring}.
+ * state machine. Used only by {@code Member} and {@code ServiceWiring}.
  */
 @NullMarked
 package io.tidemark.server.service.auth;

@@ -8,18 +8,11 @@ import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.api.etcdserverpb.MemberAddRequest;
 import io.tidemark.api.etcdserverpb.MemberListRequest;
 import io.tidemark.api.etcdserverpb.MemberListResponse;
-import io.tidemark.api.etcdserverpb.MemberPromoteRequest;
-import io.tidemark.api.etcdserverpb.MemberRemoveRequest;
-import io.tidemark.api.etcdserverpb.MemberUpdateRequest;
 import io.tidemark.clusterconfig.types.MemberIds;
 import io.tidemark.clusterconfig.types.PeerUrls;
 import io.tidemark.mvcc.ReadView;
-import io.tidemark.server.request.Authorizer;
-import io.tidemark.server.request.ReadExecutors;
-import io.tidemark.server.request.ReadHandler;
 import io.tidemark.server.request.RequiredPermission;
-import io.tidemark.server.request.ResponseHeaders;
-import io.tidemark.server.request.WriteHandler;
+import io.tidemark.server.request.ServiceContext;
 import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.rpc.OptionHeaders;
@@ -36,81 +29,52 @@ import java.util.concurrent.TimeUnit;
 /**
  * Implements {@code etcdserverpb.Cluster}: the member list and membership changes. As in etcd, its
  * response headers carry no revision.
+ *
+ * @param clusterToken the cluster token, an input to the IDs of new members
+ * @param strictReconfigCheck whether to reject changes that could cause a loss of quorum
+ * @param maxLearners the maximum number of learners in the cluster
  */
-public final class ClusterService {
+public record ClusterService(
+    ServiceContext context, String clusterToken, boolean strictReconfigCheck, int maxLearners) {
   private static final Metadata.Key<String> READ_REPLICA =
       Metadata.Key.of("tidemark-read-replica", Metadata.ASCII_STRING_MARSHALLER);
 
-  private final Authorizer authorizer;
-  private final ReadHandler readHandler;
-  private final WriteHandler writeHandler;
-  private final ReadExecutors readExecutors;
-  private final ResponseHeaders responseHeaders;
-  private final Config config;
-
-  /**
-   * The settings for membership changes.
-   *
-   * @param clusterToken the cluster token, an input to the IDs of new members
-   * @param strictReconfigCheck whether to reject changes that could cause a loss of quorum
-   * @param maxLearners the maximum number of learners in the cluster
-   */
-  public record Config(String clusterToken, boolean strictReconfigCheck, int maxLearners) {}
-
-  public ClusterService(
-      Authorizer authorizer,
-      ReadHandler readHandler,
-      WriteHandler writeHandler,
-      ReadExecutors readExecutors,
-      ResponseHeaders responseHeaders,
-      Config config) {
-    this.authorizer = authorizer;
-    this.readHandler = readHandler;
-    this.writeHandler = writeHandler;
-    this.readExecutors = readExecutors;
-    this.responseHeaders = responseHeaders;
-    this.config = config;
-  }
-
   public void register(MethodRegistry methodRegistry) {
     methodRegistry
-        .add(ClusterGrpc.getMemberListMethod(), MemberListRequest.parser(), this::memberList)
-        .add(ClusterGrpc.getMemberAddMethod(), MemberAddRequest.parser(), this::memberAdd)
+        .add(ClusterGrpc.getMemberListMethod(), this::memberList)
+        .add(ClusterGrpc.getMemberAddMethod(), this::memberAdd)
         .add(
             ClusterGrpc.getMemberRemoveMethod(),
-            MemberRemoveRequest.parser(),
             (request, responder) ->
                 changeMembers(
-                    new MemberChange.Remove(request.getID(), config.strictReconfigCheck()),
-                    responder))
+                    new MemberChange.Remove(request.getID(), strictReconfigCheck), responder))
         .add(
             ClusterGrpc.getMemberUpdateMethod(),
-            MemberUpdateRequest.parser(),
             (request, responder) ->
                 changeMembers(
                     new MemberChange.Update(request.getID(), request.getPeerURLsList()), responder))
         .add(
             ClusterGrpc.getMemberPromoteMethod(),
-            MemberPromoteRequest.parser(),
             (request, responder) ->
                 changeMembers(
-                    new MemberChange.Promote(request.getID(), config.strictReconfigCheck()),
-                    responder));
+                    new MemberChange.Promote(request.getID(), strictReconfigCheck), responder));
   }
 
   private void memberList(MemberListRequest request, Responder responder) {
-    readHandler.read(
-        request.getLinearizable(),
-        readExecutors.shortReads(),
-        RequiredPermission.AUTHENTICATED,
-        responder,
-        this::memberListResponse);
+    context
+        .readHandler()
+        .read(
+            request.getLinearizable(),
+            context.readExecutors().shortReads(),
+            RequiredPermission.AUTHENTICATED,
+            responder,
+            this::memberListResponse);
   }
 
   private CompositeMessage memberListResponse(ReadView view) {
     return CompositeMessage.of(
         MemberListResponse.newBuilder()
-            .setHeader(responseHeaders.build(0))
+            .setHeader(context.header(0))
             .addAllMembers(MemberTable.members(view))
             .build());
   }
@@ -130,7 +94,7 @@ public final class ClusterService {
       return;
     }
     long seconds = TimeUnit.MILLISECONDS.toSeconds(System.currentTimeMillis());
-    long id = MemberIds.memberId(urls.get(), config.clusterToken(), OptionalLong.of(seconds));
+    long id = MemberIds.memberId(urls.get(), clusterToken, OptionalLong.of(seconds));
     Member member =
         Member.newBuilder()
             .setID(id)
@@ -140,7 +104,7 @@ public final class ClusterService {
     changeMembers(
         readReplica
             ? MemberChange.Add.ofReadReplica(member)
-            : new MemberChange.Add(member, config.strictReconfigCheck(), config.maxLearners()),
+            : new MemberChange.Add(member, strictReconfigCheck, maxLearners),
         responder);
   }
 
@@ -149,9 +113,11 @@ public final class ClusterService {
    * authorized changes.
    */
   private void changeMembers(MemberChange change, Responder responder) {
-    authorizer.authorizeThen(
-        responder,
-        RequiredPermission.ADMIN,
-        authorization -> writeHandler.changeMembers(change, responder));
+    context
+        .authorizer()
+        .authorizeThen(
+            responder,
+            RequiredPermission.ADMIN,
+            authorization -> context.writeHandler().changeMembers(change, responder));
   }
 }

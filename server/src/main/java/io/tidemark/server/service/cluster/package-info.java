@@ -3,7 +3,7 @@
  * removes members.
  *
  * <p>Decisions that all members must agree on are made in the state machine, not here. Used only by
- * {@code MemberWiring}. Callbacks run on event loops and do not block.
+ * {@code ServiceWiring}. Callbacks run on event loops and do not block.
  */
 @NullMarked
 package io.tidemark.server.service.cluster;

@@ -2,13 +2,9 @@ package io.tidemark.server.service.concurrency;
 
 import com.google.protobuf.ByteString;
 import io.tidemark.api.etcdserverpb.TxnResponse;
-import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.api.v3electionpb.CampaignRequest;
 import io.tidemark.api.v3electionpb.CampaignResponse;
 import io.tidemark.api.v3electionpb.LeaderKey;
-import io.tidemark.server.request.ResponseHeaders;
-import io.tidemark.server.rpc.CompositeMessage;
-import io.tidemark.server.rpc.Responder;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -18,21 +14,14 @@ import java.util.concurrent.CompletableFuture;
 final class CampaignCall extends WaiterCall {
   private final CampaignRequest request;
 
-  CampaignCall(
-      LocalKvClient client,
-      ResponseHeaders responseHeaders,
-      CampaignRequest request,
-      Responder responder) {
-    super(client, responseHeaders, request.getName(), responder);
+  CampaignCall(LocalKvClient client, CampaignRequest request) {
+
+    super(client, request.getName(), request.getLease());
     this.request = request;
   }
 
   @Override
-  CompletableFuture<Void> run() {
-    return client.leaseOrGrant(request.getLease()).thenCompose(this::enqueue);
-  }
-
-  private CompletableFuture<Void> enqueue(long lease) {
+  CompletableFuture<Void> enqueue(long lease) {
     ByteString key = WaitQueueKeys.key(name, lease);
     return client
         .txn(WaitQueueKeys.enqueueTxn(name, request.getValue(), lease))
@@ -40,58 +29,46 @@ final class CampaignCall extends WaiterCall {
   }
 
   private CompletableFuture<Void> onEnqueued(ByteString key, long lease, TxnResponse enqueued) {
-    if (enqueued.getSucceeded()) {
-      long created = enqueued.getHeader().getRevision();
-      return awaitLeadership(key, lease, created, created, enqueued);
-    }
-    KeyValue existing = enqueued.getResponses(0).getResponseRange().getKvs(0);
-    LeaderKey leaderKey =
+    LeaderKey leader =
         LeaderKey.newBuilder()
             .setName(name)
             .setKey(key)
-            .setRev(existing.getCreateRevision())
+            .setRev(WaitQueueKeys.createRevision(enqueued))
             .setLease(lease)
             .build();
-    if (existing.getValue().equals(request.getValue())) {
-      return awaitLeadership(
-          key, lease, leaderKey.getRev(), enqueued.getHeader().getRevision(), enqueued);
+    if (enqueued.getSucceeded()
+        || enqueued
+            .getResponses(0)
+            .getResponseRange()
+            .getKvs(0)
+            .getValue()
+            .equals(request.getValue())) {
+      return awaitLeadership(leader, enqueued.getHeader().getRevision(), enqueued);
     }
-    return ElectionService.proclaim(client, leaderKey, lease, request.getValue())
+    return ElectionService.proclaim(client, leader, lease, request.getValue())
         .thenCompose(
-            proclaimed ->
-                awaitLeadership(
-                    key,
-                    lease,
-                    leaderKey.getRev(),
-                    proclaimed.getHeader().getRevision(),
-                    enqueued));
+            proclaimed -> awaitLeadership(leader, proclaimed.getHeader().getRevision(), enqueued));
   }
 
   private CompletableFuture<Void> awaitLeadership(
-      ByteString key, long lease, long createRevision, long modRevision, TxnResponse enqueued) {
-    markEnqueued(key, enqueued.getSucceeded(), modRevision);
+      LeaderKey leader, long modRevision, TxnResponse enqueued) {
+    markEnqueued(leader.getKey(), enqueued.getSucceeded(), modRevision);
     long headerRevision = enqueued.getHeader().getRevision();
-    if (WaitQueueKeys.isFirst(enqueued, createRevision)) {
-      respond(key, lease, createRevision, headerRevision);
+    if (WaitQueueKeys.isFirst(enqueued, leader.getRev())) {
+      respond(leader, headerRevision);
       return CompletableFuture.completedFuture(null);
     }
-    return awaitPredecessors(key, createRevision, ElectionService.NOT_LEADER)
-        .thenAccept(found -> respond(key, lease, createRevision, headerRevision));
+    return awaitPredecessors(leader.getKey(), leader.getRev(), ElectionService.NOT_LEADER)
+        .thenAccept(found -> respond(leader, headerRevision));
   }
 
-  private void respond(ByteString key, long lease, long createRevision, long headerRevision) {
+  private void respond(LeaderKey leader, long revision) {
     if (tryKeepKey()) {
       responder.sendAndClose(
-          CompositeMessage.of(
-              CampaignResponse.newBuilder()
-                  .setHeader(responseHeaders.build(headerRevision))
-                  .setLeader(
-                      LeaderKey.newBuilder()
-                          .setName(name)
-                          .setKey(key)
-                          .setRev(createRevision)
-                          .setLease(lease))
-                  .build()));
+          CampaignResponse.newBuilder()
+              .setHeader(client.header(revision))
+              .setLeader(leader)
+              .build());
     }
   }
 }

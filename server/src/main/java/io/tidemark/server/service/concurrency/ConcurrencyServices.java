@@ -1,16 +1,13 @@
 package io.tidemark.server.service.concurrency;
 
-import io.tidemark.member.propose.Proposals;
-import io.tidemark.server.request.Authorizer;
-import io.tidemark.server.request.BackendQuota;
 import io.tidemark.server.request.LeaderLossMonitor;
-import io.tidemark.server.request.ReadExecutors;
-import io.tidemark.server.request.ReadHandler;
-import io.tidemark.server.request.ResponseHeaders;
+import io.tidemark.server.request.ServiceContext;
 import io.tidemark.server.rpc.MethodRegistry;
+import io.tidemark.server.rpc.Responder;
 import io.tidemark.server.service.lease.LeaseGrantFactory;
-import io.tidemark.statemachine.request.AdmissionValidator;
 import io.tidemark.watch.WatchableStore;
+import java.util.concurrent.Executor;
+import java.util.function.Function;
 
 /** Creates and owns a member's Lock and Election services. */
 public final class ConcurrencyServices implements AutoCloseable {
@@ -18,26 +15,16 @@ public final class ConcurrencyServices implements AutoCloseable {
   private final ElectionService election;
   private final WaiterRegistry waiters = new WaiterRegistry();
 
-  /** The member components that these services use to issue requests on a client's behalf. */
-  public record Dependencies(
-      Authorizer authorizer,
-      BackendQuota quota,
-      AdmissionValidator validator,
-      Proposals proposals,
-      WatchableStore watchableStore,
-      ReadHandler readHandler,
-      ReadExecutors readExecutors,
-      LeaseGrantFactory grants) {}
-
   public ConcurrencyServices(
-      Dependencies dependencies,
+      ServiceContext context,
       LeaderLossMonitor leaderLossMonitor,
-      ResponseHeaders responseHeaders) {
-    LocalKvClient client =
-        new LocalKvClient(
-            dependencies, new WaiterExecutor(dependencies.readExecutors.reservedScans()), null);
-    this.lock = new LockService(client, responseHeaders, waiters);
-    this.election = new ElectionService(leaderLossMonitor, client, responseHeaders, waiters);
+      WatchableStore watchableStore,
+      LeaseGrantFactory grants) {
+    Executor executor = new WaiterExecutor(context.readExecutors().reservedScans());
+    Function<Responder, LocalKvClient> clients =
+        call -> new LocalKvClient(context, watchableStore, grants, executor, call);
+    this.lock = new LockService(clients, waiters);
+    this.election = new ElectionService(clients, waiters, leaderLossMonitor);
   }
 
   public void register(MethodRegistry methodRegistry) {

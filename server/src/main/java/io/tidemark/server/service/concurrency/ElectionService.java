@@ -16,74 +16,55 @@ import io.tidemark.api.v3electionpb.ProclaimResponse;
 import io.tidemark.api.v3electionpb.ResignRequest;
 import io.tidemark.api.v3electionpb.ResignResponse;
 import io.tidemark.server.request.LeaderLossMonitor;
-import io.tidemark.server.request.ResponseHeaders;
-import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.rpc.Responder;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 
 /** Implements {@code v3electionpb.Election}. */
-final class ElectionService {
+record ElectionService(
+    Function<Responder, LocalKvClient> clients,
+    WaiterRegistry waiters,
+    LeaderLossMonitor leaderLossMonitor) {
   static final String NOT_LEADER = "election: not leader";
   private static final String NO_LEADER = "election: no leader";
   private static final String MISSING_LEADER_KEY = "\"leader\" field must be provided";
 
-  private final LeaderLossMonitor leaderLossMonitor;
-  private final LocalKvClient client;
-  private final ResponseHeaders responseHeaders;
-  private final WaiterRegistry waiters;
-
-  ElectionService(
-      LeaderLossMonitor leaderLossMonitor,
-      LocalKvClient client,
-      ResponseHeaders responseHeaders,
-      WaiterRegistry waiters) {
-    this.leaderLossMonitor = leaderLossMonitor;
-    this.client = client;
-    this.responseHeaders = responseHeaders;
-    this.waiters = waiters;
-  }
-
   void register(MethodRegistry methodRegistry) {
     methodRegistry
-        .add(ElectionGrpc.getCampaignMethod(), CampaignRequest.parser(), this::campaign)
-        .add(ElectionGrpc.getProclaimMethod(), ProclaimRequest.parser(), this::proclaim)
-        .add(ElectionGrpc.getLeaderMethod(), LeaderRequest.parser(), this::leader)
-        .add(ElectionGrpc.getObserveMethod(), LeaderRequest.parser(), this::observe)
-        .add(ElectionGrpc.getResignMethod(), ResignRequest.parser(), this::resign);
+        .add(ElectionGrpc.getCampaignMethod(), this::campaign)
+        .add(ElectionGrpc.getProclaimMethod(), this::proclaim)
+        .add(ElectionGrpc.getLeaderMethod(), this::leader)
+        .add(ElectionGrpc.getObserveMethod(), this::observe)
+        .add(ElectionGrpc.getResignMethod(), this::resign);
   }
 
   private void campaign(CampaignRequest request, Responder responder) {
-    waiters.start(new CampaignCall(client.forCall(responder), responseHeaders, request, responder));
+    waiters.start(new CampaignCall(clients.apply(responder), request));
   }
 
   private void observe(LeaderRequest request, Responder responder) {
     ObserveCall call =
-        new ObserveCall(
-            client.forCall(responder),
-            responseHeaders,
-            request.getName(),
-            responder,
-            leaderLossMonitor);
+        new ObserveCall(clients.apply(responder), request.getName(), leaderLossMonitor);
     leaderLossMonitor.register(call, responder.headers());
     call.start();
   }
 
   private void leader(LeaderRequest request, Responder responder) {
+    LocalKvClient client = clients.apply(responder);
     respond(
         responder,
         client
-            .forCall(responder)
             .range(WaitQueueKeys.firstCreate(WaitQueueKeys.prefix(request.getName())))
-            .thenApply(this::leaderResponse));
+            .thenApply(found -> leaderResponse(client, found)));
   }
 
-  private LeaderResponse leaderResponse(RangeResponse found) {
+  private static LeaderResponse leaderResponse(LocalKvClient client, RangeResponse found) {
     if (found.getKvsCount() == 0) {
       throw new CallRejectedException(NO_LEADER);
     }
     return LeaderResponse.newBuilder()
-        .setHeader(responseHeaders.build(found.getHeader().getRevision()))
+        .setHeader(client.header(found.getHeader().getRevision()))
         .setKv(found.getKvs(0))
         .build();
   }
@@ -93,17 +74,16 @@ final class ElectionService {
       CallRejectedException.report(responder, new CallRejectedException(MISSING_LEADER_KEY));
       return;
     }
-    LocalKvClient callerClient = client.forCall(responder);
+    LocalKvClient client = clients.apply(responder);
     respond(
         responder,
-        callerClient
+        client
             .leaseOrGrant(request.getLeader().getLease())
-            .thenCompose(
-                lease -> proclaim(callerClient, request.getLeader(), lease, request.getValue()))
+            .thenCompose(lease -> proclaim(client, request.getLeader(), lease, request.getValue()))
             .thenApply(
                 done ->
                     ProclaimResponse.newBuilder()
-                        .setHeader(responseHeaders.build(done.getHeader().getRevision()))
+                        .setHeader(client.header(done.getHeader().getRevision()))
                         .build()));
   }
 
@@ -141,27 +121,20 @@ final class ElectionService {
             .addSuccess(
                 RequestOp.newBuilder().setRequestDeleteRange(WaitQueueKeys.delete(leader.getKey())))
             .build();
+    LocalKvClient client = clients.apply(responder);
     respond(
         responder,
         client
-            .forCall(responder)
             .txn(deleteIfOwned)
             .thenApply(
                 done ->
                     ResignResponse.newBuilder()
-                        .setHeader(responseHeaders.build(done.getHeader().getRevision()))
+                        .setHeader(client.header(done.getHeader().getRevision()))
                         .build()));
   }
 
   /** Ends a unary call with the response, or with the reason for which it failed. */
   static void respond(Responder responder, CompletableFuture<? extends MessageLite> response) {
-    var unused =
-        response
-            .thenAccept(message -> responder.sendAndClose(CompositeMessage.of(message)))
-            .exceptionally(
-                failure -> {
-                  CallRejectedException.report(responder, failure);
-                  return null;
-                });
+    CallRejectedException.reportFailure(responder, response.thenAccept(responder::sendAndClose));
   }
 }

@@ -7,19 +7,20 @@ import io.tidemark.api.etcdserverpb.DeleteRangeRequest;
 import io.tidemark.api.etcdserverpb.LeaseGrantRequest;
 import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.api.etcdserverpb.RangeResponse;
+import io.tidemark.api.etcdserverpb.ResponseHeader;
 import io.tidemark.api.etcdserverpb.TxnRequest;
 import io.tidemark.api.etcdserverpb.TxnResponse;
-import io.tidemark.common.concurrent.Futures;
 import io.tidemark.member.propose.ProposalResult;
-import io.tidemark.member.propose.Proposals;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.server.request.AuthorizationResult;
 import io.tidemark.server.request.BackendQuota;
 import io.tidemark.server.request.ReadHandler;
 import io.tidemark.server.request.RequiredPermission;
+import io.tidemark.server.request.ServiceContext;
 import io.tidemark.server.request.StreamAuthorizer;
 import io.tidemark.server.rpc.CallAttributes;
 import io.tidemark.server.rpc.Responder;
+import io.tidemark.server.service.lease.LeaseGrantFactory;
 import io.tidemark.statemachine.auth.AuthInfo;
 import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.command.CommandResult;
@@ -45,12 +46,11 @@ final class LocalKvClient {
    */
   private static final long DEFAULT_SESSION_TTL_SECONDS = 60;
 
-  private final ConcurrencyServices.Dependencies dependencies;
-  private final Executor executor;
-  private final Proposals proposals;
+  private final ServiceContext context;
   private final WatchableStore watchableStore;
-  private final ReadHandler readHandler;
-  private final @Nullable Responder call;
+  private final LeaseGrantFactory grants;
+  private final Executor executor;
+  private final Responder call;
 
   /** The user of the last authorized write; null before the first write. */
   private volatile @Nullable AuthInfo lastAuthInfo;
@@ -59,22 +59,27 @@ final class LocalKvClient {
    * Creates a client.
    *
    * @param executor runs the reads; must not reject tasks
-   * @param call the call whose credentials are used; null for the template on which {@link
-   *     #forCall} is invoked
+   * @param call the call whose credentials are used
    */
   LocalKvClient(
-      ConcurrencyServices.Dependencies dependencies, Executor executor, @Nullable Responder call) {
-    this.dependencies = dependencies;
+      ServiceContext context,
+      WatchableStore watchableStore,
+      LeaseGrantFactory grants,
+      Executor executor,
+      Responder call) {
+    this.context = context;
+    this.watchableStore = watchableStore;
+    this.grants = grants;
     this.executor = executor;
-    this.proposals = dependencies.proposals();
-    this.watchableStore = dependencies.watchableStore();
-    this.readHandler = dependencies.readHandler();
     this.call = call;
   }
 
-  /** Returns a client that uses the credentials of the given call. */
-  LocalKvClient forCall(Responder responder) {
-    return new LocalKvClient(dependencies, executor, responder);
+  Responder call() {
+    return call;
+  }
+
+  ResponseHeader header(long revision) {
+    return context.header(revision);
   }
 
   /** Returns {@code lease}, or grants a new lease if it is 0. */
@@ -83,9 +88,7 @@ final class LocalKvClient {
       return CompletableFuture.completedFuture(lease);
     }
     Command.LeaseGrant grant =
-        dependencies
-            .grants()
-            .create(LeaseGrantRequest.newBuilder().setTTL(DEFAULT_SESSION_TTL_SECONDS).build());
+        grants.create(LeaseGrantRequest.newBuilder().setTTL(DEFAULT_SESSION_TTL_SECONDS).build());
     return execute(grant, BackendQuota.LEASE_COST, null)
         .thenApply(granted -> grant.request().getID());
   }
@@ -94,7 +97,7 @@ final class LocalKvClient {
     return execute(
             new Command.Txn(request),
             BackendQuota.cost(request),
-            dependencies.validator().validateTxn(request))
+            context.validator().validateTxn(request))
         .thenApply(
             success -> {
               try {
@@ -112,9 +115,7 @@ final class LocalKvClient {
   CompletableFuture<Long> delete(ByteString key) {
     DeleteRangeRequest request = WaitQueueKeys.delete(key);
     return execute(
-            new Command.DeleteRange(request),
-            0,
-            dependencies.validator().validateDeleteRange(request))
+            new Command.DeleteRange(request), 0, context.validator().validateDeleteRange(request))
         .thenApply(CommandResult.Success::revision);
   }
 
@@ -126,7 +127,8 @@ final class LocalKvClient {
   CompletableFuture<Void> cleanUp(TxnRequest request) {
     Command command = new Command.Txn(request);
     Executor retryExecutor = CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS, executor);
-    return new WaiterKeyCleanup(proposals::propose, retryExecutor, () -> withLastAuthInfo(command))
+    return new WaiterKeyCleanup(
+            context.proposals()::propose, retryExecutor, () -> withLastAuthInfo(command))
         .start();
   }
 
@@ -139,33 +141,24 @@ final class LocalKvClient {
     return authInfo == null || authInfo.isAnonymous()
         ? command
         : new Command.Authenticated(
-            new AuthInfo(authInfo.user(), dependencies.authorizer().authState().revision()),
-            command);
+            new AuthInfo(authInfo.user(), context.authorizer().authState().revision()), command);
   }
 
   /** Performs a linearizable range read. */
   CompletableFuture<RangeResponse> range(RangeRequest request) {
-    CompletableFuture<RangeResponse> response = new CompletableFuture<>();
-    Futures.logFailure(
-        readHandler
-            .readBarrier()
-            .thenAccept(
-                failure ->
-                    failure.ifPresentOrElse(
-                        error -> response.completeExceptionally(toException(error)),
-                        () -> readAsync(request, response))));
-    return response;
+    return readBarrier().thenApplyAsync(passed -> serializableRange(request), executor);
   }
 
-  private void readAsync(RangeRequest request, CompletableFuture<RangeResponse> response) {
-    executor.execute(
-        () -> {
-          try {
-            response.complete(serializableRange(request));
-          } catch (RuntimeException e) {
-            response.completeExceptionally(e);
-          }
-        });
+  private CompletableFuture<Void> readBarrier() {
+    return context
+        .authorizer()
+        .readBarrier()
+        .thenAccept(
+            failure -> {
+              if (failure.isPresent()) {
+                throw toException(failure.get());
+              }
+            });
   }
 
   /**
@@ -175,8 +168,7 @@ final class LocalKvClient {
   RangeResponse serializableRange(RangeRequest request) {
     RequiredPermission required = permissionChecker -> permissionChecker.checkRange(request);
     ReadHandler.AuthorizedView authorized =
-        readHandler.openAuthorizedView(
-            required, requireCall().headers(), requireCall().attributes());
+        context.readHandler().openAuthorizedView(required, call.headers(), call.attributes());
     ReadView allowed = authorized.view();
     if (allowed == null) {
       throw toException(authorized.rejection());
@@ -190,8 +182,7 @@ final class LocalKvClient {
 
   /** Returns the authorizer for watches whose events are sent to the client. */
   StreamAuthorizer streamAuthorizer() {
-    return new StreamAuthorizer(
-        dependencies.authorizer(), requireCall().headers(), requireCall().attributes());
+    return new StreamAuthorizer(context.authorizer(), call.headers(), call.attributes());
   }
 
   /** Returns the executor for reading the keys of a lock or an election. */
@@ -202,7 +193,7 @@ final class LocalKvClient {
   /** Opens a watch stream that is charged to the call's client. */
   WatchStream newWatchStream(WatchAuthorizer authorizer, Runnable onOutbound) {
     WatchStream stream = watchableStore.newWatchStream("", authorizer, onOutbound);
-    stream.setFlow(requireCall().flow());
+    stream.setFlow(call.flow());
     return stream;
   }
 
@@ -215,7 +206,7 @@ final class LocalKvClient {
   private CompletableFuture<CommandResult.Success> execute(
       Command command, long cost, @Nullable EtcdError validationError) {
     CompletableFuture<CommandResult.Success> overQuota = new CompletableFuture<>();
-    if (!dependencies
+    if (!context
         .quota()
         .checkAvailable(cost, error -> overQuota.completeExceptionally(toException(error)))) {
       return overQuota;
@@ -231,21 +222,12 @@ final class LocalKvClient {
    */
   private CompletableFuture<CommandResult.Success> authorizeAndPropose(Command command) {
     RequiredPermission required = RequiredPermission.forCommand(command);
-    AuthorizationResult authorization =
-        dependencies.authorizer().authorize(requireCall(), required);
+    AuthorizationResult authorization = context.authorizer().authorize(call, required);
     if (authorization.rejection() == null) {
       return propose(command, authorization);
     }
-    return dependencies
-        .authorizer()
-        .readBarrier()
-        .thenCompose(
-            failure -> {
-              if (failure.isPresent()) {
-                throw toException(failure.get());
-              }
-              return propose(command, dependencies.authorizer().authorize(requireCall(), required));
-            });
+    return readBarrier()
+        .thenCompose(passed -> propose(command, context.authorizer().authorize(call, required)));
   }
 
   private CompletableFuture<CommandResult.Success> propose(
@@ -254,65 +236,29 @@ final class LocalKvClient {
       return CompletableFuture.failedFuture(toException(authorization.rejection()));
     }
     lastAuthInfo = authorization.authInfo();
-    return proposals
+    return context
+        .proposals()
         .propose(
             authorization.withAuthInfo(command),
-            requireCall().flow(),
-            CallAttributes.eventLoop(requireCall().attributes()),
+            call.flow(),
+            CallAttributes.eventLoop(call.attributes()),
             () -> false) // a cancelled call still has to delete its key
         .thenCompose(
-            result ->
-                usedStaleAuthState(authorization, result)
-                    ? authorizeAndPropose(command)
-                    : CompletableFuture.completedFuture(result.accept(RESULT_EXTRACTOR)));
-  }
-
-  private boolean usedStaleAuthState(AuthorizationResult authorization, ProposalResult result) {
-    return result instanceof ProposalResult.Applied applied
-        && applied.commandResult() instanceof CommandResult.Rejected rejected
-        && dependencies.authorizer().usedStaleAuthState(authorization, rejected.error());
-  }
-
-  private Responder requireCall() {
-    if (call == null) {
-      throw new IllegalStateException("client is not bound to a call; use forCall()");
-    }
-    return call;
+            result -> {
+              if (result instanceof ProposalResult.Applied applied
+                  && applied.commandResult() instanceof CommandResult.Success success) {
+                return CompletableFuture.completedFuture(success);
+              }
+              EtcdError error = result.failure().orElseThrow();
+              if (result instanceof ProposalResult.Applied
+                  && context.authorizer().usedStaleAuthState(authorization, error)) {
+                return authorizeAndPropose(command);
+              }
+              throw toException(error);
+            });
   }
 
   static CallRejectedException toException(EtcdError error) {
     return new CallRejectedException(error.message());
-  }
-
-  private static final ResultExtractor RESULT_EXTRACTOR = new ResultExtractor();
-
-  /** Returns the result of a successful proposal, or throws {@link CallRejectedException}. */
-  private static final class ResultExtractor
-      implements ProposalResult.Visitor<CommandResult.Success>,
-          CommandResult.Visitor<CommandResult.Success> {
-    @Override
-    public CommandResult.Success applied(ProposalResult.Applied applied) {
-      return applied.commandResult().accept(this);
-    }
-
-    @Override
-    public CommandResult.Success notStarted(ProposalResult.NotStarted notStarted) {
-      throw toException(notStarted.error());
-    }
-
-    @Override
-    public CommandResult.Success unknown(ProposalResult.Unknown unknown) {
-      throw toException(unknown.error());
-    }
-
-    @Override
-    public CommandResult.Success success(CommandResult.Success success) {
-      return success;
-    }
-
-    @Override
-    public CommandResult.Success rejected(CommandResult.Rejected rejected) {
-      throw toException(rejected.error());
-    }
   }
 }

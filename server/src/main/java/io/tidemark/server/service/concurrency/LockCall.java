@@ -4,30 +4,18 @@ import com.google.protobuf.ByteString;
 import io.tidemark.api.etcdserverpb.TxnResponse;
 import io.tidemark.api.v3lockpb.LockRequest;
 import io.tidemark.api.v3lockpb.LockResponse;
-import io.tidemark.server.request.ResponseHeaders;
-import io.tidemark.server.rpc.CompositeMessage;
-import io.tidemark.server.rpc.Responder;
 import java.util.concurrent.CompletableFuture;
 
 /** One Lock call. Enqueues the waiter's key, and responds once the waiter owns the lock. */
 final class LockCall extends WaiterCall {
-  private final LockRequest request;
 
-  LockCall(
-      LocalKvClient client,
-      ResponseHeaders responseHeaders,
-      LockRequest request,
-      Responder responder) {
-    super(client, responseHeaders, request.getName(), responder);
-    this.request = request;
+  LockCall(LocalKvClient client, LockRequest request) {
+
+    super(client, request.getName(), request.getLease());
   }
 
   @Override
-  CompletableFuture<Void> run() {
-    return client.leaseOrGrant(request.getLease()).thenCompose(this::enqueue);
-  }
-
-  private CompletableFuture<Void> enqueue(long lease) {
+  CompletableFuture<Void> enqueue(long lease) {
     ByteString key = WaitQueueKeys.key(name, lease);
     return client
         .txn(WaitQueueKeys.enqueueTxn(name, ByteString.EMPTY, lease))
@@ -35,10 +23,7 @@ final class LockCall extends WaiterCall {
   }
 
   private CompletableFuture<Void> awaitOwnership(ByteString key, TxnResponse enqueued) {
-    long createRevision =
-        enqueued.getSucceeded()
-            ? enqueued.getHeader().getRevision()
-            : enqueued.getResponses(0).getResponseRange().getKvs(0).getCreateRevision();
+    long createRevision = WaitQueueKeys.createRevision(enqueued);
     markEnqueued(key, enqueued.getSucceeded(), enqueued.getHeader().getRevision());
     if (WaitQueueKeys.isFirst(enqueued, createRevision)) {
       respond(key, enqueued.getHeader().getRevision());
@@ -51,11 +36,7 @@ final class LockCall extends WaiterCall {
   private void respond(ByteString key, long revision) {
     if (tryKeepKey()) {
       responder.sendAndClose(
-          CompositeMessage.of(
-              LockResponse.newBuilder()
-                  .setHeader(responseHeaders.build(revision))
-                  .setKey(key)
-                  .build()));
+          LockResponse.newBuilder().setHeader(client.header(revision)).setKey(key).build());
     }
   }
 }

@@ -4,42 +4,31 @@ import io.tidemark.api.v3lockpb.LockGrpc;
 import io.tidemark.api.v3lockpb.LockRequest;
 import io.tidemark.api.v3lockpb.UnlockRequest;
 import io.tidemark.api.v3lockpb.UnlockResponse;
-import io.tidemark.server.request.ResponseHeaders;
 import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.rpc.Responder;
+import java.util.function.Function;
 
 /** Implements {@code v3lockpb.Lock}. */
-final class LockService {
-  private final LocalKvClient client;
-  private final ResponseHeaders responseHeaders;
-  private final WaiterRegistry waiters;
-
-  LockService(LocalKvClient client, ResponseHeaders responseHeaders, WaiterRegistry waiters) {
-    this.client = client;
-    this.responseHeaders = responseHeaders;
-    this.waiters = waiters;
-  }
+record LockService(Function<Responder, LocalKvClient> clients, WaiterRegistry waiters) {
 
   void register(MethodRegistry methodRegistry) {
     methodRegistry
-        .add(LockGrpc.getLockMethod(), LockRequest.parser(), this::lock)
-        .add(LockGrpc.getUnlockMethod(), UnlockRequest.parser(), this::unlock);
+        .add(LockGrpc.getLockMethod(), this::lock)
+        .add(LockGrpc.getUnlockMethod(), this::unlock);
   }
 
   private void lock(LockRequest request, Responder responder) {
-    waiters.start(new LockCall(client.forCall(responder), responseHeaders, request, responder));
+    waiters.start(new LockCall(clients.apply(responder), request));
   }
 
   private void unlock(UnlockRequest request, Responder responder) {
+    LocalKvClient client = clients.apply(responder);
     ElectionService.respond(
         responder,
         client
-            .forCall(responder)
             .delete(request.getKey())
             .thenApply(
                 revision ->
-                    UnlockResponse.newBuilder()
-                        .setHeader(responseHeaders.build(revision))
-                        .build()));
+                    UnlockResponse.newBuilder().setHeader(client.header(revision)).build()));
   }
 }

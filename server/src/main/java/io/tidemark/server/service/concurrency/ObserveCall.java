@@ -9,7 +9,6 @@ import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.api.v3electionpb.LeaderResponse;
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.server.request.LeaderLossMonitor;
-import io.tidemark.server.request.ResponseHeaders;
 import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.rpc.Responder;
 import io.tidemark.watch.model.EncodedEvent;
@@ -25,23 +24,18 @@ import java.util.List;
  */
 final class ObserveCall implements KeyWatcher.Listener, LeaderLossMonitor.TerminableStream {
   private final LocalKvClient client;
-  private final ResponseHeaders responseHeaders;
+
   private final ByteString prefix;
   private final Responder responder;
   private final LeaderLossMonitor leaderLossMonitor;
   private final KeyWatcher watcher;
   private boolean hasLeader;
 
-  ObserveCall(
-      LocalKvClient client,
-      ResponseHeaders responseHeaders,
-      ByteString name,
-      Responder responder,
-      LeaderLossMonitor leaderLossMonitor) {
+  ObserveCall(LocalKvClient client, ByteString name, LeaderLossMonitor leaderLossMonitor) {
     this.client = client;
-    this.responseHeaders = responseHeaders;
+
     this.prefix = WaitQueueKeys.prefix(name);
-    this.responder = responder;
+    this.responder = client.call();
     this.leaderLossMonitor = leaderLossMonitor;
     this.watcher = new KeyWatcher(client, client.streamAuthorizer(), this, responder::isReady);
   }
@@ -49,15 +43,9 @@ final class ObserveCall implements KeyWatcher.Listener, LeaderLossMonitor.Termin
   void start() {
     responder.setOnReadyHandler(watcher::resume);
     responder.setOnDoneHandler(this::close);
-    var unused =
-        client
-            .range(WaitQueueKeys.firstCreate(prefix))
-            .thenAccept(this::onCurrentLeader)
-            .exceptionally(
-                failure -> {
-                  CallRejectedException.report(responder, failure);
-                  return null;
-                });
+    CallRejectedException.reportFailure(
+        responder,
+        client.range(WaitQueueKeys.firstCreate(prefix)).thenAccept(this::onCurrentLeader));
   }
 
   @Override
@@ -117,10 +105,7 @@ final class ObserveCall implements KeyWatcher.Listener, LeaderLossMonitor.Termin
   private void sendLeader(KeyValue leader, long revision) {
     responder.sendMessage(
         CompositeMessage.of(
-            LeaderResponse.newBuilder()
-                .setHeader(responseHeaders.build(revision))
-                .setKv(leader)
-                .build()));
+            LeaderResponse.newBuilder().setHeader(client.header(revision)).setKv(leader).build()));
   }
 
   private void close() {

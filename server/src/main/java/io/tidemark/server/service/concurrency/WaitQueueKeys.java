@@ -83,6 +83,13 @@ final class WaitQueueKeys {
         .build();
   }
 
+  /** Returns the create revision of the key that an {@link #enqueueTxn} has written. */
+  static long createRevision(TxnResponse enqueued) {
+    return enqueued.getSucceeded()
+        ? enqueued.getHeader().getRevision()
+        : enqueued.getResponses(0).getResponseRange().getKvs(0).getCreateRevision();
+  }
+
   /**
    * Returns whether the key created at {@code revision} was the oldest in the queue when it was
    * enqueued.

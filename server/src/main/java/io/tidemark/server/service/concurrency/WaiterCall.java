@@ -5,7 +5,6 @@ import com.google.protobuf.ByteString;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.RangeResponse;
 import io.tidemark.api.etcdserverpb.TxnRequest;
-import io.tidemark.server.request.ResponseHeaders;
 import io.tidemark.server.rpc.Responder;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -21,9 +20,10 @@ import org.jspecify.annotations.Nullable;
  */
 abstract class WaiterCall {
   final LocalKvClient client;
-  final ResponseHeaders responseHeaders;
+
   final Responder responder;
   final ByteString name;
+  private final long requestedLease;
 
   /**
    * What is needed to delete this call's key and stop its wait. Null before the key is written, and
@@ -32,12 +32,11 @@ abstract class WaiterCall {
   @GuardedBy("this")
   private @Nullable QueueEntry entry;
 
-  WaiterCall(
-      LocalKvClient client, ResponseHeaders responseHeaders, ByteString name, Responder responder) {
+  WaiterCall(LocalKvClient client, ByteString name, long requestedLease) {
     this.client = client;
-    this.responseHeaders = responseHeaders;
+    this.requestedLease = requestedLease;
     this.name = name;
-    this.responder = responder;
+    this.responder = client.call();
   }
 
   /**
@@ -50,7 +49,8 @@ abstract class WaiterCall {
   private record QueueEntry(
       TxnRequest cleanupTxn, boolean createdKey, @Nullable PredecessorWatcher predecessorWatcher) {}
 
-  abstract CompletableFuture<Void> run();
+  /** Writes the call's key, and responds once it is the oldest. */
+  abstract CompletableFuture<Void> enqueue(long lease);
 
   /**
    * Enqueues the call and starts waiting.
@@ -64,7 +64,9 @@ abstract class WaiterCall {
           onDone.run();
         });
     var unused =
-        run()
+        client
+            .leaseOrGrant(requestedLease)
+            .thenCompose(this::enqueue)
             .exceptionally(
                 failure -> {
                   var unused2 = dequeue();

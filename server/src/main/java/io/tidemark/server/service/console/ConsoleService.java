@@ -1,7 +1,6 @@
 package io.tidemark.server.service.console;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.MessageLite;
 import io.grpc.Status;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.tidemarkpb.ChildrenRequest;
@@ -17,11 +16,8 @@ import io.tidemark.api.tidemarkpb.RevisionTimeResponse;
 import io.tidemark.member.status.StatusReporter;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.model.KeyRange;
-import io.tidemark.server.request.Authorizer;
-import io.tidemark.server.request.ReadExecutors;
-import io.tidemark.server.request.ReadHandler;
 import io.tidemark.server.request.RequiredPermission;
-import io.tidemark.server.request.ResponseHeaders;
+import io.tidemark.server.request.ServiceContext;
 import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.rpc.Responder;
@@ -34,7 +30,8 @@ import java.util.function.Supplier;
  * Implements {@code tidemarkpb.Console}. By default, reads are serializable rather than
  * linearizable, because the console shows the state of the member that it is connected to.
  */
-public final class ConsoleService {
+public record ConsoleService(
+    ServiceContext context, StatusReporter statusReporter, Supplier<String> timeline) {
   private static final int MAX_VERSIONS = 100;
   private static final int DEFAULT_VERSIONS = 20;
 
@@ -43,34 +40,14 @@ public final class ConsoleService {
 
   private static final ByteString FIRST_KEY = ByteString.copyFrom(new byte[] {0});
 
-  private final Authorizer authorizer;
-  private final StatusReporter statusReporter;
-  private final ReadHandler readHandler;
-  private final ReadExecutors readExecutors;
-  private final ResponseHeaders responseHeaders;
-  private final Supplier<String> timeline;
-
-  public ConsoleService(
-      Authorizer authorizer,
-      StatusReporter statusReporter,
-      ReadHandler readHandler,
-      ReadExecutors readExecutors,
-      ResponseHeaders responseHeaders,
-      Supplier<String> timeline) {
-    this.authorizer = authorizer;
-    this.statusReporter = statusReporter;
-    this.readHandler = readHandler;
-    this.readExecutors = readExecutors;
-    this.responseHeaders = responseHeaders;
-    this.timeline = timeline;
-  }
-
   public void register(MethodRegistry methodRegistry) {
     methodRegistry
-        .add(ConsoleGrpc.getMembersMethod(), MembersRequest.parser(), this::members)
-        .add(ConsoleGrpc.getChildrenMethod(), ChildrenRequest.parser(), this::children)
-        .add(ConsoleGrpc.getHistoryMethod(), HistoryRequest.parser(), this::history)
-        .add(ConsoleGrpc.getRevisionTimeMethod(), RevisionTimeRequest.parser(), this::revisionTime);
+        .add(
+            ConsoleGrpc.getMembersMethod(),
+            context.requiring(RequiredPermission.AUTHENTICATED, this::members))
+        .add(ConsoleGrpc.getChildrenMethod(), this::children)
+        .add(ConsoleGrpc.getHistoryMethod(), this::history)
+        .add(ConsoleGrpc.getRevisionTimeMethod(), this::revisionTime);
   }
 
   /**
@@ -78,22 +55,18 @@ public final class ConsoleService {
    * see the clients, and which keys are watched.
    */
   private void members(MembersRequest request, Responder responder) {
-    authorizer.authorizeThen(
-        responder,
-        RequiredPermission.AUTHENTICATED,
-        authorization -> {
-          boolean isRoot =
-              authorizer.authorize(responder, RequiredPermission.ADMIN).rejection() == null;
-          responder.failOnException(
-              statusReporter
-                  .clusterStatus()
-                  .thenAccept(views -> send(responder, members(views, isRoot))));
-        });
+
+    boolean isRoot =
+        context.authorizer().authorize(responder, RequiredPermission.ADMIN).rejection() == null;
+    responder.failOnException(
+        statusReporter
+            .clusterStatus()
+            .thenAccept(views -> responder.sendAndClose(members(views, isRoot))));
   }
 
   private MembersResponse members(List<MemberView> views, boolean isRoot) {
     MembersResponse.Builder response =
-        MembersResponse.newBuilder().setHeader(responseHeaders.build(readHandler.revision()));
+        MembersResponse.newBuilder().setHeader(context.header(context.store().revision()));
     views.forEach(view -> response.addMembers(isRoot ? view : redact(view)));
     return response.build();
   }
@@ -119,16 +92,18 @@ public final class ConsoleService {
     }
     KeyRange range = KeyRange.prefix(request.getPrefix());
     ByteString first = range.key().isEmpty() ? FIRST_KEY : range.key();
-    readHandler.read(
-        false,
-        readExecutors.scans(),
-        permissionChecker -> permissionChecker.checkRead(first, range.rangeEnd()),
-        responder,
-        view ->
-            CompositeMessage.of(
-                KeyTreeLister.list(view, request)
-                    .setHeader(responseHeaders.build(view.revision()))
-                    .build()));
+    context
+        .readHandler()
+        .read(
+            false,
+            context.readExecutors().scans(),
+            permissionChecker -> permissionChecker.checkRead(first, range.rangeEnd()),
+            responder,
+            view ->
+                CompositeMessage.of(
+                    KeyTreeLister.list(view, request)
+                        .setHeader(context.header(view.revision()))
+                        .build()));
   }
 
   private void history(HistoryRequest request, Responder responder) {
@@ -136,19 +111,21 @@ public final class ConsoleService {
       responder.fail(EtcdError.EMPTY_KEY);
       return;
     }
-    readHandler.read(
-        request.getLinearizable(),
-        readExecutors.scans(),
-        permissionChecker -> permissionChecker.checkRead(request.getKey(), ByteString.EMPTY),
-        responder,
-        view -> CompositeMessage.of(versions(view, request)));
+    context
+        .readHandler()
+        .read(
+            request.getLinearizable(),
+            context.readExecutors().scans(),
+            permissionChecker -> permissionChecker.checkRead(request.getKey(), ByteString.EMPTY),
+            responder,
+            view -> CompositeMessage.of(versions(view, request)));
   }
 
   private HistoryResponse versions(ReadView view, HistoryRequest request) {
     int limit = clampLimit(request.getLimit(), DEFAULT_VERSIONS, MAX_VERSIONS);
     HistoryResponse.Builder response =
         HistoryResponse.newBuilder()
-            .setHeader(responseHeaders.build(view.revision()))
+            .setHeader(context.header(view.revision()))
             .setCompactRevision(view.compactRevision());
     int[] bytes = {0};
     view.forEachVersion(
@@ -180,12 +157,14 @@ public final class ConsoleService {
 
   /** Any authenticated user may call this, so the response names no user and no key. */
   private void revisionTime(RevisionTimeRequest request, Responder responder) {
-    readHandler.read(
-        request.getLinearizable(),
-        readExecutors.scans(),
-        RequiredPermission.AUTHENTICATED,
-        responder,
-        view -> CompositeMessage.of(revisionTime(view, request)));
+    context
+        .readHandler()
+        .read(
+            request.getLinearizable(),
+            context.readExecutors().scans(),
+            RequiredPermission.AUTHENTICATED,
+            responder,
+            view -> CompositeMessage.of(revisionTime(view, request)));
   }
 
   private RevisionTimeResponse revisionTime(ReadView view, RevisionTimeRequest request) {
@@ -197,7 +176,7 @@ public final class ConsoleService {
     RevisionStamp stamp = StampTable.find(view, revision);
     RevisionStamp oldest = StampTable.ceiling(view, 0);
     return RevisionTimeResponse.newBuilder()
-        .setHeader(responseHeaders.build(view.revision()))
+        .setHeader(context.header(view.revision()))
         .setRevision(revision)
         .setTimeMillis(stamp == null ? 0 : stamp.timeMillis())
         .setNowMillis(now)
@@ -211,9 +190,5 @@ public final class ConsoleService {
    */
   static int clampLimit(int requested, int defaultLimit, int maxLimit) {
     return requested <= 0 ? defaultLimit : Math.min(requested, maxLimit);
-  }
-
-  private static void send(Responder responder, MessageLite message) {
-    responder.sendAndClose(CompositeMessage.of(message));
   }
 }

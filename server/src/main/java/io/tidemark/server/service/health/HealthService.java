@@ -13,17 +13,12 @@ import java.util.function.Consumer;
 /**
  * Implements {@code grpc.health.v1.Health}. As in etcd, only the empty service name is supported.
  */
-public final class HealthService {
-  private final ServingState servingState;
-
-  public HealthService(ServingState servingState) {
-    this.servingState = servingState;
-  }
+public record HealthService(ServingState servingState) {
 
   public void register(MethodRegistry methodRegistry) {
     methodRegistry
-        .add(HealthGrpc.getCheckMethod(), HealthCheckRequest.parser(), this::check)
-        .add(HealthGrpc.getWatchMethod(), HealthCheckRequest.parser(), this::watch);
+        .add(HealthGrpc.getCheckMethod(), this::check)
+        .add(HealthGrpc.getWatchMethod(), this::watch);
   }
 
   private void check(HealthCheckRequest request, Responder responder) {

@@ -2,9 +2,6 @@ package io.tidemark.server.service.kv;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
-import com.google.protobuf.CodedOutputStream;
-import com.google.protobuf.UnsafeByteOperations;
-import com.google.protobuf.WireFormat;
 import io.grpc.Status;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.RangeRequest;
@@ -12,7 +9,7 @@ import io.tidemark.api.etcdserverpb.RangeStreamResponse;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.model.RangeResult;
 import io.tidemark.server.request.ReadHandler;
-import io.tidemark.server.request.ResponseHeaders;
+import io.tidemark.server.request.ServiceContext;
 import io.tidemark.server.rpc.CallAttributes;
 import io.tidemark.server.rpc.CallStage;
 import io.tidemark.server.rpc.CompositeMessage;
@@ -20,11 +17,10 @@ import io.tidemark.server.rpc.Responder;
 import io.tidemark.server.rpc.RpcStatus;
 import io.tidemark.statemachine.kv.ResponseEncoder;
 import io.tidemark.statemachine.read.RangeChunkIterator;
-import java.io.IOException;
-import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -58,10 +54,9 @@ final class ChunkedRangeCall {
 
   private final RangeRequest request;
   private final Responder responder;
-  private final ReadHandler readHandler;
-  private final Executor executor;
-  private final ResponseHeaders responseHeaders;
-  private final int chunkBytes;
+  private final ServiceContext context;
+
+  private final Function<ReadView, RangeChunkIterator> newIterator;
 
   @GuardedBy("this")
   private @Nullable ReadView view;
@@ -83,27 +78,41 @@ final class ChunkedRangeCall {
   @GuardedBy("this")
   private long measuredBytes;
 
-  /**
-   * Creates the call.
-   *
-   * @param chunkBytes the target size of a RangeStream's messages, or 0 for a Range call
-   */
-  ChunkedRangeCall(
+  private ChunkedRangeCall(
+      ServiceContext context,
       RangeRequest request,
       Responder responder,
-      ReadHandler readHandler,
-      Executor executor,
-      ResponseHeaders responseHeaders,
-      int chunkBytes) {
+      Step step,
+      Function<ReadView, RangeChunkIterator> newIterator) {
+    this.context = context;
     this.request = request;
     this.responder = responder;
-    this.readHandler = readHandler;
-    this.executor = executor;
-    this.responseHeaders = responseHeaders;
-    this.chunkBytes = chunkBytes;
-    this.step = chunkBytes > 0 ? Step.SEND_MESSAGE : Step.MEASURE;
+    this.step = step;
+    this.newIterator = newIterator;
     responder.setOnReadyHandler(this::scheduleNextChunk);
     responder.setOnDoneHandler(this::onCallDone);
+  }
+
+  static ChunkedRangeCall forRange(
+      ServiceContext context, RangeRequest request, Responder responder) {
+    return new ChunkedRangeCall(
+        context,
+        request,
+        responder,
+        Step.MEASURE,
+        view -> new RangeChunkIterator(view, request, PART_BYTES, 2 * PART_BYTES));
+  }
+
+  /** Creates a RangeStream call whose messages have a target size of {@code chunkBytes}. */
+  static ChunkedRangeCall forStream(
+      ServiceContext context, RangeRequest request, Responder responder, int chunkBytes) {
+    long maxBytes = MAX_CHUNK_SIZE_FACTOR * Math.max(1 << 20, chunkBytes);
+    return new ChunkedRangeCall(
+        context,
+        request,
+        responder,
+        Step.SEND_MESSAGE,
+        view -> new RangeChunkIterator(view, request, chunkBytes, maxBytes));
   }
 
   /**
@@ -116,13 +125,15 @@ final class ChunkedRangeCall {
         return;
       }
       ReadView pinned =
-          readHandler.openViewOrFail(
-              permissionChecker -> permissionChecker.checkRange(request), responder);
+          context
+              .readHandler()
+              .openViewOrFail(
+                  permissionChecker -> permissionChecker.checkRange(request), responder);
       if (pinned == null) {
         return;
       }
       view = pinned;
-      chunks = newIterator(pinned);
+      chunks = newIterator.apply(pinned);
     }
     sendNextChunk();
   }
@@ -149,7 +160,7 @@ final class ChunkedRangeCall {
       return;
     }
     long revision = request.getRevision() > 0 ? request.getRevision() : pinned.revision();
-    if (step == Step.SEND_MESSAGE && readHandler.compactRevision() > revision) {
+    if (step == Step.SEND_MESSAGE && context.store().compactRevision() > revision) {
       responder.fail(EtcdError.COMPACTED);
       return;
     }
@@ -171,7 +182,8 @@ final class ChunkedRangeCall {
     } else if (last) {
       responder.sendAndClose(
           wrapInStreamResponse(
-              CompositeMessage.of(responseHeaders.encodeField(pinned.revision()), bytes)));
+              CompositeMessage.of(
+                  context.responseHeaders().encodeField(pinned.revision()), bytes)));
       release();
     } else {
       responder.sendMessage(wrapInStreamResponse(CompositeMessage.of(bytes)));
@@ -182,24 +194,17 @@ final class ChunkedRangeCall {
   @GuardedBy("this")
   private void measure(ReadView pinned, int bytes, boolean last) {
     measuredBytes += bytes;
-    ByteString header = responseHeaders.encodeField(pinned.revision());
+    ByteString header = context.responseHeaders().encodeField(pinned.revision());
     if (measuredBytes + header.size() > Integer.MAX_VALUE) { // the limit of protobuf
       responder.fail(RpcStatus.RESPONSE_TOO_LARGE);
     } else if (last) {
       step = Step.SEND_PART;
-      chunks = newIterator(pinned);
+      chunks = newIterator.apply(pinned);
       responder.beginMessage((int) measuredBytes + header.size(), header);
       startStallTimer();
     } else {
       scheduleNextChunk();
     }
-  }
-
-  private RangeChunkIterator newIterator(ReadView pinned) {
-    return chunkBytes > 0
-        ? new RangeChunkIterator(
-            pinned, request, chunkBytes, MAX_CHUNK_SIZE_FACTOR * Math.max(1 << 20, chunkBytes))
-        : new RangeChunkIterator(pinned, request, PART_BYTES, 2 * PART_BYTES);
   }
 
   @GuardedBy("this")
@@ -233,7 +238,7 @@ final class ChunkedRangeCall {
   }
 
   private void scheduleNextChunk() {
-    ReadHandler.submit(executor, responder, this::sendNextChunk);
+    ReadHandler.submit(context.readExecutors().scans(), responder, this::sendNextChunk);
   }
 
   /**
@@ -242,7 +247,7 @@ final class ChunkedRangeCall {
    */
   private void onCallDone() {
     try {
-      executor.execute(this::release);
+      context.readExecutors().scans().execute(this::release);
     } catch (RejectedExecutionException full) {
       release();
     }
@@ -262,18 +267,8 @@ final class ChunkedRangeCall {
    * Wraps a serialized RangeResponse as the {@code range_response} field of a RangeStreamResponse.
    */
   private static CompositeMessage wrapInStreamResponse(CompositeMessage response) {
-    int size = response.size();
-    byte[] tag = new byte[1 + CodedOutputStream.computeUInt32SizeNoTag(size)];
-    try {
-      CodedOutputStream out = CodedOutputStream.newInstance(tag);
-      out.writeTag(
-          RangeStreamResponse.RANGE_RESPONSE_FIELD_NUMBER, WireFormat.WIRETYPE_LENGTH_DELIMITED);
-      out.writeUInt32NoTag(size);
-      out.flush();
-    } catch (IOException e) {
-      throw new IllegalStateException(
-          "failed to encode the field tag into an exactly sized buffer", e);
-    }
-    return response.prepend(UnsafeByteOperations.unsafeWrap(tag));
+    return response.prepend(
+        CompositeMessage.fieldPrefix(
+            RangeStreamResponse.RANGE_RESPONSE_FIELD_NUMBER, response.size()));
   }
 }

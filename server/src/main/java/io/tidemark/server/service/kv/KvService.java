@@ -11,21 +11,16 @@ import io.tidemark.api.etcdserverpb.TxnRequest;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.model.RangeResult;
 import io.tidemark.mvcc.model.ResponseTooLargeException;
-import io.tidemark.server.request.Authorizer;
 import io.tidemark.server.request.BackendQuota;
-import io.tidemark.server.request.ReadExecutors;
 import io.tidemark.server.request.ReadHandler;
 import io.tidemark.server.request.RequiredPermission;
-import io.tidemark.server.request.ResponseHeaders;
-import io.tidemark.server.request.WriteHandler;
+import io.tidemark.server.request.ServiceContext;
 import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.rpc.Responder;
 import io.tidemark.statemachine.command.Command;
-import io.tidemark.statemachine.kv.KvCounters;
 import io.tidemark.statemachine.kv.ResponseEncoder;
 import io.tidemark.statemachine.read.KvReader;
-import io.tidemark.statemachine.request.AdmissionValidator;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -33,59 +28,25 @@ import org.jspecify.annotations.Nullable;
 /**
  * Implements {@code etcdserverpb.KV}. Each call passes the quota check, if it can add data, and
  * then request validation, and is then either read from the store or proposed to Raft.
+ *
+ * @param streamChunkBytes the target size of a RangeStream chunk
  */
-public final class KvService {
+public record KvService(ServiceContext context, int streamChunkBytes) {
   /** Ranges with a higher limit than this run on the scan executor. */
   private static final long MAX_SHORT_READ_KEYS = 500;
 
-  private final Authorizer authorizer;
-  private final BackendQuota quota;
-  private final AdmissionValidator validator;
-  private final ReadHandler readHandler;
-  private final WriteHandler writeHandler;
-  private final ReadExecutors readExecutors;
-  private final ResponseHeaders responseHeaders;
-  private final KvCounters counters;
-  private final int streamChunkBytes;
-
-  /**
-   * Creates the service.
-   *
-   * @param streamChunkBytes the target size of a RangeStream chunk
-   */
-  public KvService(
-      Authorizer authorizer,
-      BackendQuota quota,
-      AdmissionValidator validator,
-      ReadHandler readHandler,
-      WriteHandler writeHandler,
-      ReadExecutors readExecutors,
-      ResponseHeaders responseHeaders,
-      KvCounters counters,
-      int streamChunkBytes) {
-    this.counters = counters;
-    this.authorizer = authorizer;
-    this.quota = quota;
-    this.validator = validator;
-    this.readHandler = readHandler;
-    this.writeHandler = writeHandler;
-    this.readExecutors = readExecutors;
-    this.responseHeaders = responseHeaders;
-    this.streamChunkBytes = streamChunkBytes;
-  }
-
   public void register(MethodRegistry methodRegistry) {
     methodRegistry
-        .addWithLargeResponse(KVGrpc.getRangeMethod(), RangeRequest.parser(), this::range)
-        .add(KVGrpc.getRangeStreamMethod(), RangeRequest.parser(), this::rangeStream)
-        .add(KVGrpc.getPutMethod(), PutRequest.parser(), this::put)
-        .add(KVGrpc.getDeleteRangeMethod(), DeleteRangeRequest.parser(), this::deleteRange)
-        .add(KVGrpc.getTxnMethod(), TxnRequest.parser(), this::txn)
-        .add(KVGrpc.getCompactMethod(), CompactionRequest.parser(), this::compact);
+        .addWithLargeResponse(KVGrpc.getRangeMethod(), this::range)
+        .add(KVGrpc.getRangeStreamMethod(), this::rangeStream)
+        .add(KVGrpc.getPutMethod(), this::put)
+        .add(KVGrpc.getDeleteRangeMethod(), this::deleteRange)
+        .add(KVGrpc.getTxnMethod(), this::txn)
+        .add(KVGrpc.getCompactMethod(), context.asRoot(this::compact));
   }
 
   private void range(RangeRequest request, Responder responder) {
-    if (failIfError(responder, validator.validateRange(request))) {
+    if (failIfError(responder, context.validator().validateRange(request))) {
       return;
     }
     boolean linearizable = !request.getSerializable();
@@ -93,9 +54,11 @@ public final class KvService {
     Function<ReadView, @Nullable CompositeMessage> reader =
         view -> rangeResponse(view, request, responder);
     if (request.getRangeEnd().isEmpty()) {
-      readHandler.readKey(linearizable, readExecutors.shortReads(), required, responder, reader);
+      context
+          .readHandler()
+          .readKey(linearizable, context.readExecutors().shortReads(), required, responder, reader);
     } else {
-      readHandler.read(linearizable, executorFor(request), required, responder, reader);
+      context.readHandler().read(linearizable, executorFor(request), required, responder, reader);
     }
   }
 
@@ -109,87 +72,86 @@ public final class KvService {
       if (!responder.canSendInParts() || !KvReader.canReadInChunks(request)) {
         throw e;
       }
-      counters.countRange();
+      context.store().counters().countRange();
       ReadHandler.submit(
-          readExecutors.scans(), responder, newChunkedCall(request, responder, 0)::start);
+          context.readExecutors().scans(),
+          responder,
+          ChunkedRangeCall.forRange(context, request, responder)::start);
       return null;
     }
-    counters.countRange();
+    context.store().counters().countRange();
     return CompositeMessage.of(
-        responseHeaders.encodeField(view.revision()),
+        context.responseHeaders().encodeField(view.revision()),
         result.kvs(),
         ResponseEncoder.rangeTail(result.more(), result.count()));
   }
 
   private void rangeStream(RangeRequest request, Responder responder) {
-    if (failIfError(responder, validator.validateRange(request))) {
+    if (failIfError(responder, context.validator().validateRange(request))) {
       return;
     }
-    String unsupported = validator.unsupportedStreamReason(request);
+    String unsupported = context.validator().unsupportedStreamReason(request);
     if (unsupported != null) {
       responder.fail(Status.UNIMPLEMENTED.withDescription(unsupported));
       return;
     }
-    counters.countRange();
-    readHandler.afterReadBarrier(
-        !request.getSerializable(),
-        readExecutors.scans(),
-        responder,
-        newChunkedCall(request, responder, streamChunkBytes)::start);
-  }
-
-  private ChunkedRangeCall newChunkedCall(
-      RangeRequest request, Responder responder, int chunkBytes) {
-    return new ChunkedRangeCall(
-        request, responder, readHandler, readExecutors.scans(), responseHeaders, chunkBytes);
+    context.store().counters().countRange();
+    context
+        .readHandler()
+        .afterReadBarrier(
+            !request.getSerializable(),
+            context.readExecutors().scans(),
+            responder,
+            ChunkedRangeCall.forStream(context, request, responder, streamChunkBytes)::start);
   }
 
   private void put(PutRequest request, Responder responder) {
-    if (quota.checkAvailable(BackendQuota.cost(request), responder::fail)
-        && !failIfError(responder, validator.validatePut(request))) {
-      writeHandler.propose(new Command.Put(request), responder);
+    if (context.quota().checkAvailable(BackendQuota.cost(request), responder::fail)
+        && !failIfError(responder, context.validator().validatePut(request))) {
+      context.writeHandler().propose(new Command.Put(request), responder);
     }
   }
 
   private void deleteRange(DeleteRangeRequest request, Responder responder) {
-    if (!failIfError(responder, validator.validateDeleteRange(request))) {
-      writeHandler.propose(new Command.DeleteRange(request), responder);
+    if (!failIfError(responder, context.validator().validateDeleteRange(request))) {
+      context.writeHandler().propose(new Command.DeleteRange(request), responder);
     }
   }
 
   private void txn(TxnRequest request, Responder responder) {
-    if (!quota.checkAvailable(BackendQuota.cost(request), responder::fail)
-        || failIfError(responder, validator.validateTxn(request))) {
+    if (!context.quota().checkAvailable(BackendQuota.cost(request), responder::fail)
+        || failIfError(responder, context.validator().validateTxn(request))) {
       return;
     }
-    if (!validator.isReadOnly(request)) {
-      writeHandler.propose(new Command.Txn(request), responder);
+    if (!context.validator().isReadOnly(request)) {
+      context.writeHandler().propose(new Command.Txn(request), responder);
       return;
     }
     responder.markReadOnlyTxn();
-    readHandler.read(
-        !validator.isSerializableRead(request),
-        readExecutors.scans(),
-        permissionChecker -> permissionChecker.checkTxn(request),
-        responder,
-        view -> responseHeaders.withHeader(KvReader.readOnlyTxnResponse(view, request, counters)));
+    context
+        .readHandler()
+        .read(
+            !context.validator().isSerializableRead(request),
+            context.readExecutors().scans(),
+            permissionChecker -> permissionChecker.checkTxn(request),
+            responder,
+            view ->
+                context
+                    .responseHeaders()
+                    .withHeader(
+                        KvReader.readOnlyTxnResponse(view, request, context.store().counters())));
   }
 
+  /** Compact requires the root role, which is checked before the request is validated. */
   private void compact(CompactionRequest request, Responder responder) {
-    // Compact requires the root role, which is checked before the request is validated.
-    authorizer.authorizeThen(
-        responder,
-        RequiredPermission.ADMIN,
-        authorization -> {
-          EtcdError validationError = validator.validateCompact(request);
-          if (validationError != null) {
-            responder.fail(validationError);
-          } else if (request.getPhysical()) {
-            writeHandler.compactPhysically(request, responder);
-          } else {
-            writeHandler.propose(new Command.Compact(request), responder);
-          }
-        });
+    EtcdError validationError = context.validator().validateCompact(request);
+    if (validationError != null) {
+      responder.fail(validationError);
+    } else if (request.getPhysical()) {
+      context.writeHandler().compactPhysically(request, responder);
+    } else {
+      context.writeHandler().propose(new Command.Compact(request), responder);
+    }
   }
 
   private static boolean failIfError(Responder responder, @Nullable EtcdError rejection) {
@@ -202,7 +164,7 @@ public final class KvService {
   private Executor executorFor(RangeRequest request) {
     boolean fewKeys = request.getLimit() > 0 && request.getLimit() <= MAX_SHORT_READ_KEYS;
     return fewKeys && !KvReader.requiresFullScan(request)
-        ? readExecutors.shortReads()
-        : readExecutors.scans();
+        ? context.readExecutors().shortReads()
+        : context.readExecutors().scans();
   }
 }

@@ -3,7 +3,7 @@
  * and writes are proposed to Raft.
  *
  * <p>Decisions that all members must agree on are made in the state machine, not here. Used only by
- * {@code MemberWiring}. Callbacks run on event loops and do not block.
+ * {@code ServiceWiring}. Callbacks run on event loops and do not block.
  */
 @NullMarked
 package io.tidemark.server.service.kv;

@@ -9,11 +9,9 @@ import io.tidemark.common.flow.Flow;
 import io.tidemark.common.flow.Priority;
 import io.tidemark.member.lease.KeepAliveBatcher;
 import io.tidemark.member.lease.KeepAliveResult;
-import io.tidemark.member.store.LocalStore;
 import io.tidemark.mvcc.ReadView;
-import io.tidemark.server.request.Authorizer;
-import io.tidemark.server.request.ReadExecutors;
 import io.tidemark.server.request.RequiredPermission;
+import io.tidemark.server.request.ServiceContext;
 import io.tidemark.statemachine.lease.LeaseReader;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -27,48 +25,21 @@ import org.slf4j.LoggerFactory;
  * Renews leases for one keep-alive stream, after checking that the user may write all keys attached
  * to the lease. The check reads from disk, so it runs on a read thread. Thread-safe.
  */
-final class AuthorizingLeaseRenewer {
+record AuthorizingLeaseRenewer(
+    ServiceContext context,
+    KeepAliveBatcher keepAlives,
+    Metadata credentials,
+    Attributes attributes) {
   private static final Logger LOG = LoggerFactory.getLogger(AuthorizingLeaseRenewer.class);
-
-  private final LocalStore store;
-  private final KeepAliveBatcher keepAlives;
-  private final Authorizer authorizer;
-  private final ReadExecutors readExecutors;
-  private final Metadata credentials;
-  private final Attributes attributes;
-
-  AuthorizingLeaseRenewer(
-      LocalStore store,
-      KeepAliveBatcher keepAlives,
-      Authorizer authorizer,
-      ReadExecutors readExecutors,
-      Metadata credentials,
-      Attributes attributes) {
-    this.store = store;
-    this.keepAlives = keepAlives;
-    this.authorizer = authorizer;
-    this.readExecutors = readExecutors;
-    this.credentials = credentials;
-    this.attributes = attributes;
-  }
-
-  Metadata credentials() {
-    return credentials;
-  }
-
-  /** Returns this member's latest applied revision. */
-  long revision() {
-    return store.revision();
-  }
 
   /** Authorizes and renews a lease. The future never completes exceptionally. */
   CompletableFuture<KeepAliveResult> renew(long id, ClientAccount client) {
-    if (!authorizer.authState().isEnabled()) {
+    if (!context.authorizer().authState().isEnabled()) {
       return keepAlives.keepAlive(id);
     }
     CompletableFuture<Optional<EtcdError>> ready =
-        authorizer.needsReadBarrier(credentials)
-            ? authorizer.readBarrier()
+        context.authorizer().needsReadBarrier(credentials)
+            ? context.authorizer().readBarrier()
             : CompletableFuture.completedFuture(Optional.empty());
     return ready.thenCompose(
         failure -> failure.isPresent() ? failed(failure.get()) : authorizeAndRenew(id, client));
@@ -79,7 +50,8 @@ final class AuthorizingLeaseRenewer {
     Flow flow = new Flow(client, Priority.NORMAL);
     Executor executor =
         check ->
-            readExecutors
+            context
+                .readExecutors()
                 .leaseRenewals()
                 .execute(new FairExecutor.Task(flow, FairExecutor.TASK_OVERHEAD_BYTES, check));
     try {
@@ -102,8 +74,9 @@ final class AuthorizingLeaseRenewer {
 
   private @Nullable EtcdError checkPermission(long id) {
     RequiredPermission required = permissionChecker -> permissionChecker.checkLeaseWrite(id);
-    try (ReadView view = store.view()) {
-      return authorizer
+    try (ReadView view = context.store().view()) {
+      return context
+          .authorizer()
           .authorize(credentials, attributes, required, LeaseReader.keyLookup(view))
           .rejection();
     }

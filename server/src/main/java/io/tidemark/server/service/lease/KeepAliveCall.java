@@ -11,7 +11,6 @@ import io.tidemark.common.flow.ClientAccount;
 import io.tidemark.common.flow.ClientAccount.Usage;
 import io.tidemark.member.lease.KeepAliveResult;
 import io.tidemark.server.request.LeaderLossMonitor;
-import io.tidemark.server.request.ResponseHeaders;
 import io.tidemark.server.rpc.CallAttributes;
 import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.rpc.MethodRegistry;
@@ -20,12 +19,9 @@ import io.tidemark.server.rpc.RpcStatus;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * One LeaseKeepAlive stream. Each request is passed to the replica immediately, so that pipelined
@@ -39,14 +35,14 @@ import org.slf4j.LoggerFactory;
  */
 final class KeepAliveCall extends ServerCall.Listener<RawRequest>
     implements LeaderLossMonitor.TerminableStream {
-  private static final Logger LOG = LoggerFactory.getLogger(KeepAliveCall.class);
+
   private static final int MAX_PENDING_RENEWALS = 1024;
   static final int MAX_PENDING_PER_CLIENT = 8192;
 
   private final ServerCall<RawRequest, CompositeMessage> call;
   private final MethodRegistry methodRegistry;
   private final AuthorizingLeaseRenewer renewer;
-  private final ResponseHeaders responseHeaders;
+
   private final ScheduledExecutorService eventLoop;
   private final Consumer<KeepAliveCall> onClose;
   private final Deque<PendingRenewal> pending = new ArrayDeque<>();
@@ -65,14 +61,11 @@ final class KeepAliveCall extends ServerCall.Listener<RawRequest>
       ServerCall<RawRequest, CompositeMessage> call,
       MethodRegistry methodRegistry,
       AuthorizingLeaseRenewer renewer,
-      ResponseHeaders responseHeaders,
-      ScheduledExecutorService eventLoop,
       Consumer<KeepAliveCall> onClose) {
     this.call = call;
     this.methodRegistry = methodRegistry;
     this.renewer = renewer;
-    this.responseHeaders = responseHeaders;
-    this.eventLoop = eventLoop;
+    this.eventLoop = CallAttributes.eventLoop(call.getAttributes());
     this.onClose = onClose;
     this.client = CallAttributes.connectionAccount(call.getAttributes());
   }
@@ -100,7 +93,7 @@ final class KeepAliveCall extends ServerCall.Listener<RawRequest>
       long id = methodRegistry.parse(message, LeaseKeepAliveRequest.parser()).getID();
       // Read the revision before the renewal, so that the response proves that the lease was alive
       // at that revision.
-      long revision = renewer.revision();
+      long revision = renewer.context().store().revision();
       PendingRenewal renewal = new PendingRenewal(id, revision, renewer.renew(id, client));
       pending.add(renewal);
       client.add(Usage.PENDING_RENEWALS, 1);
@@ -135,7 +128,7 @@ final class KeepAliveCall extends ServerCall.Listener<RawRequest>
 
   @Override
   public void terminate(Status status) {
-    execute(() -> end(status));
+    CallAttributes.execute(eventLoop, () -> end(status));
   }
 
   /**
@@ -144,7 +137,8 @@ final class KeepAliveCall extends ServerCall.Listener<RawRequest>
    * any thread.
    */
   void stop() {
-    execute(
+    CallAttributes.execute(
+        eventLoop,
         () -> {
           stopping = true;
           flushResponses();
@@ -155,19 +149,12 @@ final class KeepAliveCall extends ServerCall.Listener<RawRequest>
   private void onRenewalDone() {
     client.add(Usage.PENDING_RENEWALS, -1);
     if (flushScheduled.compareAndSet(false, true)) {
-      execute(
+      CallAttributes.execute(
+          eventLoop,
           () -> {
             flushScheduled.set(false);
             flushResponses();
           });
-    }
-  }
-
-  private void execute(Runnable task) {
-    try {
-      eventLoop.execute(task);
-    } catch (RejectedExecutionException stopped) {
-      LOG.debug("keep-alive call outlived its event loop");
     }
   }
 
@@ -176,7 +163,7 @@ final class KeepAliveCall extends ServerCall.Listener<RawRequest>
         !closed && head != null && head.result.isDone() && call.isReady();
         head = pending.peek()) {
       pending.remove();
-      head.result.join().accept(new ResponseSender(head));
+      respond(head);
     }
     if (closed) {
       return;
@@ -215,40 +202,29 @@ final class KeepAliveCall extends ServerCall.Listener<RawRequest>
   private record PendingRenewal(
       long id, long revision, CompletableFuture<KeepAliveResult> result) {}
 
-  private final class ResponseSender implements KeepAliveResult.Visitor<Boolean> {
-    private final PendingRenewal renewal;
-
-    ResponseSender(PendingRenewal renewal) {
-      this.renewal = renewal;
-    }
-
-    @Override
-    public Boolean renewed(KeepAliveResult.Renewed renewed) {
+  private void respond(PendingRenewal renewal) {
+    KeepAliveResult result = renewal.result.join();
+    if (result instanceof KeepAliveResult.Renewed renewed) {
       CompositeMessage response =
           CompositeMessage.of(
               LeaseKeepAliveResponse.newBuilder()
-                  .setHeader(responseHeaders.build(renewal.revision))
+                  .setHeader(renewer.context().header(renewal.revision))
                   .setID(renewal.id)
                   .setTTL(renewed.ttlSeconds())
                   .build());
       call.sendMessage(response);
       client.add(Usage.SENT_BYTES, response.size());
-      return true;
+      return;
     }
-
-    @Override
-    public Boolean failed(KeepAliveResult.Failed failed) {
-      EtcdError error = failed.error();
-      if (error == EtcdError.TOO_MANY_REQUESTS) {
-        client.add(Usage.REJECTIONS, 1);
-      }
-      methodRegistry.audit(
-          call,
-          renewer.credentials(),
-          LeaseKeepAliveRequest.newBuilder().setID(renewal.id).build(),
-          error);
-      end(RpcStatus.of(error));
-      return false;
+    EtcdError error = ((KeepAliveResult.Failed) result).error();
+    if (error == EtcdError.TOO_MANY_REQUESTS) {
+      client.add(Usage.REJECTIONS, 1);
     }
+    methodRegistry.audit(
+        call,
+        renewer.credentials(),
+        LeaseKeepAliveRequest.newBuilder().setID(renewal.id).build(),
+        error);
+    end(RpcStatus.of(error));
   }
 }

@@ -11,17 +11,11 @@ import io.tidemark.api.etcdserverpb.LeaseStatus;
 import io.tidemark.api.etcdserverpb.LeaseTimeToLiveRequest;
 import io.tidemark.api.etcdserverpb.LeaseTimeToLiveResponse;
 import io.tidemark.member.lease.KeepAliveBatcher;
-import io.tidemark.member.store.LocalStore;
 import io.tidemark.mvcc.ReadView;
-import io.tidemark.server.request.Authorizer;
 import io.tidemark.server.request.BackendQuota;
 import io.tidemark.server.request.LeaderLossMonitor;
-import io.tidemark.server.request.ReadExecutors;
-import io.tidemark.server.request.ReadHandler;
 import io.tidemark.server.request.RequiredPermission;
-import io.tidemark.server.request.ResponseHeaders;
-import io.tidemark.server.request.WriteHandler;
-import io.tidemark.server.rpc.CallAttributes;
+import io.tidemark.server.request.ServiceContext;
 import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.rpc.RawRequest;
@@ -44,53 +38,32 @@ import java.util.function.LongSupplier;
 public final class LeaseService implements AutoCloseable {
   private static final long TTL_NOT_FOUND = -1;
 
-  private final Authorizer authorizer;
   private final LeaderLossMonitor leaderLossMonitor;
-  private final LocalStore store;
+  private final ServiceContext context;
   private final KeepAliveBatcher keepAlives;
   private final LongSupplier leaseClock;
-  private final ReadHandler readHandler;
-  private final WriteHandler writeHandler;
-  private final ReadExecutors readExecutors;
-  private final ResponseHeaders responseHeaders;
-  private final BackendQuota quota;
   private final LeaseGrantFactory grantFactory;
   private final Set<KeepAliveCall> openStreams = ConcurrentHashMap.newKeySet();
 
-  /** The shared member components that the service uses. */
-  public record Dependencies(
-      Authorizer authorizer,
+  public LeaseService(
+      ServiceContext context,
       LeaderLossMonitor leaderLossMonitor,
-      LocalStore store,
       KeepAliveBatcher keepAlives,
       LongSupplier leaseClock,
-      ReadHandler readHandler,
-      WriteHandler writeHandler,
-      ReadExecutors readExecutors,
-      ResponseHeaders responseHeaders) {}
-
-  public LeaseService(
-      Dependencies dependencies, BackendQuota quota, LeaseGrantFactory grantFactory) {
-    this.quota = quota;
-    this.authorizer = dependencies.authorizer;
-    this.leaderLossMonitor = dependencies.leaderLossMonitor;
-    this.store = dependencies.store;
-    this.keepAlives = dependencies.keepAlives;
-    this.leaseClock = dependencies.leaseClock;
-    this.readHandler = dependencies.readHandler;
-    this.writeHandler = dependencies.writeHandler;
-    this.readExecutors = dependencies.readExecutors;
-    this.responseHeaders = dependencies.responseHeaders;
+      LeaseGrantFactory grantFactory) {
+    this.leaderLossMonitor = leaderLossMonitor;
+    this.context = context;
+    this.keepAlives = keepAlives;
+    this.leaseClock = leaseClock;
     this.grantFactory = grantFactory;
   }
 
   public void register(MethodRegistry methodRegistry) {
     methodRegistry
-        .add(LeaseGrpc.getLeaseGrantMethod(), LeaseGrantRequest.parser(), this::grant)
-        .add(LeaseGrpc.getLeaseRevokeMethod(), LeaseRevokeRequest.parser(), this::revoke)
-        .add(
-            LeaseGrpc.getLeaseTimeToLiveMethod(), LeaseTimeToLiveRequest.parser(), this::timeToLive)
-        .add(LeaseGrpc.getLeaseLeasesMethod(), LeaseLeasesRequest.parser(), this::leases)
+        .add(LeaseGrpc.getLeaseGrantMethod(), this::grant)
+        .add(LeaseGrpc.getLeaseRevokeMethod(), this::revoke)
+        .add(LeaseGrpc.getLeaseTimeToLiveMethod(), this::timeToLive)
+        .add(LeaseGrpc.getLeaseLeasesMethod(), this::leases)
         .addClientStreaming(
             LeaseGrpc.getLeaseKeepAliveMethod(),
             (call, metadata) -> keepAlive(methodRegistry, call, metadata));
@@ -110,30 +83,34 @@ public final class LeaseService implements AutoCloseable {
    * apply, so that an active alarm is reported first.
    */
   private void grant(LeaseGrantRequest request, Responder responder) {
-    if (quota.checkAvailable(BackendQuota.LEASE_COST, responder::fail)) {
-      writeHandler.propose(grantFactory.create(request), responder);
+    if (context.quota().checkAvailable(BackendQuota.LEASE_COST, responder::fail)) {
+      context.writeHandler().propose(grantFactory.create(request), responder);
     }
   }
 
   private void revoke(LeaseRevokeRequest request, Responder responder) {
-    writeHandler.propose(new Command.LeaseRevoke(request), responder);
+    context.writeHandler().propose(new Command.LeaseRevoke(request), responder);
   }
 
   private void timeToLive(LeaseTimeToLiveRequest request, Responder responder) {
-    readHandler.read(
-        true,
-        request.getKeys() ? readExecutors.scans() : readExecutors.shortReads(),
-        request.getKeys()
-            ? permissionChecker -> permissionChecker.checkLeaseRead(request.getID())
-            : RequiredPermission.AUTHENTICATED,
-        responder,
-        view -> timeToLive(view, request));
+    context
+        .readHandler()
+        .read(
+            true,
+            request.getKeys()
+                ? context.readExecutors().scans()
+                : context.readExecutors().shortReads(),
+            request.getKeys()
+                ? permissionChecker -> permissionChecker.checkLeaseRead(request.getID())
+                : RequiredPermission.AUTHENTICATED,
+            responder,
+            view -> timeToLive(view, request));
   }
 
   private CompositeMessage timeToLive(ReadView view, LeaseTimeToLiveRequest request) {
     LeaseTimeToLiveResponse.Builder response =
         LeaseTimeToLiveResponse.newBuilder()
-            .setHeader(responseHeaders.build(view.revision()))
+            .setHeader(context.header(view.revision()))
             .setID(request.getID());
     Lease lease = LeaseReader.find(view, request.getID());
     if (lease == null) {
@@ -149,8 +126,14 @@ public final class LeaseService implements AutoCloseable {
   }
 
   private void leases(LeaseLeasesRequest request, Responder responder) {
-    readHandler.read(
-        false, readExecutors.scans(), PermissionChecker::checkLeaseList, responder, this::leases);
+    context
+        .readHandler()
+        .read(
+            false,
+            context.readExecutors().scans(),
+            PermissionChecker::checkLeaseList,
+            responder,
+            this::leases);
   }
 
   private CompositeMessage leases(ReadView view) {
@@ -161,7 +144,7 @@ public final class LeaseService implements AutoCloseable {
     remainingTtls.sort(
         Comparator.comparingLong(RemainingTtl::millis).thenComparingLong(RemainingTtl::id));
     LeaseLeasesResponse.Builder response =
-        LeaseLeasesResponse.newBuilder().setHeader(responseHeaders.build(view.revision()));
+        LeaseLeasesResponse.newBuilder().setHeader(context.header(view.revision()));
     for (RemainingTtl lease : remainingTtls) {
       response.addLeases(LeaseStatus.newBuilder().setID(lease.id));
     }
@@ -177,14 +160,10 @@ public final class LeaseService implements AutoCloseable {
             call,
             methodRegistry,
             new AuthorizingLeaseRenewer(
-                store,
+                context,
                 keepAlives,
-                authorizer,
-                readExecutors,
-                authorizer.credentials(metadata),
+                context.authorizer().credentials(metadata),
                 call.getAttributes()),
-            responseHeaders,
-            CallAttributes.eventLoop(call.getAttributes()),
             this::unregister);
     openStreams.add(stream);
 

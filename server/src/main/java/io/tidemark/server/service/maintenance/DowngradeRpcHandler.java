@@ -8,12 +8,7 @@ import io.tidemark.api.etcdserverpb.DowngradeRequest;
 import io.tidemark.api.etcdserverpb.DowngradeResponse;
 import io.tidemark.api.etcdserverpb.MaintenanceGrpc;
 import io.tidemark.clusterconfig.TidemarkVersion;
-import io.tidemark.member.store.LocalStore;
-import io.tidemark.server.request.Authorizer;
-import io.tidemark.server.request.RequiredPermission;
-import io.tidemark.server.request.ResponseHeaders;
-import io.tidemark.server.request.WriteHandler;
-import io.tidemark.server.rpc.CompositeMessage;
+import io.tidemark.server.request.ServiceContext;
 import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.rpc.Responder;
 import io.tidemark.statemachine.command.Command;
@@ -35,10 +30,7 @@ public final class DowngradeRpcHandler {
   private static final Status UNKNOWN_METHOD =
       Status.UNKNOWN.withDescription("etcdserver: unknown method");
 
-  private final Authorizer authorizer;
-  private final LocalStore store;
-  private final WriteHandler writeHandler;
-  private final ResponseHeaders responseHeaders;
+  private final ServiceContext context;
   private final MinorVersion etcdVersion;
 
   private record MinorVersion(int major, int minor) {
@@ -69,40 +61,29 @@ public final class DowngradeRpcHandler {
    *
    * @param etcdVersion the etcd cluster version that this member reports, in the form {@code x.y.z}
    */
-  public DowngradeRpcHandler(
-      Authorizer authorizer,
-      LocalStore store,
-      WriteHandler writeHandler,
-      ResponseHeaders responseHeaders,
-      String etcdVersion) {
-    this.authorizer = authorizer;
-    this.store = store;
-    this.writeHandler = writeHandler;
-    this.responseHeaders = responseHeaders;
+  public DowngradeRpcHandler(ServiceContext context, String etcdVersion) {
+    this.context = context;
     this.etcdVersion = MinorVersion.of(etcdVersion);
   }
 
   public void register(MethodRegistry methodRegistry) {
-    methodRegistry.add(
-        MaintenanceGrpc.getDowngradeMethod(), DowngradeRequest.parser(), this::downgrade);
+    methodRegistry.add(MaintenanceGrpc.getDowngradeMethod(), context.asRoot(this::downgrade));
   }
 
   private void downgrade(DowngradeRequest request, Responder responder) {
-    authorizer.authorizeThen(
-        responder, RequiredPermission.ADMIN, authorization -> dispatch(request, responder));
-  }
-
-  private void dispatch(DowngradeRequest request, Responder responder) {
     switch (request.getAction()) {
       case VALIDATE, ENABLE ->
-          authorizer.afterReadBarrier(responder, () -> validateOrEnable(request, responder));
-      case CANCEL -> propose(store.clusterVersion(), DowngradeInfo.getDefaultInstance(), responder);
+          context
+              .authorizer()
+              .afterReadBarrier(responder, () -> validateOrEnable(request, responder));
+      case CANCEL ->
+          propose(context.store().clusterVersion(), DowngradeInfo.getDefaultInstance(), responder);
       case UNRECOGNIZED -> responder.fail(UNKNOWN_METHOD);
     }
   }
 
   private void validateOrEnable(DowngradeRequest request, Responder responder) {
-    ClusterVersion current = store.clusterVersion();
+    ClusterVersion current = context.store().clusterVersion();
     FeatureLevel level = current.level();
     MinorVersion target = MinorVersion.parse(request.getVersion()).orElse(null);
     if (target == null) {
@@ -131,8 +112,7 @@ public final class DowngradeRpcHandler {
           responder);
     } else {
       responder.sendAndClose(
-          CompositeMessage.of(
-              response().setHeader(responseHeaders.build(store.revision())).build()));
+          response().setHeader(context.header(context.store().revision())).build());
     }
   }
 
@@ -142,10 +122,12 @@ public final class DowngradeRpcHandler {
 
   private void propose(ClusterVersion current, DowngradeInfo info, Responder responder) {
     ByteString version = response().build().toByteString();
-    writeHandler.propose(
-        new Command.Downgrade(current.level().number(), info),
-        responder,
-        header -> header.concat(version));
+    context
+        .writeHandler()
+        .propose(
+            new Command.Downgrade(current.level().number(), info),
+            responder,
+            header -> header.concat(version));
   }
 
   private DowngradeResponse.Builder response() {

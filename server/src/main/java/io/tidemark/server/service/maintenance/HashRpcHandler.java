@@ -14,11 +14,8 @@ import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.hash.KvHash;
 import io.tidemark.mvcc.hash.KvHashCursor;
 import io.tidemark.raftcore.metrics.BucketHistogram;
-import io.tidemark.server.request.Authorizer;
-import io.tidemark.server.request.ReadHandler;
 import io.tidemark.server.request.RequiredPermission;
-import io.tidemark.server.request.ResponseHeaders;
-import io.tidemark.server.rpc.CompositeMessage;
+import io.tidemark.server.request.ServiceContext;
 import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.rpc.Responder;
 import java.util.concurrent.ArrayBlockingQueue;
@@ -44,24 +41,15 @@ public final class HashRpcHandler implements AutoCloseable {
   private static final int ROWS_PER_BATCH = 256;
   private static final long SHUTDOWN_TIMEOUT_SECONDS = 2;
 
-  private final Authorizer authorizer;
-  private final ReadHandler readHandler;
-  private final ResponseHeaders responseHeaders;
+  private final ServiceContext context;
   private final ThreadPoolExecutor executor;
   private final BucketHistogram hashSeconds = BucketHistogram.exponential(0.01, 2, 15);
   private final BucketHistogram hashKvSeconds = BucketHistogram.exponential(0.01, 2, 15);
 
-  public HashRpcHandler(
-      String member,
-      Authorizer authorizer,
-      ReadHandler readHandler,
-      ResponseHeaders responseHeaders,
-      MetricRegistry registry) {
+  public HashRpcHandler(ServiceContext context, String member, MetricRegistry registry) {
     registry.register("etcd_mvcc_hash_duration_seconds", hashSeconds);
     registry.register("etcd_mvcc_hash_rev_duration_seconds", hashKvSeconds);
-    this.authorizer = authorizer;
-    this.readHandler = readHandler;
-    this.responseHeaders = responseHeaders;
+    this.context = context;
     this.executor =
         new ThreadPoolExecutor(
             1,
@@ -75,40 +63,28 @@ public final class HashRpcHandler implements AutoCloseable {
 
   public void register(MethodRegistry methodRegistry) {
     methodRegistry
-        .add(
-            MaintenanceGrpc.getHashMethod(),
-            HashRequest.parser(),
-            (request, responder) ->
-                handle(
-                    responder,
-                    view -> view.hashCursor(0),
-                    hashSeconds,
-                    HashRpcHandler::hashResponse))
-        .add(
-            MaintenanceGrpc.getHashKVMethod(),
-            HashKVRequest.parser(),
-            (request, responder) ->
-                handle(
-                    responder,
-                    view -> view.visibleKeysHashCursor(request.getRevision()),
-                    hashKvSeconds,
-                    HashRpcHandler::hashKvResponse));
+        .add(MaintenanceGrpc.getHashMethod(), context.asRoot(this::hash))
+        .add(MaintenanceGrpc.getHashKVMethod(), context.asRoot(this::hashKv));
   }
 
-  private void handle(
-      Responder responder,
-      Function<ReadView, KvHashCursor> openCursor,
-      BucketHistogram seconds,
-      BiFunction<ResponseHeader, KvHash, MessageLite> toResponse) {
-    authorizer.authorizeThen(
+  private void hash(HashRequest request, Responder responder) {
+    submit(
         responder,
-        RequiredPermission.ADMIN,
-        authorization ->
-            readHandler.afterReadBarrier(
-                false,
-                executor,
-                responder,
-                () -> seconds.time(() -> computeHash(responder, openCursor, toResponse))));
+        hashSeconds,
+        () -> computeHash(responder, view -> view.hashCursor(0), HashRpcHandler::hashResponse));
+  }
+
+  private void hashKv(HashKVRequest request, Responder responder) {
+    Function<ReadView, KvHashCursor> cursor =
+        view -> view.visibleKeysHashCursor(request.getRevision());
+    submit(
+        responder,
+        hashKvSeconds,
+        () -> computeHash(responder, cursor, HashRpcHandler::hashKvResponse));
+  }
+
+  private void submit(Responder responder, BucketHistogram seconds, Runnable hash) {
+    context.readHandler().afterReadBarrier(false, executor, responder, () -> seconds.time(hash));
   }
 
   /** Hashes a snapshot of the store and responds. Runs on the hash thread. */
@@ -116,7 +92,7 @@ public final class HashRpcHandler implements AutoCloseable {
       Responder responder,
       Function<ReadView, KvHashCursor> openCursor,
       BiFunction<ResponseHeader, KvHash, MessageLite> toResponse) {
-    ReadView view = readHandler.openViewOrFail(RequiredPermission.ADMIN, responder);
+    ReadView view = context.readHandler().openViewOrFail(RequiredPermission.ADMIN, responder);
     if (view == null) {
       return;
     }
@@ -129,8 +105,8 @@ public final class HashRpcHandler implements AutoCloseable {
           return;
         }
       }
-      ResponseHeader header = responseHeaders.build(view.revision());
-      responder.sendAndClose(CompositeMessage.of(toResponse.apply(header, cursor.result())));
+      ResponseHeader header = context.header(view.revision());
+      responder.sendAndClose(toResponse.apply(header, cursor.result()));
     }
   }
 

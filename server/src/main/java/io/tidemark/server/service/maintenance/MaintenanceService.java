@@ -2,7 +2,6 @@ package io.tidemark.server.service.maintenance;
 
 import com.codahale.metrics.Counter;
 import com.codahale.metrics.MetricRegistry;
-import com.google.protobuf.MessageLite;
 import io.grpc.Status;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.AlarmMember;
@@ -18,27 +17,22 @@ import io.tidemark.api.etcdserverpb.StatusRequest;
 import io.tidemark.api.etcdserverpb.StatusResponse;
 import io.tidemark.clusterconfig.TidemarkVersion;
 import io.tidemark.clusterconfig.types.GoDuration;
+import io.tidemark.member.RaftMember;
 import io.tidemark.member.maintenance.BackgroundTasks;
 import io.tidemark.member.membership.ClusterAdmin;
 import io.tidemark.member.status.RaftStatus;
 import io.tidemark.member.status.StatusReporter;
-import io.tidemark.member.store.LocalStore;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.raftcore.metrics.BucketHistogram;
 import io.tidemark.raftcore.ratis.election.LeadershipTransferResult;
-import io.tidemark.server.request.Authorizer;
-import io.tidemark.server.request.ReadExecutors;
-import io.tidemark.server.request.ReadHandler;
 import io.tidemark.server.request.RequiredPermission;
-import io.tidemark.server.request.ResponseHeaders;
-import io.tidemark.server.request.WriteHandler;
+import io.tidemark.server.request.ServiceContext;
 import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.rpc.Responder;
 import io.tidemark.statemachine.alarm.ActiveAlarms;
 import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.feature.ClusterVersion;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -57,103 +51,57 @@ public final class MaintenanceService {
       Status.UNKNOWN.withDescription(
           "etcdserver: request timed out, leader transfer took too long");
 
-  private final Authorizer authorizer;
-  private final LocalStore store;
+  private final ServiceContext context;
   private final StatusReporter statusReporter;
   private final ClusterAdmin admin;
   private final BackgroundTasks backgroundTasks;
-  private final ReadHandler readHandler;
-  private final WriteHandler writeHandler;
-  private final ReadExecutors readExecutors;
-  private final ResponseHeaders responseHeaders;
-  private final ServerInfo serverInfo;
+  private final TidemarkVersion version;
+  private final long quotaBytes;
   private final BucketHistogram defragSeconds = BucketHistogram.exponential(0.1, 2, 13);
   private final Counter defragsInFlight;
 
   /**
-   * The static information in a Status response.
+   * Creates the service.
    *
-   * @param version the versions to report
-   * @param quotaBytes the backend quota; never 0
+   * @param quotaBytes the backend quota to report; never 0
    */
-  public record ServerInfo(TidemarkVersion version, long quotaBytes) {}
-
-  /** The components that the service uses. */
-  public record Dependencies(
-      Authorizer authorizer,
-      LocalStore store,
-      StatusReporter statusReporter,
-      ClusterAdmin admin,
-      BackgroundTasks backgroundTasks,
-      ReadHandler readHandler,
-      WriteHandler writeHandler,
-      ReadExecutors readExecutors,
-      ResponseHeaders responseHeaders) {}
-
   public MaintenanceService(
-      Dependencies dependencies, ServerInfo serverInfo, MetricRegistry registry) {
+      ServiceContext context,
+      RaftMember raft,
+      TidemarkVersion version,
+      long quotaBytes,
+      MetricRegistry registry) {
     registry.register("etcd_disk_backend_defrag_duration_seconds", defragSeconds);
     this.defragsInFlight = registry.counter("etcd_disk_defrag_inflight");
-    this.authorizer = dependencies.authorizer;
-    this.store = dependencies.store;
-    this.statusReporter = dependencies.statusReporter;
-    this.admin = dependencies.admin;
-    this.backgroundTasks = dependencies.backgroundTasks;
-    this.readHandler = dependencies.readHandler;
-    this.writeHandler = dependencies.writeHandler;
-    this.readExecutors = dependencies.readExecutors;
-    this.responseHeaders = dependencies.responseHeaders;
-    this.serverInfo = serverInfo;
+    this.context = context;
+    this.statusReporter = raft.statusReporter();
+    this.admin = raft.admin();
+    this.backgroundTasks = raft.backgroundTasks();
+    this.version = version;
+    this.quotaBytes = quotaBytes;
   }
 
   public void register(MethodRegistry methodRegistry) {
     methodRegistry
         .add(
             MaintenanceGrpc.getStatusMethod(),
-            StatusRequest.parser(),
-            (request, responder) ->
-                authorizeThen(responder, RequiredPermission.AUTHENTICATED, this::status))
-        .add(
-            MaintenanceGrpc.getAlarmMethod(),
-            AlarmRequest.parser(),
-            (request, responder) ->
-                authorizeThen(
-                    responder,
-                    request.getAction() == AlarmRequest.AlarmAction.GET
-                        ? RequiredPermission.AUTHENTICATED
-                        : RequiredPermission.ADMIN,
-                    authorized -> alarm(request, authorized)))
-        .add(
-            MaintenanceGrpc.getDefragmentMethod(),
-            DefragmentRequest.parser(),
-            (request, responder) ->
-                authorizeThen(responder, RequiredPermission.ADMIN, this::defragment))
-        .add(
-            MaintenanceGrpc.getMoveLeaderMethod(),
-            MoveLeaderRequest.parser(),
-            (request, responder) ->
-                authorizeThen(
-                    responder,
-                    RequiredPermission.ADMIN,
-                    authorized -> moveLeader(request, authorized)));
+            context.requiring(RequiredPermission.AUTHENTICATED, this::status))
+        .add(MaintenanceGrpc.getAlarmMethod(), this::alarm)
+        .add(MaintenanceGrpc.getDefragmentMethod(), context.asRoot(this::defragment))
+        .add(MaintenanceGrpc.getMoveLeaderMethod(), context.asRoot(this::moveLeader));
   }
 
-  private void authorizeThen(
-      Responder responder, RequiredPermission required, Consumer<Responder> handler) {
-    authorizer.authorizeThen(responder, required, authorization -> handler.accept(responder));
-  }
-
-  private void status(Responder responder) {
+  private void status(StatusRequest request, Responder responder) {
     RaftStatus status = statusReporter.status();
-    ClusterVersion clusterVersion = store.clusterVersion();
+    ClusterVersion clusterVersion = context.store().clusterVersion();
     StatusResponse.Builder response =
         StatusResponse.newBuilder()
-            .setHeader(responseHeaders.build(status.appliedRevision()))
-            .setVersion(serverInfo.version().server())
-            .setStorageVersion(serverInfo.version().storage(clusterVersion.level().number()))
+            .setHeader(context.header(status.appliedRevision()))
+            .setVersion(version.server())
+            .setStorageVersion(version.storage(clusterVersion.level().number()))
             .setDbSize(Math.max(1, status.dbSize()))
             .setDbSizeInUse(status.dbSizeInUse())
-            .setDbSizeQuota(serverInfo.quotaBytes())
+            .setDbSizeQuota(quotaBytes)
             .setLeader(status.leaderId())
             .setRaftTerm(status.term())
             .setRaftIndex(status.commitIndex())
@@ -163,8 +111,8 @@ public final class MaintenanceService {
     if (status.leaderId() == 0) {
       response.addErrors(NO_LEADER);
     }
-    store.alarms().all().forEach(alarm -> response.addErrors(formatAlarm(alarm)));
-    send(responder, response.build());
+    context.store().alarms().all().forEach(alarm -> response.addErrors(formatAlarm(alarm)));
+    responder.sendAndClose(response.build());
   }
 
   private static String formatAlarm(AlarmMember alarm) {
@@ -175,22 +123,39 @@ public final class MaintenanceService {
   }
 
   private void alarm(AlarmRequest request, Responder responder) {
-    if (request.getAction() != AlarmRequest.AlarmAction.GET) {
-      writeHandler.propose(new Command.Alarm(request), responder);
-      return;
+    if (request.getAction() == AlarmRequest.AlarmAction.GET) {
+      context
+          .authorizer()
+          .authorizeThen(
+              responder,
+              RequiredPermission.AUTHENTICATED,
+              authorization -> listAlarms(request, responder));
+    } else {
+      context
+          .authorizer()
+          .authorizeThen(
+              responder,
+              RequiredPermission.ADMIN,
+              authorization ->
+                  context.writeHandler().propose(new Command.Alarm(request), responder));
     }
-    readHandler.read(
-        true,
-        readExecutors.shortReads(),
-        RequiredPermission.AUTHENTICATED,
-        responder,
-        view -> alarmResponse(view, request.getAlarm()));
+  }
+
+  private void listAlarms(AlarmRequest request, Responder responder) {
+    context
+        .readHandler()
+        .read(
+            true,
+            context.readExecutors().shortReads(),
+            RequiredPermission.AUTHENTICATED,
+            responder,
+            view -> alarmResponse(view, request.getAlarm()));
   }
 
   private CompositeMessage alarmResponse(ReadView view, AlarmType type) {
     return CompositeMessage.of(
         AlarmResponse.newBuilder()
-            .setHeader(responseHeaders.build(view.revision()))
+            .setHeader(context.header(view.revision()))
             .addAllAlarms(ActiveAlarms.load(view).ofType(type))
             .build());
   }
@@ -199,7 +164,7 @@ public final class MaintenanceService {
    * Waits until the space of compacted history has been reclaimed, so that the database size has
    * dropped when it returns. Reads and writes are not blocked.
    */
-  private void defragment(Responder responder) {
+  private void defragment(DefragmentRequest request, Responder responder) {
     LOG.info("starting defragment");
     long startNanos = System.nanoTime();
     defragsInFlight.inc();
@@ -208,7 +173,7 @@ public final class MaintenanceService {
             .defragment()
             .whenComplete(
                 (done, failure) -> onDefragmentDone(System.nanoTime() - startNanos, failure))
-            .thenRun(() -> send(responder, DefragmentResponse.getDefaultInstance())));
+            .thenRun(() -> responder.sendAndClose(DefragmentResponse.getDefaultInstance())));
   }
 
   private void onDefragmentDone(long nanos, @Nullable Throwable failure) {
@@ -219,7 +184,7 @@ public final class MaintenanceService {
     }
     defragSeconds.observe(nanos / 1e9);
     LOG.atInfo()
-        .addKeyValue("current-db-size-bytes", store.logicalBytes())
+        .addKeyValue("current-db-size-bytes", context.store().logicalBytes())
         .addKeyValue("took", GoDuration.formatMillis(nanos))
         .log("finished defragment");
   }
@@ -233,14 +198,10 @@ public final class MaintenanceService {
 
   private static void respondToMoveLeader(LeadershipTransferResult result, Responder responder) {
     switch (result) {
-      case DONE -> send(responder, MoveLeaderResponse.getDefaultInstance());
+      case DONE -> responder.sendAndClose(MoveLeaderResponse.getDefaultInstance());
       case NOT_LEADING -> responder.fail(EtcdError.NOT_LEADER);
       case NO_SUCH_VOTER -> responder.fail(EtcdError.BAD_LEADER_TRANSFEREE);
       case TIMED_OUT -> responder.fail(TRANSFER_TIMED_OUT);
     }
-  }
-
-  private static void send(Responder responder, MessageLite message) {
-    responder.sendAndClose(CompositeMessage.of(message));
   }
 }

@@ -4,12 +4,9 @@ import com.codahale.metrics.MetricRegistry;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.MaintenanceGrpc;
-import io.tidemark.api.etcdserverpb.SnapshotRequest;
 import io.tidemark.common.concurrent.DaemonThreads;
-import io.tidemark.member.store.LocalStore;
 import io.tidemark.raftcore.metrics.BucketHistogram;
-import io.tidemark.server.request.Authorizer;
-import io.tidemark.server.request.RequiredPermission;
+import io.tidemark.server.request.ServiceContext;
 import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.rpc.Responder;
 import java.time.Duration;
@@ -28,8 +25,7 @@ public final class SnapshotRpcHandler implements AutoCloseable {
   private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(2);
 
   private final String member;
-  private final Authorizer authorizer;
-  private final LocalStore store;
+  private final ServiceContext context;
   private final String storageVersion;
   private final BucketHistogram durationSeconds = BucketHistogram.exponential(0.01, 2, 17);
 
@@ -45,28 +41,17 @@ public final class SnapshotRpcHandler implements AutoCloseable {
    * @param registry receives the histogram of snapshot durations
    */
   public SnapshotRpcHandler(
-      String member,
-      Authorizer authorizer,
-      LocalStore store,
-      String storageVersion,
-      MetricRegistry registry) {
+      ServiceContext context, String member, String storageVersion, MetricRegistry registry) {
     registry.register("etcd_disk_backend_snapshot_duration_seconds", durationSeconds);
     this.member = member;
-    this.authorizer = authorizer;
-    this.store = store;
+    this.context = context;
     this.storageVersion = storageVersion;
   }
 
   public void register(MethodRegistry methodRegistry) {
     methodRegistry.add(
         MaintenanceGrpc.getSnapshotMethod(),
-        SnapshotRequest.parser(),
-        (request, responder) -> snapshot(responder));
-  }
-
-  private void snapshot(Responder responder) {
-    authorizer.authorizeThen(
-        responder, RequiredPermission.ADMIN, authorization -> startSnapshot(responder));
+        context.asRoot((request, responder) -> startSnapshot(responder)));
   }
 
   /** Starts streaming a backup of the latest applied state. Does not block. */
@@ -89,7 +74,7 @@ public final class SnapshotRpcHandler implements AutoCloseable {
   private void run(SnapshotCall call) {
     long startNanos = System.nanoTime();
     try {
-      call.run(store);
+      call.run(context.store());
     } finally {
       durationSeconds.observe((System.nanoTime() - startNanos) / 1e9);
       synchronized (this) {

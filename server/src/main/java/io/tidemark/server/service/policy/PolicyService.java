@@ -7,52 +7,29 @@ import io.tidemark.api.tidemarkpb.Policy;
 import io.tidemark.api.tidemarkpb.PolicyListRequest;
 import io.tidemark.api.tidemarkpb.PolicyListResponse;
 import io.tidemark.api.tidemarkpb.PolicyRequest;
-import io.tidemark.member.store.LocalStore;
-import io.tidemark.server.request.Authorizer;
-import io.tidemark.server.request.RequiredPermission;
-import io.tidemark.server.request.ResponseHeaders;
-import io.tidemark.server.request.WriteHandler;
-import io.tidemark.server.rpc.CompositeMessage;
+import io.tidemark.server.request.ServiceContext;
 import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.rpc.RequestHandler;
 import io.tidemark.server.rpc.Responder;
 import io.tidemark.statemachine.command.Command;
 
 /** Implements {@code tidemarkpb.Policies}. Thread-safe; no method blocks. */
-public final class PolicyService {
-  private final Authorizer authorizer;
-  private final LocalStore store;
-  private final WriteHandler writeHandler;
-  private final ResponseHeaders responseHeaders;
-
-  public PolicyService(
-      Authorizer authorizer,
-      LocalStore store,
-      WriteHandler writeHandler,
-      ResponseHeaders responseHeaders) {
-    this.authorizer = authorizer;
-    this.store = store;
-    this.writeHandler = writeHandler;
-    this.responseHeaders = responseHeaders;
-  }
+public record PolicyService(ServiceContext context) {
 
   public void register(MethodRegistry methodRegistry) {
     methodRegistry
-        .add(PoliciesGrpc.getSetMethod(), PolicyRequest.parser(), asRoot(this::set))
-        .add(PoliciesGrpc.getDeleteMethod(), PolicyRequest.parser(), asRoot(this::delete))
-        .add(PoliciesGrpc.getListMethod(), PolicyListRequest.parser(), asRoot(this::list));
+        .add(PoliciesGrpc.getSetMethod(), asRoot(this::set))
+        .add(PoliciesGrpc.getDeleteMethod(), asRoot(this::delete))
+        .add(PoliciesGrpc.getListMethod(), asRoot(this::list));
   }
 
   /** The read barrier makes the permissions, the feature level and the policies current. */
   private <ReqT extends Message> RequestHandler<ReqT> asRoot(RequestHandler<ReqT> handler) {
+    RequestHandler<ReqT> authorized = context.asRoot(handler);
     return (request, responder) ->
-        authorizer.afterReadBarrier(
-            responder,
-            () ->
-                authorizer.authorizeThen(
-                    responder,
-                    RequiredPermission.ADMIN,
-                    authorization -> handler.handle(request, responder)));
+        context
+            .authorizer()
+            .afterReadBarrier(responder, () -> authorized.handle(request, responder));
   }
 
   private void set(PolicyRequest request, Responder responder) {
@@ -75,8 +52,8 @@ public final class PolicyService {
       reject(responder, Status.INVALID_ARGUMENT, String.valueOf(e.getMessage()));
       return;
     }
-    if (store.clusterVersion().level().allows(command.encode())) {
-      writeHandler.propose(command, responder);
+    if (context.store().clusterVersion().level().allows(command.encode())) {
+      context.writeHandler().propose(command, responder);
     } else {
       reject(
           responder,
@@ -88,11 +65,10 @@ public final class PolicyService {
 
   private void list(PolicyListRequest request, Responder responder) {
     responder.sendAndClose(
-        CompositeMessage.of(
-            PolicyListResponse.newBuilder()
-                .setHeader(responseHeaders.build(store.revision()))
-                .addAllPolicies(store.policies().all())
-                .build()));
+        PolicyListResponse.newBuilder()
+            .setHeader(context.header(context.store().revision()))
+            .addAllPolicies(context.store().policies().all())
+            .build());
   }
 
   private static void reject(Responder responder, Status status, String reason) {

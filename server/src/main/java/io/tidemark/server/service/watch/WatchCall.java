@@ -25,7 +25,6 @@ import io.tidemark.watch.model.WatchLimits;
 import io.tidemark.watch.model.WatchMessage;
 import io.tidemark.watch.model.WatchOptions;
 import io.tidemark.watch.model.WatchSpec;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -135,16 +134,13 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
 
   /** Starts the call from any thread. */
   void startOnEventLoop(Metadata headers) {
-    try {
-      eventLoop.execute(
-          () -> {
-            if (!closed) {
-              start(headers);
-            }
-          });
-    } catch (RejectedExecutionException stopped) {
-      LOG.debug("watch call outlived its event loop");
-    }
+    CallAttributes.execute(
+        eventLoop,
+        () -> {
+          if (!closed) {
+            start(headers);
+          }
+        });
   }
 
   @Override
@@ -176,8 +172,7 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
 
   @Override
   public void onComplete() {
-    cleanUp();
-    limiter.release();
+    onCancel();
   }
 
   Flow flow() {
@@ -223,11 +218,7 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
 
   @Override
   public void terminate(Status status) {
-    try {
-      eventLoop.execute(() -> end(status));
-    } catch (RejectedExecutionException stopped) {
-      LOG.debug("watch call outlived its event loop");
-    }
+    CallAttributes.execute(eventLoop, () -> end(status));
   }
 
   private long send() {

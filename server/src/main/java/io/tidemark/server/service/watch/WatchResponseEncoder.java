@@ -1,15 +1,11 @@
 package io.tidemark.server.service.watch;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.CodedOutputStream;
-import com.google.protobuf.UnsafeByteOperations;
-import com.google.protobuf.WireFormat;
 import io.tidemark.api.etcdserverpb.WatchResponse;
 import io.tidemark.server.request.ResponseHeaders;
 import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.watch.model.EncodedEvent;
 import io.tidemark.watch.model.WatchMessage;
-import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -17,14 +13,9 @@ import java.util.List;
  * Encodes the messages of a watch stream as WatchResponses. Events are already serialized once for
  * all watchers, so this class only prepends a field tag and a length to each.
  */
-final class WatchResponseEncoder implements WatchMessage.Visitor<CompositeMessage> {
+record WatchResponseEncoder(ResponseHeaders responseHeaders)
+    implements WatchMessage.Visitor<CompositeMessage> {
   private static final long INVALID_WATCH_ID = -1;
-
-  private final ResponseHeaders responseHeaders;
-
-  WatchResponseEncoder(ResponseHeaders responseHeaders) {
-    this.responseHeaders = responseHeaders;
-  }
 
   /** Returns the Raft term that a response encoded now would carry. */
   long term() {
@@ -98,7 +89,8 @@ final class WatchResponseEncoder implements WatchMessage.Visitor<CompositeMessag
       parts.add(fields);
     }
     for (EncodedEvent event : events) {
-      parts.add(tagAndLength(event.bytes().size()));
+      parts.add(
+          CompositeMessage.fieldPrefix(WatchResponse.EVENTS_FIELD_NUMBER, event.bytes().size()));
       parts.add(event.bytes());
     }
     return CompositeMessage.of(parts);
@@ -107,19 +99,5 @@ final class WatchResponseEncoder implements WatchMessage.Visitor<CompositeMessag
   private CompositeMessage withHeader(WatchMessage message, WatchResponse.Builder fields) {
     return CompositeMessage.of(
         responseHeaders.encodeField(message.revision()), fields.build().toByteString());
-  }
-
-  private static ByteString tagAndLength(int size) {
-    byte[] bytes = new byte[1 + CodedOutputStream.computeUInt32SizeNoTag(size)];
-    try {
-      CodedOutputStream out = CodedOutputStream.newInstance(bytes);
-      out.writeTag(WatchResponse.EVENTS_FIELD_NUMBER, WireFormat.WIRETYPE_LENGTH_DELIMITED);
-      out.writeUInt32NoTag(size);
-      out.flush();
-    } catch (IOException e) {
-      throw new IllegalStateException(
-          "failed to encode the field tag into an exactly sized buffer", e);
-    }
-    return UnsafeByteOperations.unsafeWrap(bytes);
   }
 }

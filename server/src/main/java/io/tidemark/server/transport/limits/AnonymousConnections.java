@@ -31,8 +31,7 @@ public final class AnonymousConnections {
         && !Priority.LOW.isWithinShare(oldestFirst.size(), freeConnections.getAsInt())) {
       Channel oldest = candidates.next();
       candidates.remove();
-      // Bypass the pipeline, because the HTTP/2 handler would wait for open streams to finish.
-      oldest.eventLoop().execute(() -> oldest.unsafe().close(oldest.voidPromise()));
+      oldest.eventLoop().execute(() -> ConnectionLimiter.closeNow(oldest));
     }
     oldestFirst.add(connection);
   }

@@ -125,9 +125,16 @@ public final class ConnectionLimiter extends ChannelInboundHandlerAdapter {
 
   private static void close(Channel connection, boolean evenIfServed) {
     if (evenIfServed || !connection.attr(SERVED).get()) {
-      // Bypass the pipeline, because the HTTP/2 handler would wait for open streams to finish.
-      connection.unsafe().close(connection.voidPromise());
+      closeNow(connection);
     }
+  }
+
+  /**
+   * Closes a connection, on its event loop. Bypasses the pipeline, because the HTTP/2 handler would
+   * wait for open streams to finish.
+   */
+  public static void closeNow(Channel connection) {
+    connection.unsafe().close(connection.voidPromise());
   }
 
   private static void closeAfter(Channel connection, long seconds, boolean evenIfServed) {

@@ -124,8 +124,9 @@ class GatewayCallTest {
             gatewayRoute,
             method.getMethodDescriptor(),
             requestContext,
-            new JsonRequestReader(gatewayRoute, ByteString.EMPTY, 1000),
-            Runnable::run);
+            new JsonRequestReader(gatewayRoute, ByteString.EMPTY, null, 1000),
+            Runnable::run,
+            null);
     onLoop(
         () -> call.start(method.getServerCallHandler(), new Metadata(), GatewayHeaders.NO_TIMEOUT));
     flood = handler.get(10, TimeUnit.SECONDS);

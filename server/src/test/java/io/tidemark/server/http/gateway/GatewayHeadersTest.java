@@ -48,7 +48,7 @@ class GatewayHeadersTest {
           assertThrows(
               BadRequestException.class,
               () -> GatewayHeaders.timeoutNanos(Map.of("grpc-timeout", invalid)));
-      assertEquals("invalid grpc-timeout: " + invalid, e.text());
+      assertEquals("invalid grpc-timeout: " + invalid, e.getMessage());
     }
   }
 }

@@ -56,7 +56,7 @@ class JsonMessageCodecTest {
           "request has more than 65536 JSON values: split it, or use gRPC",
           assertThrows(
                   BadRequestException.class, () -> read(json, RangeRequest.getDefaultInstance()))
-              .text());
+              .getMessage());
     }
   }
 
@@ -126,7 +126,7 @@ class JsonMessageCodecTest {
   private static void assertInvalid(String field, String json, Message empty) {
     BadRequestException rejection =
         assertThrows(BadRequestException.class, () -> JsonMessageCodec.decode(json, empty));
-    assertEquals("invalid value for field " + field, rejection.text());
+    assertEquals("invalid value for field " + field, rejection.getMessage());
   }
 
   /** Covers invalid escapes, truncated input and excessive nesting. */

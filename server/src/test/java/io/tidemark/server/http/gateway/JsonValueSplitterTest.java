@@ -38,7 +38,7 @@ class JsonValueSplitterTest {
   void truncatedValueIsUnexpectedEof() {
     for (String body : new String[] {"{", "{}{", "{\"a", "[{}", "\"", "{\"a\\"}) {
       BadRequestException e = assertThrows(BadRequestException.class, () -> values(body), body);
-      assertEquals("unexpected EOF", e.text());
+      assertEquals("unexpected EOF", e.getMessage());
     }
   }
 
@@ -46,6 +46,6 @@ class JsonValueSplitterTest {
   void nestingIsBounded() {
     BadRequestException e =
         assertThrows(BadRequestException.class, () -> values("[".repeat(1_000_000)));
-    assertEquals("exceeded max depth", e.text());
+    assertEquals("exceeded max depth", e.getMessage());
   }
 }

@@ -86,22 +86,15 @@ final class KeepAliveFaultTest {
         LeaderLossMonitor leaderLossMonitor = new LeaderLossMonitor("direct", () -> true, second);
         LeaseService leases =
             new LeaseService(
-                new LeaseService.Dependencies(
-                    services.authorizer,
-                    leaderLossMonitor,
-                    services.store,
-                    server.member.raft().keepAlives(),
-                    server.member.raft()::leaseClock,
-                    services.newReadHandler(services.readExecutors.scans()),
-                    services.newWriteHandler(),
-                    services.readExecutors,
-                    services.responseHeaders),
-                services.backendQuota,
+                services.newContext(),
+                leaderLossMonitor,
+                server.member.raft().keepAlives(),
+                server.member.raft()::leaseClock,
                 new LeaseGrantFactory(second))) {
       leases.register(services.methodRegistry);
-      services.methodRegistry.setClassifier(
+      services.classifier =
           (headers, attributes, requested) ->
-              new CallClassifier.Classification(client, range -> requested));
+              new CallClassifier.Classification(client, range -> requested);
       server.enableAuth();
       fault.accept(services);
       FakeServerCall call =

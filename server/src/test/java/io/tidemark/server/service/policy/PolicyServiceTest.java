@@ -134,7 +134,7 @@ final class PolicyServiceTest {
     RaftMember raft = server.member.raft();
     // A second classifier on the member's state, because a call's priority is not in its response.
     try (AuthenticationManager manager =
-        AuthenticationManager.open(
+        new AuthenticationManager(
             "test",
             new AuthenticationManager.Config(tokenOptions, Duration.ofMinutes(5), 4, false),
             raft.store(),

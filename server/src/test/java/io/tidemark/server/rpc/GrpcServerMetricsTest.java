@@ -10,7 +10,7 @@ import io.tidemark.api.etcdserverpb.WatchGrpc;
 import io.tidemark.raftcore.metrics.LabeledMetric;
 import org.junit.jupiter.api.Test;
 
-final class MetricsTracerFactoryTest {
+final class GrpcServerMetricsTest {
   private final MetricRegistry registry = new MetricRegistry();
   private final GrpcServerMetrics metrics = new GrpcServerMetrics(registry, false);
 
@@ -21,7 +21,7 @@ final class MetricsTracerFactoryTest {
   }
 
   private void end(Status status) {
-    new MetricsTracerFactory(metrics)
+    metrics
         .newServerStreamTracer(WatchGrpc.getWatchMethod().getFullMethodName(), new Metadata())
         .streamClosed(status);
   }

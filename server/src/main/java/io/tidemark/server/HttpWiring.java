@@ -1,0 +1,89 @@
+package io.tidemark.server;
+
+import io.tidemark.clusterconfig.LoggingConfig;
+import io.tidemark.clusterconfig.MemberConfig;
+import io.tidemark.common.io.ResourceCloser;
+import io.tidemark.member.RaftMember;
+import io.tidemark.server.http.HttpRouter;
+import io.tidemark.server.http.console.ConsoleAssetHandler;
+import io.tidemark.server.http.debug.DebugVarsHandler;
+import io.tidemark.server.http.debug.PprofHandler;
+import io.tidemark.server.http.gateway.GatewayHandler;
+import io.tidemark.server.http.probes.HealthHandler;
+import io.tidemark.server.http.probes.MetricsHandler;
+import io.tidemark.server.http.probes.StatusHandler;
+import io.tidemark.server.http.probes.VersionHandler;
+import io.tidemark.server.metrics.ClientMetrics;
+import io.tidemark.server.metrics.Scrape;
+import io.tidemark.server.request.ServiceContext;
+import io.tidemark.server.rpc.MethodRegistry;
+import io.tidemark.server.rpc.ReadinessGate;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Builds the HTTP endpoints of a member. */
+final class HttpWiring {
+  private static final Logger LOG = LoggerFactory.getLogger(HttpWiring.class);
+
+  /** The endpoints of {@code --listen-metrics-urls}: only health and metrics. */
+  final HttpRouter probeRouter = new HttpRouter();
+
+  final HttpRouter clientRouter = new HttpRouter().add("/", probeRouter);
+
+  /**
+   * Registers the endpoints, and adds those with threads to {@code resources}.
+   *
+   * @param transportMetrics adds the metrics of the listeners to a scrape
+   */
+  HttpWiring(
+      ServiceWiring member,
+      ServiceContext context,
+      MethodRegistry methods,
+      Consumer<Scrape> transportMetrics,
+      ResourceCloser resources) {
+    MemberConfig config = member.config();
+    RaftMember raft = member.raft();
+    ReadinessGate readiness = methods.readiness();
+    new HealthHandler(
+            new ReplicaHealthChecks(context, raft.statusReporter(), readiness), member.metrics())
+        .register(probeRouter);
+
+    Consumer<Scrape> gauges =
+        transportMetrics
+            .andThen(new MemberGauges(raft, member.version(), config, readiness::isOpen)::addTo)
+            .andThen(new RaftGauges(raft, member.raftConfig())::addTo);
+    MetricsHandler metrics =
+        resources.add(
+            "metrics handler", new MetricsHandler(config.name(), member.metrics(), gauges));
+    probeRouter.addGet(
+        "/metrics", metrics.with(scrape -> ClientMetrics.addTo(scrape, methods.clients())));
+    clientRouter.addGet(
+        "/metrics",
+        metrics.with(
+            scrape -> {
+              // The client port must not reveal user names to a client that has not logged in.
+              if (!context.authorizer().authState().isEnabled()) {
+                ClientMetrics.addTo(scrape, methods.clients());
+              }
+            }));
+
+    if (config.http().gateway()) {
+      new GatewayHandler(methods, context.readExecutors().scans()).register(clientRouter);
+      new ConsoleAssetHandler().register(clientRouter);
+    }
+    if (config.http().pprof() || config.logging().level() == LoggingConfig.Level.DEBUG) {
+      resources.add("pprof handler", new PprofHandler(config.name())).register(clientRouter);
+      LOG.atInfo().addKeyValue("path", "/debug/pprof").log("pprof is enabled");
+    }
+    clientRouter
+        .addGet(
+            "/version",
+            new VersionHandler(
+                member.version(),
+                raft.statusReporter()::hadLeaderRecently,
+                () -> raft.store().clusterVersion().level().number()))
+        .addGet("/tidemark/status", new StatusHandler(raft::status, readiness::isOpen))
+        .addGet("/debug/vars", new DebugVarsHandler(StartupLog.effectiveFlags(config), raft));
+  }
+}

@@ -1,0 +1,172 @@
+package io.tidemark.server;
+
+import com.codahale.metrics.MetricRegistry;
+import io.tidemark.clusterconfig.AuditLogConfig;
+import io.tidemark.clusterconfig.MemberConfig;
+import io.tidemark.clusterconfig.TidemarkVersion;
+import io.tidemark.clusterconfig.model.BootstrapConfig;
+import io.tidemark.clusterconfig.model.MemberLimits;
+import io.tidemark.common.flow.ClientRegistry;
+import io.tidemark.common.io.ResourceCloser;
+import io.tidemark.member.RaftMember;
+import io.tidemark.member.config.RaftMemberConfig;
+import io.tidemark.member.status.StatusReporter;
+import io.tidemark.member.store.LocalStore;
+import io.tidemark.server.audit.AuditLog;
+import io.tidemark.server.audit.AuditLogWriter;
+import io.tidemark.server.request.Authenticator;
+import io.tidemark.server.request.Authorizer;
+import io.tidemark.server.request.BackendQuota;
+import io.tidemark.server.request.LeaderLossMonitor;
+import io.tidemark.server.request.LearnerCallFilter;
+import io.tidemark.server.request.PolicyClassifier;
+import io.tidemark.server.request.ReadExecutors;
+import io.tidemark.server.request.ReadHandler;
+import io.tidemark.server.request.RequireLeaderFilter;
+import io.tidemark.server.request.ResponseHeaders;
+import io.tidemark.server.request.ServiceContext;
+import io.tidemark.server.request.WriteHandler;
+import io.tidemark.server.rpc.CallInterceptors;
+import io.tidemark.server.rpc.CallTracer;
+import io.tidemark.server.rpc.GrpcServerMetrics;
+import io.tidemark.server.rpc.MethodRegistry;
+import io.tidemark.server.rpc.ReadinessGate;
+import io.tidemark.server.rpc.SlowCallLogger;
+import io.tidemark.server.service.auth.AuthService;
+import io.tidemark.server.service.auth.AuthenticationManager;
+import io.tidemark.server.service.cluster.ClusterService;
+import io.tidemark.server.service.concurrency.ConcurrencyServices;
+import io.tidemark.server.service.console.ClientUsageSampler;
+import io.tidemark.server.service.console.ConsoleService;
+import io.tidemark.server.service.health.HealthService;
+import io.tidemark.server.service.health.ServingState;
+import io.tidemark.server.service.kv.KvService;
+import io.tidemark.server.service.lease.LeaseGrantFactory;
+import io.tidemark.server.service.lease.LeaseService;
+import io.tidemark.server.service.maintenance.DowngradeRpcHandler;
+import io.tidemark.server.service.maintenance.HashRpcHandler;
+import io.tidemark.server.service.maintenance.MaintenanceService;
+import io.tidemark.server.service.maintenance.SnapshotRpcHandler;
+import io.tidemark.server.service.policy.PolicyService;
+import io.tidemark.server.service.watch.WatchService;
+import io.tidemark.statemachine.request.AdmissionValidator;
+import io.tidemark.statemachine.request.RequestLimits;
+import org.jspecify.annotations.Nullable;
+
+/** Builds the gRPC services of a member, and the components that they share. */
+record ServiceWiring(
+    MemberConfig config,
+    TidemarkVersion version,
+    RaftMemberConfig raftConfig,
+    RaftMember raft,
+    MetricRegistry metrics) {
+  ServiceContext newContext(Authenticator authenticator, ReadExecutors readExecutors) {
+    LocalStore store = raft.store();
+    MemberLimits limits = config.limits();
+    Authorizer authorizer = new Authorizer(authenticator, store.authStore(), raft.reads());
+    ResponseHeaders headers =
+        new ResponseHeaders(
+            raftConfig.clusterId(), raftConfig.memberId(), raft.statusReporter()::term);
+    return new ServiceContext(
+        store,
+        raft.proposals(),
+        authorizer,
+        new BackendQuota(
+            store,
+            raft.proposals(),
+            limits.quotaBackendBytes(),
+            raft::isDiskSpaceLow,
+            raft.statusReporter()::isReadReplica,
+            raftConfig.memberId()),
+        new AdmissionValidator(new RequestLimits(limits.maxTxnOps(), limits.maxRequestBytes())),
+        readExecutors,
+        new ReadHandler(
+            store, authorizer, readExecutors.scans(), readExecutors.oversizeReads(), metrics),
+        new WriteHandler(raft.proposals(), raft.admin(), store, authorizer, headers),
+        headers);
+  }
+
+  /** Returns a registry without methods, whose calls pass through the member's interceptors. */
+  MethodRegistry newRegistry(
+      Authorizer authorizer,
+      ReadinessGate readiness,
+      CallTracer tracer,
+      @Nullable AuditLogWriter auditWriter) {
+    MemberLimits limits = config.limits();
+    StatusReporter status = raft.statusReporter();
+    AuditLogConfig audit = config.logging().audit();
+    ClientRegistry clients = new ClientRegistry();
+    status.setClientUsage(new ClientUsageSampler(clients, System::nanoTime)::sample);
+    return new MethodRegistry(
+        limits.maxMessageBytes(),
+        clients,
+        new CallInterceptors(
+            readiness,
+            new LearnerCallFilter(status::isOrdinaryLearner)
+                .andThen(new RequireLeaderFilter(status::hadLeaderRecently)),
+            new PolicyClassifier(authorizer, raft.store()::policies, clients),
+            new GrpcServerMetrics(metrics, config.http().extensiveMetrics()),
+            new SlowCallLogger(
+                limits.warningUnaryRequestDuration(), limits.warningApplyDuration(), metrics),
+            tracer,
+            audit == null || auditWriter == null
+                ? null
+                : new AuditLog(auditWriter, audit.level(), authorizer)));
+  }
+
+  /**
+   * Registers the services. Those with streams or threads end their calls when {@code resources}
+   * closes.
+   */
+  void register(
+      MethodRegistry methods,
+      ServiceContext context,
+      AuthenticationManager authManager,
+      ServingState servingState,
+      ResourceCloser resources) {
+    String name = config.name();
+    MemberLimits limits = config.limits();
+    BootstrapConfig bootstrap = config.bootstrap();
+    new KvService(context, limits.maxRequestBytes()).register(methods);
+    new AuthService(context, authManager).register(methods);
+    new ClusterService(
+            context, bootstrap.token(), bootstrap.strictReconfigCheck(), limits.maxLearners())
+        .register(methods);
+    new MaintenanceService(context, raft, version, limits.quotaBackendBytes(), metrics)
+        .register(methods);
+    new DowngradeRpcHandler(context, version.cluster()).register(methods);
+    new ConsoleService(context, raft.statusReporter(), raft::timeline).register(methods);
+    new PolicyService(context).register(methods);
+    new HealthService(servingState).register(methods);
+
+    LeaseGrantFactory grants = new LeaseGrantFactory(raftConfig.electionTimeout());
+    LeaderLossMonitor leaderLoss =
+        resources.add(
+            "leader loss monitor",
+            new LeaderLossMonitor(
+                name, raft.statusReporter()::hadLeaderRecently, raftConfig.electionTimeout()));
+    WatchService watch =
+        new WatchService(
+            raft.watchableStore(),
+            context.authorizer(),
+            leaderLoss,
+            methods,
+            context.responseHeaders());
+    resources.add("watch service", watch).register();
+    metrics.register("tidemark_watch_send_delay_seconds", watch.sendDelaySeconds());
+    resources
+        .add(
+            "lease service",
+            new LeaseService(context, leaderLoss, raft.keepAlives(), raft::leaseClock, grants))
+        .register(methods);
+    resources
+        .add(
+            "lock and election services",
+            new ConcurrencyServices(context, leaderLoss, raft.watchableStore(), grants))
+        .register(methods);
+    resources.add("hash handler", new HashRpcHandler(context, name, metrics)).register(methods);
+    resources
+        .add("snapshot handler", new SnapshotRpcHandler(context, name, version.cluster(), metrics))
+        .register(methods);
+  }
+}

@@ -1,0 +1,37 @@
+package io.tidemark.server.request;
+
+import io.tidemark.api.etcdserverpb.ResponseHeader;
+import io.tidemark.member.propose.Proposals;
+import io.tidemark.member.store.LocalStore;
+import io.tidemark.server.rpc.RequestHandler;
+import io.tidemark.statemachine.request.AdmissionValidator;
+
+/** The components with which the gRPC services of a member check and execute their requests. */
+public record ServiceContext(
+    LocalStore store,
+    Proposals proposals,
+    Authorizer authorizer,
+    BackendQuota quota,
+    AdmissionValidator validator,
+    ReadExecutors readExecutors,
+    ReadHandler readHandler,
+    WriteHandler writeHandler,
+    ResponseHeaders responseHeaders) {
+  /** Returns this member's response header with the given revision. */
+  public ResponseHeader header(long revision) {
+    return responseHeaders.build(revision);
+  }
+
+  /** Returns a handler that passes on only the calls of users with the given permission. */
+  public <ReqT> RequestHandler<ReqT> requiring(
+      RequiredPermission required, RequestHandler<ReqT> handler) {
+    return (request, responder) ->
+        authorizer.authorizeThen(
+            responder, required, authorization -> handler.handle(request, responder));
+  }
+
+  /** Returns a handler that passes on only the calls of users with the root role. */
+  public <ReqT> RequestHandler<ReqT> asRoot(RequestHandler<ReqT> handler) {
+    return requiring(RequiredPermission.ADMIN, handler);
+  }
+}
