@@ -36,8 +36,7 @@ final class CommandResolver {
     }
     String alternative = program.alternativeTo(name);
     if (alternative != null) {
-      throw new CommandException(
-          CommandException.BAD_FEATURE, "Tidemark has no " + name + " command; " + alternative);
+      throw CommandException.badFeature("Tidemark has no " + name + " command; " + alternative);
     }
     // Register only the named command: building picocli's model for all of them would take half of
     // a short command's run time. Only help, abbreviations and aliases need all of the commands.

@@ -11,7 +11,6 @@ import io.tidemark.ctl.command.VersionCommand;
 import io.tidemark.ctl.command.auth.AuthCommand;
 import io.tidemark.ctl.command.auth.RoleCommand;
 import io.tidemark.ctl.command.auth.UserCommand;
-import io.tidemark.ctl.command.cluster.MemberChangeCommands;
 import io.tidemark.ctl.command.cluster.MemberCommand;
 import io.tidemark.ctl.command.cluster.MoveLeaderCommand;
 import io.tidemark.ctl.command.history.HistoryCommand;
@@ -30,14 +29,11 @@ import io.tidemark.ctl.command.maintenance.AlarmCommand;
 import io.tidemark.ctl.command.maintenance.DefragCommand;
 import io.tidemark.ctl.command.maintenance.DowngradeCommand;
 import io.tidemark.ctl.command.maintenance.EndpointCommand;
-import io.tidemark.ctl.command.maintenance.HashKvCommand;
 import io.tidemark.ctl.command.maintenance.OfflineDefragCommand;
 import io.tidemark.ctl.command.policy.PolicyCommand;
 import io.tidemark.ctl.command.snapshot.BackupCommand;
 import io.tidemark.ctl.command.snapshot.ImportCommand;
 import io.tidemark.ctl.command.snapshot.SnapshotCommand;
-import io.tidemark.ctl.command.snapshot.SnapshotRestoreCommand;
-import io.tidemark.ctl.command.snapshot.SnapshotSaveCommand;
 import io.tidemark.ctl.command.top.TopCommand;
 import java.io.BufferedOutputStream;
 import java.io.FileDescriptor;
@@ -122,13 +118,13 @@ public final class CtlMain {
       }
     }
     CommandLine root =
-        new CommandLine(new RootCommand(context.options())).setCommandName(program.executable());
+        new CommandLine(new RootCommand(context)).setCommandName(program.executable());
     if (program == ProgramName.ETCDUTL) {
       useEtcdutlOptions(root.getCommandSpec());
     }
     String[] resolved;
     try {
-      resolved = CommandResolver.resolve(program, root, commands(program, context), args);
+      resolved = CommandResolver.resolve(program, root, commands(program), args);
     } catch (CommandException e) {
       err.println("Error: " + e.getMessage());
       return e.exitCode();
@@ -201,86 +197,81 @@ public final class CtlMain {
   }
 
   /** Returns the top-level commands by name, in the order in which the help lists them. */
-  private static Map<String, Supplier<Object>> commands(ProgramName program, CliContext context) {
+  private static Map<String, Supplier<Object>> commands(ProgramName program) {
     Map<String, Supplier<Object>> commands = new LinkedHashMap<>();
+    Supplier<Object> snapshot = group(SnapshotCommand::new, "save", "status", "restore");
     if (program == ProgramName.ETCDUTL) {
-      commands.put("snapshot", () -> snapshotCommand(context));
-      commands.put("defrag", () -> new OfflineDefragCommand(context));
-      commands.put("version", () -> new VersionCommand(context, program.executable()));
+      commands.put("snapshot", snapshot);
+      commands.put("defrag", OfflineDefragCommand::new);
+      commands.put("version", () -> new VersionCommand(program.executable()));
       return commands;
     }
-    commands.put("put", () -> new PutCommand(context));
-    commands.put("get", () -> new GetCommand(context));
-    commands.put("del", () -> new DeleteCommand(context));
-    commands.put("txn", () -> new TxnCommand(context));
-    commands.put("compaction", () -> new CompactionCommand(context));
-    commands.put("watch", () -> new WatchCommand(context));
-    commands.put("history", () -> new HistoryCommand(context));
-    commands.put("revert", () -> new RevertCommand(context));
-    commands.put("lease", () -> leaseCommand(context));
+    commands.put("put", PutCommand::new);
+    commands.put("get", GetCommand::new);
+    commands.put("del", DeleteCommand::new);
+    commands.put("txn", TxnCommand::new);
+    commands.put("compaction", CompactionCommand::new);
+    commands.put("watch", WatchCommand::new);
+    commands.put("history", HistoryCommand::new);
+    commands.put("revert", RevertCommand::new);
+    commands.put(
+        "lease", group(LeaseCommand::new, "grant", "revoke", "timetolive", "list", "keep-alive"));
     // The arguments after the lock name belong to the child program. etcdctl needs "--" for that.
     commands.put(
         "lock",
         () ->
-            new CommandLine(new LockCommand(context))
+            new CommandLine(new LockCommand())
                 .setStopAtPositional(program == ProgramName.TIDEMARKCTL));
-    commands.put("elect", () -> new ElectCommand(context));
-    commands.put("member", () -> memberCommand(context));
-    commands.put("endpoint", () -> endpointCommand(context));
-    commands.put("auth", () -> AuthCommand.group(context));
-    commands.put("user", () -> UserCommand.group(context));
-    commands.put("role", () -> RoleCommand.group(context));
-    commands.put("policy", () -> PolicyCommand.group(context));
-    commands.put("backup", () -> BackupCommand.group(context));
-    commands.put("snapshot", () -> snapshotCommand(context));
-    commands.put("import", () -> new ImportCommand(context));
-    commands.put("alarm", () -> alarmCommand(context));
-    commands.put("defrag", () -> new DefragCommand(context));
-    commands.put("move-leader", () -> new MoveLeaderCommand(context));
-    commands.put("downgrade", () -> new DowngradeCommand(context));
-    commands.put("top", () -> new TopCommand(context));
-    commands.put("patch-configmap", () -> new PatchConfigMapCommand(context));
-    commands.put("version", () -> new VersionCommand(context, program.executable()));
+    commands.put("elect", ElectCommand::new);
+    commands.put(
+        "member",
+        group(MemberCommand::new, "list", "add", "remove", "retain", "update", "promote"));
+    commands.put("endpoint", group(EndpointCommand::new, "status", "health", "hashkv"));
+    commands.put("auth", group(AuthCommand::new, "enable", "disable", "status"));
+    commands.put(
+        "user",
+        group(
+            UserCommand::new,
+            "add",
+            "delete",
+            "get",
+            "list",
+            "passwd",
+            "grant-role",
+            "revoke-role"));
+    commands.put(
+        "role",
+        group(
+            RoleCommand::new,
+            "add",
+            "delete",
+            "get",
+            "list",
+            "grant-permission",
+            "revoke-permission"));
+    commands.put("policy", group(PolicyCommand::new, "set", "list", "delete"));
+    commands.put("backup", BackupCommand::new);
+    commands.put("snapshot", snapshot);
+    commands.put("import", ImportCommand::new);
+    commands.put("alarm", group(AlarmCommand::new, "list", "disarm"));
+    commands.put("defrag", DefragCommand::new);
+    commands.put("move-leader", MoveLeaderCommand::new);
+    commands.put("downgrade", DowngradeCommand::new);
+    commands.put("top", TopCommand::new);
+    commands.put("patch-configmap", PatchConfigMapCommand::new);
+    commands.put("version", () -> new VersionCommand(program.executable()));
     return commands;
   }
 
-  private static CommandLine leaseCommand(CliContext context) {
-    return new CommandLine(LeaseCommand.group())
-        .addSubcommand(new LeaseCommand.GrantCommand(context))
-        .addSubcommand(new LeaseCommand.RevokeCommand(context))
-        .addSubcommand(new LeaseCommand.TimeToLiveCommand(context))
-        .addSubcommand(new LeaseCommand.ListCommand(context))
-        .addSubcommand(new LeaseCommand.KeepAliveCommand(context));
-  }
-
-  private static CommandLine memberCommand(CliContext context) {
-    return new CommandLine(MemberCommand.group())
-        .addSubcommand(new MemberCommand.ListCommand(context))
-        .addSubcommand(new MemberChangeCommands.AddCommand(context))
-        .addSubcommand(new MemberChangeCommands.RemoveCommand(context))
-        .addSubcommand(new MemberChangeCommands.RetainCommand(context))
-        .addSubcommand(new MemberChangeCommands.UpdateCommand(context))
-        .addSubcommand(new MemberChangeCommands.PromoteCommand(context));
-  }
-
-  private static CommandLine endpointCommand(CliContext context) {
-    return new CommandLine(EndpointCommand.group())
-        .addSubcommand(new EndpointCommand.StatusCommand(context))
-        .addSubcommand(new EndpointCommand.HealthCommand(context))
-        .addSubcommand(new HashKvCommand(context));
-  }
-
-  private static CommandLine snapshotCommand(CliContext context) {
-    return new CommandLine(SnapshotCommand.group())
-        .addSubcommand(new SnapshotSaveCommand(context))
-        .addSubcommand(new SnapshotCommand.StatusCommand(context))
-        .addSubcommand(new SnapshotRestoreCommand(context));
-  }
-
-  private static CommandLine alarmCommand(CliContext context) {
-    return new CommandLine(AlarmCommand.group())
-        .addSubcommand(new AlarmCommand.ListCommand(context))
-        .addSubcommand(new AlarmCommand.DisarmCommand(context));
+  /** Orders a group's commands for the help. picocli would sort those that are methods by name. */
+  private static Supplier<Object> group(Supplier<Object> group, String... order) {
+    return () -> {
+      CommandLine command = new CommandLine(group.get());
+      for (String name : order) {
+        command.addSubcommand(name, command.getCommandSpec().removeSubcommand(name));
+      }
+      return command;
+    };
   }
 
   private static int reportFailure(Exception failure, CliContext context) throws Exception {

@@ -195,11 +195,7 @@ class CommandArgumentsTest {
   }
 
   private static TxnRequest parseTxn(String text) {
-    PrintStream discarded =
-        new PrintStream(new ByteArrayOutputStream(), true, StandardCharsets.UTF_8);
-    CliContext context =
-        new CliContext(new GlobalOptions(), InputStream.nullInputStream(), discarded, discarded);
-    return new TxnScriptParser(context).parse(text.lines().toList());
+    return TxnScriptParser.parse(text.lines().toList());
   }
 
   @Test

@@ -26,6 +26,18 @@ public final class CommandException extends RuntimeException {
     return new CommandException(BAD_ARGUMENTS, message);
   }
 
+  public static CommandException failure(String message) {
+    return new CommandException(ERROR, message);
+  }
+
+  public static CommandException badFeature(String message) {
+    return new CommandException(BAD_FEATURE, message);
+  }
+
+  public static CommandException unsupportedFormat(String format) {
+    return badFeature(format + " not supported as output format");
+  }
+
   public int exitCode() {
     return exitCode;
   }

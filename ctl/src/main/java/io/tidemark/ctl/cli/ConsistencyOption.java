@@ -20,8 +20,7 @@ public final class ConsistencyOption {
       case "s" -> true;
       case "l" -> false;
       default ->
-          throw new CommandException(
-              CommandException.BAD_FEATURE, "unknown consistency flag \"" + consistency + "\"");
+          throw CommandException.badFeature("unknown consistency flag \"" + consistency + "\"");
     };
   }
 }

@@ -3,10 +3,8 @@ package io.tidemark.ctl.cli;
 import com.google.protobuf.ByteString;
 import io.tidemark.clusterconfig.types.GoDuration;
 import java.math.BigDecimal;
-import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.HexFormat;
 import java.util.Locale;
 
 /**
@@ -95,22 +93,12 @@ public final class GoFormat {
     if (length == 0 || offset + length > bytes.size()) {
       return 0;
     }
-    try {
-      ByteBuffer sequence = bytes.substring(offset, offset + length).asReadOnlyByteBuffer();
-      StandardCharsets.UTF_8.newDecoder().decode(sequence);
-      return length;
-    } catch (CharacterCodingException e) {
-      return 0;
-    }
+    return bytes.substring(offset, offset + length).isValidUtf8() ? length : 0;
   }
 
   /** Formats bytes as hex escapes, such as {@code \x61\x62}. */
   public static String formatHex(ByteString bytes) {
-    StringBuilder text = new StringBuilder();
-    for (byte b : bytes) {
-      text.append(String.format(Locale.ROOT, "\\x%02x", b & 0xff));
-    }
-    return text.toString();
+    return HexFormat.of().withPrefix("\\x").formatHex(bytes.toByteArray());
   }
 
   /**

@@ -3,6 +3,7 @@ package io.tidemark.ctl.client;
 import io.tidemark.ctl.cli.CommandException;
 import java.util.Arrays;
 import java.util.List;
+import java.util.stream.Collectors;
 
 /**
  * One client endpoint of the cluster.
@@ -49,6 +50,11 @@ public record ClientEndpoint(String text, String host, int port, boolean tls, bo
       host = host.substring(1, host.length() - 1);
     }
     return new ClientEndpoint(text, host, port, tls, plaintext);
+  }
+
+  /** Formats endpoints as Go formats a slice. */
+  public static String format(List<ClientEndpoint> endpoints) {
+    return endpoints.stream().map(ClientEndpoint::text).collect(Collectors.joining(" ", "[", "]"));
   }
 
   /** Returns {@code host:port}, with an IPv6 address in brackets. */

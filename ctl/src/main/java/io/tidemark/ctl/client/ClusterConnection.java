@@ -15,8 +15,13 @@ import io.grpc.stub.AbstractStub;
 import io.grpc.stub.MetadataUtils;
 import io.netty.channel.ChannelOption;
 import io.tidemark.api.errors.EtcdError;
+import io.tidemark.api.etcdserverpb.AuthGrpc;
+import io.tidemark.api.etcdserverpb.ClusterGrpc;
+import io.tidemark.api.etcdserverpb.KVGrpc;
+import io.tidemark.api.etcdserverpb.LeaseGrpc;
 import io.tidemark.api.etcdserverpb.MaintenanceGrpc;
 import io.tidemark.api.etcdserverpb.StatusRequest;
+import io.tidemark.api.tidemarkpb.ConsoleGrpc;
 import io.tidemark.ctl.cli.CommandException;
 import io.tidemark.ctl.cli.GoFormat;
 import java.net.ConnectException;
@@ -86,8 +91,8 @@ public final class ClusterConnection implements AutoCloseable {
       GlobalOptions options, List<ClientEndpoint> endpoints, Duration maxWait) {
     options.validateForConnection();
     boolean tls = options.usesTls(endpoints.get(0));
-    for (ClientEndpoint clientEndpoint : endpoints) {
-      if (options.usesTls(clientEndpoint) != tls) {
+    for (ClientEndpoint endpoint : endpoints) {
+      if (options.usesTls(endpoint) != tls) {
         throw CommandException.badArguments("cannot mix TLS and plaintext endpoints");
       }
     }
@@ -117,7 +122,7 @@ public final class ClusterConnection implements AutoCloseable {
     } else {
       builder.usePlaintext();
     }
-    Duration timeout = GoFormat.parseDuration("--command-timeout", options.commandTimeout);
+    Duration timeout = options.commandTimeout();
     ManagedChannel managedChannel = builder.build();
     Deadline deadline = Deadline.after(maxWait.toNanos(), TimeUnit.NANOSECONDS);
     while (!deadline.isExpired() && isRefused(managedChannel, deadline)) {
@@ -184,6 +189,32 @@ public final class ClusterConnection implements AutoCloseable {
   /** Returns the stub with a deadline of {@code --command-timeout} from now. */
   public <S extends AbstractStub<S>> S withCommandTimeout(S stub) {
     return stub.withDeadlineAfter(timeout.toNanos(), TimeUnit.NANOSECONDS);
+  }
+
+  // The following stubs have that deadline, so get a new one for each RPC.
+
+  public KVGrpc.KVBlockingStub kv() {
+    return withCommandTimeout(KVGrpc.newBlockingStub(channel));
+  }
+
+  public LeaseGrpc.LeaseBlockingStub lease() {
+    return withCommandTimeout(LeaseGrpc.newBlockingStub(channel));
+  }
+
+  public MaintenanceGrpc.MaintenanceBlockingStub maintenance() {
+    return withCommandTimeout(MaintenanceGrpc.newBlockingStub(channel));
+  }
+
+  public ClusterGrpc.ClusterBlockingStub cluster() {
+    return withCommandTimeout(ClusterGrpc.newBlockingStub(channel));
+  }
+
+  public AuthGrpc.AuthBlockingStub auth() {
+    return withCommandTimeout(AuthGrpc.newBlockingStub(channel));
+  }
+
+  public ConsoleGrpc.ConsoleBlockingStub console() {
+    return withCommandTimeout(ConsoleGrpc.newBlockingStub(channel));
   }
 
   /**

@@ -5,7 +5,6 @@ import java.io.InputStream;
 import java.net.HttpURLConnection;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import javax.net.ssl.HttpsURLConnection;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
@@ -29,11 +28,12 @@ public final class EndpointHttpClient {
    * Returns the response body, truncated to 8 MiB, or null if the member is unreachable, is not
    * trusted or does not respond with 200 OK.
    */
-  public @Nullable String get(ClientEndpoint clientEndpoint, String path, Duration timeout) {
+  public @Nullable String get(ClientEndpoint endpoint, String path) {
+    int timeoutMillis = (int) options.commandTimeout().toMillis();
     try {
-      HttpURLConnection http = open(clientEndpoint, path);
-      http.setConnectTimeout((int) timeout.toMillis());
-      http.setReadTimeout((int) timeout.toMillis());
+      HttpURLConnection http = open(endpoint, path);
+      http.setConnectTimeout(timeoutMillis);
+      http.setReadTimeout(timeoutMillis);
       if (http.getResponseCode() != HttpURLConnection.HTTP_OK) {
         return null;
       }
@@ -45,9 +45,9 @@ public final class EndpointHttpClient {
     }
   }
 
-  private HttpURLConnection open(ClientEndpoint clientEndpoint, String path) throws IOException {
-    String scheme = options.usesTls(clientEndpoint) ? "https" : "http";
-    URI address = URI.create(scheme + "://" + clientEndpoint.authority() + path);
+  private HttpURLConnection open(ClientEndpoint endpoint, String path) throws IOException {
+    String scheme = options.usesTls(endpoint) ? "https" : "http";
+    URI address = URI.create(scheme + "://" + endpoint.authority() + path);
     HttpURLConnection http = (HttpURLConnection) address.toURL().openConnection();
     if (http instanceof HttpsURLConnection https) {
       https.setSSLSocketFactory(sslContext().getSocketFactory());

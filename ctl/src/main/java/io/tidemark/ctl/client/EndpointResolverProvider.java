@@ -71,11 +71,11 @@ final class EndpointResolverProvider extends NameResolverProvider {
     };
   }
 
-  private static EquivalentAddressGroup addresses(ClientEndpoint clientEndpoint) {
+  private static EquivalentAddressGroup addresses(ClientEndpoint endpoint) {
     return new EquivalentAddressGroup(
-        new InetSocketAddress(clientEndpoint.host(), clientEndpoint.port()),
+        new InetSocketAddress(endpoint.host(), endpoint.port()),
         Attributes.newBuilder()
-            .set(EquivalentAddressGroup.ATTR_AUTHORITY_OVERRIDE, clientEndpoint.authority())
+            .set(EquivalentAddressGroup.ATTR_AUTHORITY_OVERRIDE, endpoint.authority())
             .build());
   }
 }

@@ -1,10 +1,12 @@
 package io.tidemark.ctl.client;
 
 import io.tidemark.ctl.cli.CommandException;
+import io.tidemark.ctl.cli.GoFormat;
 import java.io.Console;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ScopeType;
@@ -23,14 +25,13 @@ public final class GlobalOptions {
 
   @Option(
       names = "--endpoints",
-      defaultValue = "127.0.0.1:2379",
       scope = ScopeType.INHERIT,
+      defaultValue = "127.0.0.1:2379",
       description = "Comma-separated client endpoints (default: ${DEFAULT-VALUE}).")
   public String endpoints = "127.0.0.1:2379";
 
   @Option(
       names = {"-w", "--write-out"},
-      defaultValue = "simple",
       scope = ScopeType.INHERIT,
       description = "Output format: simple, fields, json or table.")
   public String writeOut = "simple";
@@ -44,37 +45,28 @@ public final class GlobalOptions {
 
   @Option(
       names = "--command-timeout",
-      defaultValue = "5s",
       scope = ScopeType.INHERIT,
+      defaultValue = "5s",
       description = "Timeout for short-running commands (default: ${DEFAULT-VALUE}).")
-  public String commandTimeout = "5s";
+  String commandTimeout = "5s";
 
   @Option(
       names = "--dial-timeout",
-      defaultValue = "2s",
       scope = ScopeType.INHERIT,
+      defaultValue = "2s",
       description = "Timeout for establishing a connection (default: ${DEFAULT-VALUE}).")
   String dialTimeout = "2s";
 
   @Option(
       names = "--cacert",
-      defaultValue = "",
       scope = ScopeType.INHERIT,
       description = "CA bundle for verifying server certificates.")
   String caCert = "";
 
-  @Option(
-      names = "--cert",
-      defaultValue = "",
-      scope = ScopeType.INHERIT,
-      description = "TLS client certificate file.")
+  @Option(names = "--cert", scope = ScopeType.INHERIT, description = "TLS client certificate file.")
   String cert = "";
 
-  @Option(
-      names = "--key",
-      defaultValue = "",
-      scope = ScopeType.INHERIT,
-      description = "TLS client private key file.")
+  @Option(names = "--key", scope = ScopeType.INHERIT, description = "TLS client private key file.")
   String key = "";
 
   @Option(
@@ -93,21 +85,18 @@ public final class GlobalOptions {
 
   @Option(
       names = "--user",
-      defaultValue = "",
       scope = ScopeType.INHERIT,
       description = "User for authentication, as NAME[:PASSWORD].")
   String user = "";
 
   @Option(
       names = "--password",
-      defaultValue = "",
       scope = ScopeType.INHERIT,
       description = "Password for authentication, if not included in --user.")
   String password = "";
 
   @Option(
       names = "--password-file",
-      defaultValue = "",
       scope = ScopeType.INHERIT,
       paramLabel = "FILE",
       description = "File that contains the password, in place of --password.")
@@ -164,24 +153,25 @@ public final class GlobalOptions {
   /** Rejects the options with which a command might reach a cluster that the user did not mean. */
   void validateForConnection() {
     if (!conflictingVariable.isEmpty()) {
-      throw new CommandException(
-          CommandException.ERROR,
+      throw CommandException.failure(
           "conflicting environment variable "
               + conflictingVariable
               + "; unset it or omit its flag");
     }
     if (!discoverySrv.isEmpty()) {
-      throw new CommandException(
-          CommandException.BAD_FEATURE,
+      throw CommandException.badFeature(
           "--discovery-srv is not supported; list the members in --endpoints");
     }
   }
 
-  boolean usesTls(ClientEndpoint clientEndpoint) {
+  public Duration commandTimeout() {
+    return GoFormat.parseDuration("--command-timeout", commandTimeout);
+  }
+
+  boolean usesTls(ClientEndpoint endpoint) {
     boolean hasFiles = !(caCert.isEmpty() && cert.isEmpty() && key.isEmpty());
-    return clientEndpoint.tls()
-        || (!clientEndpoint.plaintext()
-            && (hasFiles || !insecureTransport || insecureSkipTlsVerify));
+    return endpoint.tls()
+        || (!endpoint.plaintext() && (hasFiles || !insecureTransport || insecureSkipTlsVerify));
   }
 
   /** Returns the user name, or null if none was given. */

@@ -18,8 +18,8 @@ public final class LeaseKeepAliveClient {
    * Sends one keep-alive and returns the response. Blocks for up to the command timeout, or longer
    * if the auth token must be refreshed.
    */
-  public static LeaseKeepAliveResponse keepAliveOnce(ClusterConnection clusterConnection, long id) {
-    return clusterConnection.callWithTokenRefresh(() -> send(newStub(clusterConnection), id));
+  public static LeaseKeepAliveResponse keepAliveOnce(ClusterConnection connection, long id) {
+    return connection.callWithTokenRefresh(() -> send(newStub(connection), id));
   }
 
   /**
@@ -27,19 +27,18 @@ public final class LeaseKeepAliveClient {
    * deadline}.
    */
   public static LeaseKeepAliveResponse keepAliveBefore(
-      Deadline deadline, ClusterConnection clusterConnection, long id) {
-    return clusterConnection.callWithRetry(
+      Deadline deadline, ClusterConnection connection, long id) {
+    return connection.callWithRetry(
         () -> !deadline.isExpired(),
         () -> {
-          LeaseBlockingV2Stub stub = newStub(clusterConnection);
+          LeaseBlockingV2Stub stub = newStub(connection);
           Deadline timeout = Objects.requireNonNull(stub.getCallOptions().getDeadline());
           return send(stub.withDeadline(deadline.minimum(timeout)), id);
         });
   }
 
-  private static LeaseBlockingV2Stub newStub(ClusterConnection clusterConnection) {
-    return clusterConnection.withCommandTimeout(
-        LeaseGrpc.newBlockingV2Stub(clusterConnection.channel()));
+  private static LeaseBlockingV2Stub newStub(ClusterConnection connection) {
+    return connection.withCommandTimeout(LeaseGrpc.newBlockingV2Stub(connection.channel()));
   }
 
   private static LeaseKeepAliveResponse send(LeaseBlockingV2Stub stub, long id) {

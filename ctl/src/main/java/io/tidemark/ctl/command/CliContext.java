@@ -8,7 +8,6 @@ import io.tidemark.ctl.client.GlobalOptions;
 import io.tidemark.ctl.output.FieldsPrinter;
 import io.tidemark.ctl.output.GoJsonEncoder;
 import io.tidemark.ctl.output.JsonPrinter;
-import io.tidemark.ctl.output.LeasePrinter;
 import io.tidemark.ctl.output.Printer;
 import io.tidemark.ctl.output.SimplePrinter;
 import io.tidemark.ctl.output.TablePrinter;
@@ -16,6 +15,7 @@ import java.io.InputStream;
 import java.io.PrintStream;
 import java.util.List;
 import java.util.Locale;
+import java.util.function.Function;
 
 /**
  * The state shared by all commands: global options and standard streams, with factories for
@@ -34,8 +34,15 @@ public record CliContext(GlobalOptions options, InputStream in, PrintStream out,
   /**
    * Connects to one member. It does not wait for the member, so that a report can name it as down.
    */
-  public ClusterConnection connect(ClientEndpoint clientEndpoint) {
-    return ClusterConnection.open(options, List.of(clientEndpoint));
+  public ClusterConnection connect(ClientEndpoint endpoint) {
+    return ClusterConnection.open(options, List.of(endpoint));
+  }
+
+  /** Connects, runs the RPCs of {@code calls}, and disconnects. */
+  public <T> T call(Function<ClusterConnection, T> calls) {
+    try (ClusterConnection connection = connect()) {
+      return calls.apply(connection);
+    }
   }
 
   public Printer printer() {
@@ -43,41 +50,33 @@ public record CliContext(GlobalOptions options, InputStream in, PrintStream out,
   }
 
   public Printer printer(SimplePrinter.Content content) {
-    return switch (options.writeOut.toLowerCase(Locale.ROOT)) {
+    return switch (format()) {
       case "simple" -> new SimplePrinter(out, content, options.hex);
       case "json" -> new JsonPrinter(out);
       case "fields" -> new FieldsPrinter(out);
       case "table" -> new TablePrinter(out);
-      default ->
-          throw new CommandException(CommandException.BAD_FEATURE, "unsupported output format");
+      default -> throw CommandException.badFeature("unsupported output format");
     };
   }
 
-  public LeasePrinter leasePrinter() {
-    return switch (options.writeOut.toLowerCase(Locale.ROOT)) {
-      case "simple" -> new LeasePrinter.Simple(out);
-      case "json" -> new LeasePrinter.Json(out);
-      case "fields" -> new LeasePrinter.Fields(out);
-      case "table" ->
-          throw new CommandException(
-              CommandException.BAD_FEATURE, "table not supported as output format");
-      default ->
-          throw new CommandException(CommandException.BAD_FEATURE, "unsupported output format");
-    };
+  /** Returns the printer for a command that rejects the table format before it sends a request. */
+  public Printer printerExceptTable() {
+    if (format().equals("table")) {
+      throw CommandException.unsupportedFormat("table");
+    }
+    return printer();
   }
 
   /**
    * Prints a response that supports only the json and simple formats.
    *
-   * @param simple prints the response in the simple format
+   * @param simple the text for the simple format
    */
-  public void printMessage(Message message, Runnable simple) {
-    switch (options.writeOut.toLowerCase(Locale.ROOT)) {
-      case "simple" -> simple.run();
+  public void printMessage(Message message, String simple) {
+    switch (format()) {
+      case "simple" -> out.print(simple);
       case "json" -> out.print(GoJsonEncoder.encode(message) + "\n");
-      default ->
-          throw new CommandException(
-              CommandException.BAD_FEATURE, options.writeOut + " not supported as output format");
+      default -> throw CommandException.unsupportedFormat(options.writeOut);
     }
   }
 
@@ -92,7 +91,8 @@ public record CliContext(GlobalOptions options, InputStream in, PrintStream out,
     return builder;
   }
 
-  public boolean isSimpleFormat() {
-    return options.writeOut.equalsIgnoreCase("simple");
+  /** Returns {@code --write-out} in lower case. */
+  public String format() {
+    return options.writeOut.toLowerCase(Locale.ROOT);
   }
 }

@@ -7,6 +7,12 @@ import io.tidemark.api.etcdserverpb.AuthStatusResponse;
 import io.tidemark.api.etcdserverpb.AuthUserGetResponse;
 import io.tidemark.api.etcdserverpb.CompactionResponse;
 import io.tidemark.api.etcdserverpb.DeleteRangeResponse;
+import io.tidemark.api.etcdserverpb.LeaseGrantResponse;
+import io.tidemark.api.etcdserverpb.LeaseKeepAliveResponse;
+import io.tidemark.api.etcdserverpb.LeaseLeasesResponse;
+import io.tidemark.api.etcdserverpb.LeaseRevokeResponse;
+import io.tidemark.api.etcdserverpb.LeaseStatus;
+import io.tidemark.api.etcdserverpb.LeaseTimeToLiveResponse;
 import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.api.etcdserverpb.MemberListResponse;
 import io.tidemark.api.etcdserverpb.PutResponse;
@@ -26,13 +32,7 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /** The {@code fields} output format: one {@code "Name" : value} line per field. */
-public final class FieldsPrinter implements Printer {
-  private final PrintStream out;
-
-  public FieldsPrinter(PrintStream out) {
-    this.out = out;
-  }
-
+public record FieldsPrinter(PrintStream out) implements Printer {
   @Override
   public void put(PutResponse response) {
     printHeader(response.getHeader());
@@ -104,8 +104,7 @@ public final class FieldsPrinter implements Printer {
 
   @Override
   public void memberChange(Message response, String message) {
-    throw new CommandException(
-        CommandException.BAD_FEATURE, "fields not supported as output format");
+    throw CommandException.unsupportedFormat("fields");
   }
 
   @Override
@@ -195,6 +194,42 @@ public final class FieldsPrinter implements Printer {
     printField("Keys", status.totalKeys());
     printField("Size", status.totalSize());
     printField("Version", status.version());
+  }
+
+  @Override
+  public void grant(LeaseGrantResponse response) {
+    printHeader(response.getHeader());
+    printField("ID", response.getID());
+    printField("TTL", response.getTTL());
+  }
+
+  @Override
+  public void revoke(long id, LeaseRevokeResponse response) {
+    printHeader(response.getHeader());
+  }
+
+  @Override
+  public void timeToLive(LeaseTimeToLiveResponse response, boolean withKeys) {
+    printHeader(response.getHeader());
+    printField("ID", response.getID());
+    printField("TTL", response.getTTL());
+    printField("GrantedTTL", response.getGrantedTTL());
+    response.getKeysList().forEach(key -> printField("Key", GoFormat.quote(key)));
+  }
+
+  @Override
+  public void leases(LeaseLeasesResponse response) {
+    printHeader(response.getHeader());
+    for (LeaseStatus lease : response.getLeasesList()) {
+      printField("ID", lease.getID());
+    }
+  }
+
+  @Override
+  public void keepAlive(LeaseKeepAliveResponse response) {
+    printHeader(response.getHeader());
+    printField("ID", response.getID());
+    printField("TTL", response.getTTL());
   }
 
   private void printHeader(ResponseHeader header) {

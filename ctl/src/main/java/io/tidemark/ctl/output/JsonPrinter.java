@@ -2,16 +2,12 @@ package io.tidemark.ctl.output;
 
 import com.google.gson.stream.JsonWriter;
 import com.google.protobuf.Message;
-import io.tidemark.api.etcdserverpb.AuthRoleGetResponse;
-import io.tidemark.api.etcdserverpb.AuthStatusResponse;
-import io.tidemark.api.etcdserverpb.AuthUserGetResponse;
-import io.tidemark.api.etcdserverpb.CompactionResponse;
-import io.tidemark.api.etcdserverpb.DeleteRangeResponse;
-import io.tidemark.api.etcdserverpb.MemberListResponse;
-import io.tidemark.api.etcdserverpb.PutResponse;
-import io.tidemark.api.etcdserverpb.RangeResponse;
+import io.tidemark.api.etcdserverpb.LeaseGrantResponse;
+import io.tidemark.api.etcdserverpb.LeaseKeepAliveResponse;
+import io.tidemark.api.etcdserverpb.LeaseLeasesResponse;
+import io.tidemark.api.etcdserverpb.LeaseStatus;
+import io.tidemark.api.etcdserverpb.LeaseTimeToLiveResponse;
 import io.tidemark.api.etcdserverpb.ResponseHeader;
-import io.tidemark.api.etcdserverpb.TxnResponse;
 import io.tidemark.api.etcdserverpb.WatchResponse;
 import io.tidemark.api.mvccpb.Event;
 import io.tidemark.backup.SnapshotFileReader.FileStatus;
@@ -22,38 +18,7 @@ import java.io.PrintStream;
 import java.util.List;
 
 /** The {@code json} output format: one line per response, compatible with etcdctl's JSON. */
-public final class JsonPrinter implements Printer {
-  private final PrintStream out;
-
-  public JsonPrinter(PrintStream out) {
-    this.out = out;
-  }
-
-  @Override
-  public void put(PutResponse response) {
-    printLine(response);
-  }
-
-  @Override
-  public void range(RangeResponse response) {
-    printLine(response);
-  }
-
-  @Override
-  public void delete(DeleteRangeResponse response) {
-    printLine(response);
-  }
-
-  @Override
-  public void txn(TxnResponse response) {
-    printLine(response);
-  }
-
-  @Override
-  public void compaction(CompactionResponse response, long revision) {
-    printLine(response);
-  }
-
+public record JsonPrinter(PrintStream out) implements Printer {
   @Override
   public void watch(WatchResponse response) {
     printLine(
@@ -74,16 +39,6 @@ public final class JsonPrinter implements Printer {
           json.name("Created").value(response.getCreated()).endObject();
         });
     out.flush();
-  }
-
-  @Override
-  public void memberList(MemberListResponse response) {
-    printLine(response);
-  }
-
-  @Override
-  public void memberChange(Message response, String message) {
-    printLine(response);
   }
 
   @Override
@@ -133,31 +88,6 @@ public final class JsonPrinter implements Printer {
   }
 
   @Override
-  public void authChange(Message response, ResponseHeader header, String message) {
-    printLine(response);
-  }
-
-  @Override
-  public void roleGet(AuthRoleGetResponse response, String name) {
-    printLine(response);
-  }
-
-  @Override
-  public void userGet(AuthUserGetResponse response, String name) {
-    printLine(response);
-  }
-
-  @Override
-  public void nameList(Message response, ResponseHeader header, String field, List<String> names) {
-    printLine(response);
-  }
-
-  @Override
-  public void authStatus(AuthStatusResponse response) {
-    printLine(response);
-  }
-
-  @Override
   public void snapshotStatus(FileStatus status) {
     printLine(
         json -> {
@@ -169,8 +99,67 @@ public final class JsonPrinter implements Printer {
         });
   }
 
-  private void printLine(Message message) {
-    printLine(json -> GoJsonEncoder.write(json, message));
+  @Override
+  public void grant(LeaseGrantResponse response) {
+    printLine(
+        response.getHeader(),
+        json -> {
+          json.name("ID").value(response.getID()).name("TTL").value(response.getTTL());
+          json.name("Error").value("");
+        });
+  }
+
+  @Override
+  public void timeToLive(LeaseTimeToLiveResponse response, boolean withKeys) {
+    printLine(
+        response.getHeader(),
+        json -> {
+          json.name("id").value(response.getID());
+          json.name("ttl").value(response.getTTL());
+          json.name("granted-ttl").value(response.getGrantedTTL());
+          json.name("keys");
+          if (response.getKeysCount() == 0) {
+            json.nullValue();
+          } else {
+            JsonText.writeStrings(
+                json, response.getKeysList().stream().map(JsonText::base64).toList());
+          }
+        });
+  }
+
+  @Override
+  public void leases(LeaseLeasesResponse response) {
+    printLine(
+        response.getHeader(),
+        json -> {
+          json.name("leases").beginArray();
+          for (LeaseStatus lease : response.getLeasesList()) {
+            json.beginObject().name("id").value(lease.getID()).endObject();
+          }
+          json.endArray();
+        });
+  }
+
+  @Override
+  public void keepAlive(LeaseKeepAliveResponse response) {
+    printLine(
+        response.getHeader(),
+        json -> json.name("ID").value(response.getID()).name("TTL").value(response.getTTL()));
+  }
+
+  @Override
+  public void other(Message response) {
+    printLine(json -> GoJsonEncoder.write(json, response));
+  }
+
+  /** As in etcdctl, a lease response has the fields of its header in the top-level object. */
+  private void printLine(ResponseHeader header, JsonText.Content fields) {
+    printLine(
+        json -> {
+          GoJsonEncoder.writeFields(json.beginObject(), header);
+          fields.writeTo(json);
+          json.endObject();
+        });
   }
 
   private void printLine(JsonText.Content value) {

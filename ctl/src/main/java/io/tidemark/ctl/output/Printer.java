@@ -6,6 +6,11 @@ import io.tidemark.api.etcdserverpb.AuthStatusResponse;
 import io.tidemark.api.etcdserverpb.AuthUserGetResponse;
 import io.tidemark.api.etcdserverpb.CompactionResponse;
 import io.tidemark.api.etcdserverpb.DeleteRangeResponse;
+import io.tidemark.api.etcdserverpb.LeaseGrantResponse;
+import io.tidemark.api.etcdserverpb.LeaseKeepAliveResponse;
+import io.tidemark.api.etcdserverpb.LeaseLeasesResponse;
+import io.tidemark.api.etcdserverpb.LeaseRevokeResponse;
+import io.tidemark.api.etcdserverpb.LeaseTimeToLiveResponse;
 import io.tidemark.api.etcdserverpb.MemberListResponse;
 import io.tidemark.api.etcdserverpb.PutResponse;
 import io.tidemark.api.etcdserverpb.RangeResponse;
@@ -13,31 +18,56 @@ import io.tidemark.api.etcdserverpb.ResponseHeader;
 import io.tidemark.api.etcdserverpb.TxnResponse;
 import io.tidemark.api.etcdserverpb.WatchResponse;
 import io.tidemark.backup.SnapshotFileReader.FileStatus;
+import io.tidemark.ctl.cli.CommandException;
 import java.util.List;
 
 /** Prints responses in one output format. Confined to the main thread. */
 public interface Printer {
-  void put(PutResponse response);
+  /**
+   * Prints a response whose method the format does not override. Only the table format keeps this
+   * default.
+   */
+  default void other(Message response) {
+    throw CommandException.unsupportedFormat("table");
+  }
 
-  void range(RangeResponse response);
+  default void put(PutResponse response) {
+    other(response);
+  }
 
-  void delete(DeleteRangeResponse response);
+  default void range(RangeResponse response) {
+    other(response);
+  }
 
-  void txn(TxnResponse response);
+  default void delete(DeleteRangeResponse response) {
+    other(response);
+  }
+
+  default void txn(TxnResponse response) {
+    other(response);
+  }
 
   /** Prints the result of a compaction to the requested {@code revision}. */
-  void compaction(CompactionResponse response, long revision);
+  default void compaction(CompactionResponse response, long revision) {
+    other(response);
+  }
 
-  void watch(WatchResponse response);
+  default void watch(WatchResponse response) {
+    other(response);
+  }
 
-  void memberList(MemberListResponse response);
+  default void memberList(MemberListResponse response) {
+    other(response);
+  }
 
   /**
    * Prints the result of a membership change.
    *
    * @param message the text for the simple format
    */
-  void memberChange(Message response, String message);
+  default void memberChange(Message response, String message) {
+    other(response);
+  }
 
   void endpointStatus(List<EndpointStatus> endpoints);
 
@@ -48,19 +78,49 @@ public interface Printer {
    *
    * @param message the text for the simple format
    */
-  void authChange(Message response, ResponseHeader header, String message);
+  default void authChange(Message response, ResponseHeader header, String message) {
+    other(response);
+  }
 
   /** Prints the permissions of a role. */
-  void roleGet(AuthRoleGetResponse response, String name);
+  default void roleGet(AuthRoleGetResponse response, String name) {
+    other(response);
+  }
 
   /** Prints the roles of a user. */
-  void userGet(AuthUserGetResponse response, String name);
+  default void userGet(AuthUserGetResponse response, String name) {
+    other(response);
+  }
 
   /** Prints user or role names; {@code field} labels each one in the {@code fields} format. */
-  void nameList(Message response, ResponseHeader header, String field, List<String> names);
+  default void nameList(Message response, ResponseHeader header, String field, List<String> names) {
+    other(response);
+  }
 
   /** Prints whether authentication is enabled. */
-  void authStatus(AuthStatusResponse response);
+  default void authStatus(AuthStatusResponse response) {
+    other(response);
+  }
 
   void snapshotStatus(FileStatus status);
+
+  default void grant(LeaseGrantResponse response) {
+    other(response);
+  }
+
+  default void revoke(long id, LeaseRevokeResponse response) {
+    other(response);
+  }
+
+  default void timeToLive(LeaseTimeToLiveResponse response, boolean withKeys) {
+    other(response);
+  }
+
+  default void leases(LeaseLeasesResponse response) {
+    other(response);
+  }
+
+  default void keepAlive(LeaseKeepAliveResponse response) {
+    other(response);
+  }
 }

@@ -8,6 +8,11 @@ import io.tidemark.api.etcdserverpb.AuthStatusResponse;
 import io.tidemark.api.etcdserverpb.AuthUserGetResponse;
 import io.tidemark.api.etcdserverpb.CompactionResponse;
 import io.tidemark.api.etcdserverpb.DeleteRangeResponse;
+import io.tidemark.api.etcdserverpb.LeaseGrantResponse;
+import io.tidemark.api.etcdserverpb.LeaseKeepAliveResponse;
+import io.tidemark.api.etcdserverpb.LeaseLeasesResponse;
+import io.tidemark.api.etcdserverpb.LeaseRevokeResponse;
+import io.tidemark.api.etcdserverpb.LeaseTimeToLiveResponse;
 import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.api.etcdserverpb.MemberListResponse;
 import io.tidemark.api.etcdserverpb.PutResponse;
@@ -25,15 +30,13 @@ import java.io.IOException;
 import java.io.PrintStream;
 import java.io.UncheckedIOException;
 import java.util.List;
+import java.util.stream.Collectors;
 
 /**
  * The {@code simple}, human-readable output format: keys and values on separate lines, as raw bytes
  * unless {@code --hex} is set.
  */
-public final class SimplePrinter implements Printer {
-  private final PrintStream out;
-  private final Content content;
-  private final boolean hex;
+public record SimplePrinter(PrintStream out, Content content, boolean hex) implements Printer {
 
   /** The parts of a range response to print. */
   public enum Content {
@@ -41,12 +44,6 @@ public final class SimplePrinter implements Printer {
     KEYS,
     VALUES,
     COUNT
-  }
-
-  public SimplePrinter(PrintStream out, Content content, boolean hex) {
-    this.out = out;
-    this.content = content;
-    this.hex = hex;
   }
 
   @Override
@@ -189,6 +186,46 @@ public final class SimplePrinter implements Printer {
   @Override
   public void snapshotStatus(FileStatus status) {
     printLine(String.join(", ", TableColumns.of(status)));
+  }
+
+  @Override
+  public void grant(LeaseGrantResponse response) {
+    printLine("lease %016x granted with TTL(%ss)".formatted(response.getID(), response.getTTL()));
+  }
+
+  @Override
+  public void revoke(long id, LeaseRevokeResponse response) {
+    printLine("lease %016x revoked".formatted(id));
+  }
+
+  @Override
+  public void timeToLive(LeaseTimeToLiveResponse response, boolean withKeys) {
+    if (response.getTTL() < 0 && response.getGrantedTTL() == 0) {
+      printLine("lease %016x already expired".formatted(response.getID()));
+      return;
+    }
+    String keys =
+        response.getKeysList().stream()
+            .map(ByteString::toStringUtf8)
+            .collect(Collectors.joining(" ", ", attached keys([", "])"));
+    printLine(
+        "lease %016x granted with TTL(%ss), remaining(%ss)%s"
+            .formatted(
+                response.getID(),
+                response.getGrantedTTL(),
+                response.getTTL(),
+                withKeys ? keys : ""));
+  }
+
+  @Override
+  public void leases(LeaseLeasesResponse response) {
+    printLine("found " + response.getLeasesCount() + " leases");
+    response.getLeasesList().forEach(lease -> printLine("%016x".formatted(lease.getID())));
+  }
+
+  @Override
+  public void keepAlive(LeaseKeepAliveResponse response) {
+    printLine("lease %016x keepalived with TTL(%s)".formatted(response.getID(), response.getTTL()));
   }
 
   private void printKeyValue(KeyValue kv) {

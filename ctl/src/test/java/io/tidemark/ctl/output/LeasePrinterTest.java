@@ -38,14 +38,14 @@ class LeasePrinterTest {
       """;
 
   private static void assertPrints(
-      String simple, String json, String fields, Consumer<LeasePrinter> action) {
-    assertEquals(simple, printed(LeasePrinter.Simple::new, action));
-    assertEquals(json, printed(LeasePrinter.Json::new, action));
-    assertEquals(fields, printed(LeasePrinter.Fields::new, action));
+      String simple, String json, String fields, Consumer<Printer> action) {
+    assertEquals(
+        simple, printed(out -> new SimplePrinter(out, SimplePrinter.Content.ALL, false), action));
+    assertEquals(json, printed(JsonPrinter::new, action));
+    assertEquals(fields, printed(FieldsPrinter::new, action));
   }
 
-  private static String printed(
-      Function<PrintStream, LeasePrinter> format, Consumer<LeasePrinter> action) {
+  private static String printed(Function<PrintStream, Printer> format, Consumer<Printer> action) {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     action.accept(format.apply(new PrintStream(bytes, true, StandardCharsets.UTF_8)));
     return bytes.toString(StandardCharsets.UTF_8);

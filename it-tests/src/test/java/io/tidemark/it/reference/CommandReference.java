@@ -33,9 +33,9 @@ final class CommandReference {
   private static CommandLine root() throws ReflectiveOperationException {
     CliContext context =
         new CliContext(new GlobalOptions(), InputStream.nullInputStream(), System.out, System.err);
-    CommandLine root = new CommandLine(new RootCommand(context.options()));
+    CommandLine root = new CommandLine(new RootCommand(context));
     Map<?, ?> commands =
-        (Map<?, ?>) Reflection.call(CtlMain.class, "commands", ProgramName.TIDEMARKCTL, context);
+        (Map<?, ?>) Reflection.call(CtlMain.class, "commands", ProgramName.TIDEMARKCTL);
     commands.values().forEach(command -> root.addSubcommand(((Supplier<?>) command).get()));
     return root;
   }

@@ -7,93 +7,65 @@ import io.tidemark.api.etcdserverpb.AuthEnableRequest;
 import io.tidemark.api.etcdserverpb.AuthRoleAddRequest;
 import io.tidemark.api.etcdserverpb.AuthStatusRequest;
 import io.tidemark.api.etcdserverpb.AuthUserGrantRoleRequest;
-import io.tidemark.ctl.command.CliContext;
-import io.tidemark.ctl.output.Printer;
-import picocli.CommandLine;
+import io.tidemark.ctl.client.ClusterConnection;
+import io.tidemark.ctl.command.CliCommand;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 
 /** The {@code auth enable|disable|status} commands. */
 @Command(name = "auth", description = "Enable or disable authentication.")
-public final class AuthCommand {
+public final class AuthCommand extends CliCommand {
   private static final String ROOT = "root";
 
-  private AuthCommand() {}
-
-  public static CommandLine group(CliContext context) {
-    return new CommandLine(new AuthCommand())
-        .addSubcommand(new EnableCommand(context))
-        .addSubcommand(new DisableCommand(context))
-        .addSubcommand(new StatusCommand(context));
-  }
-
-  @Command(name = "enable", description = "Enable authentication.")
-  static final class EnableCommand extends AbstractAuthCommand {
-    EnableCommand(CliContext context) {
-      super(context, 0, 0, "auth enable command does not accept any arguments");
-    }
-
-    /** Enables authentication. Like etcdctl, grants the root role to the root user if necessary. */
-    @Override
-    void run(StubFactory stubFactory, Printer printer) {
+  /** Like etcdctl, grants the root role to the root user if necessary. */
+  @Command(description = "Enable authentication.")
+  void enable(@Mixin AuthArguments args) {
+    args.require(0, 0, "auth enable command does not accept any arguments");
+    var unused = context().printer(); // rejects an unknown format
+    try (ClusterConnection connection = context().connect()) {
       try {
-        enable(stubFactory);
+        connection.auth().authEnable(AuthEnableRequest.getDefaultInstance());
       } catch (StatusRuntimeException failure) {
-        if (!hasError(EtcdError.ROOT_ROLE_NOT_EXIST, failure)) {
-          throw failure;
-        }
-        addRootRole(stubFactory);
-        var granted =
-            stubFactory
-                .auth()
-                .userGrantRole(
-                    AuthUserGrantRoleRequest.newBuilder().setUser(ROOT).setRole(ROOT).build());
-        enable(stubFactory);
-      }
-      context.out().print("Authentication Enabled\n");
-    }
-
-    private static void enable(StubFactory stubFactory) {
-      var enabled = stubFactory.auth().authEnable(AuthEnableRequest.getDefaultInstance());
-    }
-
-    private static void addRootRole(StubFactory stubFactory) {
-      try {
-        var added =
-            stubFactory.auth().roleAdd(AuthRoleAddRequest.newBuilder().setName(ROOT).build());
-      } catch (StatusRuntimeException failure) {
-        if (!hasError(EtcdError.ROLE_ALREADY_EXIST, failure)) {
-          throw failure;
-        }
+        rethrowUnless(EtcdError.ROOT_ROLE_NOT_EXIST, failure);
+        grantRootRole(connection);
+        connection.auth().authEnable(AuthEnableRequest.getDefaultInstance());
       }
     }
+    out().print("Authentication Enabled\n");
+  }
 
-    private static boolean hasError(EtcdError error, StatusRuntimeException failure) {
-      return error.message().equals(failure.getStatus().getDescription());
+  private static void grantRootRole(ClusterConnection connection) {
+    try {
+      connection.auth().roleAdd(AuthRoleAddRequest.newBuilder().setName(ROOT).build());
+    } catch (StatusRuntimeException failure) {
+      rethrowUnless(EtcdError.ROLE_ALREADY_EXIST, failure);
+    }
+    connection
+        .auth()
+        .userGrantRole(AuthUserGrantRoleRequest.newBuilder().setUser(ROOT).setRole(ROOT).build());
+  }
+
+  private static void rethrowUnless(EtcdError expected, StatusRuntimeException failure) {
+    if (!expected.message().equals(failure.getStatus().getDescription())) {
+      throw failure;
     }
   }
 
-  @Command(name = "disable", description = "Disable authentication.")
-  static final class DisableCommand extends AbstractAuthCommand {
-    DisableCommand(CliContext context) {
-      super(context, 0, 0, "auth disable command does not accept any arguments");
-    }
-
-    @Override
-    void run(StubFactory stubFactory, Printer printer) {
-      var disabled = stubFactory.auth().authDisable(AuthDisableRequest.getDefaultInstance());
-      context.out().print("Authentication Disabled\n");
-    }
+  @Command(description = "Disable authentication.")
+  void disable(@Mixin AuthArguments args) {
+    args.require(0, 0, "auth disable command does not accept any arguments");
+    var unused = context().printer(); // rejects an unknown format
+    var request = AuthDisableRequest.getDefaultInstance();
+    context().call(connection -> connection.auth().authDisable(request));
+    out().print("Authentication Disabled\n");
   }
 
-  @Command(name = "status", description = "Show whether authentication is enabled.")
-  static final class StatusCommand extends AbstractAuthCommand {
-    StatusCommand(CliContext context) {
-      super(context, 0, 0, "auth status command does not accept any arguments");
-    }
-
-    @Override
-    void run(StubFactory stubFactory, Printer printer) {
-      printer.authStatus(stubFactory.auth().authStatus(AuthStatusRequest.getDefaultInstance()));
-    }
+  @Command(description = "Show whether authentication is enabled.")
+  void status(@Mixin AuthArguments args) {
+    args.require(0, 0, "auth status command does not accept any arguments");
+    var request = AuthStatusRequest.getDefaultInstance();
+    context()
+        .printer()
+        .authStatus(context().call(connection -> connection.auth().authStatus(request)));
   }
 }

@@ -8,15 +8,20 @@ import java.io.IOException;
 import java.io.InputStreamReader;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
+import picocli.CommandLine.Option;
 
 /**
  * Reads a password: twice and without echo from a terminal, otherwise as one line of standard
- * input.
+ * input. A picocli mixin.
  */
 final class PasswordPrompt {
-  private PasswordPrompt() {}
+  @Option(
+      names = "--interactive",
+      fallbackValue = "true",
+      description = "If false, read the password from standard input instead of prompting.")
+  boolean interactive = true;
 
-  static String read(CliContext context, String user, boolean interactive) {
+  String read(CliContext context, String user) {
     Console console = interactive ? System.console() : null;
     if (console == null) {
       return readLine(context);

@@ -1,225 +1,142 @@
 package io.tidemark.ctl.command.auth;
 
-import io.tidemark.api.authpb.UserAddOptions;
+import static io.tidemark.ctl.command.auth.AuthArguments.USAGE;
+
 import io.tidemark.api.etcdserverpb.AuthRoleGetRequest;
 import io.tidemark.api.etcdserverpb.AuthUserAddRequest;
-import io.tidemark.api.etcdserverpb.AuthUserAddResponse;
 import io.tidemark.api.etcdserverpb.AuthUserChangePasswordRequest;
-import io.tidemark.api.etcdserverpb.AuthUserChangePasswordResponse;
 import io.tidemark.api.etcdserverpb.AuthUserDeleteRequest;
-import io.tidemark.api.etcdserverpb.AuthUserDeleteResponse;
 import io.tidemark.api.etcdserverpb.AuthUserGetRequest;
-import io.tidemark.api.etcdserverpb.AuthUserGetResponse;
 import io.tidemark.api.etcdserverpb.AuthUserGrantRoleRequest;
-import io.tidemark.api.etcdserverpb.AuthUserGrantRoleResponse;
 import io.tidemark.api.etcdserverpb.AuthUserListRequest;
-import io.tidemark.api.etcdserverpb.AuthUserListResponse;
 import io.tidemark.api.etcdserverpb.AuthUserRevokeRoleRequest;
-import io.tidemark.api.etcdserverpb.AuthUserRevokeRoleResponse;
 import io.tidemark.ctl.cli.CommandException;
-import io.tidemark.ctl.command.CliContext;
+import io.tidemark.ctl.client.ClusterConnection;
+import io.tidemark.ctl.command.CliCommand;
 import io.tidemark.ctl.output.Printer;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** The {@code user add|delete|get|list|passwd|grant-role|revoke-role} commands. */
 @Command(name = "user", description = "Manage users.")
-public final class UserCommand {
-  private UserCommand() {}
-
-  public static CommandLine group(CliContext context) {
-    return new CommandLine(new UserCommand())
-        .addSubcommand(new UserAddCommand(context))
-        .addSubcommand(new UserDeleteCommand(context))
-        .addSubcommand(new UserGetCommand(context))
-        .addSubcommand(new UserListCommand(context))
-        .addSubcommand(new UserChangePasswordCommand(context))
-        .addSubcommand(new UserGrantRoleCommand(context))
-        .addSubcommand(new UserRevokeRoleCommand(context));
-  }
-
-  @Command(
-      name = "add",
-      customSynopsis = "${COMMAND-FULL-NAME} [OPTIONS] USER[:PASSWORD]",
-      description = "Add a user.")
-  static final class UserAddCommand extends AbstractAuthCommand {
-    @Option(
-        names = "--interactive",
-        fallbackValue = "true",
-        description = "If false, read the password from standard input instead of prompting.")
-    boolean interactive = true;
-
-    @Option(names = "--new-user-password", description = "Password of the new user.")
-    String password = "";
-
-    @Option(
-        names = "--no-password",
-        description = "Create a user without a password (client certificate authentication only).")
-    boolean noPassword;
-
-    UserAddCommand(CliContext context) {
-      super(context, 1, 1, "user add command requires user name as its argument");
-    }
-
-    @Override
-    void run(StubFactory stubFactory, Printer printer) {
-      String name = arg(0);
-      String effectivePassword = password;
+public final class UserCommand extends CliCommand {
+  @Command(customSynopsis = USAGE + "USER[:PASSWORD]", description = "Add a user.")
+  void add(
+      @Mixin AuthArguments args,
+      @Mixin PasswordPrompt prompt,
+      @Option(
+              names = "--new-user-password",
+              paramLabel = "<password>",
+              defaultValue = "",
+              description = "Password of the new user.")
+          String password,
+      @Option(
+              names = "--no-password",
+              description =
+                  "Create a user without a password (client certificate authentication only).")
+          boolean noPassword) {
+    args.require(1, 1, "user add command requires user name as its argument");
+    Printer printer = context().printer();
+    try (ClusterConnection connection = context().connect()) {
+      String name = args.get(0);
+      var request = AuthUserAddRequest.newBuilder().setPassword(password);
+      request.getOptionsBuilder().setNoPassword(noPassword);
       int colon = name.indexOf(':');
-      if (!noPassword && effectivePassword.isEmpty()) {
-        if (colon >= 0) {
-          effectivePassword = name.substring(colon + 1);
-          name = name.substring(0, colon);
-        } else {
-          effectivePassword = PasswordPrompt.read(context, name, interactive);
-        }
+      if (!noPassword && password.isEmpty()) {
+        request.setPassword(colon < 0 ? prompt.read(context(), name) : name.substring(colon + 1));
+        name = colon < 0 ? name : name.substring(0, colon);
         if (name.isEmpty()) {
           throw CommandException.badArguments("empty user name is not allowed");
         }
       }
-      AuthUserAddResponse response =
-          stubFactory
-              .auth()
-              .userAdd(
-                  AuthUserAddRequest.newBuilder()
-                      .setName(name)
-                      .setPassword(effectivePassword)
-                      .setOptions(UserAddOptions.newBuilder().setNoPassword(noPassword))
-                      .build());
+      var response = connection.auth().userAdd(request.setName(name).build());
       printer.authChange(response, response.getHeader(), "User " + name + " created");
     }
   }
 
-  @Command(
-      name = "delete",
-      customSynopsis = "${COMMAND-FULL-NAME} [OPTIONS] USER",
-      description = "Delete a user.")
-  static final class UserDeleteCommand extends AbstractAuthCommand {
-    UserDeleteCommand(CliContext context) {
-      super(context, 1, 1, "user delete command requires user name as its argument");
-    }
-
-    @Override
-    void run(StubFactory stubFactory, Printer printer) {
-      AuthUserDeleteResponse response =
-          stubFactory.auth().userDelete(AuthUserDeleteRequest.newBuilder().setName(arg(0)).build());
-      printer.authChange(response, response.getHeader(), "User " + arg(0) + " deleted");
-    }
+  @Command(customSynopsis = USAGE + "USER", description = "Delete a user.")
+  void delete(@Mixin AuthArguments args) {
+    args.require(1, 1, "user delete command requires user name as its argument");
+    var request = AuthUserDeleteRequest.newBuilder().setName(args.get(0)).build();
+    Printer printer = context().printer();
+    var response = context().call(connection -> connection.auth().userDelete(request));
+    printer.authChange(response, response.getHeader(), "User " + args.get(0) + " deleted");
   }
 
-  @Command(
-      name = "get",
-      customSynopsis = "${COMMAND-FULL-NAME} [OPTIONS] USER",
-      description = "Show the roles of a user.")
-  static final class UserGetCommand extends AbstractAuthCommand {
-    @Option(names = "--detail", description = "Also show the permissions of the user's roles.")
-    boolean detail;
-
-    UserGetCommand(CliContext context) {
-      super(context, 1, 1, "user get command requires user name as its argument");
-    }
-
-    @Override
-    void run(StubFactory stubFactory, Printer printer) {
-      AuthUserGetResponse response =
-          stubFactory.auth().userGet(AuthUserGetRequest.newBuilder().setName(arg(0)).build());
+  @Command(customSynopsis = USAGE + "USER", description = "Show the roles of a user.")
+  void get(
+      @Mixin AuthArguments args,
+      @Option(names = "--detail", description = "Also show the permissions of the user's roles.")
+          boolean detail) {
+    args.require(1, 1, "user get command requires user name as its argument");
+    Printer printer = context().printer();
+    try (ClusterConnection connection = context().connect()) {
+      var response =
+          connection.auth().userGet(AuthUserGetRequest.newBuilder().setName(args.get(0)).build());
       if (!detail) {
-        printer.userGet(response, arg(0));
+        printer.userGet(response, args.get(0));
         return;
       }
-      context.out().print("User: " + arg(0) + "\n");
+      out().print("User: " + args.get(0) + "\n");
       for (String role : response.getRolesList()) {
-        context.out().print("\n");
+        out().print("\n");
         printer.roleGet(
-            stubFactory.auth().roleGet(AuthRoleGetRequest.newBuilder().setRole(role).build()),
-            role);
+            connection.auth().roleGet(AuthRoleGetRequest.newBuilder().setRole(role).build()), role);
       }
     }
   }
 
-  @Command(name = "list", description = "List all users.")
-  static final class UserListCommand extends AbstractAuthCommand {
-    UserListCommand(CliContext context) {
-      super(context, 0, 0, "user list command requires no arguments");
-    }
-
-    @Override
-    void run(StubFactory stubFactory, Printer printer) {
-      AuthUserListResponse response =
-          stubFactory.auth().userList(AuthUserListRequest.getDefaultInstance());
-      printer.nameList(response, response.getHeader(), "Users", response.getUsersList());
-    }
+  @Command(description = "List all users.")
+  void list(@Mixin AuthArguments args) {
+    args.require(0, 0, "user list command requires no arguments");
+    var request = AuthUserListRequest.getDefaultInstance();
+    Printer printer = context().printer();
+    var response = context().call(connection -> connection.auth().userList(request));
+    printer.nameList(response, response.getHeader(), "Users", response.getUsersList());
   }
 
-  @Command(
-      name = "passwd",
-      customSynopsis = "${COMMAND-FULL-NAME} [OPTIONS] USER",
-      description = "Change the password of a user.")
-  static final class UserChangePasswordCommand extends AbstractAuthCommand {
-    @Option(
-        names = "--interactive",
-        fallbackValue = "true",
-        description = "If false, read the password from standard input instead of prompting.")
-    boolean interactive = true;
-
-    UserChangePasswordCommand(CliContext context) {
-      super(context, 1, 1, "user passwd command requires user name as its argument");
-    }
-
-    @Override
-    void run(StubFactory stubFactory, Printer printer) {
-      AuthUserChangePasswordResponse response =
-          stubFactory
-              .auth()
-              .userChangePassword(
-                  AuthUserChangePasswordRequest.newBuilder()
-                      .setName(arg(0))
-                      .setPassword(PasswordPrompt.read(context, arg(0), interactive))
-                      .build());
+  @Command(customSynopsis = USAGE + "USER", description = "Change the password of a user.")
+  void passwd(@Mixin AuthArguments args, @Mixin PasswordPrompt prompt) {
+    args.require(1, 1, "user passwd command requires user name as its argument");
+    Printer printer = context().printer();
+    try (ClusterConnection connection = context().connect()) {
+      var request = AuthUserChangePasswordRequest.newBuilder().setName(args.get(0));
+      request.setPassword(prompt.read(context(), args.get(0)));
+      var response = connection.auth().userChangePassword(request.build());
       printer.authChange(response, response.getHeader(), "Password updated");
     }
   }
 
   @Command(
       name = "grant-role",
-      customSynopsis = "${COMMAND-FULL-NAME} [OPTIONS] USER ROLE",
+      customSynopsis = USAGE + "USER ROLE",
       description = "Grant a role to a user.")
-  static final class UserGrantRoleCommand extends AbstractAuthCommand {
-    UserGrantRoleCommand(CliContext context) {
-      super(context, 2, 2, "user grant command requires user name and role name as its argument");
-    }
-
-    @Override
-    void run(StubFactory stubFactory, Printer printer) {
-      AuthUserGrantRoleResponse response =
-          stubFactory
-              .auth()
-              .userGrantRole(
-                  AuthUserGrantRoleRequest.newBuilder().setUser(arg(0)).setRole(arg(1)).build());
-      printer.authChange(
-          response, response.getHeader(), "Role " + arg(1) + " is granted to user " + arg(0));
-    }
+  void grantRole(@Mixin AuthArguments args) {
+    args.require(2, 2, "user grant command requires user name and role name as its argument");
+    var request =
+        AuthUserGrantRoleRequest.newBuilder().setUser(args.get(0)).setRole(args.get(1)).build();
+    Printer printer = context().printer();
+    var response = context().call(connection -> connection.auth().userGrantRole(request));
+    printer.authChange(
+        response,
+        response.getHeader(),
+        "Role " + args.get(1) + " is granted to user " + args.get(0));
   }
 
   @Command(
       name = "revoke-role",
-      customSynopsis = "${COMMAND-FULL-NAME} [OPTIONS] USER ROLE",
+      customSynopsis = USAGE + "USER ROLE",
       description = "Revoke a role from a user.")
-  static final class UserRevokeRoleCommand extends AbstractAuthCommand {
-    UserRevokeRoleCommand(CliContext context) {
-      super(context, 2, 2, "user revoke-role requires user name and role name as its argument");
-    }
-
-    @Override
-    void run(StubFactory stubFactory, Printer printer) {
-      AuthUserRevokeRoleResponse response =
-          stubFactory
-              .auth()
-              .userRevokeRole(
-                  AuthUserRevokeRoleRequest.newBuilder().setName(arg(0)).setRole(arg(1)).build());
-      printer.authChange(
-          response, response.getHeader(), "Role " + arg(1) + " is revoked from user " + arg(0));
-    }
+  void revokeRole(@Mixin AuthArguments args) {
+    args.require(2, 2, "user revoke-role requires user name and role name as its argument");
+    var request =
+        AuthUserRevokeRoleRequest.newBuilder().setName(args.get(0)).setRole(args.get(1)).build();
+    Printer printer = context().printer();
+    var response = context().call(connection -> connection.auth().userRevokeRole(request));
+    printer.authChange(
+        response,
+        response.getHeader(),
+        "Role " + args.get(1) + " is revoked from user " + args.get(0));
   }
 }

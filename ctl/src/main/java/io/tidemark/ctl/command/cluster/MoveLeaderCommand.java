@@ -1,6 +1,5 @@
 package io.tidemark.ctl.command.cluster;
 
-import io.tidemark.api.etcdserverpb.MaintenanceGrpc;
 import io.tidemark.api.etcdserverpb.MoveLeaderRequest;
 import io.tidemark.api.etcdserverpb.StatusRequest;
 import io.tidemark.api.etcdserverpb.StatusResponse;
@@ -8,10 +7,8 @@ import io.tidemark.ctl.cli.CommandException;
 import io.tidemark.ctl.cli.GoFormat;
 import io.tidemark.ctl.client.ClientEndpoint;
 import io.tidemark.ctl.client.ClusterConnection;
-import io.tidemark.ctl.command.CliContext;
+import io.tidemark.ctl.command.CliCommand;
 import java.util.List;
-import java.util.concurrent.Callable;
-import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
@@ -20,53 +17,34 @@ import picocli.CommandLine.Parameters;
  * among the endpoints.
  */
 @Command(name = "move-leader", description = "Transfer leadership to another member.")
-public final class MoveLeaderCommand implements Callable<Integer> {
-  private final CliContext context;
+public final class MoveLeaderCommand extends CliCommand implements Runnable {
 
   @Parameters(arity = "0..*", paramLabel = "MEMBER", hideParamSyntax = true)
   List<String> args = List.of();
 
-  public MoveLeaderCommand(CliContext context) {
-    this.context = context;
-  }
-
   @Override
-  public Integer call() {
-    if (args.size() != 1) {
-      throw CommandException.badArguments("move-leader command needs 1 argument");
-    }
+  public void run() {
+    String arg = onlyArgument(args, "move-leader command needs 1 argument");
     long target;
     try {
-      target = Long.parseUnsignedLong(args.get(0), 16);
+      target = Long.parseUnsignedLong(arg, 16);
     } catch (NumberFormatException e) {
       throw CommandException.badArguments(
-          "strconv.ParseUint: parsing " + GoFormat.quote(args.get(0)) + ": invalid syntax");
+          "strconv.ParseUint: parsing " + GoFormat.quote(arg) + ": invalid syntax");
     }
-    for (ClientEndpoint clientEndpoint : context.endpoints()) {
-      try (ClusterConnection clusterConnection = context.connect(clientEndpoint)) {
-        var stub =
-            clusterConnection.withCommandTimeout(
-                MaintenanceGrpc.newBlockingStub(clusterConnection.channel()));
+    for (ClientEndpoint endpoint : context().endpoints()) {
+      try (ClusterConnection connection = context().connect(endpoint)) {
+        var stub = connection.maintenance();
         StatusResponse status = stub.status(StatusRequest.getDefaultInstance());
         long leader = status.getHeader().getMemberId();
         if (status.getLeader() == leader) {
           var unused = stub.moveLeader(MoveLeaderRequest.newBuilder().setTargetID(target).build());
-          context
-              .out()
-              .print(
-                  "Leadership transferred from "
-                      + Long.toHexString(leader)
-                      + " to "
-                      + Long.toHexString(target)
-                      + "\n");
-          return 0;
+          out().printf("Leadership transferred from %x to %x\n", leader, target);
+          return;
         }
       }
     }
     throw CommandException.badArguments(
-        "no leader endpoint given at "
-            + context.endpoints().stream()
-                .map(ClientEndpoint::text)
-                .collect(Collectors.joining(" ", "[", "]")));
+        "no leader endpoint given at " + ClientEndpoint.format(context().endpoints()));
   }
 }

@@ -2,7 +2,6 @@ package io.tidemark.ctl.command.history;
 
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
-import io.tidemark.api.tidemarkpb.ConsoleGrpc;
 import io.tidemark.api.tidemarkpb.ConsoleGrpc.ConsoleBlockingStub;
 import io.tidemark.api.tidemarkpb.RevisionTimeRequest;
 import io.tidemark.api.tidemarkpb.RevisionTimeResponse;
@@ -45,8 +44,7 @@ public final class HistoryClient {
       cause =
           "revisions from before feature level 2, or from etcd, have no time; give a revision instead";
     }
-    throw new CommandException(
-        CommandException.ERROR,
+    throw CommandException.failure(
         "no revision is known for " + TimeArgument.format(millis) + ": " + cause);
   }
 
@@ -62,17 +60,12 @@ public final class HistoryClient {
 
   static <T> T call(ClusterConnection connection, Function<ConsoleBlockingStub, T> rpc) {
     try {
-      return connection.callWithTokenRefresh(
-          () ->
-              rpc.apply(
-                  connection.withCommandTimeout(
-                      ConsoleGrpc.newBlockingStub(connection.channel()))));
+      return connection.callWithTokenRefresh(() -> rpc.apply(connection.console()));
     } catch (StatusRuntimeException e) {
       if (e.getStatus().getCode() != Status.Code.UNIMPLEMENTED) {
         throw e;
       }
-      throw new CommandException(
-          CommandException.BAD_FEATURE,
+      throw CommandException.badFeature(
           "the server does not record the time of revisions, which needs Tidemark 0.2 or later;"
               + " with etcd, use get --rev, watch --rev or revert --to-revision");
     }

@@ -8,10 +8,9 @@ import io.tidemark.ctl.cli.ConsistencyOption;
 import io.tidemark.ctl.cli.GoFormat;
 import io.tidemark.ctl.cli.TimeArgument;
 import io.tidemark.ctl.client.ClusterConnection;
-import io.tidemark.ctl.command.CliContext;
+import io.tidemark.ctl.command.CliCommand;
 import io.tidemark.ctl.output.TextTable;
 import java.util.List;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -19,11 +18,9 @@ import picocli.CommandLine.Parameters;
 
 /** The {@code history KEY} command. */
 @Command(name = "history", description = "Show when and by whom a key was changed, newest first.")
-public final class HistoryCommand implements Callable<Integer> {
+public final class HistoryCommand extends CliCommand implements Runnable {
   private static final List<String> HEADINGS =
       List.of("revision", "time", "user", "change", "value");
-
-  private final CliContext context;
 
   @Parameters(paramLabel = "KEY")
   String key = "";
@@ -36,32 +33,25 @@ public final class HistoryCommand implements Callable<Integer> {
 
   @Mixin ConsistencyOption consistency = new ConsistencyOption();
 
-  public HistoryCommand(CliContext context) {
-    this.context = context;
-  }
-
   @Override
-  public Integer call() {
+  public void run() {
     HistoryResponse history = read();
     List<List<String>> rows =
         history.getVersionsList().stream().map(HistoryCommand::cells).toList();
-    if (context.options().writeOut.equalsIgnoreCase("table")) {
-      context.out().print(TextTable.render(HEADINGS, rows));
+    if (context().format().equals("table")) {
+      out().print(TextTable.render(HEADINGS, rows));
     } else {
-      context.printMessage(
-          history, () -> context.out().print(TextTable.renderPlain(HEADINGS, rows)));
+      context().printMessage(history, TextTable.renderPlain(HEADINGS, rows));
     }
-    context.out().flush();
+    out().flush();
     if (history.getVersionsList().stream().anyMatch(version -> version.getTimeMillis() == 0)) {
-      context
-          .err()
+      err()
           .println(
               "Revisions before the compact revision or before feature level 2 have no time and no user.");
     }
     if (history.getMore()) {
-      context.err().println("There are older versions; raise --limit to see them.");
+      err().println("There are older versions; raise --limit to see them.");
     }
-    return 0;
   }
 
   private HistoryResponse read() {
@@ -71,7 +61,7 @@ public final class HistoryCommand implements Callable<Integer> {
             .setKey(ByteString.copyFromUtf8(key))
             .setLinearizable(!consistency.isSerializable());
     HistoryResponse.Builder all = HistoryResponse.newBuilder();
-    try (ClusterConnection connection = context.connect()) {
+    try (ClusterConnection connection = context().connect()) {
       do {
         request.setLimit(wanted - all.getVersionsCount());
         HistoryResponse page =

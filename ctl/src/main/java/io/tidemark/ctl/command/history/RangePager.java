@@ -3,7 +3,6 @@ package io.tidemark.ctl.command.history;
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
-import io.tidemark.api.etcdserverpb.KVGrpc;
 import io.tidemark.api.etcdserverpb.KVGrpc.KVBlockingStub;
 import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.api.etcdserverpb.RangeResponse;
@@ -55,7 +54,7 @@ final class RangePager {
   }
 
   private RangeResponse read() {
-    KVBlockingStub kv = connection.withCommandTimeout(KVGrpc.newBlockingStub(connection.channel()));
+    KVBlockingStub kv = connection.kv();
     return (request.getLimit() == 1 ? kv : kv.withMaxInboundMessageSize(MAX_PAGE_BYTES))
         .range(request.build());
   }

@@ -2,8 +2,6 @@ package io.tidemark.ctl.command.history;
 
 import io.grpc.StatusRuntimeException;
 import io.tidemark.api.errors.EtcdError;
-import io.tidemark.api.etcdserverpb.KVGrpc;
-import io.tidemark.api.etcdserverpb.LeaseGrpc;
 import io.tidemark.api.etcdserverpb.LeaseTimeToLiveRequest;
 import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.api.etcdserverpb.ResponseHeader;
@@ -12,7 +10,7 @@ import io.tidemark.ctl.cli.KeyRangeArgument;
 import io.tidemark.ctl.cli.RpcErrorFormatter;
 import io.tidemark.ctl.cli.TimeArgument;
 import io.tidemark.ctl.client.ClusterConnection;
-import io.tidemark.ctl.command.CliContext;
+import io.tidemark.ctl.command.CliCommand;
 import io.tidemark.mvcc.model.KeyRange;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -21,7 +19,6 @@ import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -35,10 +32,9 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "revert",
     description = "Return the keys with a prefix to an earlier state, by writing new revisions.")
-public final class RevertCommand implements Callable<Integer> {
+public final class RevertCommand extends CliCommand implements Runnable {
   private static final int MAX_CACHED_LEASES = 100_000;
 
-  private final CliContext context;
   private final Map<Long, Boolean> leaseExists = new HashMap<>();
   private long changes;
   private long skipped;
@@ -68,19 +64,13 @@ public final class RevertCommand implements Callable<Integer> {
           "Where to keep the changes until all are written. The default is ~/.local/state/tidemark.")
   @Nullable Path planDir;
 
-  public RevertCommand(CliContext context) {
-    this.context = context;
-  }
-
   @Override
-  public Integer call() {
+  public void run() {
     if (toRevision < 0 || (toRevision == 0) == (toTime == null)) {
       throw CommandException.badArguments("give either --to-time or a positive --to-revision");
     }
-    if (!context.isSimpleFormat()) {
-      throw new CommandException(
-          CommandException.BAD_FEATURE,
-          context.options().writeOut + " not supported as output format");
+    if (!context().format().equals("simple")) {
+      throw CommandException.unsupportedFormat(context().options().writeOut);
     }
     Instant time = toTime == null ? null : TimeArgument.parse(toTime);
     KeyRange range = KeyRangeArgument.of(prefix, "", true, false);
@@ -90,29 +80,23 @@ public final class RevertCommand implements Callable<Integer> {
             : Path.of(
                 System.getenv().getOrDefault("HOME", System.getProperty("user.home")),
                 ".local/state/tidemark");
-    try (ClusterConnection connection = context.connect()) {
+    try (ClusterConnection connection = context().connect()) {
       revert(connection, range, time, directory.toAbsolutePath());
     } catch (IOException | UncheckedIOException e) {
-      throw new CommandException(
-          CommandException.ERROR,
+      throw CommandException.failure(
           "cannot keep the changes in "
               + directory
               + " ("
               + e
               + "); set --plan-dir to a writable directory with enough space");
     }
-    return 0;
   }
 
   private void revert(
       ClusterConnection connection, KeyRange range, @Nullable Instant time, Path directory)
       throws IOException {
     RangeRequest probe = RangeRequest.newBuilder().setKey(range.key()).setCountOnly(true).build();
-    ResponseHeader header =
-        connection
-            .withCommandTimeout(KVGrpc.newBlockingStub(connection.channel()))
-            .range(probe)
-            .getHeader();
+    ResponseHeader header = connection.kv().range(probe).getHeader();
     Path stem =
         RevertPlan.stem(
             directory, header.getClusterId(), HistoryClient.timeline(connection), range.key());
@@ -123,8 +107,7 @@ public final class RevertCommand implements Callable<Integer> {
       if (time != null && saved.timeMillis() == timeMillis) {
         target = saved.target();
       } else if (saved.target() != toRevision) {
-        context
-            .err()
+        err()
             .print(
                 "A revert of this prefix is unfinished. Finish it with --to-revision %d, or delete %s to abandon it.\n"
                     .formatted(saved.target(), saved.file()));
@@ -157,39 +140,31 @@ public final class RevertCommand implements Callable<Integer> {
               .filter(saved -> saved.file().equals(file))
               .findAny()
               .orElseThrow(() -> e);
-      context.err().print("Revision " + target + " has been compacted; using " + file + "\n");
+      err().print("Revision " + target + " has been compacted; using " + file + "\n");
     }
     execute(connection, plan);
   }
 
   private void printSummary(RevertPlan plan) {
-    context
-        .out()
-        .print(
-            "From revision "
-                + plan.from()
-                + " to "
-                + plan.target()
-                + ": "
-                + keys(changes)
-                + " to change, "
-                + skipped
-                + " skipped\n");
-    context.out().flush();
+    out()
+        .printf(
+            "From revision %s to %s: %s to change, %s skipped\n",
+            plan.from(), plan.target(), keys(changes), skipped);
+    out().flush();
   }
 
   private void print(ClusterConnection connection, KeyRevert change) {
     if (isPossible(connection, change)) {
       changes++;
-      context.out().print(change.describe() + "\n");
+      out().print(change.describe() + "\n");
     } else {
       skipped++;
-      context.out().print(change.describeSkipped() + "\n");
+      out().print(change.describeSkipped() + "\n");
     }
   }
 
   private void execute(ClusterConnection connection, RevertPlan plan) throws IOException {
-    RevertWriter writer = new RevertWriter(connection, context.out());
+    RevertWriter writer = new RevertWriter(connection, out());
     String rerun =
         "run the command again with --to-revision "
             + plan.target()
@@ -210,23 +185,17 @@ public final class RevertCommand implements Callable<Integer> {
     } catch (StatusRuntimeException e) {
       throw new CommandException(
           RpcErrorFormatter.exitCode(e),
-          RpcErrorFormatter.message(e)
-              + "; at least "
-              + writer.reverted()
-              + " of "
-              + keys(changes)
-              + " were reverted; to continue, "
-              + rerun);
+          "%s; at least %s of %s were reverted; to continue, %s"
+              .formatted(RpcErrorFormatter.message(e), writer.reverted(), keys(changes), rerun));
     }
     if (!writer.anyTooLarge()) {
       plan.delete();
     }
     if (changes > 0) {
-      context.out().print("Reverted " + keys(writer.reverted()) + "\n");
+      out().print("Reverted " + keys(writer.reverted()) + "\n");
     }
     if (writer.failed() > 0) {
-      throw new CommandException(
-          CommandException.ERROR,
+      throw CommandException.failure(
           keys(writer.failed())
               + " could not be reverted; see the lines that start with \"not reverted\""
               + (writer.anyTooLarge()
@@ -251,11 +220,7 @@ public final class RevertCommand implements Callable<Integer> {
   private static long remainingTtl(ClusterConnection connection, long lease) {
     LeaseTimeToLiveRequest request = LeaseTimeToLiveRequest.newBuilder().setID(lease).build();
     return connection
-        .callWithTokenRefresh(
-            () ->
-                connection
-                    .withCommandTimeout(LeaseGrpc.newBlockingStub(connection.channel()))
-                    .leaseTimeToLive(request))
+        .callWithTokenRefresh(() -> connection.lease().leaseTimeToLive(request))
         .getTTL();
   }
 

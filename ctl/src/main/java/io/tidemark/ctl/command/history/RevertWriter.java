@@ -3,7 +3,6 @@ package io.tidemark.ctl.command.history;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.tidemark.api.errors.EtcdError;
-import io.tidemark.api.etcdserverpb.KVGrpc;
 import io.tidemark.api.etcdserverpb.KVGrpc.KVBlockingStub;
 import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.api.etcdserverpb.RequestOp;
@@ -172,9 +171,7 @@ final class RevertWriter {
   }
 
   private <T> T call(Function<KVBlockingStub, T> rpc) {
-    return connection.callWithTokenRefresh(
-        () ->
-            rpc.apply(connection.withCommandTimeout(KVGrpc.newBlockingStub(connection.channel()))));
+    return connection.callWithTokenRefresh(() -> rpc.apply(connection.kv()));
   }
 
   private void fail(KeyRevert change, String cause) {

@@ -2,7 +2,7 @@ package io.tidemark.ctl.command.kubernetes;
 
 import io.tidemark.clusterconfig.tls.ClientTls;
 import io.tidemark.ctl.cli.CommandException;
-import io.tidemark.ctl.command.CliContext;
+import io.tidemark.ctl.command.CliCommand;
 import java.io.IOException;
 import java.net.HttpURLConnection;
 import java.net.URI;
@@ -31,12 +31,10 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "patch-configmap",
     description = "Set keys of a Kubernetes ConfigMap from inside a pod. The Helm chart runs this.")
-public final class PatchConfigMapCommand implements Callable<Integer> {
+public final class PatchConfigMapCommand extends CliCommand implements Callable<Integer> {
   private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
   private static final Duration POLL_TIMEOUT = Duration.ofSeconds(5);
   private static final Duration PATCH_TIMEOUT = Duration.ofSeconds(30);
-
-  private final CliContext context;
 
   @Option(
       names = "--when-ready",
@@ -64,10 +62,6 @@ public final class PatchConfigMapCommand implements Callable<Integer> {
   @Parameters(index = "1..*", arity = "1..*", paramLabel = "KEY=VALUE")
   List<String> entries = List.of();
 
-  public PatchConfigMapCommand(CliContext context) {
-    this.context = context;
-  }
-
   @Override
   public Integer call() throws InterruptedException {
     if (!configMap.matches("[a-z0-9-]+/[a-z0-9.-]+")) {
@@ -78,7 +72,7 @@ public final class PatchConfigMapCommand implements Callable<Integer> {
             .map(PatchConfigMapCommand::jsonField)
             .collect(Collectors.joining(",", "{\"data\":{", "}}"));
     if (!readyUrls.isEmpty()) {
-      context.err().println("waiting for 200 OK from one of " + readyUrls);
+      err().println("waiting for 200 OK from one of " + readyUrls);
       while (readyUrls.stream().noneMatch(PatchConfigMapCommand::isReady)) {
         // A member that does not run yet cannot send an event to wait for.
         LockSupport.parkNanos(POLL_INTERVAL.toNanos());
@@ -90,10 +84,9 @@ public final class PatchConfigMapCommand implements Callable<Integer> {
     try {
       patch(body);
     } catch (IOException | GeneralSecurityException e) {
-      throw new CommandException(
-          CommandException.ERROR, "failed to patch " + configMap + " at " + server + ": " + e);
+      throw CommandException.failure("failed to patch " + configMap + " at " + server + ": " + e);
     }
-    context.out().println("ConfigMap " + configMap + " patched");
+    out().println("ConfigMap " + configMap + " patched");
     return 0;
   }
 

@@ -1,15 +1,10 @@
 package io.tidemark.ctl.command.kv;
 
 import io.tidemark.api.etcdserverpb.CompactionRequest;
-import io.tidemark.api.etcdserverpb.CompactionResponse;
-import io.tidemark.api.etcdserverpb.KVGrpc;
 import io.tidemark.ctl.cli.CommandException;
 import io.tidemark.ctl.cli.GoFormat;
-import io.tidemark.ctl.client.ClusterConnection;
-import io.tidemark.ctl.command.CliContext;
-import io.tidemark.ctl.output.Printer;
+import io.tidemark.ctl.command.CliCommand;
 import java.util.List;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -19,8 +14,7 @@ import picocli.CommandLine.Parameters;
     name = "compaction",
     aliases = "compact",
     description = "Compact the history before a revision.")
-public final class CompactionCommand implements Callable<Integer> {
-  private final CliContext context;
+public final class CompactionCommand extends CliCommand implements Runnable {
 
   @Parameters(arity = "0..*", paramLabel = "REVISION", hideParamSyntax = true)
   List<String> args = List.of();
@@ -30,35 +24,20 @@ public final class CompactionCommand implements Callable<Integer> {
       description = "Wait until the old revisions are physically removed.")
   boolean physical;
 
-  public CompactionCommand(CliContext context) {
-    this.context = context;
-  }
-
   @Override
-  public Integer call() {
-    if (args.size() != 1) {
-      throw CommandException.badArguments("compaction command needs 1 argument");
-    }
+  public void run() {
+    String arg = onlyArgument(args, "compaction command needs 1 argument");
     long revision;
     try {
-      revision = Long.parseLong(args.get(0));
+      revision = Long.parseLong(arg);
     } catch (NumberFormatException e) {
-      throw new CommandException(
-          CommandException.ERROR,
-          "strconv.ParseInt: parsing " + GoFormat.quote(args.get(0)) + ": invalid syntax");
+      throw CommandException.failure(
+          "strconv.ParseInt: parsing " + GoFormat.quote(arg) + ": invalid syntax");
     }
-    Printer printer = context.printer();
-    try (ClusterConnection clusterConnection = context.connect()) {
-      CompactionResponse response =
-          clusterConnection
-              .withCommandTimeout(KVGrpc.newBlockingStub(clusterConnection.channel()))
-              .compact(
-                  CompactionRequest.newBuilder()
-                      .setRevision(revision)
-                      .setPhysical(physical)
-                      .build());
-      printer.compaction(response, revision);
-    }
-    return 0;
+    CompactionRequest request =
+        CompactionRequest.newBuilder().setRevision(revision).setPhysical(physical).build();
+    context()
+        .printer()
+        .compaction(context().call(connection -> connection.kv().compact(request)), revision);
   }
 }

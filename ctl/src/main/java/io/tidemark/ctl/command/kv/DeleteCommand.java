@@ -1,23 +1,18 @@
 package io.tidemark.ctl.command.kv;
 
 import io.tidemark.api.etcdserverpb.DeleteRangeRequest;
-import io.tidemark.api.etcdserverpb.KVGrpc;
 import io.tidemark.ctl.cli.CommandException;
 import io.tidemark.ctl.cli.KeyRangeArgument;
-import io.tidemark.ctl.client.ClusterConnection;
-import io.tidemark.ctl.command.CliContext;
-import io.tidemark.ctl.output.Printer;
+import io.tidemark.ctl.command.CliCommand;
 import io.tidemark.mvcc.model.KeyRange;
 import java.util.List;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** The {@code del KEY [RANGE_END]} command. */
 @Command(name = "del", description = "Delete a key or a range of keys.")
-public final class DeleteCommand implements Callable<Integer> {
-  private final CliContext context;
+public final class DeleteCommand extends CliCommand implements Runnable {
 
   @Parameters(arity = "0..*", paramLabel = "KEY [RANGE_END]", hideParamSyntax = true)
   List<String> args = List.of();
@@ -34,21 +29,10 @@ public final class DeleteCommand implements Callable<Integer> {
   @Option(names = "--prev-kv", description = "Print the deleted key-value pairs.")
   boolean prevKv;
 
-  public DeleteCommand(CliContext context) {
-    this.context = context;
-  }
-
   @Override
-  public Integer call() {
+  public void run() {
     DeleteRangeRequest request = buildRequest();
-    Printer printer = context.printer();
-    try (ClusterConnection clusterConnection = context.connect()) {
-      printer.delete(
-          clusterConnection
-              .withCommandTimeout(KVGrpc.newBlockingStub(clusterConnection.channel()))
-              .deleteRange(request));
-    }
-    return 0;
+    context().printer().delete(context().call(connection -> connection.kv().deleteRange(request)));
   }
 
   DeleteRangeRequest buildRequest() {

@@ -1,6 +1,5 @@
 package io.tidemark.ctl.command.kv;
 
-import io.tidemark.api.etcdserverpb.KVGrpc;
 import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.api.etcdserverpb.RangeRequest.SortOrder;
 import io.tidemark.api.etcdserverpb.RangeRequest.SortTarget;
@@ -10,7 +9,7 @@ import io.tidemark.ctl.cli.ConsistencyOption;
 import io.tidemark.ctl.cli.KeyRangeArgument;
 import io.tidemark.ctl.cli.TimeArgument;
 import io.tidemark.ctl.client.ClusterConnection;
-import io.tidemark.ctl.command.CliContext;
+import io.tidemark.ctl.command.CliCommand;
 import io.tidemark.ctl.command.history.HistoryClient;
 import io.tidemark.ctl.output.Printer;
 import io.tidemark.ctl.output.SimplePrinter;
@@ -18,7 +17,6 @@ import io.tidemark.mvcc.model.KeyRange;
 import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -27,8 +25,7 @@ import picocli.CommandLine.Parameters;
 
 /** The {@code get KEY [RANGE_END]} command. */
 @Command(name = "get", description = "Get a key or a range of keys.")
-public final class GetCommand implements Callable<Integer> {
-  private final CliContext context;
+public final class GetCommand extends CliCommand implements Runnable {
 
   @Parameters(arity = "0..*", paramLabel = "KEY [RANGE_END]", hideParamSyntax = true)
   List<String> args = List.of();
@@ -39,10 +36,10 @@ public final class GetCommand implements Callable<Integer> {
   @Option(names = "--from-key", description = "Get all keys greater than or equal to KEY.")
   boolean fromKey;
 
-  @Option(names = "--limit", defaultValue = "0", description = "Maximum number of results.")
+  @Option(names = "--limit", description = "Maximum number of results.")
   long limit;
 
-  @Option(names = "--rev", defaultValue = "0", description = "Revision to read at.")
+  @Option(names = "--rev", description = "Revision to read at.")
   long revision;
 
   @Option(
@@ -51,13 +48,10 @@ public final class GetCommand implements Callable<Integer> {
       description = "Time to read at: RFC 3339, or a duration ago such as 10m.")
   @Nullable String at;
 
-  @Option(names = "--order", defaultValue = "", description = "Sort order: ASCEND or DESCEND.")
+  @Option(names = "--order", description = "Sort order: ASCEND or DESCEND.")
   String order = "";
 
-  @Option(
-      names = "--sort-by",
-      defaultValue = "",
-      description = "Sort target: CREATE, KEY, MODIFY, VALUE or VERSION.")
+  @Option(names = "--sort-by", description = "Sort target: CREATE, KEY, MODIFY, VALUE or VERSION.")
   String sortBy = "";
 
   @Option(names = "--keys-only", description = "Get only the keys.")
@@ -71,48 +65,42 @@ public final class GetCommand implements Callable<Integer> {
 
   @Mixin ConsistencyOption consistency = new ConsistencyOption();
 
-  @Option(names = "--min-mod-rev", defaultValue = "0", description = "Minimum mod revision.")
+  @Option(names = "--min-mod-rev", description = "Minimum mod revision.")
   long minModRevision;
 
-  @Option(names = "--max-mod-rev", defaultValue = "0", description = "Maximum mod revision.")
+  @Option(names = "--max-mod-rev", description = "Maximum mod revision.")
   long maxModRevision;
 
-  @Option(names = "--min-create-rev", defaultValue = "0", description = "Minimum create revision.")
+  @Option(names = "--min-create-rev", description = "Minimum create revision.")
   long minCreateRevision;
 
-  @Option(names = "--max-create-rev", defaultValue = "0", description = "Maximum create revision.")
+  @Option(names = "--max-create-rev", description = "Maximum create revision.")
   long maxCreateRevision;
 
   @Option(names = "--stream", description = "Use the RangeStream RPC, for a large range.")
   boolean stream;
 
-  public GetCommand(CliContext context) {
-    this.context = context;
-  }
-
   @Override
-  public Integer call() {
+  public void run() {
     RangeRequest request = buildRequest();
-    if (valuesOnly && !context.isSimpleFormat()) {
+    if (valuesOnly && !context().format().equals("simple")) {
       throw CommandException.badArguments(
           "print-value-only is only for `--write-out=simple`, not `--write-out="
-              + context.options().writeOut
+              + context().options().writeOut
               + "`");
     }
-    Printer printer = context.printer(content());
+    Printer printer = context().printer(content());
     if (at != null && revision != 0) {
       throw CommandException.badArguments(
           "`--at` and `--rev` cannot be set at the same time, choose one");
     }
     Instant time = at == null ? null : TimeArgument.parse(at);
-    try (ClusterConnection clusterConnection = context.connect()) {
+    try (ClusterConnection connection = context().connect()) {
       if (time != null) {
-        long resolved =
-            HistoryClient.revisionAt(clusterConnection, time, !request.getSerializable());
+        long resolved = HistoryClient.revisionAt(connection, time, !request.getSerializable());
         request = request.toBuilder().setRevision(resolved).build();
       }
-      var kv =
-          clusterConnection.withCommandTimeout(KVGrpc.newBlockingStub(clusterConnection.channel()));
+      var kv = connection.kv();
       if (stream) {
         RangeResponse.Builder merged = RangeResponse.newBuilder();
         kv.rangeStream(request).forEachRemaining(part -> merged.mergeFrom(part.getRangeResponse()));
@@ -121,7 +109,6 @@ public final class GetCommand implements Callable<Integer> {
         printer.range(kv.range(request));
       }
     }
-    return 0;
   }
 
   private SimplePrinter.Content content() {
@@ -167,8 +154,7 @@ public final class GetCommand implements Callable<Integer> {
       case "" -> SortOrder.NONE;
       case "ASCEND" -> SortOrder.ASCEND;
       case "DESCEND" -> SortOrder.DESCEND;
-      default ->
-          throw new CommandException(CommandException.BAD_FEATURE, "bad sort order " + order);
+      default -> throw CommandException.badFeature("bad sort order " + order);
     };
   }
 
@@ -179,8 +165,7 @@ public final class GetCommand implements Callable<Integer> {
       case "MODIFY" -> SortTarget.MOD;
       case "VALUE" -> SortTarget.VALUE;
       case "VERSION" -> SortTarget.VERSION;
-      default ->
-          throw new CommandException(CommandException.BAD_FEATURE, "bad sort target " + sortBy);
+      default -> throw CommandException.badFeature("bad sort target " + sortBy);
     };
   }
 }

@@ -1,12 +1,9 @@
 package io.tidemark.ctl.command.kv;
 
 import com.google.protobuf.ByteString;
-import io.tidemark.api.etcdserverpb.KVGrpc;
 import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.ctl.cli.CommandException;
-import io.tidemark.ctl.client.ClusterConnection;
-import io.tidemark.ctl.command.CliContext;
-import io.tidemark.ctl.output.Printer;
+import io.tidemark.ctl.command.CliCommand;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -18,16 +15,12 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "put",
     description = "Put a key. If VALUE is omitted, it is read from standard input.")
-public final class PutCommand implements Callable<Integer> {
-  private final CliContext context;
+public final class PutCommand extends CliCommand implements Callable<Integer> {
 
   @Parameters(arity = "0..*", paramLabel = "KEY [VALUE]", hideParamSyntax = true)
   List<String> args = List.of();
 
-  @Option(
-      names = "--lease",
-      defaultValue = "0",
-      description = "ID of the lease to attach the key to, in hex.")
+  @Option(names = "--lease", description = "ID of the lease to attach the key to, in hex.")
   String lease = "0";
 
   @Option(names = "--prev-kv", description = "Print the previous key-value pair.")
@@ -39,39 +32,23 @@ public final class PutCommand implements Callable<Integer> {
   @Option(names = "--ignore-lease", description = "Keep the key's current lease.")
   boolean ignoreLease;
 
-  public PutCommand(CliContext context) {
-    this.context = context;
-  }
-
   @Override
   public Integer call() throws IOException {
     PutRequest request =
-        buildRequest(args.size() < 2 && !ignoreValue ? readValueFromStdin() : ByteString.EMPTY);
-    Printer printer = context.printer();
-    try (ClusterConnection clusterConnection = context.connect()) {
-      printer.put(
-          clusterConnection
-              .withCommandTimeout(KVGrpc.newBlockingStub(clusterConnection.channel()))
-              .put(request));
-    }
+        buildRequest(
+            args.size() == 1 && !ignoreValue
+                ? ByteString.readFrom(context().in())
+                : ByteString.EMPTY);
+    context().printer().put(context().call(connection -> connection.kv().put(request)));
     return 0;
-  }
-
-  private ByteString readValueFromStdin() throws IOException {
-    requireKey();
-    return ByteString.readFrom(context.in());
-  }
-
-  private void requireKey() {
-    if (args.isEmpty() || args.size() > 2) {
-      throw CommandException.badArguments(
-          "put command needs 1 argument and input from stdin or 2 arguments");
-    }
   }
 
   /** Builds the request, with {@code input} as the value if no value argument was given. */
   PutRequest buildRequest(ByteString input) {
-    requireKey();
+    if (args.isEmpty() || args.size() > 2) {
+      throw CommandException.badArguments(
+          "put command needs 1 argument and input from stdin or 2 arguments");
+    }
     if (ignoreValue && args.size() > 1) {
       throw CommandException.badArguments(
           "put command needs only 1 argument when 'ignore-value' is set");

@@ -1,10 +1,7 @@
 package io.tidemark.ctl.command.kv;
 
-import io.tidemark.api.etcdserverpb.KVGrpc;
 import io.tidemark.api.etcdserverpb.TxnRequest;
-import io.tidemark.ctl.client.ClusterConnection;
-import io.tidemark.ctl.command.CliContext;
-import io.tidemark.ctl.output.Printer;
+import io.tidemark.ctl.command.CliCommand;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -21,34 +18,21 @@ import picocli.CommandLine.Option;
     description =
         "Run a transaction from standard input: comparisons, requests on success, requests on"
             + " failure; a blank line ends each group.")
-public final class TxnCommand implements Callable<Integer> {
-  private final CliContext context;
+public final class TxnCommand extends CliCommand implements Callable<Integer> {
 
   @Option(
       names = {"-i", "--interactive"},
       description = "Prompt for each group.")
   boolean interactive;
 
-  public TxnCommand(CliContext context) {
-    this.context = context;
-  }
-
   @Override
   public Integer call() throws IOException {
     TxnRequest request;
     try (BufferedReader reader =
-        new BufferedReader(new InputStreamReader(context.in(), StandardCharsets.UTF_8))) {
-      request =
-          new TxnScriptParser(context)
-              .parse(interactive ? prompt(reader) : reader.lines().toList());
+        new BufferedReader(new InputStreamReader(context().in(), StandardCharsets.UTF_8))) {
+      request = TxnScriptParser.parse(interactive ? prompt(reader) : reader.lines().toList());
     }
-    Printer printer = context.printer();
-    try (ClusterConnection clusterConnection = context.connect()) {
-      printer.txn(
-          clusterConnection
-              .withCommandTimeout(KVGrpc.newBlockingStub(clusterConnection.channel()))
-              .txn(request));
-    }
+    context().printer().txn(context().call(connection -> connection.kv().txn(request)));
     return 0;
   }
 
@@ -59,8 +43,8 @@ public final class TxnCommand implements Callable<Integer> {
             "compares:",
             "success requests (get, put, del):",
             "failure requests (get, put, del):")) {
-      context.out().print(group + "\n");
-      context.out().flush();
+      out().print(group + "\n");
+      out().flush();
       reader.lines().takeWhile(line -> !line.isBlank()).forEach(lines::add);
       lines.add("");
     }

@@ -5,7 +5,6 @@ import io.tidemark.api.etcdserverpb.Compare;
 import io.tidemark.api.etcdserverpb.RequestOp;
 import io.tidemark.api.etcdserverpb.TxnRequest;
 import io.tidemark.ctl.cli.CommandException;
-import io.tidemark.ctl.command.CliContext;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;
@@ -24,13 +23,9 @@ public final class TxnScriptParser {
   private static final Pattern TOKEN =
       Pattern.compile("\"((?:[^\"\\\\]|\\\\.)*)\"|'([^']*)'|(\\S+)");
 
-  private final CliContext context;
+  private TxnScriptParser() {}
 
-  public TxnScriptParser(CliContext context) {
-    this.context = context;
-  }
-
-  public TxnRequest parse(List<String> lines) {
+  public static TxnRequest parse(List<String> lines) {
     TxnRequest.Builder txn = TxnRequest.newBuilder();
     int section = 0;
     for (String line : lines) {
@@ -92,24 +87,18 @@ public final class TxnScriptParser {
     }
   }
 
-  private RequestOp parseRequest(String line) {
+  private static RequestOp parseRequest(String line) {
     List<String> tokens = tokenize(line);
     String[] args = tokens.subList(1, tokens.size()).toArray(String[]::new);
+    RequestOp.Builder op = RequestOp.newBuilder();
     switch (tokens.get(0)) {
-      case "put" -> {
-        PutCommand put = parseArgs(new PutCommand(context), args);
-        return RequestOp.newBuilder().setRequestPut(put.buildRequest(ByteString.EMPTY)).build();
-      }
-      case "get" -> {
-        GetCommand get = parseArgs(new GetCommand(context), args);
-        return RequestOp.newBuilder().setRequestRange(get.buildRequest()).build();
-      }
-      case "del" -> {
-        DeleteCommand delete = parseArgs(new DeleteCommand(context), args);
-        return RequestOp.newBuilder().setRequestDeleteRange(delete.buildRequest()).build();
-      }
+      case "put" ->
+          op.setRequestPut(parseArgs(new PutCommand(), args).buildRequest(ByteString.EMPTY));
+      case "get" -> op.setRequestRange(parseArgs(new GetCommand(), args).buildRequest());
+      case "del" -> op.setRequestDeleteRange(parseArgs(new DeleteCommand(), args).buildRequest());
       default -> throw invalid("invalid txn request: unknown command " + tokens.get(0));
     }
+    return op.build();
   }
 
   private static <C> C parseArgs(C command, String[] args) {

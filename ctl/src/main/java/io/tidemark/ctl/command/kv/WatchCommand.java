@@ -5,6 +5,7 @@ import io.grpc.Status;
 import io.grpc.StatusException;
 import io.grpc.stub.BlockingClientCall;
 import io.grpc.stub.MetadataUtils;
+import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.WatchCreateRequest;
 import io.tidemark.api.etcdserverpb.WatchGrpc;
 import io.tidemark.api.etcdserverpb.WatchRequest;
@@ -14,29 +15,24 @@ import io.tidemark.ctl.cli.CommandException;
 import io.tidemark.ctl.cli.GoFormat;
 import io.tidemark.ctl.cli.KeyRangeArgument;
 import io.tidemark.ctl.client.ClusterConnection;
+import io.tidemark.ctl.command.CliCommand;
 import io.tidemark.ctl.command.CliContext;
 import io.tidemark.ctl.output.Printer;
-import io.tidemark.ctl.output.TablePrinter;
 import io.tidemark.mvcc.model.KeyRange;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /**
  * The {@code watch KEY [RANGE_END] [-- COMMAND]} command. Prints events until interrupted, and
  * resumes the watch after a member restart.
  */
 @Command(name = "watch", description = "Watch a key or a range of keys.")
-public final class WatchCommand implements Callable<Integer> {
-  private final CliContext context;
+public final class WatchCommand extends CliCommand implements Runnable {
 
   @Parameters(arity = "0..*", paramLabel = "KEY [RANGE_END] [-- COMMAND]", hideParamSyntax = true)
   List<String> args = List.of();
@@ -47,7 +43,7 @@ public final class WatchCommand implements Callable<Integer> {
   @Option(names = "--from-key", description = "Watch all keys greater than or equal to KEY.")
   boolean fromKey;
 
-  @Option(names = "--rev", defaultValue = "0", description = "Revision to start watching at.")
+  @Option(names = "--rev", description = "Revision to start watching at.")
   long revision;
 
   @Option(names = "--prev-kv", description = "Print the previous key-value pair with each event.")
@@ -76,8 +72,6 @@ public final class WatchCommand implements Callable<Integer> {
       description = "Not supported.")
   boolean interactive;
 
-  @Spec @Nullable CommandSpec spec;
-
   /** The command to run for each event; empty for none. */
   private List<String> program = List.of();
 
@@ -87,34 +81,25 @@ public final class WatchCommand implements Callable<Integer> {
   /** Whether a member has accepted the watch. Until then, failures are reported, not retried. */
   private boolean created;
 
-  public WatchCommand(CliContext context) {
-    this.context = context;
-  }
-
   @Override
-  public Integer call() {
+  public void run() {
     if (interactive) {
-      throw new CommandException(
-          CommandException.BAD_FEATURE,
+      throw CommandException.badFeature(
           "watch --interactive is not supported; run one 'watch KEY' command for each key or range");
     }
-    List<String> all = Objects.requireNonNull(spec).commandLine().getParseResult().originalArgs();
+    List<String> all = spec().commandLine().getParseResult().originalArgs();
     int afterDashes = all.contains("--") ? all.size() - all.indexOf("--") - 1 : 0;
     if (afterDashes < args.size()) { // Otherwise "--" precedes a key that starts with a dash.
       program = args.subList(args.size() - afterDashes, args.size());
       args = args.subList(0, args.size() - afterDashes);
     }
     WatchCreateRequest create = buildRequest();
-    Printer printer = context.printer();
-    if (printer instanceof TablePrinter) {
-      throw new CommandException(
-          CommandException.BAD_FEATURE, "table not supported as output format");
-    }
-    try (ClusterConnection clusterConnection = context.connect()) {
+    Printer printer = context().printerExceptTable();
+    try (ClusterConnection connection = context().connect()) {
       nextRevision = revision;
       throw reportCanceled(
-          clusterConnection.callWithRetry(
-              () -> created, () -> watchUntilCanceled(clusterConnection, create, printer)));
+          connection.callWithRetry(
+              () -> created, () -> watchUntilCanceled(connection, create, printer)));
     }
   }
 
@@ -123,9 +108,9 @@ public final class WatchCommand implements Callable<Integer> {
    * watch. Returns the cancel response.
    */
   private WatchResponse watchUntilCanceled(
-      ClusterConnection clusterConnection, WatchCreateRequest create, Printer printer) {
+      ClusterConnection connection, WatchCreateRequest create, Printer printer) {
     BlockingClientCall<WatchRequest, WatchResponse> call =
-        WatchGrpc.newBlockingV2Stub(clusterConnection.channel())
+        WatchGrpc.newBlockingV2Stub(connection.channel())
             .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(optionHeaders()))
             .watch();
     try {
@@ -135,7 +120,7 @@ public final class WatchCommand implements Callable<Integer> {
               .build());
       for (WatchResponse response = call.read(); response != null; response = call.read()) {
         if (response.getCanceled()) {
-          clusterConnection.throwIfTokenRejected(response.getCancelReason());
+          connection.throwIfTokenRejected(response.getCancelReason());
           return response;
         }
         if (response.getCreated()) {
@@ -176,7 +161,7 @@ public final class WatchCommand implements Callable<Integer> {
   }
 
   private void runProgram(WatchResponse response) throws InterruptedException {
-    context.out().flush();
+    out().flush();
     for (var event : response.getEventsList()) {
       ProcessBuilder builder = CliContext.childProcess(program);
       Map<String, String> env = builder.environment();
@@ -190,7 +175,7 @@ public final class WatchCommand implements Callable<Integer> {
           throw new IOException("exit status " + status);
         }
       } catch (IOException e) {
-        throw new CommandException(CommandException.ERROR, program.get(0) + ": " + e.getMessage());
+        throw CommandException.failure(program.get(0) + ": " + e.getMessage());
       }
     }
   }
@@ -209,10 +194,10 @@ public final class WatchCommand implements Callable<Integer> {
   private CommandException reportCanceled(WatchResponse response) {
     String reason = response.getCancelReason();
     if (response.getCompactRevision() != 0) {
-      reason = "etcdserver: mvcc: required revision has been compacted";
+      reason = EtcdError.COMPACTED.message();
     }
-    context.out().flush();
-    context.err().println("watch was canceled (" + reason + ")");
+    out().flush();
+    err().println("watch was canceled (" + reason + ")");
     return new CommandException(CommandException.INTERRUPTED, "watch is canceled by the server");
   }
 

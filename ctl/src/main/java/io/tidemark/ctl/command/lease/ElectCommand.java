@@ -1,7 +1,6 @@
 package io.tidemark.ctl.command.lease;
 
 import com.google.protobuf.ByteString;
-import io.tidemark.api.etcdserverpb.KVGrpc;
 import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.api.etcdserverpb.RangeResponse;
 import io.tidemark.api.v3electionpb.CampaignRequest;
@@ -11,7 +10,7 @@ import io.tidemark.api.v3electionpb.LeaderRequest;
 import io.tidemark.api.v3electionpb.LeaderResponse;
 import io.tidemark.ctl.cli.CommandException;
 import io.tidemark.ctl.client.ClusterConnection;
-import io.tidemark.ctl.command.CliContext;
+import io.tidemark.ctl.command.CliCommand;
 import io.tidemark.ctl.output.Printer;
 import java.util.Iterator;
 import java.util.List;
@@ -25,10 +24,8 @@ import picocli.CommandLine.Parameters;
  * interrupted.
  */
 @Command(name = "elect", description = "Campaign in or observe a leader election.")
-public final class ElectCommand implements Callable<Integer> {
+public final class ElectCommand extends CliCommand implements Callable<Integer> {
   private static final long TTL_SECONDS = 60;
-
-  private final CliContext context;
 
   @Parameters(arity = "0..*", paramLabel = "NAME [PROPOSAL]", hideParamSyntax = true)
   List<String> args = List.of();
@@ -40,10 +37,6 @@ public final class ElectCommand implements Callable<Integer> {
 
   /** The mod revision of the leader key that {@code --listen} printed last. */
   private long printedRevision;
-
-  public ElectCommand(CliContext context) {
-    this.context = context;
-  }
 
   @Override
   public Integer call() throws InterruptedException {
@@ -57,39 +50,37 @@ public final class ElectCommand implements Callable<Integer> {
     if (!listen && args.size() == 1) {
       throw CommandException.badArguments("no proposal argument but -l not set");
     }
-    Printer printer = context.printer();
-    try (ClusterConnection clusterConnection = context.connect()) {
+    Printer printer = context().printer();
+    try (ClusterConnection connection = context().connect()) {
       if (listen) {
-        observe(clusterConnection, printer);
+        observe(connection, printer);
       } else {
-        campaign(clusterConnection, printer);
+        campaign(connection, printer);
       }
     }
     return 0;
   }
 
-  private void observe(ClusterConnection clusterConnection, Printer printer) {
+  private void observe(ClusterConnection connection, Printer printer) {
     // Checks connectivity first. The Observe RPC sends nothing while the election has no leader, so
-    // a wrong
-    // endpoint would be retried forever.
+    // a wrong endpoint would be retried forever.
     var unused =
-        clusterConnection
-            .withCommandTimeout(KVGrpc.newBlockingStub(clusterConnection.channel()))
+        connection
+            .kv()
             .range(
                 RangeRequest.newBuilder()
                     .setKey(ByteString.copyFromUtf8(args.get(0) + "/"))
                     .build());
-    throw clusterConnection.callWithRetry(
-        () -> true, () -> printLeaders(clusterConnection, printer));
+    throw connection.callWithRetry(() -> true, () -> printLeaders(connection, printer));
   }
 
   /**
    * Prints each leader until the stream ends. Returns the error to report if the server completes
    * the stream.
    */
-  private CommandException printLeaders(ClusterConnection clusterConnection, Printer printer) {
+  private CommandException printLeaders(ClusterConnection connection, Printer printer) {
     Iterator<LeaderResponse> leaders =
-        ElectionGrpc.newBlockingStub(clusterConnection.channel())
+        ElectionGrpc.newBlockingStub(connection.channel())
             .observe(LeaderRequest.newBuilder().setName(name()).build());
     while (leaders.hasNext()) {
       LeaderResponse leader = leaders.next();
@@ -99,19 +90,18 @@ public final class ElectCommand implements Callable<Integer> {
       printedRevision = leader.getKv().getModRevision();
       printer.range(
           RangeResponse.newBuilder().setHeader(leader.getHeader()).addKvs(leader.getKv()).build());
-      context.out().flush();
+      out().flush();
     }
-    return new CommandException(CommandException.ERROR, "elect: observer lost");
+    return CommandException.failure("elect: observer lost");
   }
 
-  private void campaign(ClusterConnection clusterConnection, Printer printer)
-      throws InterruptedException {
-    try (LeaseSession lease = LeaseSession.grant(clusterConnection, TTL_SECONDS)) {
+  private void campaign(ClusterConnection connection, Printer printer) throws InterruptedException {
+    try (LeaseSession lease = LeaseSession.grant(connection, TTL_SECONDS)) {
       CampaignResponse elected =
-          clusterConnection.callWithRetry(
+          connection.callWithRetry(
               lease::isAlive,
               () ->
-                  ElectionGrpc.newBlockingStub(clusterConnection.channel())
+                  ElectionGrpc.newBlockingStub(connection.channel())
                       .campaign(
                           CampaignRequest.newBuilder()
                               .setName(name())
@@ -119,16 +109,16 @@ public final class ElectCommand implements Callable<Integer> {
                               .setValue(ByteString.copyFromUtf8(args.get(1)))
                               .build()));
       printer.range(
-          clusterConnection.callWithRetry(
+          connection.callWithRetry(
               lease::isAlive,
               () ->
-                  clusterConnection
-                      .withCommandTimeout(KVGrpc.newBlockingStub(clusterConnection.channel()))
+                  connection
+                      .kv()
                       .range(
                           RangeRequest.newBuilder().setKey(elected.getLeader().getKey()).build())));
-      context.out().flush();
+      out().flush();
       lease.awaitLoss();
-      throw new CommandException(CommandException.ERROR, "session expired");
+      throw CommandException.failure("session expired");
     }
   }
 

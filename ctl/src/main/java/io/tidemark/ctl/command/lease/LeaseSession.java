@@ -4,7 +4,6 @@ import io.grpc.Deadline;
 import io.grpc.StatusRuntimeException;
 import io.tidemark.api.etcdserverpb.LeaseGrantRequest;
 import io.tidemark.api.etcdserverpb.LeaseGrantResponse;
-import io.tidemark.api.etcdserverpb.LeaseGrpc;
 import io.tidemark.api.etcdserverpb.LeaseRevokeRequest;
 import io.tidemark.ctl.cli.CommandException;
 import io.tidemark.ctl.client.ClusterConnection;
@@ -25,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 final class LeaseSession implements AutoCloseable {
   private static final long RETRY_MILLIS = 200;
 
-  private final ClusterConnection clusterConnection;
+  private final ClusterConnection connection;
   private final long id;
   private final CountDownLatch lost = new CountDownLatch(1);
   private final CountDownLatch revoked = new CountDownLatch(1);
@@ -38,20 +37,18 @@ final class LeaseSession implements AutoCloseable {
   /** Whether the shutdown hook has started. Guarded by this. */
   private boolean shuttingDown;
 
-  private LeaseSession(ClusterConnection clusterConnection, long id, long ttlSeconds) {
-    this.clusterConnection = clusterConnection;
+  private LeaseSession(ClusterConnection connection, long id, long ttlSeconds) {
+    this.connection = connection;
     this.id = id;
     this.keepAliveThread = new Thread(() -> keepAliveLoop(ttlSeconds), "lease");
     this.shutdownHook = new Thread(this::onShutdown, "revoke");
     keepAliveThread.setDaemon(true);
   }
 
-  static LeaseSession grant(ClusterConnection clusterConnection, long ttlSeconds) {
+  static LeaseSession grant(ClusterConnection connection, long ttlSeconds) {
     LeaseGrantResponse granted =
-        clusterConnection
-            .withCommandTimeout(LeaseGrpc.newBlockingStub(clusterConnection.channel()))
-            .leaseGrant(LeaseGrantRequest.newBuilder().setTTL(ttlSeconds).build());
-    LeaseSession lease = new LeaseSession(clusterConnection, granted.getID(), granted.getTTL());
+        connection.lease().leaseGrant(LeaseGrantRequest.newBuilder().setTTL(ttlSeconds).build());
+    LeaseSession lease = new LeaseSession(connection, granted.getID(), granted.getTTL());
     Runtime.getRuntime().addShutdownHook(lease.shutdownHook);
     lease.keepAliveThread.start();
     return lease;
@@ -64,7 +61,7 @@ final class LeaseSession implements AutoCloseable {
   /** Starts the child process that runs under the lease. May be called at most once. */
   synchronized Process startProcess(ProcessBuilder builder) throws IOException {
     if (shuttingDown) {
-      throw new CommandException(CommandException.ERROR, "interrupted");
+      throw CommandException.failure("interrupted");
     }
     Process started = builder.start();
     childProcess = started;
@@ -88,16 +85,13 @@ final class LeaseSession implements AutoCloseable {
     try {
       Runtime.getRuntime().removeShutdownHook(shutdownHook);
     } catch (IllegalStateException alreadyShuttingDown) {
-      awaitShutdownHook();
-    }
-  }
+      // The hook needs the connection that the command closes next.
 
-  /** Waits for the shutdown hook, which needs the connection that the command closes next. */
-  private void awaitShutdownHook() {
-    try {
-      shutdownHook.join();
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
+      try {
+        shutdownHook.join();
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+      }
     }
   }
 
@@ -118,7 +112,7 @@ final class LeaseSession implements AutoCloseable {
         Deadline sent = Deadline.after(0, TimeUnit.SECONDS);
         expiry =
             sent.offset(
-                LeaseKeepAliveClient.keepAliveBefore(expiry, clusterConnection, id).getTTL(),
+                LeaseKeepAliveClient.keepAliveBefore(expiry, connection, id).getTTL(),
                 TimeUnit.SECONDS);
         delayMillis =
             sent.offset(intervalMillis, TimeUnit.MILLISECONDS).timeRemaining(TimeUnit.MILLISECONDS);
@@ -151,10 +145,10 @@ final class LeaseSession implements AutoCloseable {
     }
     try {
       var unused =
-          clusterConnection.callWithTokenRefresh(
+          connection.callWithTokenRefresh(
               () ->
-                  clusterConnection
-                      .withCommandTimeout(LeaseGrpc.newBlockingStub(clusterConnection.channel()))
+                  connection
+                      .lease()
                       .leaseRevoke(LeaseRevokeRequest.newBuilder().setID(id).build()));
     } catch (StatusRuntimeException ignored) {
       // A failed revoke is harmless: without keep-alives, the lease expires on its own.

@@ -1,7 +1,6 @@
 package io.tidemark.ctl.command.lease;
 
 import com.google.protobuf.ByteString;
-import io.tidemark.api.etcdserverpb.KVGrpc;
 import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.api.etcdserverpb.RangeResponse;
 import io.tidemark.api.v3lockpb.LockGrpc;
@@ -9,6 +8,7 @@ import io.tidemark.api.v3lockpb.LockRequest;
 import io.tidemark.api.v3lockpb.LockResponse;
 import io.tidemark.ctl.cli.CommandException;
 import io.tidemark.ctl.client.ClusterConnection;
+import io.tidemark.ctl.command.CliCommand;
 import io.tidemark.ctl.command.CliContext;
 import io.tidemark.ctl.output.Printer;
 import java.io.IOException;
@@ -26,21 +26,15 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "lock",
     description = "Acquire a lock and hold it until interrupted, or while a command runs.")
-public final class LockCommand implements Callable<Integer> {
-  private final CliContext context;
+public final class LockCommand extends CliCommand implements Callable<Integer> {
 
   @Parameters(arity = "0..*", paramLabel = "NAME [COMMAND]", hideParamSyntax = true)
   List<String> args = List.of();
 
   @Option(
       names = "--ttl",
-      defaultValue = "10",
       description = "Session TTL in seconds; the lock is released this long after its holder dies.")
   long ttl = 10;
-
-  public LockCommand(CliContext context) {
-    this.context = context;
-  }
 
   @Override
   public Integer call() throws IOException, InterruptedException {
@@ -48,36 +42,36 @@ public final class LockCommand implements Callable<Integer> {
       throw CommandException.badArguments(
           "lock takes one lock name argument and an optional command to execute");
     }
-    Printer printer = context.printer();
-    try (ClusterConnection clusterConnection = context.connect();
-        LeaseSession lease = LeaseSession.grant(clusterConnection, ttl)) {
+    Printer printer = context().printer();
+    try (ClusterConnection connection = context().connect();
+        LeaseSession lease = LeaseSession.grant(connection, ttl)) {
       LockResponse lockResponse =
-          clusterConnection.callWithRetry(
+          connection.callWithRetry(
               lease::isAlive,
               () ->
-                  LockGrpc.newBlockingStub(clusterConnection.channel())
+                  LockGrpc.newBlockingStub(connection.channel())
                       .lock(
                           LockRequest.newBuilder()
                               .setName(ByteString.copyFromUtf8(args.get(0)))
                               .setLease(lease.id())
                               .build()));
       RangeResponse key =
-          clusterConnection.callWithRetry(
+          connection.callWithRetry(
               lease::isAlive,
               () ->
-                  clusterConnection
-                      .withCommandTimeout(KVGrpc.newBlockingStub(clusterConnection.channel()))
+                  connection
+                      .kv()
                       .range(RangeRequest.newBuilder().setKey(lockResponse.getKey()).build()));
       if (key.getKvsCount() == 0) {
-        throw new CommandException(CommandException.ERROR, "lock lost on init");
+        throw CommandException.failure("lock lost on init");
       }
       if (args.size() > 1) {
         return runProgram(lease, lockResponse, key.getKvs(0).getCreateRevision());
       }
       printer.range(key);
-      context.out().flush();
+      out().flush();
       lease.awaitLoss();
-      throw new CommandException(CommandException.ERROR, "session expired");
+      throw CommandException.failure("session expired");
     }
   }
 

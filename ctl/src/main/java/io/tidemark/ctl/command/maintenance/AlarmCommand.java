@@ -4,93 +4,46 @@ import io.tidemark.api.etcdserverpb.AlarmMember;
 import io.tidemark.api.etcdserverpb.AlarmRequest;
 import io.tidemark.api.etcdserverpb.AlarmRequest.AlarmAction;
 import io.tidemark.api.etcdserverpb.AlarmResponse;
-import io.tidemark.api.etcdserverpb.MaintenanceGrpc;
 import io.tidemark.ctl.client.ClusterConnection;
-import io.tidemark.ctl.command.CliContext;
-import java.util.concurrent.Callable;
+import io.tidemark.ctl.command.CliCommand;
 import picocli.CommandLine.Command;
 
 /** The {@code alarm list|disarm} commands. */
 @Command(name = "alarm", description = "Manage alarms.")
-public final class AlarmCommand {
-  private AlarmCommand() {}
-
-  public static AlarmCommand group() {
-    return new AlarmCommand();
+public final class AlarmCommand extends CliCommand {
+  @Command(description = "List all active alarms.")
+  void list() {
+    print(context().call(AlarmCommand::active));
   }
 
-  private static AlarmResponse sendAlarmRequest(
-      ClusterConnection clusterConnection, AlarmRequest request) {
-    return clusterConnection
-        .withCommandTimeout(MaintenanceGrpc.newBlockingStub(clusterConnection.channel()))
-        .alarm(request);
-  }
-
-  private static void print(CliContext context, AlarmResponse response) {
-    context.printMessage(
-        response,
-        () ->
-            response
-                .getAlarmsList()
-                .forEach(
-                    alarm ->
-                        context
-                            .out()
-                            .print(
-                                "memberID:"
-                                    + Long.toUnsignedString(alarm.getMemberID())
-                                    + " alarm:"
-                                    + alarm.getAlarm().name()
-                                    + "\n")));
-  }
-
-  /** Lists the active alarms. */
-  @Command(name = "list", description = "List all active alarms.")
-  public static final class ListCommand implements Callable<Integer> {
-    private final CliContext context;
-
-    public ListCommand(CliContext context) {
-      this.context = context;
-    }
-
-    @Override
-    public Integer call() {
-      try (ClusterConnection clusterConnection = context.connect()) {
-        print(context, sendAlarmRequest(clusterConnection, AlarmRequest.getDefaultInstance()));
+  @Command(description = "Disarm all alarms.")
+  void disarm() {
+    try (ClusterConnection connection = context().connect()) {
+      AlarmResponse.Builder disarmed = AlarmResponse.newBuilder();
+      for (AlarmMember alarm : active(connection).getAlarmsList()) {
+        AlarmRequest request =
+            AlarmRequest.newBuilder()
+                .setAction(AlarmAction.DEACTIVATE)
+                .setMemberID(alarm.getMemberID())
+                .setAlarm(alarm.getAlarm())
+                .build();
+        AlarmResponse response = connection.maintenance().alarm(request);
+        disarmed.setHeader(response.getHeader()).addAllAlarms(response.getAlarmsList());
       }
-      return 0;
+      print(disarmed.build());
     }
   }
 
-  /** Disarms all alarms. */
-  @Command(name = "disarm", description = "Disarm all alarms.")
-  public static final class DisarmCommand implements Callable<Integer> {
-    private final CliContext context;
+  static AlarmResponse active(ClusterConnection connection) {
+    return connection.maintenance().alarm(AlarmRequest.getDefaultInstance());
+  }
 
-    public DisarmCommand(CliContext context) {
-      this.context = context;
+  private void print(AlarmResponse response) {
+    StringBuilder text = new StringBuilder();
+    for (AlarmMember alarm : response.getAlarmsList()) {
+      text.append("memberID:").append(Long.toUnsignedString(alarm.getMemberID()));
+      text.append(" alarm:").append(alarm.getAlarm().name()).append('\n');
     }
-
-    @Override
-    public Integer call() {
-      try (ClusterConnection clusterConnection = context.connect()) {
-        AlarmResponse active =
-            sendAlarmRequest(clusterConnection, AlarmRequest.getDefaultInstance());
-        AlarmResponse.Builder disarmed = AlarmResponse.newBuilder();
-        for (AlarmMember alarm : active.getAlarmsList()) {
-          AlarmResponse response =
-              sendAlarmRequest(
-                  clusterConnection,
-                  AlarmRequest.newBuilder()
-                      .setAction(AlarmAction.DEACTIVATE)
-                      .setMemberID(alarm.getMemberID())
-                      .setAlarm(alarm.getAlarm())
-                      .build());
-          disarmed.setHeader(response.getHeader()).addAllAlarms(response.getAlarmsList());
-        }
-        print(context, disarmed.build());
-      }
-      return 0;
-    }
+    context().printMessage(response, text.toString());
   }
 }

@@ -3,13 +3,9 @@ package io.tidemark.ctl.command.maintenance;
 import io.tidemark.api.etcdserverpb.DowngradeRequest;
 import io.tidemark.api.etcdserverpb.DowngradeRequest.DowngradeAction;
 import io.tidemark.api.etcdserverpb.DowngradeResponse;
-import io.tidemark.api.etcdserverpb.MaintenanceGrpc;
 import io.tidemark.ctl.cli.CommandException;
-import io.tidemark.ctl.client.ClusterConnection;
-import io.tidemark.ctl.command.CliContext;
+import io.tidemark.ctl.command.CliCommand;
 import java.util.List;
-import java.util.Locale;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
@@ -17,8 +13,7 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "downgrade",
     description = "Validate, enable or cancel a cluster version downgrade.")
-public final class DowngradeCommand implements Callable<Integer> {
-  private final CliContext context;
+public final class DowngradeCommand extends CliCommand implements Runnable {
 
   @Parameters(
       arity = "0..*",
@@ -26,12 +21,8 @@ public final class DowngradeCommand implements Callable<Integer> {
       hideParamSyntax = true)
   List<String> args = List.of();
 
-  public DowngradeCommand(CliContext context) {
-    this.context = context;
-  }
-
   @Override
-  public Integer call() {
+  public void run() {
     String subcommand = args.isEmpty() ? "" : args.get(0);
     DowngradeAction action =
         switch (subcommand) {
@@ -46,24 +37,17 @@ public final class DowngradeCommand implements Callable<Integer> {
     if (action != DowngradeAction.CANCEL && version.isEmpty()) {
       throw CommandException.badArguments("TARGET_VERSION not provided");
     }
-    try (ClusterConnection clusterConnection = context.connect()) {
-      DowngradeResponse response =
-          clusterConnection
-              .withCommandTimeout(MaintenanceGrpc.newBlockingStub(clusterConnection.channel()))
-              .downgrade(
-                  DowngradeRequest.newBuilder().setAction(action).setVersion(version).build());
-      context.printMessage(
-          response,
-          () ->
-              context
-                  .out()
-                  .print(
-                      "Downgrade "
-                          + subcommand.toLowerCase(Locale.ROOT)
-                          + " success, cluster version "
-                          + response.getVersion()
-                          + "\n"));
-    }
-    return 0;
+    DowngradeRequest request =
+        DowngradeRequest.newBuilder().setAction(action).setVersion(version).build();
+    DowngradeResponse response =
+        context().call(connection -> connection.maintenance().downgrade(request));
+    context()
+        .printMessage(
+            response,
+            "Downgrade "
+                + subcommand
+                + " success, cluster version "
+                + response.getVersion()
+                + "\n");
   }
 }

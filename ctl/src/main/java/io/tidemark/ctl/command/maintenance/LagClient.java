@@ -3,13 +3,11 @@ package io.tidemark.ctl.command.maintenance;
 import com.google.protobuf.Struct;
 import com.google.protobuf.Value;
 import com.google.protobuf.util.JsonFormat;
-import io.tidemark.ctl.cli.GoFormat;
 import io.tidemark.ctl.client.ClientEndpoint;
 import io.tidemark.ctl.client.EndpointHttpClient;
 import io.tidemark.ctl.client.GlobalOptions;
 import io.tidemark.ctl.output.EndpointStatus;
 import java.io.IOException;
-import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,15 +15,10 @@ import org.jspecify.annotations.Nullable;
  * /tidemark/status}. The lag is null for servers that do not serve this path, such as etcd.
  */
 public final class LagClient {
-  private final GlobalOptions options;
+  private LagClient() {}
 
-  LagClient(GlobalOptions options) {
-    this.options = options;
-  }
-
-  EndpointStatus.@Nullable Lag fetchLag(ClientEndpoint clientEndpoint) {
-    Duration timeout = GoFormat.parseDuration("--command-timeout", options.commandTimeout);
-    String body = new EndpointHttpClient(options).get(clientEndpoint, "/tidemark/status", timeout);
+  static EndpointStatus.@Nullable Lag fetchLag(GlobalOptions options, ClientEndpoint endpoint) {
+    String body = new EndpointHttpClient(options).get(endpoint, "/tidemark/status");
     try {
       return body == null ? null : parse(body);
     } catch (IOException malformed) {

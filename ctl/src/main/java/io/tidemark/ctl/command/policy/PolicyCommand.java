@@ -13,19 +13,17 @@ import io.tidemark.api.tidemarkpb.PolicyResponse;
 import io.tidemark.ctl.cli.CommandException;
 import io.tidemark.ctl.cli.GoFormat;
 import io.tidemark.ctl.client.ClusterConnection;
-import io.tidemark.ctl.command.CliContext;
+import io.tidemark.ctl.command.CliCommand;
 import io.tidemark.ctl.output.GoJsonEncoder;
 import io.tidemark.ctl.output.TextTable;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.concurrent.Callable;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -34,20 +32,11 @@ import picocli.CommandLine.Option;
 @Command(
     name = "policy",
     description = "Manage the priorities of users, certificates and key prefixes.")
-public final class PolicyCommand {
+public final class PolicyCommand extends CliCommand {
   private static final List<String> HEADINGS = List.of("kind", "subject", "priority");
 
-  private PolicyCommand() {}
-
-  public static CommandLine group(CliContext context) {
-    return new CommandLine(new PolicyCommand())
-        .addSubcommand(new SetCommand(context))
-        .addSubcommand(new ListCommand(context))
-        .addSubcommand(new DeletePolicyCommand(context));
-  }
-
-  private static <T> T call(CliContext context, Function<PoliciesBlockingStub, T> rpc) {
-    try (ClusterConnection connection = context.connect()) {
+  private <T> T call(Function<PoliciesBlockingStub, T> rpc) {
+    try (ClusterConnection connection = context().connect()) {
       return rpc.apply(
           connection.withCommandTimeout(PoliciesGrpc.newBlockingStub(connection.channel())));
     }
@@ -80,115 +69,73 @@ public final class PolicyCommand {
     }
   }
 
-  @Command(name = "set", description = "Create or replace a policy.")
-  static final class SetCommand implements Callable<Integer> {
-    private final CliContext context;
-
-    @Mixin final SubjectOptions subject = new SubjectOptions();
-
-    @Option(
-        names = "--priority",
-        paramLabel = "high|normal|low",
-        description = "The priority of requests and watchers.")
-    @Nullable String priority;
-
-    @Option(names = "--coalesce", hidden = true, description = "Not supported.")
-    @Nullable Boolean coalesce;
-
-    @Option(names = "--keys-only", hidden = true, description = "Not supported.")
-    @Nullable Boolean keysOnly;
-
-    SetCommand(CliContext context) {
-      this.context = context;
+  @Command(description = "Create or replace a policy.")
+  void set(
+      @Mixin SubjectOptions subject,
+      @Option(
+              names = "--priority",
+              paramLabel = "high|normal|low",
+              description = "The priority of requests and watchers.")
+          @Nullable String priority,
+      @Option(names = "--coalesce", hidden = true, description = "Not supported.")
+          @Nullable Boolean coalesce,
+      @Option(names = "--keys-only", hidden = true, description = "Not supported.")
+          @Nullable Boolean keysOnly) {
+    Policy.Builder policy = subject.toPolicy();
+    if (coalesce != null || keysOnly != null) {
+      throw CommandException.badArguments(
+          "a policy cannot set --coalesce or --keys-only; the client must request them, with the"
+              + " gRPC metadata tidemark-watch-coalesce and tidemark-watch-keys-only or with the"
+              + " same options of `tidemarkctl watch`");
     }
-
-    @Override
-    public Integer call() {
-      Policy.Builder policy = subject.toPolicy();
-      if (coalesce != null || keysOnly != null) {
-        throw CommandException.badArguments(
-            "a policy cannot set --coalesce or --keys-only; the client must request them, with the"
-                + " gRPC metadata tidemark-watch-coalesce and tidemark-watch-keys-only or with the"
-                + " same options of `tidemarkctl watch`");
-      }
-      if (priority == null) {
-        throw CommandException.badArguments("give --priority");
-      }
-      policy.setPriority(priority);
-      change(context, policy, PoliciesBlockingStub::set, "Policy set");
-      return 0;
+    if (priority == null) {
+      throw CommandException.badArguments("give --priority");
     }
+    change(policy.setPriority(priority), PoliciesBlockingStub::set, "Policy set");
   }
 
-  @Command(name = "delete", description = "Delete a policy.")
-  static final class DeletePolicyCommand implements Callable<Integer> {
-    private final CliContext context;
-
-    @Mixin final SubjectOptions subject = new SubjectOptions();
-
-    DeletePolicyCommand(CliContext context) {
-      this.context = context;
-    }
-
-    @Override
-    public Integer call() {
-      change(context, subject.toPolicy(), PoliciesBlockingStub::delete, "Policy deleted");
-      return 0;
-    }
+  @Command(description = "Delete a policy.")
+  void delete(@Mixin SubjectOptions subject) {
+    change(subject.toPolicy(), PoliciesBlockingStub::delete, "Policy deleted");
   }
 
-  private static void change(
-      CliContext context,
+  private void change(
       Policy.Builder policy,
       BiFunction<PoliciesBlockingStub, PolicyRequest, PolicyResponse> rpc,
       String confirmation) {
     PolicyRequest request = PolicyRequest.newBuilder().setPolicy(policy).build();
-    PolicyResponse response = call(context, stub -> rpc.apply(stub, request));
-    boolean json = context.options().writeOut.equalsIgnoreCase("json");
-    context.out().print((json ? GoJsonEncoder.encode(response) : confirmation) + "\n");
+    PolicyResponse response = call(stub -> rpc.apply(stub, request));
+    boolean json = context().format().equals("json");
+    out().print((json ? GoJsonEncoder.encode(response) : confirmation) + "\n");
   }
 
-  @Command(name = "list", description = "List all policies.")
-  static final class ListCommand implements Callable<Integer> {
-    private final CliContext context;
+  @Command(description = "List all policies.")
+  void list() throws InvalidProtocolBufferException {
+    PolicyListResponse response = call(stub -> stub.list(PolicyListRequest.getDefaultInstance()));
+    List<List<String>> rows =
+        response.getPoliciesList().stream().map(PolicyCommand::cells).toList();
+    String text =
+        switch (context().format()) {
+          case "simple" -> TextTable.renderPlain(HEADINGS, rows);
+          case "table" -> TextTable.render(HEADINGS, rows);
+          // The gateway's format, so that a policy can be sent back as it is.
+          case "json" ->
+              JsonFormat.printer()
+                      .preservingProtoFieldNames()
+                      .omittingInsignificantWhitespace()
+                      .print(response)
+                  + "\n";
+          default -> throw CommandException.unsupportedFormat(context().options().writeOut);
+        };
+    out().print(text);
+  }
 
-    ListCommand(CliContext context) {
-      this.context = context;
-    }
-
-    @Override
-    public Integer call() throws InvalidProtocolBufferException {
-      PolicyListResponse response =
-          PolicyCommand.call(context, stub -> stub.list(PolicyListRequest.getDefaultInstance()));
-      List<List<String>> rows =
-          response.getPoliciesList().stream().map(ListCommand::cells).toList();
-      String text =
-          switch (context.options().writeOut.toLowerCase(Locale.ROOT)) {
-            case "simple" -> TextTable.renderPlain(HEADINGS, rows);
-            case "table" -> TextTable.render(HEADINGS, rows);
-            // The gateway's format, so that a policy can be sent back as it is.
-            case "json" ->
-                JsonFormat.printer()
-                        .preservingProtoFieldNames()
-                        .omittingInsignificantWhitespace()
-                        .print(response)
-                    + "\n";
-            default ->
-                throw new CommandException(
-                    CommandException.BAD_FEATURE,
-                    context.options().writeOut + " not supported as output format");
-          };
-      context.out().print(text);
-      return 0;
-    }
-
-    private static List<String> cells(Policy policy) {
-      return List.of(
-          policy.getSubjectCase().name().toLowerCase(Locale.ROOT),
-          policy.hasPrefix()
-              ? GoFormat.quote(policy.getPrefix())
-              : GoFormat.quote(policy.hasUser() ? policy.getUser() : policy.getCertificate()),
-          policy.getPriority());
-    }
+  private static List<String> cells(Policy policy) {
+    return List.of(
+        policy.getSubjectCase().name().toLowerCase(Locale.ROOT),
+        policy.hasPrefix()
+            ? GoFormat.quote(policy.getPrefix())
+            : GoFormat.quote(policy.hasUser() ? policy.getUser() : policy.getCertificate()),
+        policy.getPriority());
   }
 }

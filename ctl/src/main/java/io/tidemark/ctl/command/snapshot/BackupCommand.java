@@ -11,7 +11,7 @@ import io.tidemark.common.json.JsonText;
 import io.tidemark.ctl.cli.CommandException;
 import io.tidemark.ctl.cli.GoFormat;
 import io.tidemark.ctl.cli.TimeArgument;
-import io.tidemark.ctl.command.CliContext;
+import io.tidemark.ctl.command.CliCommand;
 import io.tidemark.ctl.output.TextTable;
 import io.tidemark.mvcc.model.MvccLimits;
 import java.io.IOException;
@@ -25,7 +25,6 @@ import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -37,25 +36,21 @@ import picocli.CommandLine.Parameters;
  */
 @Command(
     name = "backup",
-    description = "List, verify and restore the archive of a continuous backup.")
+    description = "List, verify and restore the archive of a continuous backup.",
+    subcommands = {
+      BackupCommand.ListCommand.class,
+      BackupCommand.VerifyCommand.class,
+      BackupCommand.RestoreCommand.class
+    })
 public final class BackupCommand {
   private static final String TIMELINE_FLAG = "--timeline";
   private static final List<String> HEADINGS =
       List.of("timeline", "from revision", "from time", "to revision", "to time");
 
-  private BackupCommand() {}
-
-  public static CommandLine group(CliContext context) {
-    return new CommandLine(new BackupCommand())
-        .addSubcommand(new ListCommand(context))
-        .addSubcommand(new VerifyCommand(context))
-        .addSubcommand(new RestoreCommand(context));
-  }
-
   /** Opens the archive for a subcommand, and shows progress and problems on standard error. */
-  abstract static class ArchiveCommand implements Callable<Integer>, ArchiveListener {
-    final CliContext context;
-    final ProgressBar bar;
+  abstract static class ArchiveCommand extends CliCommand
+      implements Callable<Integer>, ArchiveListener {
+    private @Nullable ProgressBar bar;
     int problems;
 
     @Parameters(
@@ -76,12 +71,14 @@ public final class BackupCommand {
         description = "The cluster's --backup-key-file.")
     @Nullable Path keyFile;
 
-    ArchiveCommand(CliContext context) {
-      this.context = context;
-      this.bar = ProgressBar.create(context.err());
-    }
-
     abstract void run(Archive archive) throws IOException;
+
+    ProgressBar bar() {
+      if (bar == null) {
+        bar = ProgressBar.create(err());
+      }
+      return bar;
+    }
 
     @Override
     public Integer call() {
@@ -95,14 +92,14 @@ public final class BackupCommand {
 
     @Override
     public void onProgress(long bytes, long remainingBytes) {
-      bar.advance(bytes, remainingBytes);
+      bar().advance(bytes, remainingBytes);
     }
 
     @Override
     public void onProblem(String description) {
       problems++;
-      bar.finish();
-      context.err().println(description);
+      bar().finish();
+      err().println(description);
     }
 
     /** Prints the restorable ranges. */
@@ -119,10 +116,9 @@ public final class BackupCommand {
                   TimeArgument.format(chain.end().time().toEpochMilli())));
         }
       }
-      context
-          .out()
+      out()
           .print(
-              context.options().writeOut.equalsIgnoreCase("json")
+              context().format().equals("json")
                   ? toJson(rows) + "\n"
                   : TextTable.render(HEADINGS, rows));
     }
@@ -152,10 +148,6 @@ public final class BackupCommand {
         description = "Do not read the objects. This is fast, but does not find damaged ones.")
     boolean namesOnly;
 
-    ListCommand(CliContext context) {
-      super(context);
-    }
-
     @Override
     void run(Archive archive) throws IOException {
       List<Catalog> catalogs = new ArrayList<>();
@@ -168,13 +160,11 @@ public final class BackupCommand {
         catalogs.add(
             namesOnly ? catalog : new ArchiveVerifier(archive, catalog, this).verifyChains());
       }
-      bar.finish();
+      bar().finish();
       print(catalogs);
       if (!namesOnly
           && catalogs.stream().flatMap(c -> c.objects().stream()).anyMatch(archive::needsKeyFile)) {
-        context
-            .err()
-            .println("The encrypted objects were not checked; give --key-file to read them");
+        err().println("The encrypted objects were not checked; give --key-file to read them");
       }
     }
   }
@@ -183,9 +173,6 @@ public final class BackupCommand {
       name = "verify",
       description = "Read every object of a timeline, and report the missing and damaged ones.")
   static final class VerifyCommand extends ArchiveCommand {
-    VerifyCommand(CliContext context) {
-      super(context);
-    }
 
     @Override
     void run(Archive archive) throws IOException {
@@ -194,7 +181,7 @@ public final class BackupCommand {
       try {
         intact = new ArchiveVerifier(archive, catalog, this).verifyAll();
       } finally {
-        bar.finish();
+        bar().finish();
       }
       print(List.of(intact));
       if (problems > 0) {
@@ -204,13 +191,8 @@ public final class BackupCommand {
                 + (problems == 1 ? " problem" : " problems")
                 + "; only the listed ranges can be restored");
       }
-      context
-          .err()
-          .println(
-              "Verified "
-                  + catalog.objects().size()
-                  + " objects, "
-                  + GoFormat.formatSize(catalog.bytes()));
+      String size = GoFormat.formatSize(catalog.bytes());
+      err().println("Verified " + catalog.objects().size() + " objects, " + size);
     }
   }
 
@@ -242,10 +224,6 @@ public final class BackupCommand {
 
     @Mixin InitialClusterOptions initialCluster = new InitialClusterOptions();
 
-    RestoreCommand(CliContext context) {
-      super(context);
-    }
-
     @Override
     void run(Archive archive) throws IOException {
       RestorePoint point = point();
@@ -260,19 +238,18 @@ public final class BackupCommand {
         try {
           result = restorer.restore(catalog, point, MvccLimits.offline());
         } finally {
-          bar.finish();
+          bar().finish();
         }
         if (file == null) {
-          initialCluster.restore(context, result.file(), true, "timeline " + catalog.timeline());
+          initialCluster.restore(context(), result.file(), true, "timeline " + catalog.timeline());
         } else {
           Files.setPosixFilePermissions(
               result.file(), PosixFilePermissions.fromString("rw-------"));
           try (FileChannel written = FileChannel.open(result.file(), StandardOpenOption.WRITE)) {
             written.force(true);
           }
-          SnapshotSaveCommand.moveDurably(result.file(), file);
-          context
-              .out()
+          SnapshotCommand.moveDurably(result.file(), file);
+          out()
               .printf(
                   "Restored timeline %s into %s: revision %d%n",
                   catalog.timeline(), file, result.revision());

@@ -1,11 +1,9 @@
 package io.tidemark.ctl.command.snapshot;
 
-import io.tidemark.ctl.cli.CommandException;
-import io.tidemark.ctl.command.CliContext;
+import io.tidemark.ctl.command.CliCommand;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
@@ -18,10 +16,8 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "import",
     description = "Create a data directory for a new cluster from a stopped etcd member's data.")
-public final class ImportCommand implements Callable<Integer> {
+public final class ImportCommand extends CliCommand implements Runnable {
   private static final Path DB_RELATIVE_PATH = Path.of("member", "snap", "db");
-
-  private final CliContext context;
 
   @Mixin InitialClusterOptions initialCluster = new InitialClusterOptions();
 
@@ -32,18 +28,10 @@ public final class ImportCommand implements Callable<Integer> {
       description = "Data directory or db file of the etcd member.")
   List<String> args = List.of();
 
-  public ImportCommand(CliContext context) {
-    this.context = context;
-  }
-
   @Override
-  public Integer call() {
-    if (args.size() != 1) {
-      throw CommandException.badArguments("import requires exactly one argument");
-    }
-    Path path = Path.of(args.get(0));
+  public void run() {
+    Path path = Path.of(onlyArgument(args, "import requires exactly one argument"));
     initialCluster.restore(
-        context, Files.isDirectory(path) ? path.resolve(DB_RELATIVE_PATH) : path, false);
-    return 0;
+        context(), Files.isDirectory(path) ? path.resolve(DB_RELATIVE_PATH) : path, false);
   }
 }

@@ -22,7 +22,6 @@ final class InitialClusterOptions {
 
   @Option(
       names = "--data-dir",
-      defaultValue = "",
       description = "Data directory to create; must be absent or empty (default: NAME.etcd).")
   String dataDir = "";
 
@@ -57,7 +56,6 @@ final class InitialClusterOptions {
 
   @Option(
       names = "--bump-revision",
-      defaultValue = "0",
       description = "Amount by which to increase the revision; requires --mark-compacted.")
   long bumpRevision;
 

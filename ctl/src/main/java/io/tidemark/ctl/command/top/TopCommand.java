@@ -4,13 +4,12 @@ import io.tidemark.ctl.cli.CommandException;
 import io.tidemark.ctl.cli.GoFormat;
 import io.tidemark.ctl.client.ClientEndpoint;
 import io.tidemark.ctl.client.EndpointHttpClient;
-import io.tidemark.ctl.command.CliContext;
-import io.tidemark.ctl.command.maintenance.EndpointCommand;
+import io.tidemark.ctl.command.CliCommand;
+import io.tidemark.ctl.command.EndpointSelection;
 import java.io.Console;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
@@ -19,6 +18,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
@@ -29,10 +29,8 @@ import picocli.CommandLine.Option;
 @Command(
     name = "top",
     description = "Show a live view of members, request rates, lag, watchers and clients.")
-public final class TopCommand implements Callable<Integer> {
+public final class TopCommand extends CliCommand implements Callable<Integer> {
   private static final String CLEAR_SCREEN = "\u001b[H\u001b[2J";
-
-  private final CliContext context;
 
   @Option(
       names = "--interval",
@@ -45,12 +43,7 @@ public final class TopCommand implements Callable<Integer> {
       description = "Take two samples, print once and exit; for scripts, with -w json.")
   boolean once;
 
-  @Option(names = "--cluster", description = "Use all endpoints from the cluster member list.")
-  boolean cluster;
-
-  public TopCommand(CliContext context) {
-    this.context = context;
-  }
+  @Mixin EndpointSelection selection = new EndpointSelection();
 
   @Override
   public Integer call() throws InterruptedException {
@@ -58,12 +51,14 @@ public final class TopCommand implements Callable<Integer> {
     if (delay.toMillis() < 1) {
       throw CommandException.badArguments("--interval must be at least 1ms");
     }
-    validateFormat();
-    List<ClientEndpoint> endpoints = EndpointCommand.resolveEndpoints(context, cluster);
-    EndpointHttpClient httpClient = new EndpointHttpClient(context.options());
+    if (!List.of("simple", "table", "json").contains(context().format())) {
+      throw CommandException.unsupportedFormat(context().options().writeOut);
+    }
+    List<ClientEndpoint> endpoints = selection.resolve(context());
+    EndpointHttpClient httpClient = new EndpointHttpClient(context().options());
     List<TopSampler> samplers =
         endpoints.stream()
-            .map(clientEndpoint -> new TopSampler(context, clientEndpoint, httpClient))
+            .map(endpoint -> new TopSampler(context(), endpoint, httpClient))
             .toList();
     ScheduledExecutorService executor = Executors.newScheduledThreadPool(endpoints.size());
     try {
@@ -76,7 +71,7 @@ public final class TopCommand implements Callable<Integer> {
         if (!once || !previous.isEmpty()) {
           draw(previous, current, clients);
         }
-        if ((once && !previous.isEmpty()) || context.out().checkError()) {
+        if ((once && !previous.isEmpty()) || out().checkError()) {
           return current.stream().allMatch(sample -> sample.status() == null)
               ? CommandException.ERROR
               : 0;
@@ -97,18 +92,6 @@ public final class TopCommand implements Callable<Integer> {
       }
     }
     return List.of();
-  }
-
-  private void validateFormat() {
-    if (!List.of("simple", "table", "json").contains(format())) {
-      throw new CommandException(
-          CommandException.BAD_FEATURE,
-          context.options().writeOut + " not supported as output format");
-    }
-  }
-
-  private String format() {
-    return context.options().writeOut.toLowerCase(Locale.ROOT);
   }
 
   /** Samples all members concurrently after {@code delay}. */
@@ -157,11 +140,11 @@ public final class TopCommand implements Callable<Integer> {
     }
     boolean clearScreen = !once && isTerminal(System.console());
     String text =
-        format().equals("json")
+        context().format().equals("json")
             ? TopFormatter.toJson(rows, clients) + "\n"
             : (clearScreen ? CLEAR_SCREEN : "")
-                + TopFormatter.toText(rows, clients, format().equals("table"));
-    context.out().print(text);
-    context.out().flush();
+                + TopFormatter.toText(rows, clients, context().format().equals("table"));
+    out().print(text);
+    out().flush();
   }
 }

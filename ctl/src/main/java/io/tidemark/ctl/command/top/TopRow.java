@@ -46,10 +46,6 @@ record TopRow(
   private static final double NANOS_PER_SECOND = 1e9;
   private static final double MILLIS_PER_SECOND = 1e3;
 
-  TopRow {
-    errors = List.copyOf(errors);
-  }
-
   /**
    * Computes a row from two consecutive samples.
    *

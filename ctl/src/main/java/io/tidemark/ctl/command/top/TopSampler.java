@@ -1,18 +1,14 @@
 package io.tidemark.ctl.command.top;
 
 import io.grpc.StatusRuntimeException;
-import io.tidemark.api.etcdserverpb.MaintenanceGrpc;
 import io.tidemark.api.etcdserverpb.StatusRequest;
 import io.tidemark.api.etcdserverpb.StatusResponse;
-import io.tidemark.api.tidemarkpb.ConsoleGrpc;
 import io.tidemark.api.tidemarkpb.MembersRequest;
-import io.tidemark.ctl.cli.GoFormat;
 import io.tidemark.ctl.cli.RpcErrorFormatter;
 import io.tidemark.ctl.client.ClientEndpoint;
 import io.tidemark.ctl.client.ClusterConnection;
 import io.tidemark.ctl.client.EndpointHttpClient;
 import io.tidemark.ctl.command.CliContext;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -24,13 +20,13 @@ import org.jspecify.annotations.Nullable;
  */
 final class TopSampler implements AutoCloseable {
   private final CliContext context;
-  private final ClientEndpoint clientEndpoint;
+  private final ClientEndpoint endpoint;
   private final EndpointHttpClient httpClient;
-  private @Nullable ClusterConnection clusterConnection;
+  private @Nullable ClusterConnection connection;
 
-  TopSampler(CliContext context, ClientEndpoint clientEndpoint, EndpointHttpClient httpClient) {
+  TopSampler(CliContext context, ClientEndpoint endpoint, EndpointHttpClient httpClient) {
     this.context = context;
-    this.clientEndpoint = clientEndpoint;
+    this.endpoint = endpoint;
     this.httpClient = httpClient;
   }
 
@@ -46,13 +42,12 @@ final class TopSampler implements AutoCloseable {
     } catch (StatusRuntimeException e) {
       close();
       return new TopSample(
-          clientEndpoint.text(), null, RpcErrorFormatter.message(e), Map.of(), System.nanoTime());
+          endpoint.text(), null, RpcErrorFormatter.message(e), Map.of(), System.nanoTime());
     }
-    Duration timeout =
-        GoFormat.parseDuration("--command-timeout", context.options().commandTimeout);
-    String metricsText = httpClient.get(clientEndpoint, "/metrics", timeout);
+
+    String metricsText = httpClient.get(endpoint, "/metrics");
     return new TopSample(
-        clientEndpoint.text(),
+        endpoint.text(),
         status,
         "",
         metricsText == null ? Map.of() : TopSample.parseMetrics(metricsText),
@@ -64,11 +59,11 @@ final class TopSampler implements AutoCloseable {
    * is empty if the RPC fails, as it does with etcd, or if the user is not root.
    */
   List<TopClient> clients() {
-    ClusterConnection current = Objects.requireNonNull(clusterConnection);
+
     try {
       return TopClient.of(
-          current
-              .withCommandTimeout(ConsoleGrpc.newBlockingStub(current.channel()))
+          Objects.requireNonNull(connection)
+              .console()
               .members(MembersRequest.getDefaultInstance()));
     } catch (StatusRuntimeException unavailable) {
       return List.of();
@@ -76,21 +71,17 @@ final class TopSampler implements AutoCloseable {
   }
 
   private StatusResponse fetchStatus() {
-    ClusterConnection current =
-        clusterConnection == null ? context.connect(clientEndpoint) : clusterConnection;
-    clusterConnection = current;
+    ClusterConnection current = connection == null ? context.connect(endpoint) : connection;
+    connection = current;
     return current.callWithTokenRefresh(
-        () ->
-            current
-                .withCommandTimeout(MaintenanceGrpc.newBlockingStub(current.channel()))
-                .status(StatusRequest.getDefaultInstance()));
+        () -> current.maintenance().status(StatusRequest.getDefaultInstance()));
   }
 
   @Override
   public void close() {
-    if (clusterConnection != null) {
-      clusterConnection.close();
-      clusterConnection = null;
+    if (connection != null) {
+      connection.close();
+      connection = null;
     }
   }
 }
