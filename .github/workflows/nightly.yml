@@ -31,4 +31,4 @@ jobs:
           path: |
             target/test-logs
             target/conformance
-            */target/*-reports
+            **/target/*-reports

@@ -38,7 +38,7 @@ jobs:
           path: |
             target/test-logs
             target/conformance
-            */target/*-reports
+            **/target/*-reports
 
   coverage:
     runs-on: ubuntu-24.04
