@@ -32,12 +32,7 @@ public final class RatisProperties {
 
   private RatisProperties() {}
 
-  /**
-   * Returns the properties for a member.
-   *
-   * @param soleVoter whether the member is the only voter at startup, which shortens its first
-   *     election timeout
-   */
+  /** Returns the properties for a member. A sole voter gets a shorter first election timeout. */
   public static RaftProperties of(RaftNodeConfig config, Path storageDir) {
     // Override the getter: in a string property, Ratis would split the path at commas and expand
     // ${...}.
