@@ -98,6 +98,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class RatisNode {
   private static final Logger LOG = LoggerFactory.getLogger(RatisNode.class);
+  private static final String STORAGE_DIRECTORY = "raft";
 
   private final RaftNodeConfig config;
   private final String id;
@@ -322,7 +323,7 @@ public final class RatisNode {
           .setServerId(RaftPeerId.valueOf(id))
           .setGroup(RaftGroup.valueOf(RaftGroupId.valueOf(group), InitialRaftGroup.peers(config)))
           .setStateMachine(stateMachine)
-          .setProperties(RatisProperties.of(config, groupDirectory.getParent()))
+          .setProperties(RatisProperties.of(config, config.directory().resolve(STORAGE_DIRECTORY)))
           .setParameters(parameters)
           .setOption(RaftStorage.StartupOption.RECOVER)
           .build();
@@ -361,7 +362,7 @@ public final class RatisNode {
    * Returns the directory of the log and the snapshots within a {@link RaftNodeConfig#directory}.
    */
   public static Path groupDirectory(Path directory, long clusterId) {
-    return directory.resolve("raft").resolve(group(clusterId).toString());
+    return directory.resolve(STORAGE_DIRECTORY).resolve(group(clusterId).toString());
   }
 
   /** Opens a channel to a member's peer port. */

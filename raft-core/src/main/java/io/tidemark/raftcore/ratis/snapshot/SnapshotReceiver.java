@@ -130,8 +130,9 @@ public final class SnapshotReceiver {
         // The last chunk moves the snapshot into place, so it waits for all earlier fsyncs.
         awaitFsync(snapshotChunk.getDone() || unsyncedChunks == MAX_UNSYNCED_CHUNKS);
         // Before the install, truncate log entries that conflict with the snapshot, but only if
-        // Ratis has accepted this transfer's earlier chunks, which created the directory.
-        if (snapshotChunk.getDone() && Files.exists(tempDir)) {
+        // Ratis has accepted this transfer's earlier chunks, if any, which created the directory.
+        if (snapshotChunk.getDone()
+            && (snapshotChunk.getRequestIndex() == 0 || Files.exists(tempDir))) {
           logTruncator.truncateConflicting(TermIndex.valueOf(snapshotChunk.getTermIndex()));
         }
         if (snapshotChunk.getDone()) {
