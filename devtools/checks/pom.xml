@@ -203,6 +203,7 @@
               <testIncludes>
                 <include>*/src/test/java/**/*.java</include>
                 <include>*/*/src/test/java/**/*.java</include>
+                <include>*/src/testFixtures/java/**/*.java</include>
                 <include>*/src/jmh/java/**/*.java</include>
                 <include>libraries/examples/jetcd/src/*/java/**/*.java</include>
               </testIncludes>

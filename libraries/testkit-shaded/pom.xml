@@ -176,7 +176,6 @@
             <!-- This module has no sources of its own. -->
             <groupId>org.codehaus.mojo</groupId>
             <artifactId>build-helper-maven-plugin</artifactId>
-            <version>3.6.1</version>
             <executions>
               <execution>
                 <phase>verify</phase>

@@ -1,4 +1,4 @@
-/** Tests of log replication and commit against real members. */
+/** Tests of the cost of a replicated write on real members. */
 @NullMarked
 package io.tidemark.member.replication;
 

@@ -2,8 +2,6 @@ package io.tidemark.member.testing;
 
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 
-import com.codahale.metrics.Gauge;
-import com.codahale.metrics.MetricRegistry;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.tidemark.api.etcdserverpb.Member;
@@ -28,6 +26,9 @@ import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.raftcore.config.PeerAddressMapper;
 import io.tidemark.raftcore.config.PeerInfo;
 import io.tidemark.raftcore.config.RaftLimits;
+import io.tidemark.raftcore.fixtures.FakeRaftPeer;
+import io.tidemark.raftcore.fixtures.FreePorts;
+import io.tidemark.raftcore.fixtures.LocalCluster;
 import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.command.CommandResult;
 import io.tidemark.statemachine.feature.SupportedLevels;
@@ -39,41 +40,28 @@ import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
-import java.util.Objects;
 import java.util.Queue;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.locks.LockSupport;
-import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
-import org.apache.ratis.util.CodeInjectionForTesting;
 import org.jspecify.annotations.Nullable;
 
 /** A cluster of real members in this JVM, using real sockets and disks. */
-public final class TestCluster implements AutoCloseable {
-  public static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(1);
+public final class TestCluster extends LocalCluster {
   private static final Duration SLOW_APPLY_THRESHOLD = Duration.ofMillis(100);
 
-  private static final AtomicInteger CLUSTERS = new AtomicInteger();
-
-  public final Queue<String> fatalErrors = new ConcurrentLinkedQueue<>();
   public final Queue<Long> removed = new ConcurrentLinkedQueue<>();
   private final List<PeerInfo> addedMembers = new ArrayList<>();
   private final Duration electionTimeout;
   private final BackgroundTasksConfig backgroundTasks;
   private final Path directory;
   private final RaftLimits limits;
-  private final List<PeerInfo> initialMembers = new ArrayList<>();
+
   private final List<@Nullable RaftMember> members = new ArrayList<>();
-  private final List<MetricRegistry> metrics = new ArrayList<>();
-  private final Set<String> blockedLinks = ConcurrentHashMap.newKeySet();
-  private final AtomicInteger droppedMessages = new AtomicInteger();
-  private final long clusterId;
+
   private boolean timelines;
 
   public TestCluster(Path directory, int size) {
@@ -98,33 +86,12 @@ public final class TestCluster implements AutoCloseable {
       RaftLimits limits,
       Duration electionTimeout,
       BackgroundTasksConfig backgroundTasks) {
+    super(size);
     this.backgroundTasks = backgroundTasks;
     this.electionTimeout = electionTimeout;
     this.directory = directory;
     this.limits = limits;
-    // Ports are reused, so IDs and names come from a counter.
-    int base = CLUSTERS.addAndGet(size);
-    this.clusterId = 0xC0FFEE00L + base;
-    for (int i = 0; i < size; i++) {
-      initialMembers.add(
-          new PeerInfo(
-              0xA000_0000_0000_0000L + base + i,
-              "m" + i + "-" + base,
-              List.of(URI.create("http://127.0.0.1:" + FreePorts.take()))));
-      members.add(null);
-      metrics.add(new MetricRegistry());
-    }
-    CodeInjectionForTesting.Code partition =
-        (local, remote, args) -> {
-          if (remote != null && blockedLinks.contains(remote + ">" + local)) {
-            droppedMessages.incrementAndGet();
-            throw new IllegalStateException("simulated network partition");
-          }
-          return false;
-        };
-    CodeInjectionForTesting.put("RaftServerImpl.appendEntries", partition);
-    CodeInjectionForTesting.put("RaftServerImpl.requestVote", partition);
-    CodeInjectionForTesting.put("RaftServerImpl.installSnapshot", partition);
+    members.addAll(Collections.nCopies(size, null));
   }
 
   /**
@@ -137,7 +104,7 @@ public final class TestCluster implements AutoCloseable {
   }
 
   public TestCluster startAll() throws InterruptedException {
-    for (int i = 0; i < initialMembers.size(); i++) {
+    for (int i = 0; i < initialMembers().size(); i++) {
       start(i);
     }
     for (RaftMember member : runningMembers()) {
@@ -166,16 +133,16 @@ public final class TestCluster implements AutoCloseable {
 
   /** Returns the configuration that the flags of an initial member would produce. */
   public RaftMemberConfig initialMemberConfig(int i) {
-    return config(initialMembers.get(i), initialMembers);
+    return config(initialMembers().get(i), initialMembers());
   }
 
   private RaftMemberConfig config(PeerInfo self, List<PeerInfo> initialCluster) {
     return new RaftMemberConfig(
-        clusterId,
+        clusterId(),
         self.id(),
         timelines
             ? DirectoryIdentity.create(new SecureRandom())
-            : DirectoryIdentity.ofFirstRelease(clusterId),
+            : DirectoryIdentity.ofFirstRelease(clusterId()),
         self.name(),
         initialCluster,
         List.of("http://127.0.0.1:1"),
@@ -193,13 +160,13 @@ public final class TestCluster implements AutoCloseable {
   }
 
   private RaftMember start(int i, RaftMemberConfig config) {
-    metrics.set(i, new MetricRegistry());
+
     RaftMember member =
         RaftMember.start(
             config,
             MemberEnvironment.ofProcess(),
             new RecordingErrorHandler(config.memberId()),
-            metrics.get(i));
+            newMetrics(i));
     members.set(i, member);
     return member;
   }
@@ -208,7 +175,7 @@ public final class TestCluster implements AutoCloseable {
   public PeerInfo allocateMember(long id) {
     int port = FreePorts.take();
     members.add(null);
-    metrics.add(new MetricRegistry());
+
     PeerInfo newMember =
         new PeerInfo(id, "n" + port, List.of(URI.create("http://127.0.0.1:" + port)));
     addedMembers.add(newMember);
@@ -222,17 +189,13 @@ public final class TestCluster implements AutoCloseable {
   public RaftMember join(PeerInfo newMember, List<PeerInfo> others) throws IOException {
     List<PeerInfo> initialCluster = new ArrayList<>(others);
     initialCluster.add(newMember);
-    int i = initialMembers.size() + addedMembers.indexOf(newMember);
+    int i = initialMembers().size() + addedMembers.indexOf(newMember);
     return start(
         i,
         ClusterBootstrap.resolveConfig(
             config(newMember, initialCluster),
             ClusterBootstrap.Mode.JOIN,
             PeerAddressMapper.fromSystemProperty()));
-  }
-
-  public List<PeerInfo> initialMembers() {
-    return initialMembers;
   }
 
   public List<PeerInfo> addedMembers() {
@@ -286,29 +249,8 @@ public final class TestCluster implements AutoCloseable {
     return member;
   }
 
-  /** Returns the value of a gauge from the member's latest run. */
-  public long gauge(int i, String name) {
-    Gauge<?> gauge = Objects.requireNonNull(metrics.get(i).getGauges().get(name), name);
-    return ((Number) Objects.requireNonNull(gauge.getValue(), name)).longValue();
-  }
-
-  /** Returns the value of a gauge, or {@code absent} if the gauge is not registered. */
-  public long gaugeOr(int i, String name, long absent) {
-    return metrics.get(i).getGauges().containsKey(name) ? gauge(i, name) : absent;
-  }
-
-  /** Returns the count of a timer from the member's latest run. */
-  public long timerCount(int i, String name) {
-    return metrics.get(i).timer(name).getCount();
-  }
-
-  /** Returns the value of a counter from the member's latest run. */
-  public long counter(int i, String name) {
-    return Objects.requireNonNull(metrics.get(i).getCounters().get(name), name).getCount();
-  }
-
   public Path directoryOf(int i) {
-    List<PeerInfo> all = Stream.concat(initialMembers.stream(), addedMembers.stream()).toList();
+    List<PeerInfo> all = Stream.concat(initialMembers().stream(), addedMembers.stream()).toList();
     return directory.resolve(all.get(i).name());
   }
 
@@ -322,65 +264,14 @@ public final class TestCluster implements AutoCloseable {
     return alive;
   }
 
-  /**
-   * Waits until a member other than {@code excluded} considers itself the leader, and returns its
-   * index.
-   */
-  public int awaitLeader(int excluded) {
-    int[] found = {-1};
-    await(
-        "a leader",
-        () -> {
-          for (int i = 0; i < members.size(); i++) {
-            RaftMember member = members.get(i);
-            if (i != excluded && member != null) {
-              RaftStatus status = member.status();
-              if (status.leaderId() == status.memberId()) {
-                found[0] = i;
-                return true;
-              }
-            }
-          }
-          return false;
-        });
-    return found[0];
-  }
-
-  /** Drops the Raft messages between two initial members, in both directions. */
-  public void partition(int i, int j) {
-    String one = Long.toHexString(initialMembers.get(i).id());
-    String other = Long.toHexString(initialMembers.get(j).id());
-    blockedLinks.add(one + ">" + other);
-    blockedLinks.add(other + ">" + one);
-  }
-
-  /** Partitions a member from all others, in both directions. */
-  public void isolate(int i) {
-    for (int other = 0; other < initialMembers.size(); other++) {
-      if (other != i) {
-        partition(i, other);
-      }
+  @Override
+  protected boolean isLeader(int i) {
+    RaftMember member = members.get(i);
+    if (member == null) {
+      return false;
     }
-  }
-
-  /**
-   * Drops the Raft messages from the initial members to a new member. Tidemark's own peer RPCs
-   * still get through.
-   */
-  public void blockInbound(long newMember) {
-    initialMembers.forEach(
-        initialMember ->
-            blockedLinks.add(
-                Long.toHexString(initialMember.id()) + ">" + Long.toHexString(newMember)));
-  }
-
-  /** Returns the number of messages that partitions have dropped so far. */
-  public int droppedMessages() {
-    return droppedMessages.get();
-  }
-
-  public void heal() {
-    blockedLinks.clear();
+    RaftStatus status = member.status();
+    return status.leaderId() == status.memberId();
   }
 
   public CompletableFuture<ProposalResult> put(int i, String key, ByteString value) {
@@ -448,27 +339,11 @@ public final class TestCluster implements AutoCloseable {
     await("revision " + revision, () -> member(i).store().revision() >= revision);
   }
 
-  /**
-   * Waits up to 60 s for a condition. The timeout is long because a leader takes up to 12 s to
-   * notice that the receiver of a snapshot has restarted.
-   */
-  public static void await(String description, BooleanSupplier condition) {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
-    while (!condition.getAsBoolean()) {
-      if (System.nanoTime() - deadline > 0) {
-        throw new AssertionError("timed out waiting for " + description);
-      }
-      LockSupport.parkNanos(5_000_000);
-    }
-  }
-
   @Override
   public void close() {
     for (int i = 0; i < members.size(); i++) {
       stop(i);
     }
-    for (String point : List.of("appendEntries", "requestVote", "installSnapshot")) {
-      CodeInjectionForTesting.remove("RaftServerImpl." + point);
-    }
+    super.close();
   }
 }

@@ -1,10 +1,10 @@
-package io.tidemark.member.election;
+package io.tidemark.raftcore.ratis.election;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.member.testing.FakeRaftPeer;
-import io.tidemark.member.testing.TestCluster;
+import io.tidemark.raftcore.fixtures.FakeRaftPeer;
+import io.tidemark.raftcore.testing.ToyCluster;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Comparator;
@@ -55,15 +55,14 @@ final class VoteDurabilityTest {
   private void assertFsyncedBeforeResponse(
       List<String> expected, Function<FakeRaftPeer, CompletableFuture<Boolean>> request)
       throws Exception {
-    try (TestCluster cluster = new TestCluster(directory, 3);
+    try (ToyCluster cluster = new ToyCluster(directory, 3);
         FakeRaftPeer old = new FakeRaftPeer(cluster, 1, 1, 0);
         FakeRaftPeer next = new FakeRaftPeer(cluster, 2, 2, 0);
         Recording recording = new Recording()) {
       cluster.start(0);
       assertEquals(1, old.append(0, 0, 1).get().getMatchIndex());
       // A member denies votes while it still has a leader.
-      TestCluster.await(
-          "the old leader to time out", () -> cluster.member(0).status().leaderId() == 0);
+      ToyCluster.await("the old leader to time out", () -> cluster.node(0).leader() == null);
       recording.enable(FSYNC_EVENT).withThreshold(Duration.ZERO);
       recording.enable(ResponseEvent.class);
       recording.start();

@@ -1,14 +1,13 @@
-package io.tidemark.member.replication;
+package io.tidemark.raftcore.ratis.replication;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.google.protobuf.ByteString;
-import io.tidemark.member.propose.ProposalResult;
-import io.tidemark.member.testing.TestCluster;
-import io.tidemark.raftcore.config.RaftLimits;
+import io.tidemark.raftcore.peer.SubmitResult;
+import io.tidemark.raftcore.testing.ToyCluster;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Predicate;
 import org.apache.ratis.grpc.server.GrpcServicesImpl;
@@ -69,14 +68,12 @@ final class MinimalQuorumTest {
   private void assertWriteSurvivesFailureAt(
       String point, Predicate<Object[]> when, Runnable prepare) throws Exception {
     AtomicBoolean failed = new AtomicBoolean();
-    RaftLimits limits = RaftLimits.defaults(1 << 20);
-    try (TestCluster cluster =
-        new TestCluster(directory, 3, limits, Duration.ofSeconds(2)).startAll()) {
+    try (ToyCluster cluster = new ToyCluster(directory, 3, Duration.ofSeconds(2)).startAll()) {
       int leader = cluster.awaitLeader(-1);
       cluster.stop((leader + 1) % 3);
-      long before = cluster.putSync(leader, "k", "1");
-      follower = Long.toHexString(cluster.initialMembers().get((leader + 2) % 3).id());
-      long term = cluster.member(leader).status().term();
+      cluster.append(leader, "1");
+      follower = cluster.peerId((leader + 2) % 3);
+      long term = cluster.node(leader).term();
       prepare.run();
       CodeInjectionForTesting.put(
           point,
@@ -87,12 +84,13 @@ final class MinimalQuorumTest {
             return false;
           });
 
-      ProposalResult once = cluster.put(leader, "k", ByteString.copyFromUtf8("2")).get();
+      SubmitResult once = cluster.propose(leader, leader, "2");
 
       assertTrue(failed.get());
-      assertEquals(term, cluster.member(leader).status().term(), "no election took place");
-      assertEquals(before + 1, TestCluster.revision(once));
-      assertEquals("2", cluster.read((leader + 2) % 3, "k"));
+      assertEquals(term, cluster.node(leader).term(), "no election took place");
+      assertEquals(SubmitResult.APPLIED, once);
+      assertEquals(2, cluster.stateMachine(leader).appliedProposals());
+      assertEquals(List.of("1", "2"), cluster.read((leader + 2) % 3));
     } finally {
       CodeInjectionForTesting.remove(point);
     }

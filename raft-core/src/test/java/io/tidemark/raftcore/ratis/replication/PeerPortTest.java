@@ -1,11 +1,11 @@
-package io.tidemark.member.replication;
+package io.tidemark.raftcore.ratis.replication;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.grpc.Status;
-import io.tidemark.member.testing.FakeRaftPeer;
-import io.tidemark.member.testing.TestCluster;
+import io.tidemark.raftcore.fixtures.FakeRaftPeer;
+import io.tidemark.raftcore.testing.ToyCluster;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -24,13 +24,13 @@ final class PeerPortTest {
   /** A stale DNS record may lead to the member that has taken over another member's IP address. */
   @Test
   void entriesForAnotherMemberAreNotAcknowledged() throws Exception {
-    try (TestCluster cluster = new TestCluster(directory, 3);
+    try (ToyCluster cluster = new ToyCluster(directory, 3);
         FakeRaftPeer misdirected = new FakeRaftPeer(cluster, 1, 1, 2, 0)) {
       cluster.start(0);
       ExecutionException rejected =
           assertThrows(ExecutionException.class, () -> misdirected.append(0, 0, 1).get());
       assertEquals(Status.Code.FAILED_PRECONDITION, Status.fromThrowable(rejected).getCode());
-      assertEquals(0, cluster.member(0).status().term());
+      assertEquals(0, cluster.node(0).term());
     }
   }
 
@@ -40,7 +40,7 @@ final class PeerPortTest {
    */
   @Test
   void aNewTermIsNotPersistedOnTheEventLoop() throws Exception {
-    try (TestCluster cluster = new TestCluster(directory, 3);
+    try (ToyCluster cluster = new ToyCluster(directory, 3);
         FakeRaftPeer old = new FakeRaftPeer(cluster, 1, 1, 0);
         FakeRaftPeer next = new FakeRaftPeer(cluster, 2, 2, 0)) {
       List<Boolean> onEventLoop = new CopyOnWriteArrayList<>();

@@ -1,7 +1,6 @@
-package io.tidemark.member.election;
+package io.tidemark.raftcore.ratis.election;
 
-import io.tidemark.member.store.ClusterSnapshotTest;
-import io.tidemark.member.testing.TestCluster;
+import io.tidemark.raftcore.testing.ToyCluster;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -31,8 +30,8 @@ class CandidateReconnectTest {
   @Timeout(60)
   void candidateKeepsReconnecting() throws Exception {
     CountDownLatch enoughAttempts = new CountDownLatch(1);
-    try (TestCluster cluster =
-            new TestCluster(directory, 3, ClusterSnapshotTest.SMALL_LIMITS, ELECTION_TIMEOUT);
+    try (ToyCluster cluster =
+            new ToyCluster(directory, 3, ToyCluster.SMALL_LIMITS, ELECTION_TIMEOUT);
         ServerSocket deadPeer =
             new ServerSocket(
                 cluster.initialMembers().get(1).peerUrls().get(0).getPort(),

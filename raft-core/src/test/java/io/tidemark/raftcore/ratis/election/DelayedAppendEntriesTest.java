@@ -1,4 +1,4 @@
-package io.tidemark.member.election;
+package io.tidemark.raftcore.ratis.election;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -6,9 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.grpc.Status;
-import io.tidemark.member.testing.FakeRaftPeer;
-import io.tidemark.member.testing.TestCluster;
-import io.tidemark.raftcore.config.RaftLimits;
+import io.tidemark.raftcore.fixtures.FakeRaftPeer;
+import io.tidemark.raftcore.testing.ToyCluster;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -84,13 +83,12 @@ final class DelayedAppendEntriesTest {
   private final class Candidate implements AutoCloseable {
     final FakeRaftPeer old;
     final FakeRaftPeer next;
-    private final TestCluster cluster;
+    private final ToyCluster cluster;
     private final CompletableFuture<Void> voteRequested = new CompletableFuture<>();
     private final CompletableFuture<Boolean> released = new CompletableFuture<>();
 
     Candidate() {
-      RaftLimits limits = RaftLimits.defaults(1 << 20);
-      cluster = new TestCluster(directory, 3, limits, Duration.ofSeconds(3));
+      cluster = new ToyCluster(directory, 3, Duration.ofSeconds(3));
       cluster.start(0);
       old = new FakeRaftPeer(cluster, 1, 1, 0);
       next = new FakeRaftPeer(cluster, 2, 2, 0);
@@ -109,8 +107,8 @@ final class DelayedAppendEntriesTest {
           });
       voteRequested.get();
       CompletableFuture<AppendEntriesReplyProto> late = old.append(1, 2, 2);
-      TestCluster.await(
-          "the member to follow the old leader", () -> cluster.member(0).status().leaderId() != 0);
+      ToyCluster.await(
+          "the member to follow the old leader", () -> cluster.node(0).leader() != null);
       return late;
     }
 

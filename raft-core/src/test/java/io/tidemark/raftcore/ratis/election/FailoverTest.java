@@ -1,10 +1,9 @@
-package io.tidemark.member.election;
+package io.tidemark.raftcore.ratis.election;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.member.testing.TestCluster;
-import io.tidemark.raftcore.config.RaftLimits;
+import io.tidemark.raftcore.testing.ToyCluster;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.Timeout;
@@ -22,29 +21,26 @@ final class FailoverTest {
   @ValueSource(ints = {3, 5})
   void leaderThatHasExitedIsReplacedInOneTermBeforeTheTimeout(int size, @TempDir Path directory)
       throws Exception {
-    try (TestCluster cluster = start(directory, size)) {
+    try (ToyCluster cluster = new ToyCluster(directory, size, ELECTION_TIMEOUT).startAll()) {
       for (int alive = size; alive > size / 2 + 1; alive--) {
         int leader = cluster.awaitLeader(-1);
-        long term = cluster.member(leader).status().term();
+        long term = cluster.node(leader).term();
         long startNanos = System.nanoTime();
-        long revision = cluster.putSync(leader, "k", "v");
+        int lines = cluster.append(leader, "before " + alive);
 
         cluster.abort(leader);
 
         int next = cluster.awaitLeader(leader);
-        assertEquals(revision + 1, cluster.putSync(next, "k", "w"));
+        assertEquals(lines + 1, cluster.append(next, "after " + alive));
         Duration took = Duration.ofNanos(System.nanoTime() - startNanos);
         assertTrue(took.compareTo(ELECTION_TIMEOUT) < 0, took::toString);
-        assertEquals(term + 1, cluster.member(next).status().term());
-        TestCluster.await(
+        assertEquals(term + 1, cluster.node(next).term());
+        ToyCluster.await(
             "all members to follow the new leader",
-            () -> cluster.runningMembers().stream().allMatch(m -> m.store().revision() > revision));
+            () ->
+                cluster.runningNodes().stream()
+                    .allMatch(i -> cluster.stateMachine(i).lines().size() > lines));
       }
     }
-  }
-
-  private static TestCluster start(Path directory, int size) throws InterruptedException {
-    return new TestCluster(directory, size, RaftLimits.defaults(1 << 20), ELECTION_TIMEOUT)
-        .startAll();
   }
 }

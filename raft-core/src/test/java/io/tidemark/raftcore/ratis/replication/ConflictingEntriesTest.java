@@ -1,16 +1,12 @@
-package io.tidemark.member.replication;
+package io.tidemark.raftcore.ratis.replication;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.google.protobuf.ByteString;
-import io.tidemark.member.RaftMember;
-import io.tidemark.member.store.ClusterSnapshotTest;
-import io.tidemark.member.testing.FakeRaftPeer;
-import io.tidemark.member.testing.TestCluster;
-import io.tidemark.raftcore.config.RaftLimits;
+import io.tidemark.raftcore.fixtures.FakeRaftPeer;
 import io.tidemark.raftcore.ratis.RatisNode;
+import io.tidemark.raftcore.testing.ToyCluster;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -18,7 +14,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.util.CodeInjectionForTesting;
 import org.junit.jupiter.api.Test;
@@ -43,17 +38,17 @@ final class ConflictingEntriesTest {
   void followerAcknowledgesAndAppliesOnlyDurableEntries(long staleEnd) throws Exception {
     try (StalledDisk disk = new StalledDisk(NO_ELECTION)) {
       CompletableFuture<AppendEntriesReplyProto> first = disk.replaceTail(staleEnd);
-      RaftMember follower = disk.cluster.member(0);
+      RatisNode follower = disk.cluster.node(0);
 
       assertEquals(1, disk.next.resend(4).getMatchIndex());
       assertEquals(1, disk.next.commit(4).getMatchIndex());
-      assertEquals(1, follower.status().commitIndex());
+      assertEquals(1, follower.commitIndex());
 
       disk.resume();
       assertEquals(4, first.get().getMatchIndex());
       assertEquals(4, disk.next.resend(4).getMatchIndex());
       assertEquals(4, disk.next.commit(4).getMatchIndex());
-      assertEquals(4, follower.status().commitIndex());
+      assertEquals(4, follower.commitIndex());
     }
   }
 
@@ -75,9 +70,9 @@ final class ConflictingEntriesTest {
 
   @Test
   void leaderCommitsOnlyDurableEntries() throws Exception {
-    try (StalledDisk disk = new StalledDisk(TestCluster.ELECTION_TIMEOUT)) {
+    try (StalledDisk disk = new StalledDisk(ToyCluster.ELECTION_TIMEOUT)) {
       var unused = disk.replaceTail(9);
-      TestCluster cluster = disk.cluster;
+      ToyCluster cluster = disk.cluster;
       // A member that is appending entries does not campaign until it sees a candidate with a newer
       // term.
       try (FakeRaftPeer candidate = new FakeRaftPeer(cluster, 2, 3, 0)) {
@@ -85,21 +80,21 @@ final class ConflictingEntriesTest {
       }
       cluster.start(1);
       assertEquals(0, cluster.awaitLeader(-1));
-      String follower = RatisNode.peerId(cluster.initialMembers().get(1).id());
+      String follower = cluster.peerId(1);
       String match = "ratis.log_appender.follower_" + follower + "_match_index";
       // The new leader's first entry is 5. The follower's acknowledgement has been processed once
       // the next heartbeat response arrives.
-      TestCluster.await(
+      ToyCluster.await(
           "the follower to acknowledge entry 5", () -> cluster.gaugeOr(0, match, -1) >= 5);
       String heartbeatTimer = "ratis.log_appender." + follower + "_latency_heartbeat";
       long before = cluster.timerCount(0, heartbeatTimer);
-      TestCluster.await(
+      ToyCluster.await(
           "the next heartbeat response", () -> cluster.timerCount(0, heartbeatTimer) > before);
 
-      assertEquals(FakeRaftPeer.NO_INDEX, cluster.member(0).status().commitIndex());
+      assertEquals(FakeRaftPeer.NO_INDEX, cluster.node(0).commitIndex());
 
       disk.resume();
-      assertEquals(2, cluster.putSync(0, "k", "v"));
+      assertEquals(1, cluster.append(0, "v"));
       assertEquals(List.of(), List.copyOf(cluster.fatalErrors));
     }
   }
@@ -107,14 +102,15 @@ final class ConflictingEntriesTest {
   /** Otherwise the member would replicate the conflicting entries after becoming the leader. */
   @Test
   void snapshotInstallDiscardsConflictingEntries() throws Exception {
-    try (TestCluster cluster =
-        new TestCluster(directory, 3, ClusterSnapshotTest.SMALL_LIMITS).startAll()) {
+    try (ToyCluster cluster =
+        new ToyCluster(directory, 3, ToyCluster.SMALL_LIMITS, ToyCluster.ELECTION_TIMEOUT)
+            .startAll()) {
       int old = cluster.awaitLeader(-1);
       int stale = (old + 1) % 3;
       int third = (old + 2) % 3;
-      cluster.putSync(stale, "early", "e");
+      cluster.append(stale, "early");
       long shared = cluster.committedIndex(stale);
-      long term = cluster.member(stale).status().term();
+      long term = cluster.node(stale).term();
       List.of(third, old).forEach(cluster::abort);
       try (FakeRaftPeer leader = new FakeRaftPeer(cluster, old, term, stale)) {
         assertEquals(
@@ -123,31 +119,28 @@ final class ConflictingEntriesTest {
       cluster.stop(stale);
       List.of(third, old).forEach(cluster::start);
       int next = cluster.awaitLeader(-1);
-      ByteString value = ByteString.copyFrom(new byte[4 << 10]);
-      while (cluster.gauge(next, "tidemark_raft_log_start_index") <= shared + 1) {
-        TestCluster.revision(cluster.put(next, "k", value).get(20, TimeUnit.SECONDS));
-      }
+      cluster.appendUntilPurged(next, shared + 1);
 
       cluster.start(stale);
-      cluster.awaitRevision(stale, cluster.member(next).store().revision());
-      cluster.awaitRevision(next, cluster.putSync(stale, "after", "a"));
+      cluster.awaitLines(stale, cluster.stateMachine(next).lines().size());
+      cluster.awaitLines(next, cluster.append(stale, "after"));
 
-      assertEquals(1, cluster.counter(stale, "tidemark_snapshot_installs_total"));
+      assertEquals(1, cluster.stateMachine(stale).restores());
       assertTrue(cluster.committedIndex(next) < shared + 500);
       assertTrue(cluster.gauge(stale, "tidemark_raft_log_start_index") > shared + 1);
-      assertEquals(cluster.kvHash(next), cluster.kvHash(stale));
+      assertEquals(cluster.stateMachine(next).lines(), cluster.stateMachine(stale).lines());
       assertEquals(List.of(), List.copyOf(cluster.fatalErrors));
     }
   }
 
   /** A new three-member cluster in which the log worker of member 0 can be blocked. */
   private final class StalledDisk implements AutoCloseable {
-    final TestCluster cluster;
+    final ToyCluster cluster;
     final FakeRaftPeer next;
     private final CompletableFuture<Boolean> resumed = new CompletableFuture<>();
 
     StalledDisk(Duration electionTimeout) {
-      cluster = new TestCluster(directory, 3, RaftLimits.defaults(1 << 20), electionTimeout);
+      cluster = new ToyCluster(directory, 3, electionTimeout);
       next = new FakeRaftPeer(cluster, 2, 2, 0);
     }
 
@@ -162,21 +155,18 @@ final class ConflictingEntriesTest {
         assertEquals(staleEnd, old.append(0, 0, staleEnd).get().getMatchIndex());
       }
       cluster.stop(0);
-      String id = RatisNode.peerId(cluster.initialMembers().get(0).id());
+      String id = cluster.peerId(0);
       CodeInjectionForTesting.put(
           LOG_WORKER, (local, remote, none) -> id.equals(String.valueOf(local)) && resumed.join());
       cluster.start(0);
       CompletableFuture<AppendEntriesReplyProto> first = next.append(1, 2, 4);
-      TestCluster.await("the new entries", () -> next.hasEntry(4));
+      ToyCluster.await("the new entries", () -> next.hasEntry(4));
       return first;
     }
 
     long durableIndex() throws IOException {
       Path file =
-          cluster
-              .directoryOf(0)
-              .resolve("member/raft")
-              .resolve(RatisNode.group(cluster.initialMemberConfig(0).clusterId()).toString())
+          RatisNode.groupDirectory(cluster.directoryOf(0), cluster.clusterId())
               .resolve("current/durable-index");
       return ByteBuffer.wrap(Files.readAllBytes(file)).getLong(1);
     }

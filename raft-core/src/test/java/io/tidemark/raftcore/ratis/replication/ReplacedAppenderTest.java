@@ -1,10 +1,10 @@
-package io.tidemark.member.replication;
+package io.tidemark.raftcore.ratis.replication;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.member.RaftMember;
-import io.tidemark.member.testing.TestCluster;
+import io.tidemark.raftcore.ratis.RatisNode;
+import io.tidemark.raftcore.testing.ToyCluster;
 import java.lang.reflect.Field;
 import java.nio.file.Path;
 import java.util.List;
@@ -44,10 +44,10 @@ final class ReplacedAppenderTest {
   @Test
   void leaderCommitsItsDemotionDespiteAppenderRestarts() throws Exception {
     CountDownLatch failures = new CountDownLatch(FAILURES);
-    try (TestCluster cluster = new TestCluster(directory, 2).startAll()) {
+    try (ToyCluster cluster = new ToyCluster(directory, 2).startAll()) {
       int leader = cluster.awaitLeader(-1);
-      cluster.putSync(leader, "k", "v");
-      RaftServer ratis = ratisOf(cluster.member(leader));
+      cluster.append(leader, "v");
+      RaftServer ratis = ratisOf(cluster.node(leader));
       CodeInjectionForTesting.put(
           GrpcServicesImpl.GRPC_SEND_SERVER_REQUEST,
           (local, remote, request) -> {
@@ -86,13 +86,9 @@ final class ReplacedAppenderTest {
         ClientId.randomId(), ratis.getId(), group.getGroupId(), 1, others, List.of(self));
   }
 
-  private static RaftServer ratisOf(RaftMember member) throws Exception {
-    Object owner = member;
-    for (String name : List.of("node", "server")) {
-      Field field = owner.getClass().getDeclaredField(name);
-      field.setAccessible(true);
-      owner = field.get(owner);
-    }
-    return (RaftServer) owner;
+  private static RaftServer ratisOf(RatisNode node) throws Exception {
+    Field field = RatisNode.class.getDeclaredField("server");
+    field.setAccessible(true);
+    return (RaftServer) field.get(node);
   }
 }

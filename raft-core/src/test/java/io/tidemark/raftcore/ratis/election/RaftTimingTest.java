@@ -1,14 +1,13 @@
-package io.tidemark.member.election;
+package io.tidemark.raftcore.ratis.election;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.member.testing.FakeRaftPeer;
-import io.tidemark.member.testing.TestCluster;
-import io.tidemark.raftcore.config.RaftLimits;
-import io.tidemark.raftcore.ratis.RatisNode;
+import io.tidemark.raftcore.fixtures.FakeRaftPeer;
+import io.tidemark.raftcore.testing.ToyCluster;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -21,15 +20,14 @@ import org.junit.jupiter.api.io.TempDir;
 final class RaftTimingTest {
   private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(2);
 
-  /** The interval that {@link TestCluster} derives from the election timeout. */
+  /** The interval that {@link ToyCluster} derives from the election timeout. */
   private static final Duration HEARTBEAT_INTERVAL = ELECTION_TIMEOUT.dividedBy(10);
 
-  private static TestCluster cluster;
+  private static ToyCluster cluster;
 
   @BeforeAll
   static void start(@TempDir Path directory) throws Exception {
-    cluster =
-        new TestCluster(directory, 3, RaftLimits.defaults(1 << 20), ELECTION_TIMEOUT).startAll();
+    cluster = new ToyCluster(directory, 3, ELECTION_TIMEOUT).startAll();
   }
 
   @AfterAll
@@ -40,11 +38,11 @@ final class RaftTimingTest {
   @Test
   void leaderSendsAHeartbeatEachInterval() {
     int leader = cluster.awaitLeader(-1);
-    String follower = RatisNode.peerId(cluster.initialMembers().get((leader + 1) % 3).id());
+    String follower = cluster.peerId((leader + 1) % 3);
     String timer = "ratis.log_appender." + follower + "_latency_heartbeat";
     long before = cluster.timerCount(leader, timer);
     long startNanos = System.nanoTime();
-    TestCluster.await("ten heartbeats", () -> cluster.timerCount(leader, timer) >= before + 10);
+    ToyCluster.await("ten heartbeats", () -> cluster.timerCount(leader, timer) >= before + 10);
     Duration took = Duration.ofNanos(System.nanoTime() - startNanos);
     assertTrue(took.compareTo(HEARTBEAT_INTERVAL.multipliedBy(20)) < 0, took::toString);
   }
@@ -53,20 +51,20 @@ final class RaftTimingTest {
   void followerDeniesPreVotesForOneElectionTimeout() throws Exception {
     int leader = cluster.awaitLeader(-1);
     int follower = (leader + 1) % 3;
-    long term = cluster.member(leader).status().term();
+    long term = cluster.node(leader).term();
     try (FakeRaftPeer candidate = new FakeRaftPeer(cluster, (leader + 2) % 3, term, follower)) {
       long beforeLastContact = System.nanoTime();
-      cluster.putSync(follower, "k", "v");
+      cluster.append(follower, "v");
       cluster.isolate(leader);
-      TestCluster.await(
+      ToyCluster.await(
           "a pre-vote or a new term",
-          () -> candidate.grantsPreVote() || cluster.member(follower).status().term() > term);
+          () -> candidate.grantsPreVote() || cluster.node(follower).term() > term);
       Duration waited = Duration.ofNanos(System.nanoTime() - beforeLastContact);
       assertTrue(waited.compareTo(ELECTION_TIMEOUT) >= 0, waited::toString);
       int next = cluster.awaitLeader(leader);
       cluster.heal();
-      assertEquals("v", cluster.read(next, "k"));
-      cluster.awaitRevision(leader, cluster.putSync(next, "k", "w"));
+      assertEquals(List.of("v"), cluster.read(next));
+      cluster.awaitLines(leader, cluster.append(next, "w"));
     } finally {
       cluster.heal();
     }

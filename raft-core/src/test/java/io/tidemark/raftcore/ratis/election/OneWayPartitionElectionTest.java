@@ -1,4 +1,4 @@
-package io.tidemark.member.election;
+package io.tidemark.raftcore.ratis.election;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -6,10 +6,9 @@ import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettyChannelBuilder;
-import io.tidemark.member.config.RaftMemberConfig;
-import io.tidemark.member.testing.TestCluster;
 import io.tidemark.raftcore.config.PeerInfo;
 import io.tidemark.raftcore.ratis.RatisNode;
+import io.tidemark.raftcore.testing.ToyCluster;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -48,27 +47,27 @@ class OneWayPartitionElectionTest {
 
   @Test
   void electsLeaderDespitePreVotesFromPartitionedMember() throws Exception {
-    try (TestCluster cluster = new TestCluster(directory, 3).startAll()) {
+    try (ToyCluster cluster = new ToyCluster(directory, 3).startAll()) {
       int oldLeader = cluster.awaitLeader(-1);
-      cluster.putSync(oldLeader, "k", "v");
-      long term = cluster.member(oldLeader).status().term();
-      RaftMemberConfig config = cluster.initialMemberConfig(oldLeader);
+      cluster.append(oldLeader, "v");
+      long term = cluster.node(oldLeader).term();
+      PeerInfo old = cluster.initialMembers().get(oldLeader);
       // Keep the others from electing a leader until the port no longer refuses connections.
       cluster.partition((oldLeader + 1) % 3, (oldLeader + 2) % 3);
       cluster.abort(oldLeader);
 
-      try (ServerSocket silent = listenAt(config.listenPeerUrls().get(0).getPort());
-          Candidate partitioned = new Candidate(config, term)) {
+      try (ServerSocket silent = listenAt(old.peerUrls().get(0).getPort());
+          Candidate partitioned = new Candidate(cluster.clusterId(), old.id(), term)) {
         for (PeerInfo other : cluster.initialMembers()) {
-          if (other.id() != config.memberId()) {
+          if (other.id() != old.id()) {
             partitioned.keepRequestingPreVotes(other);
           }
         }
-        TestCluster.await("granted pre-votes", () -> partitioned.granted.get() >= 2);
+        ToyCluster.await("granted pre-votes", () -> partitioned.granted.get() >= 2);
         cluster.heal();
 
         int newLeader = cluster.awaitLeader(oldLeader);
-        cluster.putSync(newLeader, "k", "w");
+        cluster.append(newLeader, "w");
         assertTrue(silent.isBound());
       }
     }
@@ -77,7 +76,7 @@ class OneWayPartitionElectionTest {
   /** Listens without responding, once the aborted member has released its port. */
   private static ServerSocket listenAt(int port) {
     AtomicReference<ServerSocket> socket = new AtomicReference<>();
-    TestCluster.await(
+    ToyCluster.await(
         "a free port",
         () -> {
           try {
@@ -92,14 +91,16 @@ class OneWayPartitionElectionTest {
 
   /** Sends PreVote requests on behalf of a member and never starts an election. */
   private static final class Candidate implements AutoCloseable {
-    private final RaftMemberConfig self;
+    private final long clusterId;
+    private final long memberId;
     private final long term;
     private final ScheduledExecutorService timer = Executors.newScheduledThreadPool(2);
     private final List<ManagedChannel> channels = new ArrayList<>();
     final AtomicInteger granted = new AtomicInteger();
 
-    Candidate(RaftMemberConfig self, long term) {
-      this.self = self;
+    Candidate(long clusterId, long memberId, long term) {
+      this.clusterId = clusterId;
+      this.memberId = memberId;
       this.term = term;
     }
 
@@ -128,11 +129,11 @@ class OneWayPartitionElectionTest {
     }
 
     private RequestVoteRequestProto request(PeerInfo voter) {
-      RaftGroupId group = RaftGroupId.valueOf(RatisNode.group(self.clusterId()));
+      RaftGroupId group = RaftGroupId.valueOf(RatisNode.group(clusterId));
       return RequestVoteRequestProto.newBuilder()
           .setServerRequest(
               RaftRpcRequestProto.newBuilder()
-                  .setRequestorId(ratisId(self.memberId()))
+                  .setRequestorId(ratisId(memberId))
                   .setReplyId(ratisId(voter.id()))
                   .setRaftGroupId(RaftGroupIdProto.newBuilder().setId(group.toByteString())))
           .setCandidateTerm(term)

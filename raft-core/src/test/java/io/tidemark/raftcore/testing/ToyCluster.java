@@ -1,0 +1,217 @@
+package io.tidemark.raftcore.testing;
+
+import com.google.protobuf.ByteString;
+import io.tidemark.raftcore.config.PeerInfo;
+import io.tidemark.raftcore.config.RaftLimits;
+import io.tidemark.raftcore.config.RaftNodeConfig;
+import io.tidemark.raftcore.fixtures.LocalCluster;
+import io.tidemark.raftcore.node.ReplicatedLog;
+import io.tidemark.raftcore.peer.SubmitResult;
+import io.tidemark.raftcore.ratis.RatisNode;
+import io.tidemark.raftcore.ratis.transport.PeerAddressBook;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+
+/** A cluster of replicated logs in this JVM, each with a {@link ToyStateMachine}. */
+public final class ToyCluster extends LocalCluster {
+  /** A snapshot after every 64 KiB of entries, in segments of 16 KiB. */
+  public static final RaftLimits SMALL_LIMITS =
+      new RaftLimits(16 << 10, 4 << 10, 1, 64 << 10, 0, 0, 1 << 20, 8, 8 << 20, 64 << 20);
+
+  public static final long REQUEST_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(20);
+  private static final String TIMELINE = "toy";
+
+  private final Path directory;
+  private final RaftLimits limits;
+  private final Duration electionTimeout;
+  private final List<PeerInfo> peers = new CopyOnWriteArrayList<>(initialMembers());
+  private final Map<Integer, ToyNode> running = new ConcurrentHashMap<>();
+
+  public ToyCluster(Path directory, int size) {
+    this(directory, size, ELECTION_TIMEOUT);
+  }
+
+  public ToyCluster(Path directory, int size, Duration electionTimeout) {
+    this(directory, size, RaftLimits.defaults(1 << 20), electionTimeout);
+  }
+
+  public ToyCluster(Path directory, int size, RaftLimits limits, Duration electionTimeout) {
+    super(size);
+    this.directory = directory;
+    this.limits = limits;
+    this.electionTimeout = electionTimeout;
+  }
+
+  /** Starts the initial members, and waits until each has applied the first leader's entry. */
+  public ToyCluster startAll() {
+    for (int i = 0; i < initialMembers().size(); i++) {
+      start(i);
+    }
+    running.keySet().forEach(this::committedIndex);
+    return this;
+  }
+
+  public void start(int i) {
+    RaftNodeConfig config =
+        new RaftNodeConfig(
+            clusterId(),
+            id(i),
+            initialMembers(),
+            peers.size() == 1,
+            directoryOf(i),
+            true,
+            peers.get(i).peerUrls(),
+            TIMELINE,
+            electionTimeout.dividedBy(10),
+            electionTimeout,
+            limits);
+    PeerAddressBook addressBook = new PeerAddressBook(() -> TIMELINE, address -> address);
+    peers.forEach(peer -> addressBook.put(RatisNode.peerId(peer.id()), peer.peerUrls()));
+    try {
+      ToyNode node = new ToyNode(config, addressBook, newMetrics(i), fatalErrors::add);
+      running.put(i, node);
+      node.start(() -> peers.stream().map(PeerInfo::id).filter(id -> id != id(i)).toList());
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /** Starts a node that is not in the configuration yet, and returns its index. */
+  public int startNewNode() {
+    int i = peers.size();
+    PeerInfo peer = newPeer(~id(0) + i, "new" + i);
+    peers.add(peer);
+    for (ToyNode node : running.values()) {
+      node.log.node().addressBook().put(RatisNode.peerId(peer.id()), peer.peerUrls());
+    }
+    start(i);
+    return i;
+  }
+
+  /** Stops a node and saves its state machine. Leadership is not transferred. */
+  public void stop(int i) {
+    ToyStateMachine stateMachine = stateMachine(i);
+    abort(i);
+    stateMachine.flush();
+  }
+
+  /** Stops a node as if it were killed: its state machine keeps only the last checkpoint. */
+  public void abort(int i) {
+    running(i).close();
+    running.remove(i);
+  }
+
+  public long id(int i) {
+    return peers.get(i).id();
+  }
+
+  public String peerId(int i) {
+    return RatisNode.peerId(id(i));
+  }
+
+  public Path directoryOf(int i) {
+    return directory.resolve(peers.get(i).name());
+  }
+
+  public List<Integer> runningNodes() {
+    return List.copyOf(running.keySet());
+  }
+
+  public ReplicatedLog log(int i) {
+    return running(i).log;
+  }
+
+  public RatisNode node(int i) {
+    return log(i).node();
+  }
+
+  public ToyStateMachine stateMachine(int i) {
+    return running(i).stateMachine;
+  }
+
+  private ToyNode running(int i) {
+    return Objects.requireNonNull(running.get(i), () -> "node " + i + " is stopped");
+  }
+
+  @Override
+  protected boolean isLeader(int i) {
+    return running.containsKey(i) && peerId(i).equals(node(i).leader());
+  }
+
+  /** Proposes a line once, through node {@code i} to node {@code leader}. */
+  public SubmitResult propose(int i, int leader, String line) {
+    return propose(i, peerId(leader), line);
+  }
+
+  private SubmitResult propose(int i, String leader, String line) {
+    return log(i)
+        .propose(leader, ByteString.copyFromUtf8(line), REQUEST_TIMEOUT_NANOS)
+        .orTimeout(REQUEST_TIMEOUT_NANOS, TimeUnit.NANOSECONDS)
+        .join();
+  }
+
+  /**
+   * Proposes a line through a node until a leader has applied it, and waits until that node has
+   * applied it too.
+   *
+   * @return the number of the line, from 1
+   */
+  public int append(int i, String line) {
+    await(
+        "a leader to apply the proposal",
+        () -> {
+          String leader = node(i).leader();
+          return leader != null && propose(i, leader, line) == SubmitResult.APPLIED;
+        });
+    await("the proposer to apply the line", () -> stateMachine(i).lines().contains(line));
+    return stateMachine(i).lines().indexOf(line) + 1;
+  }
+
+  /** Appends lines of 4 KiB until a node has purged its log beyond an index. */
+  public void appendUntilPurged(int i, long index) {
+    while (gauge(i, "tidemark_raft_log_start_index") <= index) {
+      append(i, stateMachine(i).lines().size() + "x".repeat(4 << 10));
+    }
+  }
+
+  /** Repeats ReadIndex until it succeeds, and returns the index once the node has applied it. */
+  public long committedIndex(int i) {
+    AtomicLong index = new AtomicLong();
+    await(
+        "a read index",
+        () ->
+            log(i)
+                .readIndex(REQUEST_TIMEOUT_NANOS)
+                .thenAccept(index::set)
+                .handle((done, failure) -> failure == null)
+                .orTimeout(REQUEST_TIMEOUT_NANOS, TimeUnit.NANOSECONDS)
+                .join());
+    await("entry " + index, () -> stateMachine(i).applied().index() >= index.get());
+    return index.get();
+  }
+
+  /** Performs a linearizable read of all lines. */
+  public List<String> read(int i) {
+    committedIndex(i);
+    return stateMachine(i).lines();
+  }
+
+  public void awaitLines(int i, int count) {
+    await(count + " lines", () -> stateMachine(i).lines().size() >= count);
+  }
+
+  @Override
+  public void close() {
+    runningNodes().forEach(this::abort);
+    super.close();
+  }
+}

@@ -1,0 +1,102 @@
+package io.tidemark.raftcore.testing;
+
+import com.codahale.metrics.MetricRegistry;
+import io.tidemark.raftcore.RaftEventListener;
+import io.tidemark.raftcore.config.RaftNodeConfig;
+import io.tidemark.raftcore.metrics.SnapshotMetrics;
+import io.tidemark.raftcore.node.ReplicatedLog;
+import io.tidemark.raftcore.peer.PeerServices;
+import io.tidemark.raftcore.ratis.RatisNode;
+import io.tidemark.raftcore.ratis.transport.PeerAddressBook;
+import io.tidemark.raftcore.ratis.transport.PeerTransport;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/** The smallest application of a {@link ReplicatedLog}: a {@link ToyStateMachine} and a clock. */
+final class ToyNode implements RaftEventListener {
+  final ToyStateMachine stateMachine;
+  final ReplicatedLog log;
+  private final RaftNodeConfig config;
+  private final PeerTransport transport;
+  private final Consumer<String> fatalErrors;
+  private final ExecutorService background = Executors.newSingleThreadExecutor();
+  private final ScheduledExecutorService timer =
+      new ScheduledThreadPoolExecutor(1, new ThreadPoolExecutor.DiscardPolicy());
+
+  ToyNode(
+      RaftNodeConfig config,
+      PeerAddressBook addressBook,
+      MetricRegistry metrics,
+      Consumer<String> fatalErrors)
+      throws IOException {
+    this.config = config;
+    this.fatalErrors = fatalErrors;
+    this.stateMachine = new ToyStateMachine(config.directory().resolve("toy"));
+    this.transport = new PeerTransport(RatisNode.peerId(config.memberId()), null);
+    this.log =
+        new ReplicatedLog(
+            config,
+            addressBook,
+            transport,
+            stateMachine,
+            timer,
+            background,
+            metrics,
+            new SnapshotMetrics(metrics));
+  }
+
+  void start(Supplier<Collection<Long>> otherMembers) throws IOException {
+    PeerServices none = new PeerServices(List.of(), List.of(), List.of(), id -> false);
+    log.start(stateMachine, stateMachine.appliedIndex(), this, none);
+    repeat(RaftNodeConfig.tickInterval(config.electionTimeout()), log::tick);
+    repeat(
+        config.electionTimeout().dividedBy(2), () -> log.maintainConnections(otherMembers.get()));
+  }
+
+  private void repeat(Duration interval, Runnable task) {
+    long nanos = interval.toNanos();
+    var unused = timer.scheduleWithFixedDelay(() -> run(task), nanos, nanos, TimeUnit.NANOSECONDS);
+  }
+
+  private void run(Runnable task) {
+    try {
+      task.run();
+    } catch (RuntimeException e) {
+      onFatalError("running a timer task", e);
+    }
+  }
+
+  /** Closes the log without saving the state machine. */
+  void close() {
+    log.close();
+    timer.shutdownNow();
+    background.shutdown();
+    ToyCluster.await("the last snapshot", background::isTerminated);
+    transport.close();
+  }
+
+  @Override
+  public void onLeadershipChanged() {
+    timer.execute(() -> run(log::onLeadershipChanged));
+  }
+
+  @Override
+  public void onGroupClosed() {
+    fatalErrors.accept(log.node().id() + ": Ratis closed the group");
+  }
+
+  @Override
+  public void onFatalError(String operation, Throwable cause) {
+    fatalErrors.accept(log.node().id() + " " + operation + ": " + cause);
+  }
+}
