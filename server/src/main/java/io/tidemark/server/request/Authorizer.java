@@ -157,12 +157,19 @@ public final class Authorizer {
    *     error if the barrier fails
    */
   public CompletableFuture<Optional<EtcdError>> readBarrier() {
-    return reads
-        .readBarrier()
-        .thenApply(
-            result ->
-                result instanceof ReadBarrierResult.Failed failed
-                    ? Optional.of(failed.error())
-                    : Optional.empty());
+    return reads.readBarrier().thenApply(result -> result.accept(TO_ERROR));
   }
+
+  private static final ReadBarrierResult.Visitor<Optional<EtcdError>> TO_ERROR =
+      new ReadBarrierResult.Visitor<>() {
+        @Override
+        public Optional<EtcdError> passed(ReadBarrierResult.Passed passed) {
+          return Optional.empty();
+        }
+
+        @Override
+        public Optional<EtcdError> failed(ReadBarrierResult.Failed failed) {
+          return Optional.of(failed.error());
+        }
+      };
 }

@@ -147,17 +147,43 @@ public record WriteHandler(
                 CallAttributes.eventLoop(responder.attributes()),
                 responder::isDone)
             .thenAccept(
-                result -> {
-                  if (!(result instanceof ProposalResult.Applied applied)) {
-                    responder.fail(result.failure().orElseThrow());
-                    return;
-                  }
-                  responder.recordWriteStages(applied.timestamps());
-                  if (applied.commandResult() instanceof CommandResult.Success success) {
-                    onSuccess.accept(success.response());
-                  } else {
-                    onRejected.accept(result.failure().orElseThrow());
-                  }
-                }));
+                result -> result.accept(new ResultHandler(responder, onSuccess, onRejected))));
+  }
+
+  private record ResultHandler(
+      Responder responder, Consumer<ByteString> onSuccess, Consumer<EtcdError> onRejected)
+      implements ProposalResult.Visitor<Void>, CommandResult.Visitor<Void> {
+    @Override
+    public Void applied(ProposalResult.Applied applied) {
+      responder.recordWriteStages(applied.timestamps());
+      return applied.commandResult().accept(this);
+    }
+
+    @Override
+    public Void notStarted(ProposalResult.NotStarted notStarted) {
+      return fail(notStarted.error());
+    }
+
+    @Override
+    public Void unknown(ProposalResult.Unknown unknown) {
+      return fail(unknown.error());
+    }
+
+    @Override
+    public Void success(CommandResult.Success success) {
+      onSuccess.accept(success.response());
+      return null;
+    }
+
+    @Override
+    public Void rejected(CommandResult.Rejected rejected) {
+      onRejected.accept(rejected.error());
+      return null;
+    }
+
+    private Void fail(EtcdError error) {
+      responder.fail(error);
+      return null;
+    }
   }
 }

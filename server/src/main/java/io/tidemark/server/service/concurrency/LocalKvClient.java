@@ -244,21 +244,51 @@ final class LocalKvClient {
             CallAttributes.eventLoop(call.attributes()),
             () -> false) // a cancelled call still has to delete its key
         .thenCompose(
-            result -> {
-              if (result instanceof ProposalResult.Applied applied
-                  && applied.commandResult() instanceof CommandResult.Success success) {
-                return CompletableFuture.completedFuture(success);
-              }
-              EtcdError error = result.failure().orElseThrow();
-              if (result instanceof ProposalResult.Applied
-                  && context.authorizer().usedStaleAuthState(authorization, error)) {
-                return authorizeAndPropose(command);
-              }
-              throw toException(error);
-            });
+            result ->
+                usedStaleAuthState(authorization, result)
+                    ? authorizeAndPropose(command)
+                    : CompletableFuture.completedFuture(result.accept(RESULT_EXTRACTOR)));
+  }
+
+  private boolean usedStaleAuthState(AuthorizationResult authorization, ProposalResult result) {
+    return result instanceof ProposalResult.Applied applied
+        && applied.commandResult() instanceof CommandResult.Rejected rejected
+        && context.authorizer().usedStaleAuthState(authorization, rejected.error());
   }
 
   static CallRejectedException toException(EtcdError error) {
     return new CallRejectedException(error.message());
+  }
+
+  private static final ResultExtractor RESULT_EXTRACTOR = new ResultExtractor();
+
+  /** Returns the result of a successful proposal, or throws {@link CallRejectedException}. */
+  private static final class ResultExtractor
+      implements ProposalResult.Visitor<CommandResult.Success>,
+          CommandResult.Visitor<CommandResult.Success> {
+    @Override
+    public CommandResult.Success applied(ProposalResult.Applied applied) {
+      return applied.commandResult().accept(this);
+    }
+
+    @Override
+    public CommandResult.Success notStarted(ProposalResult.NotStarted notStarted) {
+      throw toException(notStarted.error());
+    }
+
+    @Override
+    public CommandResult.Success unknown(ProposalResult.Unknown unknown) {
+      throw toException(unknown.error());
+    }
+
+    @Override
+    public CommandResult.Success success(CommandResult.Success success) {
+      return success;
+    }
+
+    @Override
+    public CommandResult.Success rejected(CommandResult.Rejected rejected) {
+      throw toException(rejected.error());
+    }
   }
 }

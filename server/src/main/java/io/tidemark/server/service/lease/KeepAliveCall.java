@@ -163,7 +163,7 @@ final class KeepAliveCall extends ServerCall.Listener<RawRequest>
         !closed && head != null && head.result.isDone() && call.isReady();
         head = pending.peek()) {
       pending.remove();
-      respond(head);
+      head.result.join().accept(new ResponseSender(head));
     }
     if (closed) {
       return;
@@ -202,9 +202,15 @@ final class KeepAliveCall extends ServerCall.Listener<RawRequest>
   private record PendingRenewal(
       long id, long revision, CompletableFuture<KeepAliveResult> result) {}
 
-  private void respond(PendingRenewal renewal) {
-    KeepAliveResult result = renewal.result.join();
-    if (result instanceof KeepAliveResult.Renewed renewed) {
+  private final class ResponseSender implements KeepAliveResult.Visitor<Boolean> {
+    private final PendingRenewal renewal;
+
+    ResponseSender(PendingRenewal renewal) {
+      this.renewal = renewal;
+    }
+
+    @Override
+    public Boolean renewed(KeepAliveResult.Renewed renewed) {
       CompositeMessage response =
           CompositeMessage.of(
               LeaseKeepAliveResponse.newBuilder()
@@ -214,17 +220,22 @@ final class KeepAliveCall extends ServerCall.Listener<RawRequest>
                   .build());
       call.sendMessage(response);
       client.add(Usage.SENT_BYTES, response.size());
-      return;
+      return true;
     }
-    EtcdError error = ((KeepAliveResult.Failed) result).error();
-    if (error == EtcdError.TOO_MANY_REQUESTS) {
-      client.add(Usage.REJECTIONS, 1);
+
+    @Override
+    public Boolean failed(KeepAliveResult.Failed failed) {
+      EtcdError error = failed.error();
+      if (error == EtcdError.TOO_MANY_REQUESTS) {
+        client.add(Usage.REJECTIONS, 1);
+      }
+      methodRegistry.audit(
+          call,
+          renewer.credentials(),
+          LeaseKeepAliveRequest.newBuilder().setID(renewal.id).build(),
+          error);
+      end(RpcStatus.of(error));
+      return false;
     }
-    methodRegistry.audit(
-        call,
-        renewer.credentials(),
-        LeaseKeepAliveRequest.newBuilder().setID(renewal.id).build(),
-        error);
-    end(RpcStatus.of(error));
   }
 }
