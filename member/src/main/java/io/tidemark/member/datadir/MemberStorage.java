@@ -7,14 +7,13 @@ import io.tidemark.member.store.LocalReplica;
 import io.tidemark.raftcore.metrics.SnapshotMetrics;
 import java.io.IOException;
 import java.nio.file.Path;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Owns the open files of a member's data directory: the store and the lock on {@code --wal-dir}.
  * The replicated log opens its own. Thread-safe; opening and closing block.
  */
 public final class MemberStorage implements AutoCloseable {
-  private final @Nullable WalDirectory wal;
+  private final ResourceCloser opened = new ResourceCloser();
   private final TimelineFile timelineFile;
   private final LocalReplica replica;
   private volatile boolean flushOnClose = true;
@@ -25,16 +24,16 @@ public final class MemberStorage implements AutoCloseable {
    */
   public MemberStorage(RaftMemberConfig config, SnapshotMetrics metrics) throws IOException {
     Path member = config.memberDirectory();
-    ResourceCloser opened = new ResourceCloser();
     try {
-      this.wal = WalDirectory.lock(config);
+      WalDirectory wal = WalDirectory.lock(config);
       if (wal != null) {
         opened.add("WAL directory", wal);
       }
       DurableFiles.createDirectories(member.resolve("raft"));
       MemberIdentityFile.verifyOrCreate(member, config);
       this.timelineFile = TimelineFile.open(member, config.clusterId());
-      this.replica = opened.add("store", openStore(member, config, metrics));
+      this.replica = openStore(member, config, metrics);
+      opened.add("store", this::closeStore);
       if (wal != null) {
         // Link only now: holding the store's lock proves that no other member runs in this
         // directory.
@@ -77,16 +76,16 @@ public final class MemberStorage implements AutoCloseable {
 
   @Override
   public void close() {
-    if (inUse) {
-      return;
+    if (!inUse) {
+      opened.closeAll();
     }
+  }
+
+  private void closeStore() {
     if (flushOnClose) {
       replica.close();
     } else {
       replica.store().closeWithoutFlush();
-    }
-    if (wal != null) {
-      wal.close();
     }
   }
 }
