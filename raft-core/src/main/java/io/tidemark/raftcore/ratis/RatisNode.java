@@ -590,6 +590,11 @@ public final class RatisNode {
     return logClosed;
   }
 
+  /** Lets tests send requests to Ratis itself. */
+  RaftServer server() {
+    return server;
+  }
+
   /** Changes the Raft configuration. The future may never complete if the quorum is lost. */
   CompletableFuture<RaftClientReply> setConfiguration(SetConfigurationRequest.Arguments arguments) {
     try {

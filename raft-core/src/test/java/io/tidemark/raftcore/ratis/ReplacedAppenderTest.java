@@ -1,11 +1,9 @@
-package io.tidemark.raftcore.ratis.replication;
+package io.tidemark.raftcore.ratis;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.raftcore.ratis.RatisNode;
 import io.tidemark.raftcore.testing.ToyCluster;
-import java.lang.reflect.Field;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
@@ -47,7 +45,7 @@ final class ReplacedAppenderTest {
     try (ToyCluster cluster = new ToyCluster(directory, 2).startAll()) {
       int leader = cluster.awaitLeader(-1);
       cluster.append(leader, "v");
-      RaftServer ratis = ratisOf(cluster.node(leader));
+      RaftServer ratis = cluster.node(leader).server();
       CodeInjectionForTesting.put(
           GrpcServicesImpl.GRPC_SEND_SERVER_REQUEST,
           (local, remote, request) -> {
@@ -84,11 +82,5 @@ final class ReplacedAppenderTest {
             .build();
     return new SetConfigurationRequest(
         ClientId.randomId(), ratis.getId(), group.getGroupId(), 1, others, List.of(self));
-  }
-
-  private static RaftServer ratisOf(RatisNode node) throws Exception {
-    Field field = RatisNode.class.getDeclaredField("server");
-    field.setAccessible(true);
-    return (RaftServer) field.get(node);
   }
 }
