@@ -71,13 +71,12 @@ public final class ForceNewCluster {
             .withDirectory(stored.directory().forked(DirectoryIdentity.newTimeline()));
     // The store may not have applied the first log entry yet, which needs the initial cluster.
     InitialCluster initialCluster = stored.initialCluster();
-    Path raft = directory.resolve("raft");
-    long cluster = config.clusterId();
+
     try (WalDirectory wal = WalDirectory.lock(config)) {
       if (wal != null) {
         wal.link();
       }
-      try (OfflineLog log = OfflineLog.open(raft, cluster)) {
+      try (OfflineLog log = OfflineLog.open(directory, config.clusterId())) {
         // The change is irreversible, so check first that the peer port and TLS flags allow a
         // start.
         StorageOpener.probePeerPort(config);

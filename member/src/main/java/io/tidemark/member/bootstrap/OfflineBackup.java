@@ -88,7 +88,7 @@ public final class OfflineBackup {
 
   private static Result replayAndWrite(
       Path member, InitialCluster initialCluster, ViewWriter writer) throws IOException {
-    try (OfflineLog log = OfflineLog.open(member.resolve("raft"), initialCluster.clusterId());
+    try (OfflineLog log = OfflineLog.open(member, initialCluster.clusterId());
         LocalReplica replica =
             LogReplayer.openStore(member, initialCluster, MvccLimits.offline(), "backup")) {
       LogReplayer.replay(log, replica);

@@ -24,7 +24,7 @@ public record DiskUsage(long storeBytes, long logBytes, long snapshotBytes) {
   /** Lists the member's files. Blocks on disk I/O. */
   public static DiskUsage of(RaftMemberConfig config) {
     Path member = config.memberDirectory();
-    Path raft = member.resolve("raft");
+    Path raft = RatisNode.storageDirectory(member);
     // The final "." follows the symbolic link of --wal-dir.
     Path log = RatisNode.groupDirectory(member, config.clusterId()).resolve("current/.");
     Set<Object> counted = new HashSet<>();

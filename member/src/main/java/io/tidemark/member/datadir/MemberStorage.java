@@ -5,6 +5,7 @@ import io.tidemark.common.io.ResourceCloser;
 import io.tidemark.member.config.RaftMemberConfig;
 import io.tidemark.member.store.LocalReplica;
 import io.tidemark.raftcore.metrics.SnapshotMetrics;
+import io.tidemark.raftcore.ratis.RatisNode;
 import java.io.IOException;
 import java.nio.file.Path;
 
@@ -29,7 +30,7 @@ public final class MemberStorage implements AutoCloseable {
       if (wal != null) {
         opened.add("WAL directory", wal);
       }
-      DurableFiles.createDirectories(member.resolve("raft"));
+      DurableFiles.createDirectories(RatisNode.storageDirectory(member));
       MemberIdentityFile.verifyOrCreate(member, config);
       this.timelineFile = TimelineFile.open(member, config.clusterId());
       this.replica = openStore(member, config, metrics);

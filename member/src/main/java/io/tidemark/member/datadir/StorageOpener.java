@@ -41,7 +41,7 @@ public final class StorageOpener {
    */
   public static void openLog(RaftMemberConfig config, LogStarter log) throws IOException {
     Path member = config.memberDirectory();
-    Path raft = member.resolve("raft");
+    Path raft = RatisNode.storageDirectory(member);
     Path marker = member.resolve(LOG_CREATED_MARKER);
     boolean logCreated = Files.exists(marker);
     try {

@@ -47,11 +47,11 @@ public final class OfflineLog implements AutoCloseable {
   /**
    * Opens and locks the log, creating an empty one if the directory is new.
    *
-   * @param raftDir Ratis's storage directory
+   * @param directory the member directory
    * @throws IOException if the member is running or the directory is unusable
    */
-  public static OfflineLog open(Path raftDir, long clusterId) throws IOException {
-    Path groupDir = raftDir.resolve(RatisNode.group(clusterId).toString());
+  public static OfflineLog open(Path directory, long clusterId) throws IOException {
+    Path groupDir = RatisNode.groupDirectory(directory, clusterId);
     Path current = groupDir.resolve(RaftStorageDirectory.CURRENT_DIR_NAME);
     if (Files.isSymbolicLink(current) && !Files.exists(current.resolve("raft-meta"))) {
       // Fail here, because Ratis would take the missing log for a new one and initialize empty

@@ -98,7 +98,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class RatisNode {
   private static final Logger LOG = LoggerFactory.getLogger(RatisNode.class);
-  private static final String STORAGE_DIRECTORY = "raft";
 
   private final RaftNodeConfig config;
   private final String id;
@@ -323,7 +322,7 @@ public final class RatisNode {
           .setServerId(RaftPeerId.valueOf(id))
           .setGroup(RaftGroup.valueOf(RaftGroupId.valueOf(group), InitialRaftGroup.peers(config)))
           .setStateMachine(stateMachine)
-          .setProperties(RatisProperties.of(config, config.directory().resolve(STORAGE_DIRECTORY)))
+          .setProperties(RatisProperties.of(config, storageDirectory(config.directory())))
           .setParameters(parameters)
           .setOption(RaftStorage.StartupOption.RECOVER)
           .build();
@@ -362,7 +361,12 @@ public final class RatisNode {
    * Returns the directory of the log and the snapshots within a {@link RaftNodeConfig#directory}.
    */
   public static Path groupDirectory(Path directory, long clusterId) {
-    return directory.resolve(STORAGE_DIRECTORY).resolve(group(clusterId).toString());
+    return storageDirectory(directory).resolve(group(clusterId).toString());
+  }
+
+  /** Returns the parent of the {@link #groupDirectory}. */
+  public static Path storageDirectory(Path directory) {
+    return directory.resolve("raft");
   }
 
   /** Opens a channel to a member's peer port. */
