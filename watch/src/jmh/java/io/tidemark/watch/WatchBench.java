@@ -8,6 +8,7 @@ import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.watch.history.HistorySource;
 import io.tidemark.watch.history.MvccWatchHistory;
+import io.tidemark.watch.model.WatchAuthorizer;
 import io.tidemark.watch.model.WatchLimits;
 import io.tidemark.watch.model.WatchMessage;
 import io.tidemark.watch.model.WatchSpec;
@@ -74,7 +75,10 @@ public class WatchBench {
       write(REPLAYED_KEY, 1);
     }
     store.flush();
-    streams = IntStream.range(0, STREAMS).mapToObj(i -> watch.newWatchStream(() -> {})).toList();
+    streams =
+        IntStream.range(0, STREAMS)
+            .mapToObj(i -> watch.newWatchStream("", WatchAuthorizer.ALLOW_ALL, () -> {}))
+            .toList();
     streams.forEach(stream -> stream.create(WatchSpec.of(KeyRange.prefix(bytes("/live/")), 0)));
     for (int i = 0; i < IDLE_WATCHERS; i++) {
       streams.get(i % STREAMS).create(WatchSpec.of(KeyRange.single(bytes("/idle/" + i)), 0));
@@ -108,7 +112,7 @@ public class WatchBench {
   @Benchmark
   @OperationsPerInvocation(HISTORY_REVISIONS)
   public void replay() {
-    try (WatchStream stream = watch.newWatchStream(() -> {})) {
+    try (WatchStream stream = watch.newWatchStream("", WatchAuthorizer.ALLOW_ALL, () -> {})) {
       stream.create(WatchSpec.of(KeyRange.prefix(bytes("/past/wanted/")), 1));
       expect(HISTORY_REVISIONS / MATCH_INTERVAL, deliver(List.of(stream)));
     }

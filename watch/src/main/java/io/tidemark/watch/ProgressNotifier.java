@@ -35,17 +35,7 @@ final class ProgressNotifier {
   }
 
   /** The next progress notification deadline of one stream. */
-  static final class Tick {
-    private final WatchStream stream;
-    private final long sequence;
-    private final long deadlineNanos;
-
-    private Tick(WatchStream stream, long sequence, long deadlineNanos) {
-      this.stream = stream;
-      this.sequence = sequence;
-      this.deadlineNanos = deadlineNanos;
-    }
-  }
+  record Tick(WatchStream stream, long sequence, long deadlineNanos) {}
 
   void add(WatchStream stream, long nowNanos) {
     if (stream.progressTick == null) {

@@ -61,8 +61,7 @@ final class UnsyncedWatcherSyncer {
   private final EventSender sender;
   private final WatchPermissionChecker permissionChecker;
   private final Dependencies dependencies;
-  private final CatchUpQueue catchUpQueue;
-  private final Runnable onTaskSubmitted;
+  private final CatchUpWorker catchUpWorker;
 
   /** The completed tasks with undelivered results. They still count as in flight. */
   private final List<CatchUpTask> delivering = new ArrayList<>();
@@ -80,14 +79,12 @@ final class UnsyncedWatcherSyncer {
       EventSender sender,
       WatchPermissionChecker permissionChecker,
       Dependencies dependencies,
-      CatchUpQueue catchUpQueue,
-      Runnable onTaskSubmitted) {
+      CatchUpWorker catchUpWorker) {
     this.registry = registry;
     this.sender = sender;
     this.permissionChecker = permissionChecker;
     this.dependencies = dependencies;
-    this.catchUpQueue = catchUpQueue;
-    this.onTaskSubmitted = onTaskSubmitted;
+    this.catchUpWorker = catchUpWorker;
   }
 
   /**
@@ -130,7 +127,7 @@ final class UnsyncedWatcherSyncer {
 
   private int submitBackgroundTasks(UnsyncedWatcherGroup unsynced) {
     int started = 0;
-    while (tasksInFlight < catchUpQueue.maxTasks()) {
+    while (tasksInFlight < CatchUpWorker.THREADS) {
       Watcher next = unsynced.peekReady();
       // Wait for the other watchers of a partly delivered task, which can share the next scan too.
       if (next == null
@@ -163,8 +160,7 @@ final class UnsyncedWatcherSyncer {
 
   private void submit(CatchUpTask task) {
     tasksInFlight++;
-    catchUpQueue.submit(task);
-    onTaskSubmitted.run();
+    catchUpWorker.submit(task);
   }
 
   /**
@@ -172,9 +168,9 @@ final class UnsyncedWatcherSyncer {
    * number of those tasks.
    */
   int processCompletedTasks() {
-    for (CatchUpTask task = catchUpQueue.pollCompleted();
+    for (CatchUpTask task = catchUpWorker.pollCompleted();
         task != null;
-        task = catchUpQueue.pollCompleted()) {
+        task = catchUpWorker.pollCompleted()) {
       delivering.add(task);
     }
     int tasks = delivering.size();
@@ -212,7 +208,7 @@ final class UnsyncedWatcherSyncer {
     oversizedRevision = Math.max(oversizedRevision, task.oversizedRevision());
     List<Watcher> half =
         task.watchersToSplitOff().stream().filter(watcher -> watcher.catchUpTask == task).toList();
-    if (!half.isEmpty() && tasksInFlight < catchUpQueue.maxTasks()) {
+    if (!half.isEmpty() && tasksInFlight < CatchUpWorker.THREADS) {
       // Retry half of the watchers in their own task now. If they were requeued, they would be
       // grouped with the other half and exceed the limits again.
       submit(newTask(half));

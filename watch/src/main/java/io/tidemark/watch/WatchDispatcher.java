@@ -56,8 +56,7 @@ final class WatchDispatcher implements WorkerLoop.Worker {
   WatchDispatcher(
       UnsyncedWatcherSyncer.Dependencies dependencies,
       LongSupplier nanoClock,
-      CatchUpQueue catchUpQueue,
-      Runnable onTaskSubmitted) {
+      CatchUpWorker catchUpWorker) {
     this.ring = dependencies.ring();
     this.watchHistory = dependencies.watchHistory();
     this.nanoClock = nanoClock;
@@ -66,8 +65,7 @@ final class WatchDispatcher implements WorkerLoop.Worker {
     this.permissionChecker = new WatchPermissionChecker(registry);
     this.notifier = new SyncedWatcherNotifier(registry, sender, permissionChecker, dependencies);
     this.syncer =
-        new UnsyncedWatcherSyncer(
-            registry, sender, permissionChecker, dependencies, catchUpQueue, onTaskSubmitted);
+        new UnsyncedWatcherSyncer(registry, sender, permissionChecker, dependencies, catchUpWorker);
     long seed = nanoClock.getAsLong();
     this.progressNotifier =
         new ProgressNotifier(registry, dependencies.limits().progressInterval().toNanos(), seed);

@@ -13,8 +13,6 @@ import java.util.function.LongSupplier;
  * <p>Thread-safe, except for the methods that run an iteration in place of a thread.
  */
 final class WatchShard implements AutoCloseable {
-  static final int CATCH_UP_THREADS = 2;
-
   private final WatchDispatcher dispatcher;
   private final WorkerLoop dispatcherLoop;
   private final CatchUpWorker catchUpWorker;
@@ -33,12 +31,10 @@ final class WatchShard implements AutoCloseable {
       UnsyncedWatcherSyncer.Dependencies dependencies,
       LongSupplier nanoClock,
       Consumer<Throwable> onFatalError) {
-    CatchUpQueue catchUpQueue = new CatchUpQueue(CATCH_UP_THREADS);
-    this.dispatcher =
-        new WatchDispatcher(dependencies, nanoClock, catchUpQueue, this::signalCatchUpThreads);
+    this.catchUpWorker = new CatchUpWorker(this::signalCatchUpThreads, this::signal);
+    this.dispatcher = new WatchDispatcher(dependencies, nanoClock, catchUpWorker);
     this.dispatcherLoop = new WorkerLoop(name + "-dispatch", dispatcher, onFatalError);
-    this.catchUpWorker = new CatchUpWorker(catchUpQueue, dispatcherLoop::signal);
-    for (int i = 0; i < CATCH_UP_THREADS; i++) {
+    for (int i = 0; i < CatchUpWorker.THREADS; i++) {
       catchUpLoops.add(new WorkerLoop(name + "-catch-up-" + i, catchUpWorker, onFatalError));
     }
   }

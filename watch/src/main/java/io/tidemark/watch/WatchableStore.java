@@ -77,18 +77,9 @@ public final class WatchableStore implements AutoCloseable {
 
   /**
    * Creates an instance at the source's current revision; the first call of {@link #notify} must
-   * start with the revision after it. A fatal error is logged and rethrown to the thread's uncaught
-   * exception handler.
+   * start with the revision after it.
    *
    * @param memberName used in thread names
-   */
-  public WatchableStore(String memberName, HistorySource source, WatchLimits limits) {
-    this(memberName, source, limits, WatchableStore::rethrow);
-  }
-
-  /**
-   * Creates an instance with a handler for fatal errors.
-   *
    * @param onFatalError called if a watch thread fails; watchers no longer receive events then, so
    *     the member must stop
    */
@@ -108,7 +99,7 @@ public final class WatchableStore implements AutoCloseable {
       Consumer<Throwable> onFatalError) {
     this(
         memberName,
-        MvccWatchHistory.forReaders(source, maxShards * WatchShard.CATCH_UP_THREADS),
+        MvccWatchHistory.forReaders(source, maxShards * CatchUpWorker.THREADS),
         limits,
         maxShards,
         System::nanoTime,
@@ -203,21 +194,12 @@ public final class WatchableStore implements AutoCloseable {
   }
 
   /**
-   * Opens a stream without permission checks.
-   *
-   * @param onOutbound called on any thread when {@link WatchStream#poll} may have a message, after
-   *     it returned null or before its first call; must not block or throw
-   */
-  public WatchStream newWatchStream(Runnable onOutbound) {
-    return newWatchStream("", WatchAuthorizer.ALLOW_ALL, onOutbound);
-  }
-
-  /**
    * Opens a stream for a client.
    *
    * @param owner identifies the client in {@link #slowestWatchers}
    * @param authorizer decides which ranges the client may watch
-   * @param onOutbound see {@link #newWatchStream(Runnable)}
+   * @param onOutbound called on any thread when {@link WatchStream#poll} may have a message, after
+   *     it returned null or before its first call; must not block or throw
    */
   public WatchStream newWatchStream(String owner, WatchAuthorizer authorizer, Runnable onOutbound) {
     return new WatchStream(
@@ -340,12 +322,5 @@ public final class WatchableStore implements AutoCloseable {
         .sorted(Comparator.comparingLong(SlowWatcherInfo::minRev))
         .limit(WatchDispatcher.MAX_SLOW_WATCHERS_REPORTED)
         .toList();
-  }
-
-  private static void rethrow(Throwable cause) {
-    if (cause instanceof Error error) {
-      throw error;
-    }
-    throw new IllegalStateException("watch thread stopped after a fatal error", cause);
   }
 }

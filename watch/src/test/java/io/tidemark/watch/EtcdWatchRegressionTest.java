@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.api.mvccpb.Event;
 import io.tidemark.mvcc.model.KeyRange;
+import io.tidemark.watch.model.WatchOptions;
 import io.tidemark.watch.model.WatchSpec;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -153,7 +154,7 @@ final class EtcdWatchRegressionTest {
     harness.putRepeatedly("b", 40);
     harness.runUntilIdle();
     harness.compact(3);
-    stream.create(new WatchSpec(A, 3, 0, false, false, false, false, false));
+    stream.create(new WatchSpec(A, 3, 0, false, false, false, false, false, WatchOptions.DEFAULT));
     harness.runAndRead();
     Event only = stream.watcher(0).events.get(0);
     assertEquals(1, stream.watcher(0).events.size());
@@ -165,7 +166,7 @@ final class EtcdWatchRegressionTest {
   /** A watcher on a future revision received a progress notification below its start revision. */
   @Test
   void bug20221a() {
-    stream.create(new WatchSpec(A, 50, 0, true, false, false, false, false));
+    stream.create(new WatchSpec(A, 50, 0, true, false, false, false, false, WatchOptions.DEFAULT));
     for (int i = 0; i < 60; i++) {
       harness.put("b", "1");
       stream.progress();

@@ -10,7 +10,9 @@ import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.mvcc.model.Change;
 import io.tidemark.watch.index.EventBatch;
 import io.tidemark.watch.model.EncodedEvent;
+import io.tidemark.watch.model.WatchAuthorizer;
 import io.tidemark.watch.model.WatchMessage;
+import io.tidemark.watch.model.WatchOptions;
 import io.tidemark.watch.model.WatchSpec;
 import java.lang.ref.WeakReference;
 import java.util.ArrayList;
@@ -53,9 +55,18 @@ final class EventBatchTest {
   @Test
   void fragmentDoesNotRetainEarlierFragments() {
     WatchTestHarness harness = new WatchTestHarness(WatchTestHarness.SMALL_LIMITS);
-    WatchStream stream = harness.store.newWatchStream(() -> {});
+    WatchStream stream = harness.store.newWatchStream("", WatchAuthorizer.ALLOW_ALL, () -> {});
     stream.create(
-        new WatchSpec(WatchTestHarness.range("a", "c"), 0, 1, false, false, false, false, true));
+        new WatchSpec(
+            WatchTestHarness.range("a", "c"),
+            0,
+            1,
+            false,
+            false,
+            false,
+            false,
+            true,
+            WatchOptions.DEFAULT));
     harness.runUntilIdle();
     assertNotNull(stream.poll());
     harness.write(

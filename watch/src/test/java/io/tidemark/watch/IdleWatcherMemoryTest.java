@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.mvcc.model.KeyRange;
+import io.tidemark.watch.model.WatchAuthorizer;
 import io.tidemark.watch.model.WatchLimits;
 import io.tidemark.watch.model.WatchMessage;
 import java.lang.management.ManagementFactory;
@@ -36,7 +37,7 @@ final class IdleWatcherMemoryTest {
     WatchTestHarness harness = new WatchTestHarness(WatchLimits.defaults());
     List<WatchStream> streams = new ArrayList<>();
     for (int i = 0; i < STREAMS; i++) {
-      streams.add(harness.store.newWatchStream(() -> {}));
+      streams.add(harness.store.newWatchStream("", WatchAuthorizer.ALLOW_ALL, () -> {}));
     }
     long before = usedHeapBytes();
     for (int i = 0; i < WATCHERS; i++) {

@@ -11,6 +11,7 @@ import io.tidemark.mvcc.model.KeyComparator;
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.mvcc.model.RevisionBatch;
 import io.tidemark.watch.history.WatchHistory;
+import io.tidemark.watch.model.WatchOptions;
 import io.tidemark.watch.model.WatchSpec;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -30,7 +31,15 @@ final class InMemoryWatchHistory implements WatchHistory {
 
   private static final WatchSpec EVERYTHING =
       new WatchSpec(
-          KeyRange.from(ByteString.copyFromUtf8("\0")), 1, 0, false, false, false, true, false);
+          KeyRange.from(ByteString.copyFromUtf8("\0")),
+          1,
+          0,
+          false,
+          false,
+          false,
+          true,
+          false,
+          WatchOptions.DEFAULT);
 
   /** Every n-th revision is returned even if it changed nothing in the filter's span. */
   private static final int EMPTY_BATCH_INTERVAL = 5;

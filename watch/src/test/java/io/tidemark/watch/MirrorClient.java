@@ -11,6 +11,7 @@ import io.tidemark.common.flow.ClientOptions;
 import io.tidemark.common.flow.Flow;
 import io.tidemark.common.flow.Priority;
 import io.tidemark.watch.model.EncodedEvent;
+import io.tidemark.watch.model.WatchAuthorizer;
 import io.tidemark.watch.model.WatchMessage;
 import io.tidemark.watch.model.WatchOptions;
 import io.tidemark.watch.model.WatchSpec;
@@ -58,7 +59,7 @@ final class MirrorClient {
   }
 
   private WatchStream connect() {
-    WatchStream opened = harness.store.newWatchStream(() -> {});
+    WatchStream opened = harness.store.newWatchStream("", WatchAuthorizer.ALLOW_ALL, () -> {});
     opened.setFlow(flow);
     opened.allowUnrequestedFragments();
     opened.create(

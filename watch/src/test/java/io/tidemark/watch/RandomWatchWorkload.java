@@ -3,6 +3,7 @@ package io.tidemark.watch;
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.watch.history.WatchHistory;
 import io.tidemark.watch.model.WatchLimits;
+import io.tidemark.watch.model.WatchOptions;
 import io.tidemark.watch.model.WatchSpec;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -89,7 +90,8 @@ final class RandomWatchWorkload {
         random.nextInt(6) == 0,
         random.nextInt(6) == 0,
         random.nextBoolean(),
-        fragment);
+        fragment,
+        WatchOptions.DEFAULT);
   }
 
   private KeyRange range() {

@@ -3,6 +3,7 @@ package io.tidemark.watch;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.api.mvccpb.Event;
+import io.tidemark.watch.model.WatchOptions;
 import io.tidemark.watch.model.WatchSpec;
 import java.util.ArrayList;
 import java.util.List;
@@ -71,7 +72,8 @@ final class ResumingWatch {
             spec.noPut(),
             spec.noDelete(),
             spec.prevKv(),
-            spec.fragment()));
+            spec.fragment(),
+            WatchOptions.DEFAULT));
   }
 
   /** Asserts that no event was lost or duplicated across all streams. */

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.watch.model.WatchLimits;
+import io.tidemark.watch.model.WatchOptions;
 import io.tidemark.watch.model.WatchSpec;
 import io.tidemark.watch.model.WatchStats;
 import io.tidemark.watch.queue.SendQueueBudget;
@@ -440,7 +441,8 @@ final class SlowWatcherTest {
       stream.stream().allowUnrequestedFragments();
     }
     KeyRange all = WatchTestHarness.range("a", "y");
-    stream.create(new WatchSpec(all, 0, 0, false, false, false, false, requested));
+    stream.create(
+        new WatchSpec(all, 0, 0, false, false, false, false, requested, WatchOptions.DEFAULT));
     stream.create(WatchTestHarness.watch(WatchTestHarness.key("z"), 0));
     harness.runAndRead();
     harness.model.maxValueBytes = 150;
@@ -519,7 +521,7 @@ final class SlowWatcherTest {
   }
 
   private static WatchSpec withPrevKv(KeyRange range, boolean noDelete) {
-    return new WatchSpec(range, 0, 0, false, false, noDelete, true, false);
+    return new WatchSpec(range, 0, 0, false, false, noDelete, true, false, WatchOptions.DEFAULT);
   }
 
   @Test

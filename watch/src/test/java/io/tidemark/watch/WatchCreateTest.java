@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.watch.model.WatchLimits;
 import io.tidemark.watch.model.WatchMessage;
+import io.tidemark.watch.model.WatchOptions;
 import io.tidemark.watch.model.WatchSpec;
 import io.tidemark.watch.model.WatchStats;
 import java.util.List;
@@ -264,9 +265,9 @@ final class WatchCreateTest {
 
   @Test
   void filtersDropEventsAndEmptyBatchesAreNotSent() {
-    stream.create(new WatchSpec(A, 0, 1, false, true, false, false, false));
-    stream.create(new WatchSpec(A, 0, 2, false, false, true, false, false));
-    stream.create(new WatchSpec(A, 0, 3, false, true, true, false, false));
+    stream.create(new WatchSpec(A, 0, 1, false, true, false, false, false, WatchOptions.DEFAULT));
+    stream.create(new WatchSpec(A, 0, 2, false, false, true, false, false, WatchOptions.DEFAULT));
+    stream.create(new WatchSpec(A, 0, 3, false, true, true, false, false, WatchOptions.DEFAULT));
     responses();
     harness.put("a", "1");
     assertEquals(List.of("events 2 @2 x1"), responses());
@@ -276,8 +277,8 @@ final class WatchCreateTest {
 
   @Test
   void twoWatchersOnOneKeyDifferInPreviousValuesOnly() {
-    stream.create(new WatchSpec(A, 0, 1, false, false, false, true, false));
-    stream.create(new WatchSpec(A, 0, 2, false, false, false, false, false));
+    stream.create(new WatchSpec(A, 0, 1, false, false, false, true, false, WatchOptions.DEFAULT));
+    stream.create(new WatchSpec(A, 0, 2, false, false, false, false, false, WatchOptions.DEFAULT));
     responses();
     harness.put("a", "1");
     harness.put("a", "2");
@@ -296,7 +297,7 @@ final class WatchCreateTest {
     harness.put("a", "3");
     harness.runUntilIdle();
     harness.compact(3);
-    stream.create(new WatchSpec(A, 3, 1, false, false, false, true, false));
+    stream.create(new WatchSpec(A, 3, 1, false, false, false, true, false, WatchOptions.DEFAULT));
     harness.runAndRead();
     assertEquals(List.of(false, true), hasPrevKv(stream.watcher(1)));
   }
@@ -307,8 +308,9 @@ final class WatchCreateTest {
 
   @Test
   void revisionIsOneResponseUnlessFragmentationIsEnabled() {
-    stream.create(new WatchSpec(ALL, 0, 1, false, false, false, false, true));
-    stream.create(new WatchSpec(ALL, 0, 2, false, false, false, false, false));
+    stream.create(new WatchSpec(ALL, 0, 1, false, false, false, false, true, WatchOptions.DEFAULT));
+    stream.create(
+        new WatchSpec(ALL, 0, 2, false, false, false, false, false, WatchOptions.DEFAULT));
     responses();
     String big = "x".repeat(180);
     harness.write(

@@ -8,6 +8,7 @@ import io.tidemark.common.flow.ClientAccount.Usage;
 import io.tidemark.common.flow.Flow;
 import io.tidemark.common.flow.Priority;
 import io.tidemark.mvcc.model.KeyRange;
+import io.tidemark.watch.model.WatchAuthorizer;
 import io.tidemark.watch.model.WatchLimits;
 import io.tidemark.watch.model.WatchSpec;
 import java.time.Duration;
@@ -37,9 +38,10 @@ final class WatchFairnessTest {
       WatchTestHarness harness, Priority priority, int streams, int watchersPerStream, long start) {
     ClientAccount account = new ClientAccount("client");
     WatchSpec spec =
-        WatchSpec.of(A, start).withOptions(MirrorClient.options(priority, false, false));
+        WatchTestHarness.withOptions(
+            WatchSpec.of(A, start), MirrorClient.options(priority, false, false));
     for (int i = 0; i < streams; i++) {
-      WatchStream stream = harness.store.newWatchStream(() -> {});
+      WatchStream stream = harness.store.newWatchStream("", WatchAuthorizer.ALLOW_ALL, () -> {});
       stream.setFlow(new Flow(account, Priority.LOW)); // Its watchers raise the priority.
       for (int j = 0; j < watchersPerStream; j++) {
         stream.create(spec);

@@ -104,7 +104,8 @@ final class WatchOptionsSimulationTest {
         WatchSpec spec = workload.spec(2, 0, random.nextInt(3) == 0);
         WatchOptions options = MirrorClient.options(Priority.NORMAL, coalesce, false);
         if (!spec.range().isEmpty()) {
-          clients.add(new MirrorClient(harness, account, spec.withOptions(options)));
+          clients.add(
+              new MirrorClient(harness, account, WatchTestHarness.withOptions(spec, options)));
         }
       }
       harness.runUntilIdle();
@@ -262,7 +263,10 @@ final class WatchOptionsSimulationTest {
           MirrorClient.options(
               Priority.values()[random.nextInt(3)], random.nextInt(4) > 0, random.nextInt(3) == 0);
       clients.add(
-          new MirrorClient(harness, accounts.get(random.nextInt(2)), spec.withOptions(options)));
+          new MirrorClient(
+              harness,
+              accounts.get(random.nextInt(2)),
+              WatchTestHarness.withOptions(spec, options)));
     }
   }
 }

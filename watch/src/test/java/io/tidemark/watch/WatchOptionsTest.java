@@ -10,6 +10,7 @@ import io.tidemark.common.flow.ClientAccount.Usage;
 import io.tidemark.common.flow.Priority;
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.watch.model.EncodedEvent;
+import io.tidemark.watch.model.WatchAuthorizer;
 import io.tidemark.watch.model.WatchMessage;
 import io.tidemark.watch.model.WatchOptions;
 import io.tidemark.watch.model.WatchSpec;
@@ -28,7 +29,8 @@ final class WatchOptionsTest {
   private final ClientAccount account = new ClientAccount("client");
 
   private MirrorClient coalescingClient() {
-    return new MirrorClient(harness, account, WatchSpec.of(ALL, 2).withOptions(COALESCE));
+    return new MirrorClient(
+        harness, account, WatchTestHarness.withOptions(WatchSpec.of(ALL, 2), COALESCE));
   }
 
   @Test
@@ -144,9 +146,10 @@ final class WatchOptionsTest {
   @Test
   void keysOnlyWatchersShareTheirEvents() {
     WatchOptions keysOnly = MirrorClient.options(Priority.NORMAL, false, true);
-    WatchStream stream = harness.store.newWatchStream(() -> {});
-    stream.create(WatchSpec.of(ALL, 0).withOptions(keysOnly));
-    stream.create(WatchSpec.of(WatchTestHarness.key("a"), 0).withOptions(keysOnly));
+    WatchStream stream = harness.store.newWatchStream("", WatchAuthorizer.ALLOW_ALL, () -> {});
+    stream.create(WatchTestHarness.withOptions(WatchSpec.of(ALL, 0), keysOnly));
+    stream.create(
+        WatchTestHarness.withOptions(WatchSpec.of(WatchTestHarness.key("a"), 0), keysOnly));
     stream.create(WatchSpec.of(ALL, 0));
     harness.runUntilIdle();
     harness.put("a", "value");

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.mvcc.model.KeyRange;
+import io.tidemark.watch.model.WatchOptions;
 import io.tidemark.watch.model.WatchSpec;
 import java.time.Duration;
 import java.util.List;
@@ -23,7 +24,7 @@ final class WatchProgressTest {
   }
 
   private static WatchSpec withProgressNotify(KeyRange range, long start, long id) {
-    return new WatchSpec(range, start, id, true, false, false, false, false);
+    return new WatchSpec(range, start, id, true, false, false, false, false, WatchOptions.DEFAULT);
   }
 
   @Test
@@ -240,7 +241,7 @@ final class WatchProgressTest {
 
   @Test
   void periodicProgressIgnoresFiltersAndWaitsForStartRevision() {
-    stream.create(new WatchSpec(A, 0, 1, true, true, true, false, false));
+    stream.create(new WatchSpec(A, 0, 1, true, true, true, false, false, WatchOptions.DEFAULT));
     stream.create(withProgressNotify(A, 3, 2));
     responses();
     harness.put("a", "1");

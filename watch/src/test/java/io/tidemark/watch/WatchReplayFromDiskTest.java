@@ -15,7 +15,9 @@ import io.tidemark.mvcc.model.RevisionBatch;
 import io.tidemark.watch.history.HistorySource;
 import io.tidemark.watch.history.MvccWatchHistory;
 import io.tidemark.watch.model.EncodedEvent;
+import io.tidemark.watch.model.WatchAuthorizer;
 import io.tidemark.watch.model.WatchMessage;
+import io.tidemark.watch.model.WatchOptions;
 import io.tidemark.watch.model.WatchSpec;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -143,14 +145,14 @@ final class WatchReplayFromDiskTest {
   }
 
   private List<Event> replay(WatchSpec spec) throws InvalidProtocolBufferException {
-    try (WatchStream stream = watch.newWatchStream(() -> {})) {
+    try (WatchStream stream = watch.newWatchStream("", WatchAuthorizer.ALLOW_ALL, () -> {})) {
       stream.create(spec);
       return readAll(stream);
     }
   }
 
   private static WatchSpec spec(KeyRange range, long start, boolean prevKv) {
-    return new WatchSpec(range, start, 0, false, false, false, prevKv, false);
+    return new WatchSpec(range, start, 0, false, false, false, prevKv, false, WatchOptions.DEFAULT);
   }
 
   @Test
@@ -159,7 +161,7 @@ final class WatchReplayFromDiskTest {
         List.of(ALL, WatchTestHarness.key("key3"), WatchTestHarness.range("key2", "key5"))) {
       for (boolean prevKv : List.of(false, true)) {
         long start = store.revision() + 1;
-        WatchStream live = watch.newWatchStream(() -> {});
+        WatchStream live = watch.newWatchStream("", WatchAuthorizer.ALLOW_ALL, () -> {});
         live.create(spec(range, 0, prevKv));
         readAll(live);
         write(new Random(7), 40);
@@ -209,7 +211,7 @@ final class WatchReplayFromDiskTest {
   void cancelsCompactedWatcherBeforeCompactionIsSignaled() {
     write(new Random(5), 60);
     while (shard.stepDispatcher() > 0) {}
-    WatchStream stream = watch.newWatchStream(() -> {});
+    WatchStream stream = watch.newWatchStream("", WatchAuthorizer.ALLOW_ALL, () -> {});
     stream.create(spec(ALL, 5, false));
     shard.stepDispatcher(); // This submits a catch-up task.
     apply(entry -> entry.compact(10));

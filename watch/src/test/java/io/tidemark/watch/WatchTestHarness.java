@@ -5,6 +5,7 @@ import io.tidemark.checker.EventLog;
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.mvcc.model.RevisionBatch;
 import io.tidemark.watch.model.WatchLimits;
+import io.tidemark.watch.model.WatchOptions;
 import io.tidemark.watch.model.WatchSpec;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -157,11 +158,24 @@ final class WatchTestHarness {
     return new KeyRange(bytes(from), bytes(to));
   }
 
+  static WatchSpec withOptions(WatchSpec spec, WatchOptions options) {
+    return new WatchSpec(
+        spec.range(),
+        spec.startRevision(),
+        spec.watchId(),
+        spec.progressNotify(),
+        spec.noPut(),
+        spec.noDelete(),
+        spec.prevKv(),
+        spec.fragment(),
+        options);
+  }
+
   static WatchSpec watch(KeyRange range, long start) {
     return WatchSpec.of(range, start);
   }
 
   static WatchSpec watch(KeyRange range, long start, long id) {
-    return new WatchSpec(range, start, id, false, false, false, false, false);
+    return new WatchSpec(range, start, id, false, false, false, false, false, WatchOptions.DEFAULT);
   }
 }

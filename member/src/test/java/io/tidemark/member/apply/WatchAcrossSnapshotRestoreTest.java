@@ -21,6 +21,7 @@ import io.tidemark.statemachine.member.InitialCluster;
 import io.tidemark.watch.WatchStream;
 import io.tidemark.watch.WatchableStore;
 import io.tidemark.watch.model.EncodedEvent;
+import io.tidemark.watch.model.WatchAuthorizer;
 import io.tidemark.watch.model.WatchLimits;
 import io.tidemark.watch.model.WatchMessage;
 import io.tidemark.watch.model.WatchSpec;
@@ -62,7 +63,14 @@ class WatchAcrossSnapshotRestoreTest {
   void startThreeSyncedWatchers() {
     ahead = new TestReplica(directory.resolve("ahead"), new MetricRegistry());
     behind = new TestReplica(directory.resolve("behind"), metrics);
-    watch = new WatchableStore("restore", behind.replica, WatchLimits.defaults());
+    watch =
+        new WatchableStore(
+            "restore",
+            behind.replica,
+            WatchLimits.defaults(),
+            error -> {
+              throw new AssertionError(error);
+            });
     watch.start();
     live = new WatchReader(WatchSpec.of(KeyRange.single(WATCHED), 0));
     future = new WatchReader(WatchSpec.of(KeyRange.single(WATCHED), FUTURE_REVISION));
@@ -225,7 +233,7 @@ class WatchAcrossSnapshotRestoreTest {
     private boolean created;
 
     WatchReader(WatchSpec spec) {
-      stream = watch.newWatchStream(() -> {});
+      stream = watch.newWatchStream("", WatchAuthorizer.ALLOW_ALL, () -> {});
       stream.create(spec);
       WatchAcrossSnapshotRestoreTest.await(
           "created",
@@ -274,7 +282,7 @@ class WatchAcrossSnapshotRestoreTest {
     private volatile boolean blocking;
 
     DispatcherBlocker() {
-      stream = watch.newWatchStream(this::onReady);
+      stream = watch.newWatchStream("", WatchAuthorizer.ALLOW_ALL, this::onReady);
       stream.create(WatchSpec.of(KeyRange.single(BLOCKER_KEY), 0));
     }
 

@@ -8,14 +8,7 @@ import java.util.List;
  * One response on a watch stream: a {@code WatchResponse} without the cluster and member IDs.
  * Immutable.
  */
-public sealed interface WatchMessage
-    permits WatchMessage.Created,
-        WatchMessage.Rejected,
-        WatchMessage.Canceled,
-        WatchMessage.Compacted,
-        WatchMessage.Failed,
-        WatchMessage.Events,
-        WatchMessage.Progress {
+public sealed interface WatchMessage {
 
   /** The watch ID of a progress notification that applies to every watcher of its stream. */
   long ALL_WATCHERS_ID = -1;

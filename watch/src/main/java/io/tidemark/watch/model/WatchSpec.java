@@ -27,44 +27,9 @@ public record WatchSpec(
     boolean fragment,
     WatchOptions options) {
 
-  /** Creates a spec with the fields of etcd's request only. */
-  public WatchSpec(
-      KeyRange range,
-      long startRevision,
-      long watchId,
-      boolean progressNotify,
-      boolean noPut,
-      boolean noDelete,
-      boolean prevKv,
-      boolean fragment) {
-    this(
-        range,
-        startRevision,
-        watchId,
-        progressNotify,
-        noPut,
-        noDelete,
-        prevKv,
-        fragment,
-        WatchOptions.DEFAULT);
-  }
-
-  /** Returns a copy with the given options. */
-  public WatchSpec withOptions(WatchOptions replacement) {
-    return new WatchSpec(
-        range,
-        startRevision,
-        watchId,
-        progressNotify,
-        noPut,
-        noDelete,
-        prevKv,
-        fragment,
-        replacement);
-  }
-
   /** Returns a spec with the given range and start revision and default options. */
   public static WatchSpec of(KeyRange range, long startRevision) {
-    return new WatchSpec(range, startRevision, 0, false, false, false, false, false);
+    return new WatchSpec(
+        range, startRevision, 0, false, false, false, false, false, WatchOptions.DEFAULT);
   }
 }

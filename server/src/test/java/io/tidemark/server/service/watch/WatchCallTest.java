@@ -104,7 +104,14 @@ final class WatchCallTest {
   }
 
   private final StubHistorySource history = new StubHistorySource();
-  private final WatchableStore store = new WatchableStore("calls", history, WatchLimits.defaults());
+  private final WatchableStore store =
+      new WatchableStore(
+          "calls",
+          history,
+          WatchLimits.defaults(),
+          error -> {
+            throw new AssertionError(error);
+          });
   private final LeaderLossMonitor leaderLossMonitor =
       new LeaderLossMonitor("calls", () -> true, Duration.ofHours(1));
   private final SteppedEventLoop loop = new SteppedEventLoop();
