@@ -2,7 +2,6 @@ package io.tidemark.backup;
 
 import com.google.protobuf.ByteString;
 import io.tidemark.api.etcdserverpb.AlarmMember;
-import io.tidemark.mvcc.BulkLoader;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.statemachine.alarm.ActiveAlarms;
 import java.io.IOException;
@@ -10,7 +9,7 @@ import java.util.List;
 
 /**
  * Codec for etcd's {@code alarm} bucket. Keys are serialized {@link AlarmMember} messages and
- * values are empty.
+ * values are empty. Alarms refer to members of the old cluster and are not restored.
  */
 final class AlarmBucket implements BucketCodec {
   @Override
@@ -28,10 +27,5 @@ final class AlarmBucket implements BucketCodec {
     for (ByteString alarm : raised) {
       entrySink.put(alarm, ByteString.EMPTY);
     }
-  }
-
-  @Override
-  public void restore(ByteString key, ByteString value, BulkLoader loader) {
-    // Alarms refer to members of the old cluster and are not restored.
   }
 }

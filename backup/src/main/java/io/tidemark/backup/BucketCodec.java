@@ -7,6 +7,7 @@ import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.model.SystemTable;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.List;
 
 /** Converts between a bbolt bucket and the corresponding data in a Tidemark store. */
 interface BucketCodec {
@@ -14,6 +15,26 @@ interface BucketCodec {
   @FunctionalInterface
   interface EntrySink {
     void put(ByteString key, ByteString value) throws IOException;
+  }
+
+  /**
+   * Returns new codecs for a single file, sorted by name. Some codecs are stateful and cannot be
+   * reused.
+   */
+  static List<BucketCodec> all(Runnable throttle) {
+    return List.of(
+        new AlarmBucket(),
+        new AuthBuckets.Status(),
+        new AuthBuckets.Roles(),
+        new AuthBuckets.Users(),
+        new EmptyBucket("cluster"),
+        new KeyBucket(throttle),
+        new LeaseBucket(),
+        new MembersBucket(),
+        new EmptyBucket("members_removed"),
+        new MetaBucket(),
+        new PolicyBucket(),
+        new RevisionBucket());
   }
 
   /** Passes the rows of a table to a sink in ascending order, one at a time. */
@@ -46,6 +67,10 @@ interface BucketCodec {
    */
   void export(ReadView view, EntrySink entrySink) throws IOException;
 
-  /** Restores one entry of a snapshot file. Entries specific to the old cluster are skipped. */
-  void restore(ByteString key, ByteString value, BulkLoader loader) throws CorruptFileException;
+  /**
+   * Restores one entry of a snapshot file. By default it is skipped, as specific to the old
+   * cluster.
+   */
+  default void restore(ByteString key, ByteString value, BulkLoader loader)
+      throws CorruptFileException {}
 }

@@ -1,7 +1,5 @@
 package io.tidemark.backup;
 
-import com.google.protobuf.ByteString;
-import io.tidemark.mvcc.BulkLoader;
 import io.tidemark.mvcc.ReadView;
 
 /**
@@ -12,10 +10,5 @@ record EmptyBucket(String name) implements BucketCodec {
   @Override
   public void export(ReadView view, EntrySink entrySink) {
     // Nothing to export.
-  }
-
-  @Override
-  public void restore(ByteString key, ByteString value, BulkLoader loader) {
-    // The entry is discarded, because it describes the source cluster.
   }
 }

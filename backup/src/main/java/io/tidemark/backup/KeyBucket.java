@@ -66,17 +66,20 @@ record KeyBucket(Runnable throttle) implements BucketCodec {
     if (value.isEmpty() && !tombstone) {
       return;
     }
-    KeyValue kv;
-    try {
-      kv = KeyValue.parseFrom(value);
-    } catch (InvalidProtocolBufferException e) {
-      throw new CorruptFileException("revision " + main + " has a malformed value");
-    }
+    KeyValue kv = parseValue(main, value);
     if (!tombstone && kv.getModRevision() != main) {
       throw new CorruptFileException(
           "revision " + main + " contains a key with mod revision " + kv.getModRevision());
     }
     loader.add(new StoredRecord(main, (int) sub, tombstone, kv));
+  }
+
+  static KeyValue parseValue(long main, ByteString value) throws CorruptFileException {
+    try {
+      return KeyValue.parseFrom(value);
+    } catch (InvalidProtocolBufferException e) {
+      throw new CorruptFileException("revision " + main + " has a malformed value");
+    }
   }
 
   static boolean isTombstone(ByteString key) {

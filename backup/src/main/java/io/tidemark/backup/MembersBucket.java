@@ -4,7 +4,6 @@ import com.google.gson.stream.JsonWriter;
 import com.google.protobuf.ByteString;
 import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.common.json.JsonText;
-import io.tidemark.mvcc.BulkLoader;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.statemachine.member.MemberTable;
 import java.io.IOException;
@@ -13,7 +12,8 @@ import java.util.TreeMap;
 
 /**
  * Codec for etcd's {@code members} bucket, which maps hexadecimal member IDs to JSON. The bucket
- * only documents which cluster a backup came from.
+ * only documents which cluster a backup came from; the members of a restored cluster come from
+ * {@code --initial-cluster}.
  */
 final class MembersBucket implements BucketCodec {
   @Override
@@ -31,11 +31,6 @@ final class MembersBucket implements BucketCodec {
     for (Map.Entry<String, String> row : rows.entrySet()) {
       entrySink.put(ByteString.copyFromUtf8(row.getKey()), ByteString.copyFromUtf8(row.getValue()));
     }
-  }
-
-  @Override
-  public void restore(ByteString key, ByteString value, BulkLoader loader) {
-    // Not restored: the new cluster's members come from the --initial-cluster flag.
   }
 
   private static void writeFields(JsonWriter json, Member member) throws IOException {

@@ -5,7 +5,6 @@ import com.google.protobuf.UnsafeByteOperations;
 import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.backup.bbolt.BboltReader;
 import io.tidemark.backup.bbolt.CorruptFileException;
-import io.tidemark.mvcc.BulkLoader;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.statemachine.member.MemberTable;
 import java.io.IOException;
@@ -17,7 +16,8 @@ import java.util.stream.Collectors;
 
 /**
  * Codec for etcd's {@code meta} bucket: the consistent index and term, the voters, and the compact
- * revision.
+ * revision. Only the last is restored, by {@link SnapshotRestorer}; the others belong to the old
+ * cluster.
  */
 final class MetaBucket implements BucketCodec {
   static final String NAME = "meta";
@@ -40,12 +40,6 @@ final class MetaBucket implements BucketCodec {
       put(entrySink, SCHEDULED_COMPACTION, revision);
     }
     put(entrySink, "term", encodeLong(view.applied().term()));
-  }
-
-  @Override
-  public void restore(ByteString key, ByteString value, BulkLoader loader) {
-    // Nothing to restore: the consistent index, term and voters belong to the old cluster, and
-    // SnapshotRestorer has already read the compact revision.
   }
 
   /**

@@ -1,6 +1,5 @@
 package io.tidemark.backup;
 
-import com.google.protobuf.ByteString;
 import io.tidemark.backup.bbolt.BboltReader;
 import io.tidemark.backup.bbolt.CorruptFileException;
 import java.io.IOException;
@@ -20,6 +19,7 @@ public final class SnapshotFileReader implements AutoCloseable {
   // Page sizes are multiples of this, so the file size modulo 512 shows whether a checksum is
   // appended.
   private static final int SECTOR_BYTES = 512;
+  private static final int CHECKSUM_BYTES = 32;
   private static final int READ_BUFFER_BYTES = 256 * 1024;
 
   private final BboltReader file;
@@ -58,11 +58,11 @@ public final class SnapshotFileReader implements AutoCloseable {
    */
   public static SnapshotFileReader open(Path path, HashCheck hashCheck) throws IOException {
     long size = Files.size(path);
-    boolean hasChecksum = size % SECTOR_BYTES == SnapshotChecksum.BYTES;
+    boolean hasChecksum = size % SECTOR_BYTES == CHECKSUM_BYTES;
     if (!hasChecksum && hashCheck == HashCheck.REQUIRED) {
       throw new CorruptFileException("snapshot missing hash but --skip-hash-check=false");
     }
-    long bodyBytes = hasChecksum ? size - SnapshotChecksum.BYTES : size;
+    long bodyBytes = hasChecksum ? size - CHECKSUM_BYTES : size;
     if (hasChecksum && hashCheck != HashCheck.IGNORED) {
       verifyChecksum(path, bodyBytes);
     }
@@ -70,7 +70,7 @@ public final class SnapshotFileReader implements AutoCloseable {
   }
 
   private static void verifyChecksum(Path path, long bodyBytes) throws IOException {
-    MessageDigest digest = SnapshotChecksum.sha256();
+    MessageDigest digest = SnapshotFileWriter.sha256();
     byte[] buffer = new byte[READ_BUFFER_BYTES];
     try (InputStream in = Files.newInputStream(path)) {
       long remaining = bodyBytes;
@@ -82,7 +82,7 @@ public final class SnapshotFileReader implements AutoCloseable {
         digest.update(buffer, 0, read);
         remaining -= read;
       }
-      byte[] expected = in.readNBytes(SnapshotChecksum.BYTES);
+      byte[] expected = in.readNBytes(CHECKSUM_BYTES);
       byte[] actual = digest.digest();
       if (!Arrays.equals(expected, actual)) {
         HexFormat hex = HexFormat.of();
@@ -94,28 +94,27 @@ public final class SnapshotFileReader implements AutoCloseable {
 
   /** Scans the whole file and returns its summary. */
   public FileStatus status() throws IOException {
-    StatusAccumulator accumulator = new StatusAccumulator();
+    CRC32C crc = new CRC32C();
     SnapshotKeyCounter liveKeys =
         new SnapshotKeyCounter(
             MetaBucket.compactRevision(file), MetaBucket.isCompactionFinished(file));
     file.forEachBucket(
         (name, bucket) -> {
-          accumulator.add(name);
+          crc.update(name.asReadOnlyByteBuffer());
           boolean isKeyBucket = name.toStringUtf8().equals(KeyBucket.NAME);
           file.forEachEntryOf(
               bucket,
               (key, value) -> {
-                accumulator.add(key);
-                accumulator.add(value);
+                crc.update(key.asReadOnlyByteBuffer());
+                crc.update(value.asReadOnlyByteBuffer());
                 if (isKeyBucket) {
-                  accumulator.revision = KeyBucket.mainRevision(key);
                   liveKeys.add(key, value);
                 }
               });
         });
     return new FileStatus(
-        accumulator.crc.getValue(),
-        accumulator.revision,
+        crc.getValue(),
+        liveKeys.revision(),
         liveKeys.count(),
         file.contentBytes(),
         MetaBucket.storageVersion(file));
@@ -128,14 +127,5 @@ public final class SnapshotFileReader implements AutoCloseable {
   @Override
   public void close() throws IOException {
     file.close();
-  }
-
-  private static final class StatusAccumulator {
-    final CRC32C crc = new CRC32C();
-    long revision;
-
-    void add(ByteString bytes) {
-      crc.update(bytes.asReadOnlyByteBuffer());
-    }
   }
 }

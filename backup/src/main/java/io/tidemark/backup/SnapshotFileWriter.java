@@ -6,6 +6,7 @@ import io.tidemark.mvcc.ReadView;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
 import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
@@ -51,7 +52,7 @@ public final class SnapshotFileWriter {
   private static SnapshotFileWriter measure(
       ReadView view, Runnable throttle, List<BucketCodec> extra) throws IOException {
     List<BucketCodec> buckets =
-        Stream.concat(BucketCodecs.all(throttle).stream(), extra.stream())
+        Stream.concat(BucketCodec.all(throttle).stream(), extra.stream())
             .filter(bucket -> bucket.isWritten(view))
             .sorted(Comparator.comparing(BucketCodec::name))
             .toList();
@@ -79,7 +80,7 @@ public final class SnapshotFileWriter {
    * @return the SHA-256 checksum, which the caller appends to the file
    */
   public byte[] writeTo(PageSink sink) throws IOException {
-    MessageDigest digest = SnapshotChecksum.sha256();
+    MessageDigest digest = sha256();
     BboltWriter.write(
         source,
         layout,
@@ -93,5 +94,14 @@ public final class SnapshotFileWriter {
   /** Runs the second pass, and writes the file with its checksum. */
   public void writeWithChecksum(OutputStream out) throws IOException {
     out.write(writeTo((bytes, length) -> out.write(bytes, 0, length)));
+  }
+
+  /** Returns a new digest for the checksum at the end of a file. */
+  public static MessageDigest sha256() {
+    try {
+      return MessageDigest.getInstance("SHA-256");
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException("SHA-256 is not available in this JVM", e);
+    }
   }
 }

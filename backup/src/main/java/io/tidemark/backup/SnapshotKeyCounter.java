@@ -1,7 +1,6 @@
 package io.tidemark.backup;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.backup.bbolt.CorruptFileException;
 import java.util.SortedSet;
@@ -22,6 +21,7 @@ final class SnapshotKeyCounter {
   private final SortedSet<ByteString> partlyCompacted =
       new TreeSet<>(ByteString.unsignedLexicographicalComparator());
   private long count;
+  private long revision;
 
   SnapshotKeyCounter(long compactRevision, boolean compactionFinished) {
     this.compactRevision = compactRevision;
@@ -29,14 +29,9 @@ final class SnapshotKeyCounter {
   }
 
   void add(ByteString revisionKey, ByteString value) throws CorruptFileException {
-    long revision = KeyBucket.mainRevision(revisionKey);
+    revision = KeyBucket.mainRevision(revisionKey);
     boolean tombstone = KeyBucket.isTombstone(revisionKey);
-    KeyValue kv;
-    try {
-      kv = KeyValue.parseFrom(value);
-    } catch (InvalidProtocolBufferException e) {
-      throw new CorruptFileException("revision " + revision + " has a malformed value");
-    }
+    KeyValue kv = KeyBucket.parseValue(revision, value);
     if (revision > compactRevision) {
       count += tombstone ? -1 : kv.getVersion() <= 1 ? 1 : 0;
     } else if (compactionFinished) {
@@ -46,6 +41,11 @@ final class SnapshotKeyCounter {
     } else {
       partlyCompacted.add(kv.getKey());
     }
+  }
+
+  /** Returns the revision of the last entry, or 0 if there is none. */
+  long revision() {
+    return revision;
   }
 
   long count() {

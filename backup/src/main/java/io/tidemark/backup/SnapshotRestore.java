@@ -169,23 +169,19 @@ public final class SnapshotRestore {
   public static void loadForReplay(Path file, Path store, MvccLimits limits) throws IOException {
     try (SnapshotFileReader snapshot =
         SnapshotFileReader.open(file, SnapshotFileReader.HashCheck.REQUIRED)) {
-      SnapshotRestorer.restoreForReplay(snapshot, store, limits, new StateBucket());
+      SnapshotRestorer.restoreForReplay(snapshot, store, limits);
     }
   }
 
   private static RaftMemberConfig newMemberConfig(List<String> flags) throws IOException {
-    RaftMemberConfig raftConfig = RaftConfigMapper.map(parseConfig(flags), null);
+    ConfigResult parsed = MemberConfigReader.read(flags.toArray(String[]::new), Map.of());
+    RaftMemberConfig raftConfig = RaftConfigMapper.map(parsed.accept(new ConfigExtractor()), null);
     requireEmpty("data-dir", raftConfig.dataDirectory());
     Path walDir = raftConfig.wal().directory();
     if (walDir != null) {
       requireEmpty("wal-dir", walDir);
     }
     return raftConfig;
-  }
-
-  private static MemberConfig parseConfig(List<String> flags) {
-    return MemberConfigReader.read(flags.toArray(String[]::new), Map.of())
-        .accept(new ConfigExtractor());
   }
 
   private static void requireEmpty(String flag, Path directory) throws IOException {

@@ -35,9 +35,6 @@ final class SnapshotRestorer {
    *     the old cluster to resynchronize
    */
   record Options(long bumpRevision, boolean markCompacted) {
-    /** Restores the revisions unchanged. */
-    static final Options NONE = new Options(0, false);
-
     Options {
       if (bumpRevision < 0) {
         throw new IllegalArgumentException("the revision bump must not be negative");
@@ -86,15 +83,14 @@ final class SnapshotRestorer {
   }
 
   /** Recreates the store from which a file with a {@link StateBucket} was written. */
-  static void restoreForReplay(
-      SnapshotFileReader file, Path store, MvccLimits limits, StateBucket state)
+  static void restoreForReplay(SnapshotFileReader file, Path store, MvccLimits limits)
       throws IOException {
     BboltReader bbolt = file.bbolt();
-    AppliedPosition position = state.position(bbolt);
+    AppliedPosition position = StateBucket.position(bbolt);
     long compacted = MetaBucket.compactRevision(bbolt);
     try (BulkLoader loader = BulkLoader.create(store, limits, compacted)) {
       // The state follows the lease bucket in the file, so its rows replace those of that bucket.
-      load(bbolt, loader, List.of(state), (codec, key, value) -> {});
+      load(bbolt, loader, List.of(new StateBucket()), (codec, key, value) -> {});
       loader.finish(lastRevision(bbolt, compacted), position);
     }
   }
@@ -118,7 +114,7 @@ final class SnapshotRestorer {
       BboltReader bbolt, BulkLoader loader, List<BucketCodec> extra, EntryListener listener)
       throws IOException {
     Map<ByteString, BucketCodec> codecs = new TreeMap<>(KeyComparator::compare);
-    Stream.concat(BucketCodecs.all(() -> {}).stream(), extra.stream())
+    Stream.concat(BucketCodec.all(() -> {}).stream(), extra.stream())
         .forEach(codec -> codecs.put(ByteString.copyFromUtf8(codec.name()), codec));
     bbolt.forEachBucket(
         (name, bucket) -> {

@@ -74,7 +74,7 @@ final class StateBucket implements BucketCodec {
    *
    * @throws CorruptFileException if the file does not have this bucket
    */
-  AppliedPosition position(BboltReader file) throws IOException {
+  static AppliedPosition position(BboltReader file) throws IOException {
     List<ByteString> found = new ArrayList<>();
     file.forEachEntry(
         NAME,

@@ -5,6 +5,7 @@ import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.mvcc.MvccStore;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.WriteTxn;
+import io.tidemark.mvcc.history.EventFilter;
 import io.tidemark.mvcc.history.HistoryCursor;
 import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.mvcc.model.RevisionBatch;
@@ -28,6 +29,23 @@ final class BackupFixtures {
               Member.newBuilder().setID(-8).addPeerURLs("http://10.0.0.2:2380").build()));
 
   private BackupFixtures() {}
+
+  /** Opens a cursor over all changes from a revision on. */
+  static HistoryCursor history(ReadView view, long from, boolean withPrevKv) {
+    EventFilter all =
+        new EventFilter() {
+          @Override
+          public boolean matches(ByteString key, boolean deletion) {
+            return true;
+          }
+
+          @Override
+          public boolean needsPrevKv(ByteString key, boolean deletion) {
+            return withPrevKv;
+          }
+        };
+    return view.history(from, all, Long.MAX_VALUE);
+  }
 
   static MvccStore open(Path directory) {
     return MvccStore.open(directory, MvccLimits.defaults());
@@ -74,7 +92,7 @@ final class BackupFixtures {
   static List<RevisionBatch> history(MvccStore store, long from) {
     List<RevisionBatch> found = new ArrayList<>();
     try (ReadView view = store.view();
-        HistoryCursor cursor = view.history(from, true)) {
+        HistoryCursor cursor = history(view, from, true)) {
       while (cursor.next()) {
         found.add(cursor.batch());
       }

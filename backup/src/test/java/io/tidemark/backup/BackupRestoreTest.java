@@ -45,6 +45,9 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Checks that restoring a backup reproduces the store. */
 class BackupRestoreTest {
+  private static final SnapshotRestorer.Options SAME_REVISIONS =
+      new SnapshotRestorer.Options(0, false);
+
   @TempDir Path directory;
 
   @Test
@@ -54,7 +57,7 @@ class BackupRestoreTest {
       assertEquals(written.sizeBytes() + 32, Files.size(directory.resolve("f")));
       assertEquals(
           new SnapshotRestorer.Result(1, -1),
-          restore(directory.resolve("f"), directory.resolve("b"), SnapshotRestorer.Options.NONE));
+          restore(directory.resolve("f"), directory.resolve("b"), SAME_REVISIONS));
       assertSameContents(store, directory.resolve("b"));
     }
   }
@@ -72,7 +75,7 @@ class BackupRestoreTest {
             batch.put(utf8("b"), utf8(""), 0);
           });
       backup(store, directory.resolve("f"));
-      restore(directory.resolve("f"), directory.resolve("b"), SnapshotRestorer.Options.NONE);
+      restore(directory.resolve("f"), directory.resolve("b"), SAME_REVISIONS);
       assertSameContents(store, directory.resolve("b"));
       assertEquals(4, status("f").revision());
       assertEquals(2, status("f").totalKeys());
@@ -89,7 +92,7 @@ class BackupRestoreTest {
       backup(store, directory.resolve("f"));
       assertEquals(
           new SnapshotRestorer.Result(4, 4),
-          restore(directory.resolve("f"), directory.resolve("b"), SnapshotRestorer.Options.NONE));
+          restore(directory.resolve("f"), directory.resolve("b"), SAME_REVISIONS));
       assertSameContents(store, directory.resolve("b"));
     }
   }
@@ -109,7 +112,7 @@ class BackupRestoreTest {
       }
       backup(store, directory.resolve("f"));
     }
-    assertEquals(stamps, restoredStamps("b", SnapshotRestorer.Options.NONE));
+    assertEquals(stamps, restoredStamps("b", SAME_REVISIONS));
     assertEquals(List.of(), restoredStamps("c", new SnapshotRestorer.Options(100, true)));
   }
 
@@ -132,7 +135,7 @@ class BackupRestoreTest {
         put(store, "k" + size, "v".repeat(size));
       }
       backup(store, directory.resolve("f"));
-      restore(directory.resolve("f"), directory.resolve("b"), SnapshotRestorer.Options.NONE);
+      restore(directory.resolve("f"), directory.resolve("b"), SAME_REVISIONS);
       assertSameContents(store, directory.resolve("b"));
     }
   }
@@ -144,10 +147,7 @@ class BackupRestoreTest {
       try (MvccStore random = open(store)) {
         writeRandomHistory(random, new Random(seed), 1_500, 200);
         backup(random, directory.resolve("f" + seed));
-        restore(
-            directory.resolve("f" + seed),
-            directory.resolve("b" + seed),
-            SnapshotRestorer.Options.NONE);
+        restore(directory.resolve("f" + seed), directory.resolve("b" + seed), SAME_REVISIONS);
         assertSameContents(random, directory.resolve("b" + seed));
       }
     }
@@ -159,7 +159,7 @@ class BackupRestoreTest {
     try (MvccStore store = open(directory.resolve("a"))) {
       writeRandomHistory(store, new Random(1), 300_000, 100_000);
       backup(store, directory.resolve("f"));
-      restore(directory.resolve("f"), directory.resolve("b"), SnapshotRestorer.Options.NONE);
+      restore(directory.resolve("f"), directory.resolve("b"), SAME_REVISIONS);
       try (MvccStore restored = open(directory.resolve("b"))) {
         assertEquals(store.revision(), restored.revision());
         assertEquals(hash(store), hash(restored));
@@ -204,7 +204,7 @@ class BackupRestoreTest {
       applyCommand(store, batch -> batch.deleteRange(KeyRange.single(utf8("gone")), kv -> {}));
       backup(store, directory.resolve("f"));
     }
-    restore(directory.resolve("f"), directory.resolve("b"), SnapshotRestorer.Options.NONE);
+    restore(directory.resolve("f"), directory.resolve("b"), SAME_REVISIONS);
     try (MvccStore restored = open(directory.resolve("b"));
         ReadView view = restored.view()) {
       Map<Long, Long> leases = new TreeMap<>();
@@ -246,7 +246,7 @@ class BackupRestoreTest {
       assertEquals(1_005, bumped.compactRevision());
       assertEquals(List.of(), history(bumped, 1_005));
       try (ReadView view = bumped.view()) {
-        assertThrows(CompactedException.class, () -> view.history(1_004, false));
+        assertThrows(CompactedException.class, () -> BackupFixtures.history(view, 1_004, false));
         assertEquals(
             KeyValue.newBuilder()
                 .setKey(utf8("b"))
@@ -263,10 +263,7 @@ class BackupRestoreTest {
       assertEquals(1_005, status("untouched").revision());
       assertEquals(
           new SnapshotRestorer.Result(1_005, 1_005),
-          restore(
-              directory.resolve("untouched"),
-              directory.resolve("c"),
-              SnapshotRestorer.Options.NONE));
+          restore(directory.resolve("untouched"), directory.resolve("c"), SAME_REVISIONS));
       assertSameContents(bumped, directory.resolve("c"));
       put(bumped, "b", "2");
       assertEquals(1_006, bumped.revision());
@@ -282,8 +279,8 @@ class BackupRestoreTest {
       writeRandomHistory(store, new Random(9), 400, 50);
       backup(store, directory.resolve("f"));
     }
-    restore(directory.resolve("f"), directory.resolve("b"), SnapshotRestorer.Options.NONE);
-    restore(directory.resolve("f"), directory.resolve("c"), SnapshotRestorer.Options.NONE);
+    restore(directory.resolve("f"), directory.resolve("b"), SAME_REVISIONS);
+    restore(directory.resolve("f"), directory.resolve("c"), SAME_REVISIONS);
     try (MvccStore one = open(directory.resolve("b"));
         MvccStore two = open(directory.resolve("c"));
         ReadView view = one.view()) {

@@ -1,6 +1,6 @@
 package io.tidemark.backup.archive;
 
-import io.tidemark.backup.SnapshotChecksum;
+import io.tidemark.backup.SnapshotFileWriter;
 import io.tidemark.backup.storage.ObjectStore;
 import io.tidemark.statemachine.stamp.LogDigest;
 import java.nio.ByteBuffer;
@@ -98,7 +98,7 @@ public record ArchiveObject(
      */
     static State of(long index, long checksum) {
       byte[] bytes = ByteBuffer.allocate(Long.BYTES).putLong(checksum).array();
-      return new State(index, ByteBuffer.wrap(SnapshotChecksum.sha256().digest(bytes)).getLong());
+      return new State(index, ByteBuffer.wrap(SnapshotFileWriter.sha256().digest(bytes)).getLong());
     }
   }
 

@@ -6,19 +6,7 @@ import com.google.protobuf.UnsafeByteOperations;
 /**
  * A leaf or branch page of a B+tree. Offsets and sizes are bounds-checked before use. Immutable.
  */
-final class TreePage {
-  private final byte[] bytes;
-  private final String name;
-  private final boolean leaf;
-  private final int count;
-
-  private TreePage(byte[] bytes, String name, boolean leaf, int count) {
-    this.bytes = bytes;
-    this.name = name;
-    this.leaf = leaf;
-    this.count = count;
-  }
-
+record TreePage(byte[] bytes, String name, boolean isLeaf, int count) {
   /**
    * Parses and validates a page header.
    *
@@ -40,17 +28,9 @@ final class TreePage {
     return new TreePage(bytes, name, flags == BboltFormat.LEAF_PAGE, count);
   }
 
-  boolean isLeaf() {
-    return leaf;
-  }
-
-  int count() {
-    return count;
-  }
-
   ByteString key(int index) throws CorruptFileException {
     int at = elementOffset(index);
-    return leaf
+    return isLeaf
         ? slice(at, BboltFormat.getInt(bytes, at + 4), 0, BboltFormat.getInt(bytes, at + 8))
         : slice(at, BboltFormat.getInt(bytes, at), 0, BboltFormat.getInt(bytes, at + 4));
   }
