@@ -138,9 +138,8 @@ final class FlagRegistry {
         "",
         "Initial cluster members for bootstrapping, as NAME=PEER_URL,NAME=PEER_URL (default:"
             + " only this member).");
-    supported(
+    stringFlag(
         "initial-cluster-state",
-        Kind.STRING,
         "new",
         "Initial cluster state: 'new' to bootstrap a cluster, 'existing' to join a running one.");
     stringFlag(
@@ -148,11 +147,8 @@ final class FlagRegistry {
         "etcd-cluster",
         "Token from which the cluster and member IDs are derived at bootstrap. Use a unique"
             + " token for each cluster.");
-    supported(
-        "strict-reconfig-check",
-        Kind.BOOL,
-        "true",
-        "Reject membership changes that would cause quorum loss.");
+    boolFlag(
+        "strict-reconfig-check", true, "Reject membership changes that would cause quorum loss.");
     boolFlag(
         "auto-promote-learners",
         false,
@@ -167,9 +163,8 @@ final class FlagRegistry {
         "read-replica",
         false,
         "With --autopilot, join the cluster as a read replica, which never votes. Not an etcd flag.");
-    supported(
+    stringFlag(
         "instance-id",
-        Kind.STRING,
         "",
         "With --autopilot, identifies the pod that runs this member. If the member was removed while"
             + " it ran under another ID, its data is set aside and it joins again. Not an etcd flag.");
@@ -190,31 +185,26 @@ final class FlagRegistry {
         "",
         "Token that identifies the new cluster in the discovery service; replaces"
             + " --initial-cluster-token.");
-    supported(
+    listFlag(
         "discovery-endpoints",
-        Kind.LIST,
         "",
         "Comma-separated client endpoints of the v3 discovery service; replaces"
             + " --initial-cluster.");
-    supported(
+    durationFlag(
         "discovery-dial-timeout",
-        Kind.DURATION,
         "2s",
         "Timeout (duration) for connecting to the discovery service; 0 disables the timeout.");
-    supported(
+    durationFlag(
         "discovery-request-timeout",
-        Kind.DURATION,
         "5s",
         "Timeout (duration) of each request to the discovery service.");
-    supported(
+    durationFlag(
         "discovery-keepalive-time",
-        Kind.DURATION,
         "2s",
         "Idle time (duration) before a keepalive ping is sent to the discovery service. gRPC"
             + " raises values below 10s to 10s; 0 disables pings.");
-    supported(
+    durationFlag(
         "discovery-keepalive-timeout",
-        Kind.DURATION,
         "6s",
         "Timeout (duration) for the discovery service to acknowledge a keepalive ping.");
     boolFlag(
@@ -282,9 +272,8 @@ final class FlagRegistry {
         "compaction-batch-limit",
         "500",
         "Maximum number of key versions in each batch of a history compaction.");
-    supported(
+    durationFlag(
         "compaction-sleep-interval",
-        Kind.DURATION,
         "0s",
         "Time (duration) to sleep between the batches of a history compaction.");
     ignored("max-wals", Kind.UINT, "5");
@@ -333,21 +322,18 @@ final class FlagRegistry {
         Kind.INT,
         "1",
         "Maximum number of learners (non-voting members) in the cluster.");
-    supported(
+    durationFlag(
         "grpc-keepalive-min-time",
-        Kind.DURATION,
         "5s",
         "Minimum interval (duration) between a client's keepalive pings. A client that pings"
             + " more often is disconnected.");
-    supported(
+    durationFlag(
         "grpc-keepalive-interval",
-        Kind.DURATION,
         "2h",
         "Idle time (duration) before the server sends a keepalive ping on a client"
             + " connection; 0 disables pings.");
-    supported(
+    durationFlag(
         "grpc-keepalive-timeout",
-        Kind.DURATION,
         "20s",
         "Time (duration) to wait for a client to acknowledge a keepalive ping before closing"
             + " its connection; 0 disables pings.");
@@ -372,31 +358,26 @@ final class FlagRegistry {
         "",
         "Path to the CA bundle used to verify client certificates. If set, clients must"
             + " present a certificate.");
-    supported(
+    boolFlag(
         "auto-tls",
-        Kind.BOOL,
-        "false",
+        false,
         "Use a generated self-signed certificate for client TLS, unless --cert-file is set.");
-    supported(
+    stringFlag(
         "client-crl-file",
-        Kind.STRING,
         "",
         "Path to the certificate revocation list (CRL) for client certificates.");
-    supported(
+    listFlag(
         "client-cert-allowed-hostname",
-        Kind.LIST,
         "",
         "Comma-separated host names, one of which must match a subject alternative name of a"
             + " client's certificate (default: any).");
-    supported(
+    listFlag(
         "client-cert-allowed-cn",
-        Kind.LIST,
         "",
         "Comma-separated common names (CN) allowed in client certificates (default: any).");
     ignored("client-skip-client-san-verification", Kind.BOOL, "false");
-    supported(
+    listFlag(
         "cipher-suites",
-        Kind.LIST,
         "",
         "Comma-separated TLS 1.2 cipher suites for client and peer connections (default:"
             + " Go's default suites, as in etcd).");
@@ -431,49 +412,38 @@ final class FlagRegistry {
   }
 
   private void addPeerSecurityFlags() {
-    supported("peer-cert-file", Kind.STRING, "", "Path to the TLS certificate presented to peers.");
-    supported("peer-key-file", Kind.STRING, "", "Path to the private key for --peer-cert-file.");
-    supported(
+    stringFlag("peer-cert-file", "", "Path to the TLS certificate presented to peers.");
+    stringFlag("peer-key-file", "", "Path to the private key for --peer-cert-file.");
+    stringFlag(
         "peer-client-cert-file",
-        Kind.STRING,
         "",
         "Path to the TLS client certificate for outgoing peer connections (default:"
             + " --peer-cert-file).");
-    supported(
-        "peer-client-key-file",
-        Kind.STRING,
-        "",
-        "Path to the private key for --peer-client-cert-file.");
-    supported(
+    stringFlag("peer-client-key-file", "", "Path to the private key for --peer-client-cert-file.");
+    boolFlag(
         "peer-client-cert-auth",
-        Kind.BOOL,
-        "false",
+        false,
         "Require connecting peers to present a TLS certificate signed by a trusted CA.");
-    supported(
+    stringFlag(
         "peer-trusted-ca-file",
-        Kind.STRING,
         "",
         "Path to the CA bundle used to verify peer certificates. If set, connecting peers"
             + " must present a certificate.");
-    supported(
+    boolFlag(
         "peer-auto-tls",
-        Kind.BOOL,
-        "false",
+        false,
         "Use a generated self-signed certificate for peer TLS, unless --peer-cert-file is"
             + " set. Peer certificates are then not verified.");
-    supported(
+    stringFlag(
         "peer-crl-file",
-        Kind.STRING,
         "",
         "Path to the certificate revocation list (CRL) for peer certificates.");
-    supported(
+    listFlag(
         "peer-cert-allowed-cn",
-        Kind.LIST,
         "",
         "Comma-separated common names (CN) allowed in peer certificates (default: any).");
-    supported(
+    listFlag(
         "peer-cert-allowed-hostname",
-        Kind.LIST,
         "",
         "Comma-separated host names, one of which must match a subject alternative name of a"
             + " peer's certificate (default: any).");
@@ -481,30 +451,26 @@ final class FlagRegistry {
   }
 
   private void addHttpAndLoggingFlags() {
-    supported(
+    listFlag(
         "cors",
-        Kind.LIST,
         "*",
         "Comma-separated origins allowed for cross-origin (CORS) HTTP requests; '*' allows all.");
-    supported(
+    listFlag(
         "host-whitelist",
-        Kind.LIST,
         "*",
         "Comma-separated host names accepted in the Host header of client HTTP requests"
             + " without TLS; '*' allows all.");
-    supported(
+    boolFlag(
         "enable-grpc-gateway",
-        Kind.BOOL,
-        "true",
+        true,
         "Enable the gRPC gateway, which serves the v3 API as JSON over HTTP.");
     boolFlag(
         "enable-pprof",
         false,
         "Enable the thread, heap and profiling endpoints under /debug/pprof/. They"
             + " require no authentication.");
-    supported(
+    stringFlag(
         "metrics",
-        Kind.STRING,
         "basic",
         "Level of detail of exported metrics: 'basic', or 'extensive' to add gRPC latency"
             + " histograms.");
@@ -513,9 +479,8 @@ final class FlagRegistry {
         "info",
         "Minimum log level: 'debug', 'info', 'warn', 'error', 'panic' or 'fatal'.");
     stringFlag("log-format", "json", "Log format: 'json' or 'console' (plain text).");
-    supported(
+    listFlag(
         "log-outputs",
-        Kind.LIST,
         "default",
         "Comma-separated log destinations: 'stdout', 'stderr' or file paths. 'default' is"
             + " stderr.");
@@ -547,26 +512,22 @@ final class FlagRegistry {
   }
 
   private void addMonitoringFlags() {
-    supported(
+    durationFlag(
         "watch-progress-notify-interval",
-        Kind.DURATION,
         "10m",
         "Interval (duration) between progress notifications to idle watchers that requested"
             + " them; at least 100ms.");
-    supported(
+    durationFlag(
         "warning-apply-duration",
-        Kind.DURATION,
         "100ms",
         "Log a warning if applying a Raft entry or executing a read takes longer than this"
             + " duration.");
-    supported(
+    durationFlag(
         "warning-unary-request-duration",
-        Kind.DURATION,
         "300ms",
         "Log a warning if a unary request takes longer than this duration.");
-    supported(
+    durationFlag(
         "corrupt-check-time",
-        Kind.DURATION,
         "0s",
         "Interval (duration) at which the leader compares the members' KV hashes to detect"
             + " corruption; 0 disables the check.");
@@ -580,55 +541,46 @@ final class FlagRegistry {
         true,
         "Have the leader compare the members' KV hashes after each compaction to detect"
             + " corruption.");
-    supported(
+    durationFlag(
         "compact-hash-check-time",
-        Kind.DURATION,
         "1m",
         "Interval (duration) at which the leader checks for a new compaction and, if there"
             + " is one, compares the members' KV hashes.");
     ignored("downgrade-check-time", Kind.DURATION, "5s");
-    supported(
+    listFlag(
         "feature-gates",
-        Kind.LIST,
         "",
         "Comma-separated NAME=BOOL feature gates. InitialCorruptCheck and"
             + " CompactHashCheck are supported; etcd's other gates only cause a warning.");
   }
 
   private void addBackupFlags() {
-    supported(
+    stringFlag(
         "backup-url",
-        Kind.STRING,
         "",
         "Back up continuously to this directory or s3://BUCKET/PREFIX. Set it on all members. Not an etcd flag.");
-    supported(
+    stringFlag(
         "backup-key-file",
-        Kind.STRING,
         "",
         "Path to a file with the key that encrypts the backup. Not an etcd flag.");
-    supported(
+    durationFlag(
         "backup-interval",
-        Kind.DURATION,
         "2s",
         "Interval (duration) at which the leader uploads the log to --backup-url. Not an etcd flag.");
-    supported(
+    durationFlag(
         "backup-snapshot-interval",
-        Kind.DURATION,
         "1h",
         "Interval (duration) at which the leader uploads a snapshot to --backup-url. Not an etcd flag.");
-    supported(
+    durationFlag(
         "backup-retention",
-        Kind.DURATION,
         "24h",
         "How far back (duration) the backup stays restorable. Not an etcd flag.");
-    supported(
+    stringFlag(
         "restore-url",
-        Kind.STRING,
         "",
         "Start a new cluster from the backup in this directory or s3://BUCKET/PREFIX. Ignored if the member has data or joins a cluster. Not an etcd flag.");
-    supported(
+    stringFlag(
         "restore-timeline",
-        Kind.STRING,
         "",
         "Timeline in --restore-url to restore; required if there are several. Not an etcd flag.");
     supported(
@@ -641,37 +593,26 @@ final class FlagRegistry {
         Kind.INT,
         "1000000000",
         "Start at least this far above every revision in --restore-url, and mark the earlier revisions as compacted. 0 keeps the revision and the history. Not an etcd flag.");
-    supported(
+    stringFlag(
         "restore-key-file",
-        Kind.STRING,
         "",
         "Path to a file with the keys that decrypt --restore-url. Not an etcd flag.");
   }
 
   private void addTracingFlags() {
-    supported(
-        "enable-distributed-tracing",
-        Kind.BOOL,
-        "false",
-        "Enable OpenTelemetry distributed tracing.");
-    supported(
+    boolFlag("enable-distributed-tracing", false, "Enable OpenTelemetry distributed tracing.");
+    stringFlag(
         "distributed-tracing-address",
-        Kind.STRING,
         "localhost:4317",
         "Address (HOST:PORT) of the OpenTelemetry collector for distributed tracing.");
-    supported(
-        "distributed-tracing-service-name",
-        Kind.STRING,
-        "etcd",
-        "Service name reported in distributed traces.");
-    supported(
+    stringFlag(
+        "distributed-tracing-service-name", "etcd", "Service name reported in distributed traces.");
+    stringFlag(
         "distributed-tracing-instance-id",
-        Kind.STRING,
         "",
         "Instance ID that identifies this member in distributed traces.");
-    supported(
+    uintFlag(
         "distributed-tracing-sampling-rate",
-        Kind.UINT,
         "0",
         "Number of requests per million that are traced, besides those whose caller traces them.");
   }
@@ -686,6 +627,14 @@ final class FlagRegistry {
 
   private void uintFlag(String name, String defaultValue, String help) {
     supported(name, Kind.UINT, defaultValue, help);
+  }
+
+  private void durationFlag(String name, String defaultValue, String help) {
+    supported(name, Kind.DURATION, defaultValue, help);
+  }
+
+  private void listFlag(String name, String defaultValue, String help) {
+    supported(name, Kind.LIST, defaultValue, help);
   }
 
   private void supported(String name, Kind kind, String defaultValue, String help) {

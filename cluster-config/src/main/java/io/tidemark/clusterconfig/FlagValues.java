@@ -40,7 +40,7 @@ final class FlagValues {
    *
    * @param source the flag, environment variable or file key that set it, for error messages
    */
-  record Assignment(String value, String source) {}
+  private record Assignment(String value, String source) {}
 
   /** Returns the errors followed by the hints, or an empty list if there are no errors. */
   List<String> errors() {

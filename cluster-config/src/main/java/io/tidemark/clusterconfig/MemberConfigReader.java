@@ -28,8 +28,6 @@ public final class MemberConfigReader {
     if (parsedArgs.versionRequested()) {
       return new ConfigResult.Version();
     }
-    FlagValuesLoader loader = new FlagValuesLoader(parsedArgs);
-    FlagValues flags = loader.load(env);
-    return MemberConfigFactory.create(flags);
+    return MemberConfigFactory.create(new FlagValuesLoader(parsedArgs).load(env));
   }
 }

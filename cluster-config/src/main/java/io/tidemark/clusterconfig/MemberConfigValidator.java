@@ -147,7 +147,11 @@ final class MemberConfigValidator {
     for (List<URI> urls : cluster.values()) {
       for (URI url : urls) {
         if (!seen.add(url)) {
-          report.accept("initial cluster " + formatCluster(cluster) + " has duplicate url " + url);
+          report.accept(
+              "initial cluster "
+                  + config.bootstrap().initialClusterFlag()
+                  + " has duplicate url "
+                  + url);
         }
       }
     }
@@ -188,7 +192,9 @@ final class MemberConfigValidator {
     if (!unadvertised.isEmpty()) {
       report.accept(
           "--initial-cluster has "
-              + formatMember(config.name(), unadvertised)
+              + unadvertised.stream()
+                  .map(url -> config.name() + "=" + url)
+                  .collect(Collectors.joining(","))
               + " but missing from --initial-advertise-peer-urls="
               + joinUrls(advertised)
               + matcher.describeFailures());
@@ -200,7 +206,7 @@ final class MemberConfigValidator {
           "--initial-advertise-peer-urls has "
               + joinUrls(unlisted)
               + " but missing from --initial-cluster="
-              + formatCluster(config.bootstrap().initialCluster()));
+              + config.bootstrap().initialClusterFlag());
     }
   }
 
@@ -330,20 +336,6 @@ final class MemberConfigValidator {
                 + " is HTTP while key/cert files are presented; they are ignored for it");
       }
     }
-  }
-
-  private static String formatCluster(Map<String, List<URI>> cluster) {
-    return cluster.entrySet().stream()
-        .map(entry -> formatMember(entry.getKey(), entry.getValue()))
-        .collect(Collectors.joining(","));
-  }
-
-  private static String formatMember(String name, Iterable<URI> urls) {
-    StringBuilder text = new StringBuilder();
-    for (URI url : urls) {
-      text.append(text.isEmpty() ? "" : ",").append(name).append('=').append(url);
-    }
-    return text.toString();
   }
 
   private static String joinUrls(Set<URI> urls) {
