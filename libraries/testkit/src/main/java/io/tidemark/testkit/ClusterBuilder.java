@@ -29,7 +29,6 @@ public final class ClusterBuilder {
    * Sets the number of members. The default is 1.
    *
    * @param count the number of members, from 1 to 7
-   * @return this builder
    * @throws IllegalArgumentException if {@code count} is out of range
    */
   public ClusterBuilder withNodes(int count) {
@@ -47,7 +46,6 @@ public final class ClusterBuilder {
    *
    * @param namePrefix the prefix; members are named {@code <prefix>-0}, {@code <prefix>-1} and so
    *     on
-   * @return this builder
    */
   public ClusterBuilder withPrefix(String namePrefix) {
     this.prefix = namePrefix;
@@ -58,9 +56,6 @@ public final class ClusterBuilder {
    * Enables TLS on the client endpoints, with certificates generated for this cluster; see {@link
    * TidemarkCluster#certificates}. To require client certificates too, pass {@code
    * --client-cert-auth} to {@link #withAdditionalArgs(String...)}. TLS is off by default.
-   *
-   * @param enabled whether clients connect with TLS
-   * @return this builder
    */
   public ClusterBuilder withSsl(boolean enabled) {
     this.ssl = enabled;
@@ -72,7 +67,6 @@ public final class ClusterBuilder {
    * validated when the members start.
    *
    * @param args etcd-style flags, such as {@code --max-txn-ops=256}
-   * @return this builder
    */
   public ClusterBuilder withAdditionalArgs(String... args) {
     return withAdditionalArgs(List.of(args));
@@ -82,7 +76,6 @@ public final class ClusterBuilder {
    * Sets additional flags for every member, like {@link #withAdditionalArgs(String...)}.
    *
    * @param args etcd-style flags; the collection is copied
-   * @return this builder
    */
   public ClusterBuilder withAdditionalArgs(Collection<String> args) {
     this.additionalArgs = List.copyOf(args);
@@ -95,7 +88,6 @@ public final class ClusterBuilder {
    * directory that is deleted on close.
    *
    * @param dataDirectory the parent of the members' data directories; created if it does not exist
-   * @return this builder
    */
   public ClusterBuilder withDataDirectory(Path dataDirectory) {
     this.directory = dataDirectory;
@@ -105,9 +97,6 @@ public final class ClusterBuilder {
   /**
    * Sets how long {@link TidemarkCluster#start} waits for each member to become ready. The default
    * is one minute.
-   *
-   * @param timeout the maximum wait per member
-   * @return this builder
    */
   public ClusterBuilder withStartTimeout(Duration timeout) {
     this.startTimeout = timeout;
@@ -118,7 +107,6 @@ public final class ClusterBuilder {
    * Creates the cluster without starting it. The cluster binds its ports immediately, so it must be
    * closed even if it is never started.
    *
-   * @return the new, stopped cluster
    * @throws IllegalArgumentException if the data directory belongs to a cluster of a different size
    * @throws IllegalStateException if the TLS certificates cannot be generated
    * @throws java.io.UncheckedIOException if the data directory cannot be created, read or written

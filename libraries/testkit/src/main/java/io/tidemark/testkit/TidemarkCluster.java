@@ -113,8 +113,6 @@ public final class TidemarkCluster implements AutoCloseable {
 
   /**
    * Returns a builder with the default settings: one member, no TLS and a temporary data directory.
-   *
-   * @return a new builder
    */
   public static ClusterBuilder builder() {
     return new ClusterBuilder();
@@ -156,11 +154,7 @@ public final class TidemarkCluster implements AutoCloseable {
     members.forEach(TidemarkMember::stop);
   }
 
-  /**
-   * Returns the size of the cluster.
-   *
-   * @return the number of members, including stopped ones
-   */
+  /** Returns the number of members, including stopped ones. */
   public int size() {
     return members.size();
   }
@@ -204,19 +198,14 @@ public final class TidemarkCluster implements AutoCloseable {
   }
 
   /**
-   * Returns the TLS certificates that were generated for this cluster.
-   *
-   * @return the certificate files, or empty unless {@link ClusterBuilder#withSsl} enabled TLS
+   * Returns the generated certificate files, or empty unless {@link ClusterBuilder#withSsl} enabled
+   * TLS.
    */
   public Optional<TestCertificates> certificates() {
     return Optional.ofNullable(certificates);
   }
 
-  /**
-   * Returns the clock that drives lease expiry.
-   *
-   * @return the clock that all members of this cluster share
-   */
+  /** Returns the clock that drives lease expiry, which all members of this cluster share. */
   public AdjustableLeaseClock leaseClock() {
     return leaseClock;
   }
@@ -237,8 +226,6 @@ public final class TidemarkCluster implements AutoCloseable {
    * Waits up to 30 seconds for another member to be the leader, typically after the leader was
    * killed or isolated.
    *
-   * @param formerLeader the member to ignore
-   * @return the leader among the other members
    * @throws IllegalStateException if there is no such leader within 30 seconds, or the thread is
    *     interrupted
    */
@@ -287,8 +274,6 @@ public final class TidemarkCluster implements AutoCloseable {
   /**
    * Partitions one member from all the others, replacing any earlier partition. Clients can still
    * reach it.
-   *
-   * @param member the member to isolate
    */
   public void isolate(TidemarkMember member) {
     Set<TidemarkMember> others = new HashSet<>(members);

@@ -40,11 +40,7 @@ public final class TidemarkClusterExtension
   @GuardedBy("this")
   private @Nullable TidemarkCluster running;
 
-  /**
-   * Creates the extension. The cluster is not started until JUnit runs the tests.
-   *
-   * @param builder the configuration of the cluster
-   */
+  /** Creates the extension. The cluster is not started until JUnit runs the tests. */
   public TidemarkClusterExtension(ClusterBuilder builder) {
     this.builder = builder;
   }
@@ -74,8 +70,6 @@ public final class TidemarkClusterExtension
   /**
    * Closes the cluster if this was the last test class using it. JUnit also calls this method for a
    * class whose {@link #beforeAll} failed or never ran.
-   *
-   * @param context the context of the finished test class
    */
   @Override
   public synchronized void afterAll(ExtensionContext context) {

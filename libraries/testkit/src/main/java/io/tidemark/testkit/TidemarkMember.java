@@ -52,38 +52,22 @@ public final class TidemarkMember {
     this.leaseClock = leaseClock;
   }
 
-  /**
-   * Returns this member's position in {@link TidemarkCluster#members}.
-   *
-   * @return the zero-based index
-   */
+  /** Returns this member's zero-based position in {@link TidemarkCluster#members}. */
   public int index() {
     return index;
   }
 
-  /**
-   * Returns the name of this member in the member list.
-   *
-   * @return the name, in the form {@code <prefix>-<index>}
-   */
+  /** Returns the name of this member in the member list: {@code <prefix>-<index>}. */
   public String name() {
     return name;
   }
 
-  /**
-   * Returns the URL to which clients connect.
-   *
-   * @return an {@code http} URL, or an {@code https} URL if TLS is enabled
-   */
+  /** Returns the URL to which clients connect. It is an {@code https} URL if TLS is enabled. */
   public URI clientEndpoint() {
     return URI.create(scheme + "://" + formatAddress(relayNetwork.clientAddress(index)));
   }
 
-  /**
-   * Returns this member's advertised peer URL.
-   *
-   * @return the URL as it appears in the member list
-   */
+  /** Returns this member's advertised peer URL, as it appears in the member list. */
   public URI peerEndpoint() {
     return URI.create("http://" + formatAddress(relayNetwork.peerAddresses().get(index)));
   }
@@ -92,29 +76,19 @@ public final class TidemarkMember {
     return address.host() + ":" + address.port();
   }
 
-  /**
-   * Returns this member's data directory.
-   *
-   * @return the value of {@code --data-dir}
-   */
+  /** Returns this member's {@code --data-dir}. */
   public Path dataDirectory() {
     return directory;
   }
 
-  /**
-   * Returns whether this member is running.
-   *
-   * @return true if it has been started and not stopped or killed since, even if it is paused
-   */
+  /** Returns whether it has been started and not stopped or killed since, even if it is paused. */
   public synchronized boolean isRunning() {
     return running != null;
   }
 
   /**
-   * Returns whether this member considers itself the leader. Shortly after an election, two members
-   * may do so.
-   *
-   * @return true if it is running and in the leader role
+   * Returns whether this member is running and considers itself the leader. Shortly after an
+   * election, two members may do so.
    */
   public synchronized boolean isLeader() {
     return running != null && running.isLeader();
@@ -126,9 +100,8 @@ public final class TidemarkMember {
   }
 
   /**
-   * Returns this member's ID.
+   * Returns this member's ID, as it appears in member lists and response headers.
    *
-   * @return the ID as it appears in member lists and response headers
    * @throws IllegalStateException if the member is not running
    */
   public synchronized long id() {

@@ -55,7 +55,6 @@ public final class RelayNetwork implements AutoCloseable {
    * attached}.
    *
    * @param name the cluster name, used in the event loop's thread name
-   * @param size the number of members
    * @param advertised the addresses in the members' peer URLs, which may differ from those of the
    *     relays; if empty, the relays' addresses are advertised
    */
@@ -88,21 +87,12 @@ public final class RelayNetwork implements AutoCloseable {
     return new HostPort(HOST, tcpRelay.port());
   }
 
-  /**
-   * Returns the address to which a member's clients connect.
-   *
-   * @param member the member's index
-   * @return the address of the member's client relay
-   */
+  /** Returns the address to which a member's clients connect. */
   public HostPort clientAddress(int member) {
     return address(clientRelays[member]);
   }
 
-  /**
-   * Returns the addresses in the members' peer URLs.
-   *
-   * @return an unmodifiable list in index order
-   */
+  /** Returns the addresses in the members' peer URLs, as an unmodifiable list in index order. */
   public List<HostPort> peerAddresses() {
     return peerAddresses;
   }
@@ -131,7 +121,6 @@ public final class RelayNetwork implements AutoCloseable {
   /**
    * Points a member's relays at its listening ports, after it has started.
    *
-   * @param member the member's index
    * @param clientPort the loopback port on which it listens for clients
    * @param peerPort the loopback port on which it listens for peers
    */
@@ -144,8 +133,6 @@ public final class RelayNetwork implements AutoCloseable {
   /**
    * Resets all connections from and to a member, and rejects new connections to it until it is
    * attached again.
-   *
-   * @param member the member's index
    */
   public void detach(int member) {
     clientRelays[member].detach();
@@ -230,7 +217,6 @@ public final class RelayNetwork implements AutoCloseable {
    * of the round-trip time plus 200 ms. The congestion window is not modeled. Other delays are
    * added to this one, and {@link #heal} does not remove it.
    *
-   * @param member the member's index
    * @param roundTrip the round-trip time to every other member
    * @param loss the probability that a segment is lost, from 0 to 1
    * @param seed the random seed of the losses
@@ -240,12 +226,7 @@ public final class RelayNetwork implements AutoCloseable {
     shapersOf(member).forEach(shaper -> shaper.setDistance(roundTrip, loss, random));
   }
 
-  /**
-   * Returns the peer traffic of a member so far.
-   *
-   * @param member the member's index
-   * @return the bytes of TCP payload that it has sent and received
-   */
+  /** Returns the bytes of TCP payload that a member has sent to and received from its peers. */
   public long peerBytes(int member) {
     return shapersOf(member).mapToLong(TrafficShaper::bytes).sum();
   }
@@ -301,32 +282,19 @@ public final class RelayNetwork implements AutoCloseable {
     updateForwarding();
   }
 
-  /**
-   * Holds back all client and peer traffic to and from a member.
-   *
-   * @param member the member's index
-   */
+  /** Holds back all client and peer traffic to and from a member. */
   public synchronized void pause(int member) {
     paused.add(member);
     updateForwarding();
   }
 
-  /**
-   * Undoes {@link #pause} and delivers the traffic that was held back.
-   *
-   * @param member the member's index
-   */
+  /** Undoes {@link #pause} and delivers the traffic that was held back. */
   public synchronized void resume(int member) {
     paused.remove(member);
     updateForwarding();
   }
 
-  /**
-   * Returns whether a member's traffic is paused.
-   *
-   * @param member the member's index
-   * @return true between {@link #pause} and {@link #resume}
-   */
+  /** Returns whether a member's traffic is paused. */
   public synchronized boolean isPaused(int member) {
     return paused.contains(member);
   }
