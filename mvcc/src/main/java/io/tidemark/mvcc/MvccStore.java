@@ -26,6 +26,7 @@ import io.tidemark.mvcc.txn.TxnBatchWriter;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.ReadOptions;
 import org.slf4j.Logger;
@@ -92,7 +93,7 @@ public final class MvccStore implements AutoCloseable {
       CompactionListener listener) {
     this.directory = directory;
     this.backend = backend;
-    this.state = readState(backend);
+    this.state = StoreState.decode(backend.get(ColumnFamily.META, StoreState.key()));
     this.hasUnindexedRevision = backend.get(ColumnFamily.META, UnindexedRevision.key()) != null;
     this.rollupBuilder =
         new CountRollupBuilder(backend, () -> state, memberName, this::onBackgroundFailure);
@@ -104,7 +105,7 @@ public final class MvccStore implements AutoCloseable {
         new HistoryCompactor(
             backend,
             limits,
-            readCompactionState(backend),
+            CompactionState.decode(backend.get(ColumnFamily.META, CompactionState.key())),
             this::logicalBytes,
             memberName,
             listener,
@@ -133,12 +134,7 @@ public final class MvccStore implements AutoCloseable {
   /** Opens the store like {@link #open(Path, MvccLimits, String)}, with a compaction listener. */
   public static MvccStore open(
       Path directory, MvccLimits limits, String memberName, CompactionListener listener) {
-    return create(
-        directory,
-        RocksDbBackend.open(directory, limits, CountIndexConfig.DEFAULT),
-        limits,
-        memberName,
-        listener);
+    return open(directory, limits, memberName, listener, CountIndexConfig.DEFAULT, true);
   }
 
   /**
@@ -147,23 +143,13 @@ public final class MvccStore implements AutoCloseable {
    */
   public static MvccStore openWithoutAutoCompaction(
       Path directory, MvccLimits limits, String memberName, CompactionListener listener) {
-    return create(
-        directory,
-        RocksDbBackend.open(directory, limits, CountIndexConfig.DEFAULT, false),
-        limits,
-        memberName,
-        listener);
+    return open(directory, limits, memberName, listener, CountIndexConfig.DEFAULT, false);
   }
 
   /** Visible for testing: opens the store with custom parameters for the index that counts keys. */
   static MvccStore open(
       Path directory, MvccLimits limits, String memberName, CountIndexConfig indexConfig) {
-    return create(
-        directory,
-        RocksDbBackend.open(directory, limits, indexConfig),
-        limits,
-        memberName,
-        CompactionListener.NONE);
+    return open(directory, limits, memberName, CompactionListener.NONE, indexConfig, true);
   }
 
   /**
@@ -171,7 +157,7 @@ public final class MvccStore implements AutoCloseable {
    * may be incomplete, and has no rate limit, because no Raft log competes for the disk.
    */
   static MvccStore openForLoad(Path directory, MvccLimits limits, CountIndexConfig indexConfig) {
-    RocksDbBackend backend = RocksDbBackend.open(directory, limits, indexConfig);
+    RocksDbBackend backend = RocksDbBackend.open(directory, limits, indexConfig, true);
     backend.disableRateLimit();
     MvccStore store = new MvccStore(directory, backend, limits, "load", CompactionListener.NONE);
     store.compactor.start(store.state.compactRevision());
@@ -179,12 +165,14 @@ public final class MvccStore implements AutoCloseable {
     return store;
   }
 
-  private static MvccStore create(
+  private static MvccStore open(
       Path directory,
-      RocksDbBackend backend,
       MvccLimits limits,
       String memberName,
-      CompactionListener listener) {
+      CompactionListener listener,
+      CountIndexConfig indexConfig,
+      boolean autoCompaction) {
+    RocksDbBackend backend = RocksDbBackend.open(directory, limits, indexConfig, autoCompaction);
     try {
       MvccStore store = new MvccStore(directory, backend, limits, memberName, listener);
       store.state = store.runDeferredDeletions(store.state);
@@ -338,14 +326,7 @@ public final class MvccStore implements AutoCloseable {
    * closed.
    */
   public long memoryBytes() {
-    if (!backend.retain()) {
-      return 0;
-    }
-    try {
-      return backend.memoryBytes();
-    } finally {
-      backend.release();
-    }
+    return readIfOpen(backend::memoryBytes, 0L);
   }
 
   /**
@@ -363,11 +344,15 @@ public final class MvccStore implements AutoCloseable {
 
   /** Returns RocksDB's statistics, which are 0 if the store is closed. May block briefly. */
   public StorageStats storageStats() {
+    return readIfOpen(backend::stats, StorageStats.NONE);
+  }
+
+  private <T> T readIfOpen(Supplier<T> read, T ifClosed) {
     if (!backend.retain()) {
-      return StorageStats.NONE;
+      return ifClosed;
     }
     try {
-      return backend.stats();
+      return read.get();
     } finally {
       backend.release();
     }
@@ -583,16 +568,6 @@ public final class MvccStore implements AutoCloseable {
   private void onBackgroundFailure(Throwable e) {
     LOG.atError().addKeyValue("path", directory).setCause(e).log("background storage task failed");
     failure = e;
-  }
-
-  private static StoreState readState(RocksDbBackend backend) {
-    byte[] row = backend.get(ColumnFamily.META, StoreState.key());
-    return row == null ? StoreState.INITIAL : StoreState.decode(row);
-  }
-
-  private static CompactionState readCompactionState(RocksDbBackend backend) {
-    byte[] row = backend.get(ColumnFamily.META, CompactionState.key());
-    return row == null ? CompactionState.INITIAL : CompactionState.decode(row);
   }
 
   /** Must be called on the apply thread. */

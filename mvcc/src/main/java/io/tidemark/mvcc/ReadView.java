@@ -5,7 +5,6 @@ import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.common.log.AppliedPosition;
 import io.tidemark.mvcc.hash.KvHash;
 import io.tidemark.mvcc.hash.KvHashCursor;
-import io.tidemark.mvcc.hash.KvHasher;
 import io.tidemark.mvcc.history.BackupCursor;
 import io.tidemark.mvcc.history.EventFilter;
 import io.tidemark.mvcc.history.HistoryCursor;
@@ -135,44 +134,20 @@ public final class ReadView implements AutoCloseable {
   }
 
   /**
-   * Opens a cursor over all changes from {@code fromRevision} through this view's revision. The
-   * cursor remains valid after this view is closed.
-   *
-   * @param withPrevKv whether to load the previous key-value of each change, which costs one read
-   *     each
-   * @throws CompactedException if {@code fromRevision} is below the compact revision
-   */
-  public HistoryCursor history(long fromRevision, boolean withPrevKv) {
-    EventFilter all =
-        new EventFilter() {
-          @Override
-          public boolean matches(ByteString key, boolean deletion) {
-            return true;
-          }
-
-          @Override
-          public boolean needsPrevKv(ByteString key, boolean deletion) {
-            return withPrevKv;
-          }
-        };
-    return history(fromRevision, all, Long.MAX_VALUE);
-  }
-
-  /**
-   * Opens a cursor like {@link #history(long, boolean)} that returns only the changes that match
-   * {@code filter}, without decoding the others. A revision with no match is returned empty, so
-   * that the caller can stop there, or may be skipped if it is outside {@link EventFilter#ranges}.
+   * Opens a cursor over the changes from {@code fromRevision} through this view's revision that
+   * match {@code filter}, without decoding the others. The cursor remains valid after this view is
+   * closed. A revision with no match is returned empty, so that the caller can stop there, or may
+   * be skipped if it is outside {@link EventFilter#ranges}.
    *
    * @param maxBytes the heap limit for one revision, including the copies made to send it; a larger
    *     revision is returned without its changes, as {@link RevisionBatch#NOT_LOADED}
+   * @throws CompactedException if {@code fromRevision} is below the compact revision
    */
   public HistoryCursor history(long fromRevision, EventFilter filter, long maxBytes) {
-    StoreReader storeReader = checkedReader();
-    if (fromRevision < compactRevision()) {
+    if (fromRevision < checkedReader().state().compactRevision()) {
       throw new CompactedException(fromRevision, compactRevision());
     }
-    HistoryCursor.ScanOptions options = new HistoryCursor.ScanOptions(filter, maxBytes);
-    return HistoryCursor.open(snapshot, storeReader, Math.max(fromRevision, 0), options);
+    return new HistoryCursor(snapshot, Math.max(fromRevision, 0), filter, maxBytes);
   }
 
   /**
@@ -183,7 +158,7 @@ public final class ReadView implements AutoCloseable {
    *     revision; may block, or throw to abort the backup
    */
   public BackupCursor backupCursor(Runnable throttle) {
-    return BackupCursor.open(snapshot, checkedReader(), throttle);
+    return new BackupCursor(snapshot, checkedReader(), throttle);
   }
 
   public @Nullable ByteString tableGet(SystemTable table, ByteString key) {
@@ -225,10 +200,12 @@ public final class ReadView implements AutoCloseable {
    * tests.
    */
   public KvHash hash(long revision) {
-    StoreReader storeReader = checkedReader();
-    long resolved = storeReader.resolve(revision);
-    int hash = KvHasher.compute(storeReader, resolved);
-    return new KvHash(resolved, compactRevision(), applied().index(), hash);
+    try (KvHashCursor cursor = hashCursor(revision)) {
+      while (!cursor.advance(Integer.MAX_VALUE)) {
+        // Continue until all rows are hashed.
+      }
+      return cursor.result();
+    }
   }
 
   /**
@@ -238,8 +215,7 @@ public final class ReadView implements AutoCloseable {
    * @throws RevisionException if the revision is compacted or in the future
    */
   public KvHashCursor hashCursor(long revision) {
-    StoreReader storeReader = checkedReader();
-    return KvHashCursor.open(snapshot, storeReader, storeReader.resolve(revision), true);
+    return new KvHashCursor(snapshot, checkedReader().resolve(revision), true);
   }
 
   /**
@@ -249,8 +225,7 @@ public final class ReadView implements AutoCloseable {
    * @throws RevisionException if the revision is compacted or in the future
    */
   public KvHashCursor visibleKeysHashCursor(long revision) {
-    StoreReader storeReader = checkedReader();
-    return KvHashCursor.open(snapshot, storeReader, storeReader.resolve(revision), false);
+    return new KvHashCursor(snapshot, checkedReader().resolve(revision), false);
   }
 
   @Override

@@ -1,6 +1,7 @@
 package io.tidemark.mvcc;
 
 import static io.tidemark.mvcc.StoreInspector.utf8;
+import static io.tidemark.mvcc.StoreTestUtils.withFlushThresholds;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -52,7 +53,7 @@ class CheckpointFilesTest {
 
   private void assertCheckpointsAreConsistent(int checkpoints) {
     List<Long> indexes = new ArrayList<>();
-    MvccLimits limits = MvccLimits.defaults().withFlushThresholds(1 << 20, KEYS);
+    MvccLimits limits = withFlushThresholds(MvccLimits.defaults(), 1 << 20, KEYS);
     try (MvccStore store = MvccStore.open(directory.resolve("db"), limits)) {
       put(store, 1);
       AtomicBoolean stop = new AtomicBoolean();

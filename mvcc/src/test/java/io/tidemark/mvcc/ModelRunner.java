@@ -1,5 +1,6 @@
 package io.tidemark.mvcc;
 
+import static io.tidemark.mvcc.StoreTestUtils.history;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -269,7 +270,7 @@ public final class ModelRunner implements ModelStep.Visitor<Void>, AutoCloseable
       assertThrows(FutureRevisionException.class, () -> view.count(KeyRange.ALL, future));
       if (oldest > 1) {
         assertThrows(CompactedException.class, () -> view.count(KeyRange.ALL, oldest - 1));
-        assertThrows(CompactedException.class, () -> view.history(oldest - 1, false));
+        assertThrows(CompactedException.class, () -> history(view, oldest - 1, false));
       }
     }
   }
@@ -301,7 +302,7 @@ public final class ModelRunner implements ModelStep.Visitor<Void>, AutoCloseable
 
   public static List<RevisionBatch> replay(ReadView view, long from, boolean withPrevious) {
     List<RevisionBatch> out = new ArrayList<>();
-    try (HistoryCursor cursor = view.history(from, withPrevious)) {
+    try (HistoryCursor cursor = history(view, from, withPrevious)) {
       assertEquals(from, cursor.position());
       while (cursor.next()) {
         out.add(cursor.batch());

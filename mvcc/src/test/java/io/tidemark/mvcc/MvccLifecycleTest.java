@@ -1,6 +1,10 @@
 package io.tidemark.mvcc;
 
 import static io.tidemark.mvcc.StoreInspector.utf8;
+import static io.tidemark.mvcc.StoreTestUtils.history;
+import static io.tidemark.mvcc.StoreTestUtils.withBackgroundBytesPerSecond;
+import static io.tidemark.mvcc.StoreTestUtils.withCompactionThresholds;
+import static io.tidemark.mvcc.StoreTestUtils.withFlushThresholds;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
@@ -50,7 +54,7 @@ class MvccLifecycleTest {
       MvccStore store = MvccStore.open(directory.resolve("db"), MvccLimits.defaults(), "lifecycle");
       put(store, i, "k");
       try (ReadView view = store.view();
-          HistoryCursor cursor = view.history(2, true)) {
+          HistoryCursor cursor = history(view, 2, true)) {
         assertTrue(cursor.next());
         assertEquals(1, view.range(RangeQuery.of(KeyRange.ALL, 0)).size());
         assertNotNull(view.get(utf8("k"), 2));
@@ -167,7 +171,7 @@ class MvccLifecycleTest {
 
   /** Returns a store that takes more than a minute to flush at its rate limit. */
   private MvccStore storeWithASlowFlush() {
-    MvccLimits limits = MvccLimits.defaults().withBackgroundBytesPerSecond(100 << 10);
+    MvccLimits limits = withBackgroundBytesPerSecond(MvccLimits.defaults(), 100 << 10);
     MvccStore store = MvccStore.open(directory.resolve("db"), limits, "test");
     putLarge(store, SLOW_PUTS);
     return store;
@@ -212,7 +216,7 @@ class MvccLifecycleTest {
     MvccStore store = open();
     put(store, 1, "k");
     ReadView view = store.view();
-    HistoryCursor cursor = view.history(0, true);
+    HistoryCursor cursor = history(view, 0, true);
     store.close();
     assertFalse(store.released().isDone());
     assertThrows(IllegalStateException.class, store::view);
@@ -262,7 +266,7 @@ class MvccLifecycleTest {
     ByteString left = utf8("left");
     ByteString right = utf8("right");
     MvccLimits limits =
-        MvccLimits.defaults().withCompactionThresholds(7, 1024).withFlushThresholds(1024, 20);
+        withFlushThresholds(withCompactionThresholds(MvccLimits.defaults(), 7, 1024), 1024, 20);
     try (MvccStore store = MvccStore.open(directory.resolve("db"), limits)) {
       AtomicBoolean stop = new AtomicBoolean();
       CompletableFuture<Long> reader =
@@ -311,7 +315,7 @@ class MvccLifecycleTest {
 
   @Test
   void flushesInTheBackgroundAtCommandThreshold() throws Exception {
-    MvccLimits limits = MvccLimits.defaults().withFlushThresholds(1 << 20, 10);
+    MvccLimits limits = withFlushThresholds(MvccLimits.defaults(), 1 << 20, 10);
     MvccStore store = MvccStore.open(directory.resolve("db"), limits);
     for (int i = 1; i <= 10; i++) {
       put(store, i, "k" + i);
@@ -326,7 +330,7 @@ class MvccLifecycleTest {
 
   @Test
   void flushesInTheBackgroundAtByteThreshold() throws Exception {
-    MvccLimits limits = MvccLimits.defaults().withFlushThresholds(1000, 1000);
+    MvccLimits limits = withFlushThresholds(MvccLimits.defaults(), 1000, 1000);
     MvccStore store = MvccStore.open(directory.resolve("db"), limits);
     put(store, 1, "k".repeat(1000));
     store.flushScheduler().awaitFlushes(1);

@@ -1,14 +1,15 @@
 package io.tidemark.mvcc;
 
+import static io.tidemark.mvcc.StoreTestUtils.withCompactionThresholds;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.google.protobuf.ByteString;
+import io.tidemark.api.etcdserverpb.RangeRequest.SortOrder;
+import io.tidemark.api.etcdserverpb.RangeRequest.SortTarget;
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.mvcc.model.RangeQuery;
 import io.tidemark.mvcc.model.RevisionBounds;
-import io.tidemark.mvcc.model.SortOrder;
-import io.tidemark.mvcc.model.SortTarget;
 import io.tidemark.mvcc.schema.VersionedValue;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -37,7 +38,7 @@ class MvccModelTest {
   private static final ByteString HIGH = ByteString.copyFrom(new byte[] {(byte) 0xff, 0, 1});
 
   // Batches of three rows and a reclaim threshold of one byte exercise every compaction path.
-  private static final MvccLimits LIMITS = MvccLimits.defaults().withCompactionThresholds(3, 1);
+  private static final MvccLimits LIMITS = withCompactionThresholds(MvccLimits.defaults(), 3, 1);
 
   @Property(seed = "1")
   void matchesReferenceModel(
@@ -147,8 +148,8 @@ class MvccModelTest {
             ranges(),
             Arbitraries.longs().between(-1, 30),
             Arbitraries.longs().between(-1, 5),
-            Arbitraries.of(SortOrder.class),
-            Arbitraries.of(SortTarget.class),
+            Arbitraries.of(SortOrder.class).filter(order -> order != SortOrder.UNRECOGNIZED),
+            Arbitraries.of(SortTarget.class).filter(target -> target != SortTarget.UNRECOGNIZED),
             Arbitraries.of(true, false),
             Arbitraries.frequency(Tuple.of(1, true), Tuple.of(5, false)),
             bounds)

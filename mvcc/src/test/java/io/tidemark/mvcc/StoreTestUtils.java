@@ -5,10 +5,73 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 
 import com.google.protobuf.ByteString;
 import io.tidemark.api.mvccpb.KeyValue;
+import io.tidemark.mvcc.history.EventFilter;
+import io.tidemark.mvcc.history.HistoryCursor;
+import io.tidemark.mvcc.model.MvccLimits;
 
 /** Test helpers for single-command entries and simple reads. */
 public final class StoreTestUtils {
   private StoreTestUtils() {}
+
+  public static MvccLimits withFlushThresholds(MvccLimits limits, long bytes, int commands) {
+    return new MvccLimits(
+        limits.blockCacheBytes(),
+        limits.memtableBytes(),
+        limits.memtablesTotalBytes(),
+        bytes,
+        commands,
+        limits.compactionBatchRows(),
+        limits.compactionSleepInterval(),
+        limits.reclaimThresholdBytes(),
+        limits.backgroundBytesPerSecond(),
+        limits.openFiles());
+  }
+
+  public static MvccLimits withCompactionThresholds(
+      MvccLimits limits, int rows, long reclaimAfterBytes) {
+    return new MvccLimits(
+        limits.blockCacheBytes(),
+        limits.memtableBytes(),
+        limits.memtablesTotalBytes(),
+        limits.flushBytes(),
+        limits.flushCommands(),
+        rows,
+        limits.compactionSleepInterval(),
+        reclaimAfterBytes,
+        limits.backgroundBytesPerSecond(),
+        limits.openFiles());
+  }
+
+  public static MvccLimits withBackgroundBytesPerSecond(MvccLimits limits, long bytes) {
+    return new MvccLimits(
+        limits.blockCacheBytes(),
+        limits.memtableBytes(),
+        limits.memtablesTotalBytes(),
+        limits.flushBytes(),
+        limits.flushCommands(),
+        limits.compactionBatchRows(),
+        limits.compactionSleepInterval(),
+        limits.reclaimThresholdBytes(),
+        bytes,
+        limits.openFiles());
+  }
+
+  /** Opens a cursor over all changes from a revision on. */
+  public static HistoryCursor history(ReadView view, long from, boolean withPrevKv) {
+    EventFilter all =
+        new EventFilter() {
+          @Override
+          public boolean matches(ByteString key, boolean deletion) {
+            return true;
+          }
+
+          @Override
+          public boolean needsPrevKv(ByteString key, boolean deletion) {
+            return withPrevKv;
+          }
+        };
+    return view.history(from, all, Long.MAX_VALUE);
+  }
 
   public static void put(MvccStore store, long index, String key, String value) {
     try (WriteTxn txn = store.begin(1, index)) {

@@ -29,14 +29,8 @@ public record AppliedEntry(
     batches = List.copyOf(batches);
   }
 
-  /**
-   * Returns the result for a duplicate batch, with the results stored when it was first applied.
-   */
-  static AppliedEntry duplicate(BatchId id, List<CommandResult> results) {
+  /** Returns the result for an entry whose commands have changed nothing. */
+  static AppliedEntry unchanged(BatchId id, List<CommandResult> results) {
     return new AppliedEntry(id, results, List.of(), 0, LeaseChanges.NONE, false);
-  }
-
-  static AppliedEntry skipped(BatchId id) {
-    return new AppliedEntry(id, List.of(), List.of(), 0, LeaseChanges.NONE, false);
   }
 }

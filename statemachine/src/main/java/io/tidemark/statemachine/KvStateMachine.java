@@ -26,7 +26,6 @@ import io.tidemark.statemachine.feature.ClusterVersion;
 import io.tidemark.statemachine.feature.ClusterVersionApplier;
 import io.tidemark.statemachine.feature.SupportedLevels;
 import io.tidemark.statemachine.kv.KvCounters;
-import io.tidemark.statemachine.lease.LeaseChanges;
 import io.tidemark.statemachine.lease.LeaseTable;
 import io.tidemark.statemachine.lease.LeaseTxn;
 import io.tidemark.statemachine.member.InitialCluster;
@@ -176,7 +175,7 @@ public final class KvStateMachine {
       long term, long index, ByteString entry, long revision, boolean responds) {
     BatchId id = EntryCodec.peekId(entry);
     if (index <= store.applied().index()) {
-      return AppliedEntry.skipped(id);
+      return AppliedEntry.unchanged(id, List.of());
     }
     LogDigest nextDigest = digest.next(index, entry, store.revision());
     ProposalDeduplicator.Status status = deduplicator.status(id);
@@ -189,7 +188,7 @@ public final class KvStateMachine {
       }
       return status == ProposalDeduplicator.Status.APPLIED
           ? duplicate(id)
-          : AppliedEntry.skipped(id);
+          : AppliedEntry.unchanged(id, List.of());
     }
     CommandBatch decoded = EntryCodec.decode(entry);
     ApplyLimits limits = clusterVersion.level().limits();
@@ -213,7 +212,7 @@ public final class KvStateMachine {
       List<CommandResult> results =
           applyCommands(txn, applier, decoded.commands(), timeMillis, revision);
       if (txn.revision() > revision) {
-        return new AppliedEntry(id, results, List.of(), 0, LeaseChanges.NONE, false);
+        return AppliedEntry.unchanged(id, results);
       }
       Set<Long> removed = applier.members().removedIds();
       ProposalDeduplicator.persist(
@@ -334,7 +333,7 @@ public final class KvStateMachine {
 
   private AppliedEntry duplicate(BatchId id) {
     try (ReadView view = store.view()) {
-      return AppliedEntry.duplicate(id, ProposalDeduplicator.results(view, id).orElse(List.of()));
+      return AppliedEntry.unchanged(id, ProposalDeduplicator.results(view, id).orElse(List.of()));
     }
   }
 

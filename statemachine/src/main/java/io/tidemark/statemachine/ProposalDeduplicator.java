@@ -148,10 +148,7 @@ public final class ProposalDeduplicator {
    *     optional if the view has no record of the batch
    */
   public static Optional<List<CommandResult>> results(ReadView view, BatchId id) {
-    return decodeRow(view.tableGet(SystemTable.BATCH, key(id)), id);
-  }
-
-  private static Optional<List<CommandResult>> decodeRow(@Nullable ByteString row, BatchId id) {
+    ByteString row = view.tableGet(SystemTable.BATCH, key(id));
     if (row == null) {
       return Optional.empty();
     }

@@ -152,7 +152,7 @@ final class KvReaderTest {
             assertThrows(
                 CompactedException.class,
                 () -> readOnlyTxn(view, txn(op(range("a")), op(rangeAt("a", revision)))));
-        assertEquals(revision, compacted.requestedRevision());
+        assertEquals(new CompactedException(revision, 3).getMessage(), compacted.getMessage());
       }
       assertThrows(
           FutureRevisionException.class, () -> readOnlyTxn(view, txn(op(rangeAt("a", 4)))));

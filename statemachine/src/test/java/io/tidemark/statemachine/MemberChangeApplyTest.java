@@ -288,7 +288,8 @@ final class MemberChangeApplyTest {
     fixture.applyWithId(early, List.of(put));
     applyOk(remove(B));
     for (BatchId late : List.of(early, new BatchId(B, 1, 1), new BatchId(B, 2, 0))) {
-      assertEquals(AppliedEntry.skipped(late), fixture.applyWithId(late, List.of(put)));
+      assertEquals(
+          AppliedEntry.unchanged(late, List.of()), fixture.applyWithId(late, List.of(put)));
       fixture.reopen();
     }
     assertEquals(2, fixture.store().revision());
@@ -302,7 +303,8 @@ final class MemberChangeApplyTest {
     BatchId own = new BatchId(B, 1, 0);
     AppliedEntry applied = fixture.applyWithId(own, List.of(remove(B)));
     StateMachineFixture.parse(applied.results().get(0), MemberRemoveResponse::parseFrom);
-    assertEquals(AppliedEntry.skipped(own), fixture.applyWithId(own, List.of(remove(B))));
+    assertEquals(
+        AppliedEntry.unchanged(own, List.of()), fixture.applyWithId(own, List.of(remove(B))));
   }
 
   @Test

@@ -58,7 +58,8 @@ class ProposalDeduplicatorTest {
         new Command.Put(TestRequests.put("k", "y").toBuilder().setPrevKv(true).build());
     BatchId id = new BatchId(9, 5, 2);
     assertEquals(1, fixture.applyWithId(id, List.of(withPrevKv)).results().size());
-    assertEquals(AppliedEntry.skipped(id), fixture.applyWithId(id, List.of(withPrevKv)));
+    assertEquals(
+        AppliedEntry.unchanged(id, List.of()), fixture.applyWithId(id, List.of(withPrevKv)));
     assertEquals(3, fixture.store().revision());
     try (ReadView view = fixture.store().view()) {
       assertEquals(Optional.of(List.of()), ProposalDeduplicator.results(view, id));

@@ -25,13 +25,9 @@ public final class CountRollupProgress {
     return KEY.clone();
   }
 
-  static CountRollupProgress empty(CountIndexConfig indexConfig) {
-    return new CountRollupProgress(new long[indexConfig.levels()]);
-  }
-
   public static CountRollupProgress decode(CountIndexConfig indexConfig, byte @Nullable [] row) {
     if (row == null) {
-      return empty(indexConfig);
+      return new CountRollupProgress(new long[indexConfig.levels()]);
     }
     if (row.length != indexConfig.levels() * Long.BYTES) {
       throw new StorageException("invalid rollup progress row: " + row.length + " bytes");

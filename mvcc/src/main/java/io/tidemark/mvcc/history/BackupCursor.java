@@ -36,25 +36,13 @@ public final class BackupCursor implements AutoCloseable {
   private long bytes;
   private boolean closed;
 
-  private BackupCursor(SharedSnapshot snapshot, StoreReader reader, Runnable throttle) {
-    this.snapshot = snapshot;
+  /** Opens a cursor. The caller must hold a reference to {@code snapshot}. */
+  public BackupCursor(SharedSnapshot snapshot, StoreReader reader, Runnable throttle) {
     this.reader = reader;
     this.values = new ValueScanner(reader);
     this.retained = new RetainedVersionsCursor(reader, throttle);
     this.from = KeyCodec.eventKey(Math.max(0, reader.state().compactRevision()), 0);
-  }
-
-  /** Opens a cursor. The caller must hold a reference to {@code snapshot}. */
-  public static BackupCursor open(SharedSnapshot snapshot, StoreReader reader, Runnable throttle) {
-    if (!snapshot.retain()) {
-      throw new IllegalStateException("the view is closed");
-    }
-    try {
-      return new BackupCursor(snapshot, reader, throttle);
-    } catch (RuntimeException e) {
-      snapshot.release();
-      throw e;
-    }
+    this.snapshot = snapshot.share(); // last, so that a failed read leaks no reference
   }
 
   /** Returns the next record, or null at the end. */
@@ -77,8 +65,7 @@ public final class BackupCursor implements AutoCloseable {
   private @Nullable StoredRecord nextChange() {
     RowIterator current = iterator;
     if (current == null) {
-      current =
-          reader.backend().newIterator(ColumnFamily.EVENTS, reader.snapshot(), from, null, false);
+      current = reader.newIterator(ColumnFamily.EVENTS, from, null, false);
       iterator = current;
       rows = 0;
       bytes = 0;

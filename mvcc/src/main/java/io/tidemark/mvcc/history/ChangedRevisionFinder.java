@@ -76,7 +76,8 @@ final class ChangedRevisionFinder {
 
   private boolean addLatest(KeyRange range) {
     byte[] end = range.isUnbounded() ? null : range.exclusiveEnd().toByteArray();
-    try (RowIterator rows = newIterator(ColumnFamily.LATEST, range.key().toByteArray(), end)) {
+    try (RowIterator rows =
+        reader.newIterator(ColumnFamily.LATEST, range.key().toByteArray(), end, true)) {
       for (; rows.isValid() && readHeader(rows); rows.next()) {
         add(BigEndian.getLong(header, 0));
       }
@@ -87,7 +88,7 @@ final class ChangedRevisionFinder {
   private boolean addSuperseded(KeyRange range) {
     byte[] start = KeyCodec.historyPrefix(range.key());
     byte[] end = range.isUnbounded() ? null : KeyCodec.historyPrefix(range.exclusiveEnd());
-    try (RowIterator rows = newIterator(ColumnFamily.HISTORY, start, end)) {
+    try (RowIterator rows = reader.newIterator(ColumnFamily.HISTORY, start, end, true)) {
       while (rows.isValid() && readHeader(rows)) {
         byte[] key = rows.key();
         add(VersionedValue.supersededAt(header));
@@ -100,10 +101,6 @@ final class ChangedRevisionFinder {
       }
     }
     return budget >= 0;
-  }
-
-  private RowIterator newIterator(ColumnFamily family, byte[] start, byte @Nullable [] end) {
-    return reader.backend().newIterator(family, reader.snapshot(), start, end, true);
   }
 
   /** Reads the start of a row, and returns whether the search may go on. */

@@ -50,14 +50,6 @@ public final class HistoryCursor implements AutoCloseable {
   static final int MAX_SKIPPED_BYTES = 32 * 1024;
 
   /**
-   * The filter and memory limit of a replay.
-   *
-   * @param maxBytes the heap limit for one revision, including the copy that is sent; a larger
-   *     revision is returned without its changes, as {@link RevisionBatch#NOT_LOADED}
-   */
-  public record ScanOptions(EventFilter filter, long maxBytes) {}
-
-  /**
    * A row that matches the filter.
    *
    * @param withPrevKv whether to load its previous key-value
@@ -68,7 +60,8 @@ public final class HistoryCursor implements AutoCloseable {
   private final StoreReader reader;
   private final ValueScanner values;
   private final RowIterator iterator;
-  private final ScanOptions options;
+  private final EventFilter filter;
+  private final long maxBytes;
   private final List<KeyRange> ranges;
 
   /** The inclusive start of the key range outside which the filter matches nothing. */
@@ -102,35 +95,26 @@ public final class HistoryCursor implements AutoCloseable {
 
   private boolean closed;
 
-  private HistoryCursor(
-      SharedSnapshot snapshot,
-      StoreReader reader,
-      RowIterator iterator,
-      long from,
-      ScanOptions options) {
-    this.snapshot = snapshot;
-    this.reader = reader;
+  /**
+   * Opens a cursor. The caller must hold a reference to {@code snapshot}.
+   *
+   * @param maxBytes the heap limit for one revision, including the copy that is sent; a larger
+   *     revision is returned without its changes, as {@link RevisionBatch#NOT_LOADED}
+   */
+  public HistoryCursor(SharedSnapshot snapshot, long from, EventFilter filter, long maxBytes) {
+    this.snapshot = snapshot.share();
+    this.reader = snapshot.reader();
     this.values = new ValueScanner(reader);
-    this.iterator = iterator;
+    // These rows are read once, so they must not evict hot blocks from the block cache.
+    this.iterator =
+        reader.newIterator(ColumnFamily.EVENTS, KeyCodec.eventKey(from, 0), null, false);
     this.position = from;
-    this.options = options;
-    this.ranges = options.filter().ranges();
+    this.filter = filter;
+    this.maxBytes = maxBytes;
+    this.ranges = filter.ranges();
     KeyRange span = ranges.stream().reduce(KeyRange::span).orElseThrow();
     this.spanStart = span.key().toByteArray();
     this.spanEnd = span.isUnbounded() ? null : span.exclusiveEnd().toByteArray();
-  }
-
-  /** Opens a cursor. The caller must hold a reference to {@code snapshot}. */
-  public static HistoryCursor open(
-      SharedSnapshot snapshot, StoreReader reader, long from, ScanOptions options) {
-    if (!snapshot.retain()) {
-      throw new IllegalStateException("the view is closed");
-    }
-    byte[] start = KeyCodec.eventKey(from, 0);
-    // These rows are read once, so they must not evict hot blocks from the block cache.
-    RowIterator iterator =
-        reader.backend().newIterator(ColumnFamily.EVENTS, reader.snapshot(), start, null, false);
-    return new HistoryCursor(snapshot, reader, iterator, from, options);
   }
 
   /**
@@ -179,7 +163,7 @@ public final class HistoryCursor implements AutoCloseable {
 
   /**
    * Reads the matching changes of the cursor's first revision from {@code fromSub} on, as many as
-   * fit into {@link ScanOptions#maxBytes} but at least one. Not to be mixed with {@link #next()}.
+   * fit into {@code maxBytes} but at least one. Not to be mixed with {@link #next()}.
    */
   public RevisionFragment readFragment(int fromSub) {
     iterator.seek(KeyCodec.eventKey(position, fromSub));
@@ -220,7 +204,7 @@ public final class HistoryCursor implements AutoCloseable {
   /**
    * Reads the matching rows of {@code main} from the iterator's position on.
    *
-   * @return false if it stopped at a row that exceeds {@link ScanOptions#maxBytes}
+   * @return false if it stopped at a row that exceeds {@code maxBytes}
    */
   private boolean readRows(long main, boolean atLeastOne) {
     matched.clear();
@@ -230,7 +214,7 @@ public final class HistoryCursor implements AutoCloseable {
       readBytes += rowBytes;
       byte[] start =
           RevisionRow.keyEnd(rowPrefix) <= ROW_PREFIX_BYTES ? rowPrefix : iterator.value();
-      if (!options.filter().matches(RevisionRow.key(start), RevisionRow.isTombstone(start))) {
+      if (!filter.matches(RevisionRow.key(start), RevisionRow.isTombstone(start))) {
         continue;
       }
       RevisionRow row = RevisionRow.decode(rowKey, iterator.value());
@@ -241,7 +225,7 @@ public final class HistoryCursor implements AutoCloseable {
       heapBytes +=
           CHANGE_OVERHEAD_BYTES
               + (bytes < LARGE_ARRAY_BYTES ? HEAP_COPIES : 2 * HEAP_COPIES) * bytes;
-      if (heapBytes > options.maxBytes() && !(atLeastOne && matched.isEmpty())) {
+      if (heapBytes > maxBytes && !(atLeastOne && matched.isEmpty())) {
         return false;
       }
       matched.add(new MatchedRow(row, previous));
@@ -304,7 +288,7 @@ public final class HistoryCursor implements AutoCloseable {
   private boolean needsPrevKv(RevisionRow row) {
     return row.hasPrevKv()
         && row.version().modRevision() > reader.state().compactRevision()
-        && options.filter().needsPrevKv(row.key(), row.version().tombstone());
+        && filter.needsPrevKv(row.key(), row.version().tombstone());
   }
 
   private KeyValue decodePrevious(RevisionRow row, byte @Nullable [] history) {

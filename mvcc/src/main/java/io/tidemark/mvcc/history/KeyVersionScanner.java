@@ -54,8 +54,7 @@ public final class KeyVersionScanner {
     }
     byte[] from = KeyCodec.historyKey(key, lastVisitedRevision - 1);
     byte[] end = KeyCodec.historyUpperBound(from);
-    try (RowIterator iterator =
-        reader.backend().newIterator(ColumnFamily.HISTORY, reader.snapshot(), from, end, true)) {
+    try (RowIterator iterator = reader.newIterator(ColumnFamily.HISTORY, from, end, true)) {
       while (iterator.isValid()
           && visitSuperseded(KeyCodec.historyRevision(iterator.key()), iterator.value())) {
         iterator.next();

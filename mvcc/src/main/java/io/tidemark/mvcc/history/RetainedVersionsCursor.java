@@ -64,24 +64,17 @@ final class RetainedVersionsCursor implements AutoCloseable {
   private long fetches;
 
   RetainedVersionsCursor(StoreReader reader, Runnable throttle) {
+    byte[] compaction =
+        reader.backend().get(ColumnFamily.META, CompactionState.key(), reader.options());
+    long compactionPosition = CompactionState.decode(compaction).nextMain();
     this.options = new ReadOptions().setFillCache(false);
     if (reader.snapshot() != null) {
       options.setSnapshot(reader.snapshot());
     }
     this.reader = new StoreReader(reader.backend(), reader.snapshot(), options, reader.state());
     this.end = Math.max(0, reader.state().compactRevision());
-    this.firstUncompactedRevision = Math.min(end, readCompactionPosition(reader, options));
+    this.firstUncompactedRevision = Math.min(end, compactionPosition);
     this.throttle = throttle;
-  }
-
-  private static long readCompactionPosition(StoreReader reader, ReadOptions options) {
-    try {
-      byte[] compaction = reader.backend().get(ColumnFamily.META, CompactionState.key(), options);
-      return compaction == null ? 0 : CompactionState.decode(compaction).nextMain();
-    } catch (RuntimeException e) {
-      options.close();
-      throw e;
-    }
   }
 
   @Nullable StoredRecord next() {
@@ -137,9 +130,7 @@ final class RetainedVersionsCursor implements AutoCloseable {
 
   private RowIterator openIterator(ColumnFamily family, long stop) {
     byte[] start = KeyCodec.revisionLowerBound(from);
-    return reader
-        .backend()
-        .newIterator(family, reader.snapshot(), start, KeyCodec.revisionLowerBound(stop), false);
+    return reader.newIterator(family, start, KeyCodec.revisionLowerBound(stop), false);
   }
 
   private void fetchNextRevision() {

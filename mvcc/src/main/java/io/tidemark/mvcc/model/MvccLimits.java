@@ -107,20 +107,6 @@ public record MvccLimits(
         Math.min(files, MAX_OPEN_FILES));
   }
 
-  public MvccLimits withFlushThresholds(long bytes, int commands) {
-    return new MvccLimits(
-        blockCacheBytes,
-        memtableBytes,
-        memtablesTotalBytes,
-        bytes,
-        commands,
-        compactionBatchRows,
-        compactionSleepInterval,
-        reclaimThresholdBytes,
-        backgroundBytesPerSecond,
-        openFiles);
-  }
-
   /** Returns a copy with the given batch size and pause for physical compaction. */
   public MvccLimits withCompactionBatches(int rows, Duration pause) {
     return new MvccLimits(
@@ -133,34 +119,6 @@ public record MvccLimits(
         pause,
         reclaimThresholdBytes,
         backgroundBytesPerSecond,
-        openFiles);
-  }
-
-  public MvccLimits withCompactionThresholds(int rows, long reclaimAfterBytes) {
-    return new MvccLimits(
-        blockCacheBytes,
-        memtableBytes,
-        memtablesTotalBytes,
-        flushBytes,
-        flushCommands,
-        rows,
-        compactionSleepInterval,
-        reclaimAfterBytes,
-        backgroundBytesPerSecond,
-        openFiles);
-  }
-
-  public MvccLimits withBackgroundBytesPerSecond(long bytes) {
-    return new MvccLimits(
-        blockCacheBytes,
-        memtableBytes,
-        memtablesTotalBytes,
-        flushBytes,
-        flushCommands,
-        compactionBatchRows,
-        compactionSleepInterval,
-        reclaimThresholdBytes,
-        bytes,
         openFiles);
   }
 }

@@ -8,21 +8,18 @@ public abstract sealed class RevisionException extends RuntimeException
     permits CompactedException, FutureRevisionException {
   private static final long serialVersionUID = 1L;
 
-  private final long requestedRevision;
-  private final long nearestRevision;
-
-  RevisionException(String message, long requestedRevision, long nearestRevision) {
+  RevisionException(String message) {
     super(message, null, false, false);
-    this.requestedRevision = requestedRevision;
-    this.nearestRevision = nearestRevision;
   }
 
-  public long requestedRevision() {
-    return requestedRevision;
-  }
-
-  /** Returns the readable revision closest to the requested one. */
-  public long nearestRevision() {
-    return nearestRevision;
+  /** Returns {@code requested}, or throws if it is outside {@code [compactRevision, revision]}. */
+  public static long check(long requested, long compactRevision, long revision) {
+    if (requested > revision) {
+      throw new FutureRevisionException(requested, revision);
+    }
+    if (requested < compactRevision) {
+      throw new CompactedException(requested, compactRevision);
+    }
+    return requested;
   }
 }

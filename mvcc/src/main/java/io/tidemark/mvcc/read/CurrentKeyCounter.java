@@ -53,8 +53,7 @@ final class CurrentKeyCounter {
     byte[] bound =
         end == null ? CountKeyCodec.spansUpperBound(code) : CountKeyCodec.spanKey(code, end);
     byte[] start = CountKeyCodec.spanKey(code, from);
-    try (RowIterator iterator =
-        reader.backend().newIterator(ColumnFamily.COUNT, reader.snapshot(), start, bound, true)) {
+    try (RowIterator iterator = reader.newIterator(ColumnFamily.COUNT, start, bound, true)) {
       for (; iterator.isValid(); iterator.next()) {
         last = iterator.key();
         first = first == null ? last : first;
@@ -76,8 +75,7 @@ final class CurrentKeyCounter {
 
   private long countKeys(byte[] from, byte @Nullable [] end) {
     long keys = 0;
-    try (RowIterator keyRows =
-        reader.backend().newIterator(ColumnFamily.KEYS, reader.snapshot(), from, end, true)) {
+    try (RowIterator keyRows = reader.newIterator(ColumnFamily.KEYS, from, end, true)) {
       for (; keyRows.isValid(); keyRows.next()) {
         keys++;
       }

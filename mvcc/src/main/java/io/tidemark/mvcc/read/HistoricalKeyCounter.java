@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * revisions with the fewest rollups (stored lists of the keys created and deleted in a revision
  * interval), with two seeks each. Not thread-safe.
  */
-final class HistoricalKeyCounter implements AutoCloseable {
+final class HistoricalKeyCounter {
   private final CountIndexConfig indexConfig;
   private final CountRollupProgress progress;
   private final RowIterator iterator;
@@ -49,10 +49,9 @@ final class HistoricalKeyCounter implements AutoCloseable {
             backend.countIndexConfig(),
             backend.get(ColumnFamily.META, CountRollupProgress.key(), reader.options()));
     byte[] first = CountKeyCodec.rollupKey(0, revision + 1);
-    RowIterator iterator =
-        backend.newIterator(ColumnFamily.COUNT, reader.snapshot(), first, null, true);
-    try (HistoricalKeyCounter counter =
-        new HistoricalKeyCounter(backend.countIndexConfig(), progress, iterator, from, end)) {
+    try (RowIterator iterator = reader.newIterator(ColumnFamily.COUNT, first, null, true)) {
+      HistoricalKeyCounter counter =
+          new HistoricalKeyCounter(backend.countIndexConfig(), progress, iterator, from, end);
       return counter.sum(revision + 1, reader.state().revision() + 1);
     }
   }
@@ -121,10 +120,5 @@ final class HistoricalKeyCounter implements AutoCloseable {
               - CountRollupRowReader.sumBelow(key, value, from);
     }
     return sum;
-  }
-
-  @Override
-  public void close() {
-    iterator.close();
   }
 }

@@ -2,11 +2,11 @@ package io.tidemark.mvcc.read;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import io.tidemark.api.etcdserverpb.RangeRequest.SortOrder;
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.mvcc.model.RangeQuery;
 import io.tidemark.mvcc.model.RangeResult;
 import io.tidemark.mvcc.model.ResponseTooLargeException;
-import io.tidemark.mvcc.model.SortOrder;
 
 /**
  * Executes range queries: applies the sort order, filters and limit, and computes {@code more} and
@@ -28,60 +28,38 @@ public final class RangeExecutor {
     if (query.countOnly()) {
       return new RangeResult(ByteString.EMPTY, 0, source.count(query.range(), revision), false);
     }
-    if (!query.isInKeyOrder()) {
-      return readSorted(source, query, revision, new RangeKvsEncoder(maxBytes));
-    }
-    return query.bounds().isUnset()
-        ? readInKeyOrder(source, query, revision, new RangeKvsEncoder(maxBytes))
-        : readFiltered(source, query, revision, new RangeKvsEncoder(maxBytes));
-  }
-
-  /** Reads up to the limit and counts the rest of the range without reading it. */
-  private static RangeResult readInKeyOrder(
-      RevisionReader source, RangeQuery query, long revision, RangeKvsEncoder out) {
-    int size = 0;
-    ByteString firstOmittedKey = null;
-    try (KeyValueCursor cursor = source.cursor(query.range(), revision)) {
-      while (cursor.next()) {
-        if (query.limit() > 0 && size == query.limit()) {
-          firstOmittedKey = UnsafeByteOperations.unsafeWrap(cursor.key);
-          break;
-        }
-        out.append(cursor, !query.keysOnly());
-        size++;
-      }
-    }
-    if (firstOmittedKey == null) {
-      return new RangeResult(out.finish(), size, size, false);
-    }
-    long remaining =
-        source.count(new KeyRange(firstOmittedKey, query.range().rangeEnd()), revision);
-    return new RangeResult(out.finish(), size, size + remaining, true);
+    RangeKvsEncoder out = new RangeKvsEncoder(maxBytes);
+    return query.isInKeyOrder()
+        ? readInKeyOrder(source, query, revision, out)
+        : readSorted(source, query, revision, out);
   }
 
   /**
-   * Reads until one row more than the limit has passed the filters. The count ignores the filters.
+   * Reads up to the limit and counts the rest of the range without reading it. The count ignores
+   * the filters.
    */
-  private static RangeResult readFiltered(
+  private static RangeResult readInKeyOrder(
       RevisionReader source, RangeQuery query, long revision, RangeKvsEncoder out) {
     int size = 0;
-    long seen = 0;
+    long count = 0;
+    ByteString firstOmittedKey = null;
     try (KeyValueCursor cursor = source.cursor(query.range(), revision)) {
       while (cursor.next()) {
-        seen++;
-        if (!query
-            .bounds()
-            .matches(cursor.version.modRevision(), cursor.version.createRevision())) {
-          continue;
+        if (query.bounds().matches(cursor.version.modRevision(), cursor.version.createRevision())) {
+          if (query.limit() > 0 && size == query.limit()) {
+            firstOmittedKey = UnsafeByteOperations.unsafeWrap(cursor.key);
+            break;
+          }
+          out.append(cursor, !query.keysOnly());
+          size++;
         }
-        if (query.limit() > 0 && size == query.limit()) {
-          return new RangeResult(out.finish(), size, source.count(query.range(), revision), true);
-        }
-        out.append(cursor, !query.keysOnly());
-        size++;
+        count++;
       }
     }
-    return new RangeResult(out.finish(), size, seen, false);
+    if (firstOmittedKey != null) {
+      count += source.count(new KeyRange(firstOmittedKey, query.range().rangeEnd()), revision);
+    }
+    return new RangeResult(out.finish(), size, count, firstOmittedKey != null);
   }
 
   /**

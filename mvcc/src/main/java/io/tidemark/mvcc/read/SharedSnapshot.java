@@ -35,8 +35,7 @@ public final class SharedSnapshot {
     ReadOptions options = new ReadOptions().setSnapshot(snapshot);
     try {
       byte[] row = backend.get(ColumnFamily.META, StoreState.key(), options);
-      StoreState state = row == null ? StoreState.INITIAL : StoreState.decode(row);
-      return new SharedSnapshot(backend, snapshot, options, state);
+      return new SharedSnapshot(backend, snapshot, options, StoreState.decode(row));
     } catch (RuntimeException e) {
       free(backend, snapshot, options);
       throw e;
@@ -56,14 +55,15 @@ public final class SharedSnapshot {
 
   /** Acquires a reference, or returns false if the snapshot is already released. */
   public boolean retain() {
-    int current = refCount.get();
-    while (current > 0) {
-      if (refCount.compareAndSet(current, current + 1)) {
-        return true;
-      }
-      current = refCount.get();
+    return refCount.getAndUpdate(count -> count > 0 ? count + 1 : count) > 0;
+  }
+
+  /** Acquires a reference for a cursor, whose view holds one already, and returns this snapshot. */
+  public SharedSnapshot share() {
+    if (!retain()) {
+      throw new IllegalStateException("the view is closed");
     }
-    return false;
+    return this;
   }
 
   public void release() {

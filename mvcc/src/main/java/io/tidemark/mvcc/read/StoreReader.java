@@ -2,9 +2,8 @@ package io.tidemark.mvcc.read;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
-import io.tidemark.mvcc.model.CompactedException;
-import io.tidemark.mvcc.model.FutureRevisionException;
 import io.tidemark.mvcc.model.KeyRange;
+import io.tidemark.mvcc.model.RevisionException;
 import io.tidemark.mvcc.model.SystemTable;
 import io.tidemark.mvcc.rocksdb.RocksDbBackend;
 import io.tidemark.mvcc.rocksdb.RowIterator;
@@ -30,16 +29,9 @@ public record StoreReader(
 
   @Override
   public long resolve(long requested) {
-    if (requested <= 0) {
-      return state.revision();
-    }
-    if (requested > state.revision()) {
-      throw new FutureRevisionException(requested, state.revision());
-    }
-    if (requested < state.compactRevision()) {
-      throw new CompactedException(requested, state.compactRevision());
-    }
-    return requested;
+    return requested <= 0
+        ? state.revision()
+        : RevisionException.check(requested, state.compactRevision(), state.revision());
   }
 
   @Override
@@ -70,8 +62,7 @@ public record StoreReader(
   private @Nullable VersionedValue findSuperseded(ByteString key, long resolved) {
     byte[] from = KeyCodec.historyKey(key, resolved);
     try (RowIterator iterator =
-        backend.newIterator(
-            ColumnFamily.HISTORY, snapshot, from, KeyCodec.historyUpperBound(from), true)) {
+        newIterator(ColumnFamily.HISTORY, from, KeyCodec.historyUpperBound(from), true)) {
       if (!iterator.isValid()) {
         return null;
       }
@@ -87,7 +78,8 @@ public record StoreReader(
     if (range.isSingle()) {
       return new SingleKeyCursor(range.key(), find(range.key(), resolved));
     }
-    RowIterator current = rangeIterator(ColumnFamily.LATEST, range);
+    byte[] end = range.isUnbounded() ? null : range.rangeEnd().toByteArray();
+    RowIterator current = newIterator(ColumnFamily.LATEST, range.key().toByteArray(), end, true);
     return resolved >= state.revision()
         ? new LatestCursor(this, current)
         : new HistoricalCursor(this, current, supersededVersions(range, resolved), resolved);
@@ -109,16 +101,17 @@ public record StoreReader(
         : now - HistoricalKeyCounter.deltaSince(this, from, end, resolved);
   }
 
-  private RowIterator rangeIterator(ColumnFamily family, KeyRange range) {
-    byte[] end = range.isUnbounded() ? null : range.rangeEnd().toByteArray();
-    return backend.newIterator(family, snapshot, range.key().toByteArray(), end, true);
+  /** Opens an iterator like {@link RocksDbBackend#newIterator}, on this reader's snapshot. */
+  public RowIterator newIterator(
+      ColumnFamily family, byte[] from, byte @Nullable [] end, boolean fillCache) {
+    return backend.newIterator(family, snapshot, from, end, fillCache);
   }
 
   private SupersededVersionIterator supersededVersions(KeyRange range, long resolved) {
     byte[] end = range.isUnbounded() ? null : KeyCodec.historyPrefix(range.rangeEnd());
     byte[] from = KeyCodec.historyPrefix(range.key());
     return new SupersededVersionIterator(
-        backend.newIterator(ColumnFamily.HISTORY, snapshot, from, end, true), resolved);
+        newIterator(ColumnFamily.HISTORY, from, end, true), resolved);
   }
 
   public @Nullable ByteString tableGet(SystemTable table, ByteString key) {
@@ -148,8 +141,7 @@ public record StoreReader(
   }
 
   private boolean tableScan(byte[] from, byte[] end, BiPredicate<ByteString, ByteString> visitor) {
-    try (RowIterator iterator =
-        backend.newIterator(ColumnFamily.SYSTEM, snapshot, from, end, true)) {
+    try (RowIterator iterator = newIterator(ColumnFamily.SYSTEM, from, end, true)) {
       for (; iterator.isValid(); iterator.next()) {
         ByteString key = KeyCodec.tableRowKey(UnsafeByteOperations.unsafeWrap(iterator.key()));
         if (!visitor.test(key, UnsafeByteOperations.unsafeWrap(iterator.value()))) {

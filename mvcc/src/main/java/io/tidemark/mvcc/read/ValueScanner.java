@@ -26,7 +26,7 @@ public final class ValueScanner implements AutoCloseable {
     byte[] key = stored.revisionKey();
     RowIterator rows = iterator;
     if (rows == null) {
-      rows = reader.backend().newIterator(ColumnFamily.VALUES, reader.snapshot(), key, null, false);
+      rows = reader.newIterator(ColumnFamily.VALUES, key, null, false);
       iterator = rows;
     } else if (rows.isValid() && Arrays.compareUnsigned(rows.key(), key) < 0) {
       rows.next();

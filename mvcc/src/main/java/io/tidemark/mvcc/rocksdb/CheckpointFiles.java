@@ -2,6 +2,7 @@ package io.tidemark.mvcc.rocksdb;
 
 import static java.nio.file.StandardOpenOption.READ;
 
+import com.google.common.io.ByteStreams;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -22,7 +23,6 @@ import org.rocksdb.RocksDBException;
  */
 final class CheckpointFiles {
   private static final String CURRENT = "CURRENT";
-  private static final int COPY_BUFFER_BYTES = 64 << 10;
 
   private CheckpointFiles() {}
 
@@ -66,13 +66,8 @@ final class CheckpointFiles {
   private static void copyPrefix(Path file, long bytes, Path copy) throws IOException {
     try (InputStream from = Files.newInputStream(file);
         OutputStream to = Files.newOutputStream(copy)) {
-      for (long remaining = bytes; remaining > 0; ) {
-        byte[] chunk = from.readNBytes((int) Math.min(remaining, COPY_BUFFER_BYTES));
-        if (chunk.length == 0) {
-          throw new EOFException(file + " is shorter than " + bytes + " bytes");
-        }
-        to.write(chunk);
-        remaining -= chunk.length;
+      if (ByteStreams.limit(from, bytes).transferTo(to) < bytes) {
+        throw new EOFException(file + " is shorter than " + bytes + " bytes");
       }
     }
     fsync(copy);

@@ -108,11 +108,6 @@ public final class RocksDbBackend {
     this.stallingFlushOptions = new FlushOptions().setWaitForFlush(true).setAllowWriteStall(true);
   }
 
-  public static RocksDbBackend open(
-      Path directory, MvccLimits limits, CountIndexConfig indexConfig) {
-    return open(directory, limits, indexConfig, true);
-  }
-
   /**
    * Opens or creates the database with one reference, which the caller owns.
    *
@@ -213,14 +208,7 @@ public final class RocksDbBackend {
 
   /** Acquires a reference, or returns false if the database is already closed. */
   public boolean retain() {
-    int current = refCount.get();
-    while (current > 0) {
-      if (refCount.compareAndSet(current, current + 1)) {
-        return true;
-      }
-      current = refCount.get();
-    }
-    return false;
+    return refCount.getAndUpdate(count -> count > 0 ? count + 1 : count) > 0;
   }
 
   /** Releases a reference. The last release closes the database. */
@@ -267,10 +255,15 @@ public final class RocksDbBackend {
   }
 
   long pendingAutoCompactionBytes() {
+    return sumProperty(
+        "rocksdb.estimate-pending-compaction-bytes", "reading pending compaction bytes");
+  }
+
+  private long sumProperty(String name, String operation) {
     try {
-      return db.getAggregatedLongProperty("rocksdb.estimate-pending-compaction-bytes");
+      return db.getAggregatedLongProperty(name);
     } catch (RocksDBException e) {
-      throw storageException("reading pending compaction bytes", e);
+      throw storageException(operation, e);
     }
   }
 
@@ -362,10 +355,6 @@ public final class RocksDbBackend {
   }
 
   /** Returns one value per key, in the same order, with null for an absent key. */
-  public List<byte @Nullable []> multiGet(ColumnFamily family, List<byte[]> keys) {
-    return multiGet(family, keys, readOptions);
-  }
-
   public List<byte @Nullable []> multiGet(
       ColumnFamily family, List<byte[]> keys, ReadOptions readOpts) {
     try {
@@ -531,12 +520,8 @@ public final class RocksDbBackend {
 
   /** Returns the bytes used by the block cache and the memtables. */
   public long memoryBytes() {
-    try {
-      return options.blockCacheUsage()
-          + db.getAggregatedLongProperty("rocksdb.size-all-mem-tables");
-    } catch (RocksDBException e) {
-      throw storageException("reading memory usage", e);
-    }
+    return options.blockCacheUsage()
+        + sumProperty("rocksdb.size-all-mem-tables", "reading memory usage");
   }
 
   /** Creates a checkpoint of the flushed data in a new directory. Blocks on disk I/O. */

@@ -5,10 +5,10 @@ import io.tidemark.common.concurrent.ThreadCounts;
 import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.mvcc.schema.ColumnFamily;
 import io.tidemark.mvcc.schema.VersionedValue;
-import java.util.ArrayList;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.EnumMap;
 import java.util.EnumSet;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Properties;
@@ -26,6 +26,7 @@ import org.rocksdb.InfoLogLevel;
 import org.rocksdb.RateLimiter;
 import org.rocksdb.RateLimiterMode;
 import org.rocksdb.RocksDB;
+import org.rocksdb.RocksObject;
 import org.rocksdb.Statistics;
 import org.rocksdb.TickerType;
 
@@ -56,7 +57,7 @@ final class RocksDbOptions implements AutoCloseable {
   private static final long REFILL_MICROS = 20_000;
   private static final int FAIRNESS = 10;
 
-  private final List<AutoCloseable> nativeResources = new ArrayList<>();
+  private final Deque<RocksObject> nativeResources = new ArrayDeque<>();
   private final Map<ColumnFamily, ColumnFamilyOptions> columnFamilyOptions =
       new EnumMap<>(ColumnFamily.class);
   private final DBOptions db;
@@ -150,20 +151,10 @@ final class RocksDbOptions implements AutoCloseable {
 
   @Override
   public void close() {
-    for (int i = nativeResources.size() - 1; i >= 0; i--) {
-      closeQuietly(nativeResources.get(i));
-    }
+    nativeResources.descendingIterator().forEachRemaining(RocksObject::close);
   }
 
-  private static void closeQuietly(AutoCloseable closeable) {
-    try {
-      closeable.close();
-    } catch (Exception e) {
-      throw new IllegalStateException(e);
-    }
-  }
-
-  private <T extends AutoCloseable> T register(T closeable) {
+  private <T extends RocksObject> T register(T closeable) {
     nativeResources.add(closeable);
     return closeable;
   }

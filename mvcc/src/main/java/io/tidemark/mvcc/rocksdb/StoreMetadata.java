@@ -40,8 +40,7 @@ public final class StoreMetadata {
    */
   public static AppliedPosition readPosition(Path directory) {
     try {
-      byte[] row = read(directory, StoreState.key());
-      return row == null ? AppliedPosition.INITIAL : StoreState.decode(row).applied();
+      return StoreState.decode(read(directory, StoreState.key())).applied();
     } catch (RocksDBException e) {
       throw new StorageException(
           "failed to read the checkpoint in " + directory + ": " + e.getMessage(), e);

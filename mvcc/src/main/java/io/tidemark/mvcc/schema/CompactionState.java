@@ -2,6 +2,7 @@ package io.tidemark.mvcc.schema;
 
 import io.tidemark.mvcc.model.StorageException;
 import java.nio.charset.StandardCharsets;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The progress of physical compaction, written with each of its batches.
@@ -34,7 +35,10 @@ public record CompactionState(
     return KEY.clone();
   }
 
-  public static CompactionState decode(byte[] row) {
+  public static CompactionState decode(byte @Nullable [] row) {
+    if (row == null) {
+      return INITIAL;
+    }
     if (row.length != BYTES) {
       throw new StorageException(
           "invalid compaction state row: " + row.length + " bytes, expected " + BYTES);

@@ -3,6 +3,7 @@ package io.tidemark.mvcc.schema;
 import io.tidemark.common.log.AppliedPosition;
 import io.tidemark.mvcc.model.StorageException;
 import java.nio.charset.StandardCharsets;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The store's metadata row, written atomically with every entry.
@@ -23,7 +24,10 @@ public record StoreState(
     return KEY.clone();
   }
 
-  public static StoreState decode(byte[] row) {
+  public static StoreState decode(byte @Nullable [] row) {
+    if (row == null) {
+      return INITIAL;
+    }
     if (row.length != BYTES) {
       throw new StorageException(
           "invalid store state row: " + row.length + " bytes, expected " + BYTES);

@@ -1,5 +1,6 @@
 package io.tidemark.mvcc.schema;
 
+import com.google.common.primitives.Longs;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
@@ -20,8 +21,6 @@ public final class UnindexedRevision {
   }
 
   public static byte[] encode(long revision) {
-    byte[] row = new byte[Long.BYTES];
-    BigEndian.putLong(row, 0, revision);
-    return row;
+    return Longs.toByteArray(revision);
   }
 }

@@ -184,13 +184,7 @@ public record VersionedValue(
     if (!isValueLoaded()) {
       throw new IllegalStateException("the value is not loaded");
     }
-    return toKeyValueUnchecked(key);
-  }
 
-  /**
-   * Converts this version like {@link #toKeyValue}, but leaves the value empty if it is not loaded.
-   */
-  public KeyValue toKeyValueUnchecked(ByteString key) {
     return KeyValue.newBuilder()
         .setKey(key)
         .setCreateRevision(createRevision)

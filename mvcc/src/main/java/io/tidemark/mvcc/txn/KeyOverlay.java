@@ -2,11 +2,10 @@ package io.tidemark.mvcc.txn;
 
 import com.google.protobuf.ByteString;
 import io.tidemark.common.memory.MemoryBudget;
-import io.tidemark.mvcc.model.CompactedException;
-import io.tidemark.mvcc.model.FutureRevisionException;
 import io.tidemark.mvcc.model.KeyComparator;
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.mvcc.model.KeyRangeSet;
+import io.tidemark.mvcc.model.RevisionException;
 import io.tidemark.mvcc.read.KeyValueCursor;
 import io.tidemark.mvcc.read.RevisionReader;
 import io.tidemark.mvcc.read.SingleKeyCursor;
@@ -96,7 +95,7 @@ public final class KeyOverlay implements RevisionReader {
         from += PREFETCH_BATCH_SIZE) {
       int end = Math.min(from + PREFETCH_BATCH_SIZE, stored.size());
       List<byte @Nullable []> rows =
-          base.backend().multiGet(ColumnFamily.LATEST, stored.subList(from, end));
+          base.backend().multiGet(ColumnFamily.LATEST, stored.subList(from, end), base.options());
       for (int i = from; i < end; i++) {
         byte[] row = rows.get(i - from);
         cache.put(
@@ -211,16 +210,7 @@ public final class KeyOverlay implements RevisionReader {
 
   @Override
   public long resolve(long requested) {
-    if (requested <= 0) {
-      return LATEST;
-    }
-    if (requested > revision) {
-      throw new FutureRevisionException(requested, revision);
-    }
-    if (requested < compactRevision) {
-      throw new CompactedException(requested, compactRevision);
-    }
-    return requested;
+    return requested <= 0 ? LATEST : RevisionException.check(requested, compactRevision, revision);
   }
 
   @Override

@@ -2,8 +2,10 @@ package io.tidemark.mvcc.compaction;
 
 import static io.tidemark.mvcc.StoreInspector.utf8;
 import static io.tidemark.mvcc.StoreTestUtils.compact;
+import static io.tidemark.mvcc.StoreTestUtils.history;
 import static io.tidemark.mvcc.StoreTestUtils.put;
 import static io.tidemark.mvcc.StoreTestUtils.valueAt;
+import static io.tidemark.mvcc.StoreTestUtils.withCompactionThresholds;
 import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -112,7 +114,7 @@ class CompactionTest {
   @Test
   void revisionSplitAcrossBatchesLeavesNoStaleRows() throws Exception {
     try (MvccStore store =
-        MvccStore.open(directory, MvccLimits.defaults().withCompactionThresholds(3, 1))) {
+        MvccStore.open(directory, withCompactionThresholds(MvccLimits.defaults(), 3, 1))) {
       try (WriteTxn txn = store.begin(1, 1)) {
         for (String key : List.of("a", "b", "c", "a")) {
           txn.put(utf8(key), utf8(""), 0);
@@ -177,7 +179,7 @@ class CompactionTest {
       store.physicalCompaction(3).get(60, TimeUnit.SECONDS);
       try (ReadView view = store.view()) {
         expected = ModelRunner.replay(view, 3, true);
-        assertThrows(CompactedException.class, () -> view.history(2, false));
+        assertThrows(CompactedException.class, () -> history(view, 2, false));
       }
     }
     KeyValue deletion = KeyValue.newBuilder().setKey(utf8("k")).setModRevision(3).build();
@@ -199,14 +201,15 @@ class CompactionTest {
             assertThrows(
                 CompactedException.class,
                 () -> txn.range(RangeQuery.of(KeyRange.ALL, 2), Long.MAX_VALUE));
-        assertEquals(2, compacted.requestedRevision());
-        assertEquals(3, compacted.nearestRevision());
+        assertEquals(
+            "revision 2 has been compacted; the compact revision is 3", compacted.getMessage());
         txn.put(utf8("a"), utf8("3"), 0);
         FutureRevisionException future =
             assertThrows(
                 FutureRevisionException.class,
                 () -> txn.range(RangeQuery.of(KeyRange.ALL, 4), Long.MAX_VALUE));
-        assertEquals(3, future.nearestRevision());
+        assertEquals(
+            "revision 4 is a future revision; the current revision is 3", future.getMessage());
         txn.finishCommand();
         assertEquals(1, txn.range(RangeQuery.of(KeyRange.ALL, 4), Long.MAX_VALUE).count());
       }
@@ -247,7 +250,7 @@ class CompactionTest {
 
   @Test
   void olderViewKeepsItsHistoryAcrossCompaction() throws Exception {
-    MvccLimits limits = MvccLimits.defaults().withCompactionThresholds(10, 1);
+    MvccLimits limits = withCompactionThresholds(MvccLimits.defaults(), 10, 1);
     try (MvccStore store = MvccStore.open(directory.resolve("db"), limits)) {
       for (int i = 1; i <= 100; i++) {
         put(store, i, "k" + i % 3, "value " + i);
@@ -304,7 +307,7 @@ class CompactionTest {
   @Test
   @Timeout(30)
   void reclaimsDiskSpaceOfLargeValues() throws Exception {
-    MvccLimits limits = MvccLimits.defaults().withCompactionThresholds(1000, 1 << 20);
+    MvccLimits limits = withCompactionThresholds(MvccLimits.defaults(), 1000, 1 << 20);
     Path db = directory.resolve("db");
     byte[] value = new byte[100_000];
     try (MvccStore store = MvccStore.open(db, limits)) {
@@ -329,7 +332,7 @@ class CompactionTest {
   @Timeout(30)
   void storesSeparatedValuesOnceAndCollectsThem(boolean byDefragment) throws Exception {
     MvccLimits limits =
-        MvccLimits.defaults().withCompactionThresholds(7, byDefragment ? 1L << 30 : 1 << 20);
+        withCompactionThresholds(MvccLimits.defaults(), 7, byDefragment ? 1L << 30 : 1 << 20);
     Path db = directory.resolve("db");
     byte[] value = new byte[100_000];
     try (MvccStore store = MvccStore.open(db, limits)) {
@@ -373,7 +376,7 @@ class CompactionTest {
     Path db = directory.resolve("db");
     byte[] value = new byte[1_000_000];
     try (MvccStore store =
-        MvccStore.open(db, MvccLimits.defaults().withCompactionThresholds(7, 1L << 30))) {
+        MvccStore.open(db, withCompactionThresholds(MvccLimits.defaults(), 7, 1L << 30))) {
       for (int i = 1; i <= 300; i++) {
         new Random(i).nextBytes(value);
         try (WriteTxn txn = store.begin(1, i)) {

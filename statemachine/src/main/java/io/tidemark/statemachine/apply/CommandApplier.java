@@ -4,11 +4,13 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.UnknownFieldSet;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.AlarmResponse;
+import io.tidemark.api.etcdserverpb.AuthenticateResponse;
 import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.mvcc.WriteTxn;
 import io.tidemark.statemachine.alarm.AlarmApplier;
 import io.tidemark.statemachine.auth.AuthApplier;
+import io.tidemark.statemachine.auth.AuthChange;
 import io.tidemark.statemachine.auth.AuthInfo;
 import io.tidemark.statemachine.auth.PermissionChecker;
 import io.tidemark.statemachine.command.ApplyWork;
@@ -29,6 +31,7 @@ import io.tidemark.statemachine.policy.PolicyApplier;
 import io.tidemark.statemachine.request.RequestValidator;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -217,38 +220,30 @@ public final class CommandApplier implements Command.Visitor<CommandResult> {
     }
     txn.compact(revision);
     compactRevision = revision;
-    return success(ResponseEncoder.headerOnly(kvView.revision()));
+    return success(header());
   }
 
   @Override
   public CommandResult publishMember(Command.PublishMember command) {
-    return members
-        .publish(command.member())
-        .map(CommandApplier::rejected)
-        .orElseGet(() -> success(ByteString.EMPTY));
+    return result(members.publish(command.member()), () -> ByteString.EMPTY);
   }
 
   @Override
   public CommandResult changeMembers(Command.ChangeMembers command) {
-    return command
-        .change()
-        .accept(members)
-        .map(CommandApplier::rejected)
-        .orElseGet(
-            () -> success(command.change().accept(new MemberResponseEncoder(members.members()))));
+    return result(
+        command.change().accept(members),
+        () -> command.change().accept(new MemberResponseEncoder(members.members())));
   }
 
   @Override
   public CommandResult auth(Command.Auth command) {
-    return command
-        .change()
-        .accept(auth)
-        .map(CommandApplier::rejected)
-        .orElseGet(
-            () ->
-                success(
-                    AuthResponseEncoder.encode(
-                        command.change(), kvView.revision(), auth.lastToken())));
+    return result(command.change().accept(auth), () -> authResponse(command.change()));
+  }
+
+  private ByteString authResponse(AuthChange change) {
+    String token = change instanceof AuthChange.IssueToken ? auth.lastToken() : "";
+    return header()
+        .concat(AuthenticateResponse.newBuilder().setToken(token).build().toByteString());
   }
 
   @Override
@@ -260,7 +255,7 @@ public final class CommandApplier implements Command.Visitor<CommandResult> {
   public CommandResult alarm(Command.Alarm command) {
     AlarmResponse response =
         AlarmResponse.newBuilder().addAllAlarms(alarms.apply(command.request())).build();
-    return success(ResponseEncoder.headerOnly(kvView.revision()).concat(response.toByteString()));
+    return success(header().concat(response.toByteString()));
   }
 
   @Override
@@ -273,26 +268,17 @@ public final class CommandApplier implements Command.Visitor<CommandResult> {
 
   @Override
   public CommandResult raiseFeatureLevel(Command.RaiseFeatureLevel raise) {
-    return clusterVersion
-        .raise(raise)
-        .map(CommandApplier::rejected)
-        .orElseGet(() -> success(ByteString.EMPTY));
+    return result(clusterVersion.raise(raise), () -> ByteString.EMPTY);
   }
 
   @Override
   public CommandResult downgrade(Command.Downgrade command) {
-    return clusterVersion
-        .downgrade(command)
-        .map(CommandApplier::rejected)
-        .orElseGet(() -> success(ResponseEncoder.headerOnly(kvView.revision())));
+    return result(clusterVersion.downgrade(command), this::header);
   }
 
   @Override
   public CommandResult changePolicy(Command.ChangePolicy change) {
-    return policies
-        .apply(change.policy())
-        .map(CommandApplier::rejected)
-        .orElseGet(() -> success(ResponseEncoder.headerOnly(kvView.revision())));
+    return result(policies.apply(change.policy()), this::header);
   }
 
   @Override
@@ -332,6 +318,14 @@ public final class CommandApplier implements Command.Visitor<CommandResult> {
       return needsExistingKey ? EtcdError.KEY_NOT_FOUND : null;
     }
     return request.getPrevKv() ? budget.tryReserve(previous.getValue().size()) : null;
+  }
+
+  private CommandResult result(Optional<EtcdError> error, Supplier<ByteString> response) {
+    return error.map(CommandApplier::rejected).orElseGet(() -> success(response.get()));
+  }
+
+  private ByteString header() {
+    return ResponseEncoder.headerOnly(kvView.revision());
   }
 
   private CommandResult success(ByteString response) {

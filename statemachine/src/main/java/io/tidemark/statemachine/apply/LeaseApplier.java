@@ -5,13 +5,12 @@ import com.google.protobuf.UnsafeByteOperations;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.LeaseGrantRequest;
 import io.tidemark.api.etcdserverpb.LeaseGrantResponse;
-import io.tidemark.api.etcdserverpb.LeaseRevokeResponse;
-import io.tidemark.api.etcdserverpb.ResponseHeader;
 import io.tidemark.statemachine.command.CommandResult;
 import io.tidemark.statemachine.feature.ApplyLimits;
 import io.tidemark.statemachine.kv.ApplyBudget;
 import io.tidemark.statemachine.kv.KvCounters;
 import io.tidemark.statemachine.kv.KvView;
+import io.tidemark.statemachine.kv.ResponseEncoder;
 import io.tidemark.statemachine.lease.Lease;
 import io.tidemark.statemachine.lease.LeaseExpiry;
 import io.tidemark.statemachine.lease.LeaseRenewals;
@@ -64,13 +63,8 @@ final class LeaseApplier {
     // The API layer enforces a minimum TTL, so this clamp only guards against a malformed command.
     long ttl = Math.max(1, request.getTTL());
     leases.grant(id, ttl);
-    return success(
-        LeaseGrantResponse.newBuilder()
-            .setHeader(header())
-            .setID(id)
-            .setTTL(ttl)
-            .build()
-            .toByteString());
+    LeaseGrantResponse response = LeaseGrantResponse.newBuilder().setID(id).setTTL(ttl).build();
+    return success(ResponseEncoder.headerOnly(kvView.revision()).concat(response.toByteString()));
   }
 
   CommandResult revoke(long id) {
@@ -80,7 +74,7 @@ final class LeaseApplier {
     int deleted = leases.revoke(id, false);
     counters.countDeletes(deleted);
     budget.recordScan(deleted, 0);
-    return success(LeaseRevokeResponse.newBuilder().setHeader(header()).build().toByteString());
+    return success(ResponseEncoder.headerOnly(kvView.revision()));
   }
 
   /**
@@ -124,9 +118,5 @@ final class LeaseApplier {
 
   private CommandResult success(ByteString response) {
     return new CommandResult.Success(response, kvView.revision());
-  }
-
-  private ResponseHeader header() {
-    return ResponseHeader.newBuilder().setRevision(kvView.revision()).build();
   }
 }

@@ -15,22 +15,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * A {@link KvView} of an entry's write transaction, including its uncommitted writes. Confined to
  * the apply thread.
+ *
+ * @param maxResponseBytes a range read throws if its result is larger
+ * @param budget records the reads of several keys
  */
-final class WriteTxnKvView implements KvView {
-  private final WriteTxn txn;
-  private final long maxResponseBytes;
-  private final ApplyBudget budget;
-
-  /**
-   * Creates a view whose range reads throw if the result exceeds {@code maxResponseBytes}.
-   *
-   * @param budget records the reads of several keys
-   */
-  WriteTxnKvView(WriteTxn txn, long maxResponseBytes, ApplyBudget budget) {
-    this.budget = budget;
-    this.txn = txn;
-    this.maxResponseBytes = maxResponseBytes;
-  }
+record WriteTxnKvView(WriteTxn txn, long maxResponseBytes, ApplyBudget budget) implements KvView {
 
   /**
    * Returns the current revision, which advances as soon as the running command makes its first

@@ -38,7 +38,8 @@ public final class AuthSchema {
   public static AuthState load(ReadView view) {
     Loader loader = new Loader();
     view.tableScan(SystemTable.AUTH, loader::addRow);
-    return loader.state().withIndex(view.applied().index());
+    return new AuthState(
+        view.applied().index(), loader.enabled, loader.revision, loader.users, loader.roles);
   }
 
   static void putStatus(WriteTxn txn, AuthState state) {
@@ -105,10 +106,6 @@ public final class AuthSchema {
       } catch (InvalidProtocolBufferException e) {
         throw new IllegalStateException("unreadable row in the AUTH table", e);
       }
-    }
-
-    AuthState state() {
-      return AuthState.of(enabled, revision, users, roles);
     }
   }
 }

@@ -3,7 +3,6 @@ package io.tidemark.statemachine.auth;
 import com.google.protobuf.ByteString;
 import io.tidemark.api.authpb.Role;
 import io.tidemark.api.authpb.User;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -39,7 +38,8 @@ public final class AuthState {
   private final ConcurrentHashMap<String, UserPermissions> permissionCache =
       new ConcurrentHashMap<>();
 
-  private AuthState(
+  /** Creates a state that takes ownership of the maps. */
+  AuthState(
       long index,
       boolean enabled,
       long revision,
@@ -50,12 +50,6 @@ public final class AuthState {
     this.revision = revision;
     this.users = users;
     this.roles = roles;
-  }
-
-  /** Creates a state that takes ownership of the maps. */
-  static AuthState of(
-      boolean enabled, long revision, Map<String, User> users, Map<String, Role> roles) {
-    return new AuthState(INITIAL.index, enabled, revision, users, roles);
   }
 
   AuthState withIndex(long newIndex) {
@@ -124,14 +118,7 @@ public final class AuthState {
   }
 
   List<User> usersWithRole(String role) {
-    List<User> holders = new ArrayList<>();
-    for (String name : userNames()) {
-      User user = Objects.requireNonNull(users.get(name));
-      if (user.getRolesList().contains(role)) {
-        holders.add(user);
-      }
-    }
-    return holders;
+    return userNames().stream().filter(name -> hasRole(name, role)).map(users::get).toList();
   }
 
   AuthState withStatus(boolean newEnabled, long newRevision) {

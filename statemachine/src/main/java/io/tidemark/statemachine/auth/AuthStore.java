@@ -13,7 +13,7 @@ import java.util.function.Consumer;
  */
 public final class AuthStore {
   private volatile AuthState state = AuthState.INITIAL;
-  private volatile TokenListener listener = new NoOpTokenListener();
+  private volatile TokenListener listener = new TokenListener() {};
   private volatile Runnable changeListener = () -> {};
 
   /** Returns the latest state. */
@@ -56,16 +56,5 @@ public final class AuthStore {
     if (changed != before) {
       changeListener.run();
     }
-  }
-
-  private static final class NoOpTokenListener implements TokenListener {
-    @Override
-    public void onTokenIssued(String token, String user) {}
-
-    @Override
-    public void onUserTokensInvalidated(String user) {}
-
-    @Override
-    public void onAllTokensInvalidated() {}
   }
 }

@@ -9,6 +9,8 @@ import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.api.etcdserverpb.RequestOp;
 import io.tidemark.api.etcdserverpb.TxnRequest;
+import io.tidemark.mvcc.model.KeyRange;
+import io.tidemark.mvcc.model.KeyRangeSet;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -217,9 +219,8 @@ public final class PermissionChecker {
       return null;
     }
     UserPermissions permissions = state.permissionsOf(user);
-    boolean permitted =
-        writing ? permissions.canWrite(key, rangeEnd) : permissions.canRead(key, rangeEnd);
-    return permitted ? null : EtcdError.PERMISSION_DENIED;
+    KeyRangeSet permitted = writing ? permissions.write() : permissions.read();
+    return permitted.encloses(new KeyRange(key, rangeEnd)) ? null : EtcdError.PERMISSION_DENIED;
   }
 
   private boolean isRoot() {

@@ -9,11 +9,11 @@ package io.tidemark.statemachine.auth;
  */
 public interface TokenListener {
   /** Called when a user has authenticated, with the token as the log has it. */
-  void onTokenIssued(String token, String user);
+  default void onTokenIssued(String token, String user) {}
 
   /** Called when all tokens of a user become invalid. */
-  void onUserTokensInvalidated(String user);
+  default void onUserTokensInvalidated(String user) {}
 
   /** Called when all tokens become invalid. */
-  void onAllTokensInvalidated();
+  default void onAllTokensInvalidated() {}
 }

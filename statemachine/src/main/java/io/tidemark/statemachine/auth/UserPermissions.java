@@ -1,6 +1,5 @@
 package io.tidemark.statemachine.auth;
 
-import com.google.protobuf.ByteString;
 import io.tidemark.api.authpb.Permission;
 import io.tidemark.api.authpb.Role;
 import io.tidemark.mvcc.model.KeyRange;
@@ -29,13 +28,5 @@ record UserPermissions(KeyRangeSet read, KeyRangeSet write) {
       }
     }
     return new UserPermissions(read, write);
-  }
-
-  boolean canRead(ByteString key, ByteString rangeEnd) {
-    return read.encloses(new KeyRange(key, rangeEnd));
-  }
-
-  boolean canWrite(ByteString key, ByteString rangeEnd) {
-    return write.encloses(new KeyRange(key, rangeEnd));
   }
 }

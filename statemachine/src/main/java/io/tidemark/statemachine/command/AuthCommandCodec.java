@@ -67,41 +67,39 @@ final class AuthCommandCodec implements AuthChange.Visitor<ByteString> {
   }
 
   static Command decode(byte kind, ByteString message) throws InvalidProtocolBufferException {
+    return kind == AUTHENTICATED
+        ? decodeAuthenticated(message)
+        : new Command.Auth(decodeChange(kind, message));
+  }
+
+  private static AuthChange decodeChange(byte kind, ByteString message)
+      throws InvalidProtocolBufferException {
     return switch (kind) {
-      case AUTHENTICATED -> decodeAuthenticated(message);
       case ENABLE -> {
         CommandCodec.parse(AuthEnableRequest.parser(), message);
-        yield new Command.Auth(new AuthChange.Enable());
+        yield new AuthChange.Enable();
       }
       case DISABLE -> {
         CommandCodec.parse(AuthDisableRequest.parser(), message);
-        yield new Command.Auth(new AuthChange.Disable());
+        yield new AuthChange.Disable();
       }
-      case USER_ADD -> auth(new AuthChange.UserAdd(AuthUserAddRequest.parseFrom(message)));
-      case USER_DELETE -> auth(new AuthChange.UserDelete(AuthUserDeleteRequest.parseFrom(message)));
+      case USER_ADD -> new AuthChange.UserAdd(AuthUserAddRequest.parseFrom(message));
+      case USER_DELETE -> new AuthChange.UserDelete(AuthUserDeleteRequest.parseFrom(message));
       case USER_CHANGE_PASSWORD ->
-          auth(new AuthChange.UserChangePassword(AuthUserChangePasswordRequest.parseFrom(message)));
+          new AuthChange.UserChangePassword(AuthUserChangePasswordRequest.parseFrom(message));
       case USER_GRANT_ROLE ->
-          auth(new AuthChange.UserGrantRole(AuthUserGrantRoleRequest.parseFrom(message)));
+          new AuthChange.UserGrantRole(AuthUserGrantRoleRequest.parseFrom(message));
       case USER_REVOKE_ROLE ->
-          auth(new AuthChange.UserRevokeRole(AuthUserRevokeRoleRequest.parseFrom(message)));
-      case ROLE_ADD -> auth(new AuthChange.RoleAdd(AuthRoleAddRequest.parseFrom(message)));
-      case ROLE_DELETE -> auth(new AuthChange.RoleDelete(AuthRoleDeleteRequest.parseFrom(message)));
+          new AuthChange.UserRevokeRole(AuthUserRevokeRoleRequest.parseFrom(message));
+      case ROLE_ADD -> new AuthChange.RoleAdd(AuthRoleAddRequest.parseFrom(message));
+      case ROLE_DELETE -> new AuthChange.RoleDelete(AuthRoleDeleteRequest.parseFrom(message));
       case ROLE_GRANT_PERMISSION ->
-          auth(
-              new AuthChange.RoleGrantPermission(
-                  AuthRoleGrantPermissionRequest.parseFrom(message)));
+          new AuthChange.RoleGrantPermission(AuthRoleGrantPermissionRequest.parseFrom(message));
       case ROLE_REVOKE_PERMISSION ->
-          auth(
-              new AuthChange.RoleRevokePermission(
-                  AuthRoleRevokePermissionRequest.parseFrom(message)));
-      case ISSUE_TOKEN -> auth(issueToken(message));
+          new AuthChange.RoleRevokePermission(AuthRoleRevokePermissionRequest.parseFrom(message));
+      case ISSUE_TOKEN -> issueToken(message);
       default -> throw new EntryFormatException("unknown command kind " + (kind & 0xff));
     };
-  }
-
-  private static Command auth(AuthChange change) {
-    return new Command.Auth(change);
   }
 
   private static Command decodeAuthenticated(ByteString message) {

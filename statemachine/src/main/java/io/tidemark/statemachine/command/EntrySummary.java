@@ -2,6 +2,8 @@ package io.tidemark.statemachine.command;
 
 import com.google.protobuf.ByteString;
 import io.tidemark.statemachine.request.RequestSummary;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 
 /** Summarizes a Raft log entry for log messages; see {@link RequestSummary}. Stateless. */
@@ -18,12 +20,8 @@ public final class EntrySummary {
     if (commands.isEmpty()) {
       return "no command";
     }
-    Command largest = commands.get(0);
-    for (Command command : commands) {
-      if (command.encode().size() > largest.encode().size()) {
-        largest = command;
-      }
-    }
+    Command largest =
+        Collections.max(commands, Comparator.comparingInt(command -> command.encode().size()));
     String text = largest.accept(SummaryVisitor.INSTANCE);
     return commands.size() == 1 ? text : commands.size() + " commands, the largest: " + text;
   }

@@ -34,14 +34,16 @@ final class CompareEvaluator {
       onCompared.accept(kv);
       return matches(compare, kv);
     }
-    RangeComparison comparison = new RangeComparison(compare);
+    // Stops at the first mismatch, so the last key decides.
+    boolean[] result = {matchesMissingKey(compare)};
     view.forEach(
         new KeyRange(compare.getKey(), compare.getRangeEnd()),
         kv -> {
           onCompared.accept(kv);
-          return comparison.visit(kv);
+          result[0] = matches(compare, kv);
+          return result[0];
         });
-    return comparison.seen ? comparison.allMatch : matchesMissingKey(compare);
+    return result[0];
   }
 
   /**
@@ -78,22 +80,5 @@ final class CompareEvaluator {
       case VALUE -> UNSIGNED.compare(kv.getValue(), compare.getValue());
       case UNRECOGNIZED -> 0; // as in etcd, an unknown target compares as equal
     };
-  }
-
-  /** Evaluates a compare against every key in a range, stopping at the first mismatch. */
-  private static final class RangeComparison {
-    private final Compare compare;
-    private boolean seen;
-    private boolean allMatch = true;
-
-    RangeComparison(Compare compare) {
-      this.compare = compare;
-    }
-
-    boolean visit(KeyValue kv) {
-      seen = true;
-      allMatch = matches(compare, kv);
-      return allMatch;
-    }
   }
 }

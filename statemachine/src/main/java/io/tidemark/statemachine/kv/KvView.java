@@ -42,13 +42,7 @@ public interface KvView {
 
   /** Returns the size of a key's latest value, or 0 if the key does not exist. */
   default long valueBytes(ByteString key) {
-    long[] size = new long[1];
-    forEach(
-        KeyRange.single(key),
-        kv -> {
-          size[0] = kv.getValue().size();
-          return false;
-        });
-    return size[0];
+    KeyValue kv = get(key);
+    return kv == null ? 0 : kv.getValue().size();
   }
 }

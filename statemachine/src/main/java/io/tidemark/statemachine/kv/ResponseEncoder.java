@@ -36,7 +36,7 @@ public final class ResponseEncoder {
 
   /** Returns a serialized {@code PutResponse}. */
   public static ByteString put(long revision, @Nullable KeyValue previous) {
-    ByteString header = header(revision);
+    ByteString header = headerOnly(revision);
     return previous == null
         ? header
         : header.concat(
@@ -51,7 +51,7 @@ public final class ResponseEncoder {
    * @param previous the deleted key-value pairs; empty unless {@code prev_kv} was requested
    */
   public static ByteString deleteRange(long revision, long deleted, PrevKvs previous) {
-    return header(revision)
+    return headerOnly(revision)
         .concat(DeleteRangeResponse.newBuilder().setDeleted(deleted).build().toByteString())
         .concat(previous.toByteString());
   }
@@ -80,12 +80,9 @@ public final class ResponseEncoder {
 
   /** Returns a serialized {@code RangeResponse}. */
   public static ByteString range(long revision, RangeResult result) {
-    return header(revision).concat(result.kvs()).concat(rangeTail(result.more(), result.count()));
-  }
-
-  /** Returns a serialized response of any type that contains only a header. */
-  public static ByteString headerOnly(long revision) {
-    return header(revision);
+    return headerOnly(revision)
+        .concat(result.kvs())
+        .concat(rangeTail(result.more(), result.count()));
   }
 
   /**
@@ -94,7 +91,7 @@ public final class ResponseEncoder {
    * @param operations serialized {@code ResponseOp} messages, in execution order
    */
   public static ByteString txn(long revision, boolean succeeded, List<ByteString> operations) {
-    return txn(header(revision), succeeded, operations);
+    return txn(headerOnly(revision), succeeded, operations);
   }
 
   /**
@@ -141,8 +138,8 @@ public final class ResponseEncoder {
     return ByteString.copyFrom(parts);
   }
 
-  /** Serializes the header, which is field 1 of every response. */
-  private static ByteString header(long revision) {
+  /** Serializes a response of any type that has only a header, which is always field 1. */
+  public static ByteString headerOnly(long revision) {
     int length = CodedOutputStream.computeInt64Size(ResponseHeader.REVISION_FIELD_NUMBER, revision);
     return write(
         CodedOutputStream.computeTagSize(PutResponse.HEADER_FIELD_NUMBER)

@@ -83,9 +83,7 @@ public final class MemberTable {
 
   /** Encodes an ID as a big-endian row key, so that rows sort in unsigned ID order. */
   public static ByteString encodeId(long id) {
-    byte[] bytes = new byte[Long.BYTES];
-    ByteBuffer.wrap(bytes).putLong(id);
-    return UnsafeByteOperations.unsafeWrap(bytes);
+    return UnsafeByteOperations.unsafeWrap(ByteBuffer.allocate(Long.BYTES).putLong(id).array());
   }
 
   /**

@@ -14,12 +14,7 @@ import org.jspecify.annotations.Nullable;
  * Adapts a {@link ReadView}, an immutable snapshot of the store, to {@link KvView}. Confined to the
  * thread that owns the view.
  */
-final class ReadOnlyKvView implements KvView {
-  private final ReadView view;
-
-  ReadOnlyKvView(ReadView view) {
-    this.view = view;
-  }
+record ReadOnlyKvView(ReadView view) implements KvView {
 
   @Override
   public long revision() {

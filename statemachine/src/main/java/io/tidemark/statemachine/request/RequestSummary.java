@@ -13,6 +13,7 @@ import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.api.etcdserverpb.RequestOp;
 import io.tidemark.api.etcdserverpb.TxnRequest;
 import java.util.List;
+import java.util.StringJoiner;
 
 /**
  * Summarizes a request for log messages, in a format close to etcd's. Long keys and lists are
@@ -25,7 +26,7 @@ public final class RequestSummary {
   /** The maximum number of items shown for each list of a transaction. */
   private static final int MAX_LIST_ITEMS = 3;
 
-  private final StringBuilder text = new StringBuilder();
+  private final StringJoiner text = new StringJoiner(" ");
 
   private RequestSummary() {}
 
@@ -41,7 +42,7 @@ public final class RequestSummary {
       appendRange(range);
     } else if (request instanceof PutRequest put) {
       appendKey(put.getKey(), ByteString.EMPTY);
-      append("value_size:" + put.getValue().size());
+      text.add("value_size:" + put.getValue().size());
       appendNumber("lease", put.getLease());
     } else if (request instanceof DeleteRangeRequest delete) {
       appendKey(delete.getKey(), delete.getRangeEnd());
@@ -78,7 +79,7 @@ public final class RequestSummary {
 
   private String summarizeCompare(Compare compare) {
     RequestSummary part = new RequestSummary();
-    part.append(compare.getTarget().name());
+    part.text.add(compare.getTarget().name());
     part.appendKey(compare.getKey(), compare.getRangeEnd());
     return part.text.toString();
   }
@@ -103,20 +104,20 @@ public final class RequestSummary {
 
   private void appendList(String name, List<String> parts) {
     if (!parts.isEmpty()) {
-      append(name + ":<" + String.join("; ", parts) + ">");
+      text.add(name + ":<" + String.join("; ", parts) + ">");
     }
   }
 
   private void appendOmittedCount(int size) {
     if (size > MAX_LIST_ITEMS) {
-      append("and " + (size - MAX_LIST_ITEMS) + " more");
+      text.add("and " + (size - MAX_LIST_ITEMS) + " more");
     }
   }
 
   private void appendKey(ByteString key, ByteString rangeEnd) {
-    append("key:" + quote(key));
+    text.add("key:" + quote(key));
     if (!rangeEnd.isEmpty()) {
-      append("range_end:" + quote(rangeEnd));
+      text.add("range_end:" + quote(rangeEnd));
     }
   }
 
@@ -129,20 +130,13 @@ public final class RequestSummary {
 
   private void appendNumber(String name, long value) {
     if (value != 0) {
-      append(name + ":" + value);
+      text.add(name + ":" + value);
     }
   }
 
   private void appendFlag(String name, boolean value) {
     if (value) {
-      append(name + ":true");
+      text.add(name + ":true");
     }
-  }
-
-  private void append(String token) {
-    if (!text.isEmpty()) {
-      text.append(' ');
-    }
-    text.append(token);
   }
 }
