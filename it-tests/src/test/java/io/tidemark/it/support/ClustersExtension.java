@@ -2,7 +2,6 @@ package io.tidemark.it.support;
 
 import io.tidemark.tools.harness.ClusterSpec;
 import io.tidemark.tools.harness.ProcessCluster;
-import io.tidemark.tools.harness.RunningClusters;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import org.junit.jupiter.api.extension.AfterAllCallback;
@@ -52,7 +51,7 @@ public final class ClustersExtension
       throws Throwable {
     System.out.println("==== " + context.getDisplayName() + " failed: " + failure);
     System.out.println("==== output of the members:");
-    System.out.println(RunningClusters.logs());
+    System.out.println(ProcessCluster.logsOfAllClusters());
     throw failure;
   }
 

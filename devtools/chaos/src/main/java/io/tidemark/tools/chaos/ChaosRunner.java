@@ -1,7 +1,5 @@
 package io.tidemark.tools.chaos;
 
-import io.tidemark.tools.chaos.checker.MemberLeaseState;
-import io.tidemark.tools.chaos.checker.MemberState;
 import io.tidemark.tools.chaos.checker.RunRecording;
 import io.tidemark.tools.chaos.nemesis.FaultKind;
 import io.tidemark.tools.chaos.nemesis.FaultRecord;
@@ -125,29 +123,7 @@ public final class ChaosRunner {
       onHealed.accept(cluster);
     }
     chaosWorkload.kvWorkload().awaitChanges(config.writesBetweenFaults(), WRITE_PROGRESS_TIMEOUT);
-    ChaosWorkload.Result result = chaosWorkload.stop();
-    List<MemberState> states = new ArrayList<>();
-    List<MemberLeaseState> leaseStates = new ArrayList<>();
-    for (int member = 0; member < cluster.size(); member++) {
-      states.add(MemberState.of(member, cluster.client(member), result.lastRevision()));
-      leaseStates.addAll(MemberLeaseState.of(member, cluster.client(member)));
-    }
-    return new RunRecording(
-        config.seed(),
-        cluster.size(),
-        startNanos,
-        System.nanoTime(),
-        result.operations(),
-        result.watchRecordings(),
-        result.lockHolds(),
-        result.leases(),
-        result.compactions(),
-        result.changes(),
-        result.backups(),
-        result.leaders(),
-        faults,
-        states,
-        leaseStates);
+    return chaosWorkload.stop(startNanos, faults);
   }
 
   private static String describe(FaultRecord fault) {

@@ -1,6 +1,8 @@
 package io.tidemark.tools.chaos;
 
 import io.tidemark.tools.chaos.checker.MemberLeaseState;
+import io.tidemark.tools.chaos.checker.MemberState;
+import io.tidemark.tools.chaos.checker.RunRecording;
 import io.tidemark.tools.chaos.history.CompactionRecord;
 import io.tidemark.tools.chaos.history.KvOperation;
 import io.tidemark.tools.chaos.history.KvWorkload;
@@ -15,6 +17,7 @@ import io.tidemark.tools.chaos.load.LockWorkload;
 import io.tidemark.tools.chaos.load.MemberChangeRecord;
 import io.tidemark.tools.chaos.load.MembershipWorkload;
 import io.tidemark.tools.chaos.load.WatchWorkload;
+import io.tidemark.tools.chaos.nemesis.FaultRecord;
 import io.tidemark.tools.chaos.recording.EventLogRecorder;
 import io.tidemark.tools.chaos.recording.WatchRecording;
 import io.tidemark.tools.client.MemberClient;
@@ -42,6 +45,7 @@ final class ChaosWorkload implements AutoCloseable {
   private static final Duration EVENT_DELIVERY_TIMEOUT = Duration.ofSeconds(30);
 
   private final ProcessCluster cluster;
+  private final long seed;
   private final List<EventLogRecorder> eventRecorders = new ArrayList<>();
   private final KvWorkload kvWorkload;
   private final WatchWorkload watchWorkload;
@@ -52,20 +56,9 @@ final class ChaosWorkload implements AutoCloseable {
   private final BackupWorkload backups;
   private final LeaderPoller leaders;
 
-  /** The histories recorded by all workloads. */
-  record Result(
-      List<KvOperation> operations,
-      List<WatchRecording> watchRecordings,
-      List<LockHoldRecord> lockHolds,
-      List<LeaseLifetimeRecord> leases,
-      List<CompactionRecord> compactions,
-      List<MemberChangeRecord> changes,
-      List<BackupRecord> backups,
-      List<LeaderPoller.Sample> leaders,
-      long lastRevision) {}
-
   ChaosWorkload(ProcessCluster cluster, long seed, Duration thinkTime) {
     this.cluster = cluster;
+    this.seed = seed;
     List<MemberClient> members = cluster.clients();
     List<MemberClient> shortTimeoutClients =
         members.stream().map(client -> client.withTimeout(REQUEST_TIMEOUT)).toList();
@@ -118,9 +111,9 @@ final class ChaosWorkload implements AutoCloseable {
 
   /**
    * Stops all clients, then waits until the short-lived leases have expired and every member's
-   * watch events are recorded up to the final revision.
+   * watch events are recorded up to the final revision. Returns the recording of the whole run.
    */
-  Result stop() {
+  RunRecording stop(long startNanos, List<FaultRecord> faults) {
     List<KvOperation> operations = kvWorkload.stop();
     // Stop this workload early, so that its short-lived leases expire while the other clients stop.
     List<LeaseLifetimeRecord> leases = leaseWorkload.stop();
@@ -133,7 +126,18 @@ final class ChaosWorkload implements AutoCloseable {
     long last = cluster.client(0).get("health").orThrow().getHeader().getRevision();
     eventRecorders.forEach(recorder -> recorder.awaitRevision(last, EVENT_DELIVERY_TIMEOUT));
     eventRecorders.forEach(recorder -> watchRecordings.addAll(recorder.stop()));
-    return new Result(
+    List<LeaderPoller.Sample> leaderSamples = leaders.stop();
+    List<MemberState> states = new ArrayList<>();
+    List<MemberLeaseState> leaseStates = new ArrayList<>();
+    for (int member = 0; member < cluster.size(); member++) {
+      states.add(MemberState.of(member, cluster.client(member), last));
+      leaseStates.addAll(MemberLeaseState.of(member, cluster.client(member)));
+    }
+    return new RunRecording(
+        seed,
+        cluster.size(),
+        startNanos,
+        System.nanoTime(),
         operations,
         watchRecordings,
         lockHolds,
@@ -141,8 +145,10 @@ final class ChaosWorkload implements AutoCloseable {
         compacted,
         changes,
         backupRecords,
-        leaders.stop(),
-        last);
+        leaderSamples,
+        faults,
+        states,
+        leaseStates);
   }
 
   /**

@@ -43,7 +43,6 @@ import io.tidemark.api.etcdserverpb.TxnResponse;
 import io.tidemark.api.etcdserverpb.WatchGrpc;
 import java.net.URI;
 import java.time.Duration;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
@@ -117,14 +116,12 @@ public final class MemberClient implements AutoCloseable {
 
   /** Returns a stub for the Auth service, whose deadline starts now. */
   public AuthGrpc.AuthBlockingStub auth() {
-    return AuthGrpc.newBlockingStub(interceptedChannel)
-        .withDeadlineAfter(timeout.toNanos(), TimeUnit.NANOSECONDS);
+    return AuthGrpc.newBlockingStub(interceptedChannel).withDeadlineAfter(timeout);
   }
 
   /** Returns a stub for the Lease service, whose deadline starts now. */
   public LeaseGrpc.LeaseBlockingStub lease() {
-    return LeaseGrpc.newBlockingStub(interceptedChannel)
-        .withDeadlineAfter(timeout.toNanos(), TimeUnit.NANOSECONDS);
+    return LeaseGrpc.newBlockingStub(interceptedChannel).withDeadlineAfter(timeout);
   }
 
   /** Authenticates and returns a client on the same channel that sends the resulting token. */
@@ -231,7 +228,8 @@ public final class MemberClient implements AutoCloseable {
   /** Opens a watch stream. */
   public WatchProbe watch() {
     WatchProbe probe = new WatchProbe();
-    probe.attach(WatchGrpc.newStub(interceptedChannel).watch(probe));
+    // The probe receives the request stream through beforeStart.
+    var unused = WatchGrpc.newStub(interceptedChannel).watch(probe);
     return probe;
   }
 
@@ -246,18 +244,15 @@ public final class MemberClient implements AutoCloseable {
   }
 
   private KVGrpc.KVBlockingStub kv() {
-    return KVGrpc.newBlockingStub(interceptedChannel)
-        .withDeadlineAfter(timeout.toNanos(), TimeUnit.NANOSECONDS);
+    return KVGrpc.newBlockingStub(interceptedChannel).withDeadlineAfter(timeout);
   }
 
   private ClusterGrpc.ClusterBlockingStub cluster() {
-    return ClusterGrpc.newBlockingStub(interceptedChannel)
-        .withDeadlineAfter(timeout.toNanos(), TimeUnit.NANOSECONDS);
+    return ClusterGrpc.newBlockingStub(interceptedChannel).withDeadlineAfter(timeout);
   }
 
   private MaintenanceGrpc.MaintenanceBlockingStub maintenance() {
-    return MaintenanceGrpc.newBlockingStub(interceptedChannel)
-        .withDeadlineAfter(timeout.toNanos(), TimeUnit.NANOSECONDS);
+    return MaintenanceGrpc.newBlockingStub(interceptedChannel).withDeadlineAfter(timeout);
   }
 
   private static <T> CallResult<T> callOnce(Supplier<T> call) {

@@ -39,14 +39,9 @@ public final class WatchProbe
   @GuardedBy("this")
   private @Nullable Status endStatus;
 
-  private volatile @Nullable StreamObserver<WatchRequest> requests;
   private volatile @Nullable ClientCallStreamObserver<WatchRequest> call;
 
   WatchProbe() {}
-
-  void attach(StreamObserver<WatchRequest> stream) {
-    requests = stream;
-  }
 
   @Override
   public void beforeStart(ClientCallStreamObserver<WatchRequest> stream) {
@@ -87,14 +82,14 @@ public final class WatchProbe
 
   /** Half-closes the stream (HTTP/2 END_STREAM); the server continues to send responses. */
   public void halfClose() {
-    StreamObserver<WatchRequest> stream = requests;
+    StreamObserver<WatchRequest> stream = call;
     if (stream != null) {
       stream.onCompleted();
     }
   }
 
   private WatchProbe send(WatchRequest request) {
-    StreamObserver<WatchRequest> stream = requests;
+    StreamObserver<WatchRequest> stream = call;
     if (stream == null) {
       throw new IllegalStateException("not attached");
     }

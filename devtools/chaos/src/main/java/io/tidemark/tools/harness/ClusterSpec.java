@@ -14,35 +14,38 @@ import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 
 /**
- * An immutable specification of a test cluster. Each configuration method returns a modified copy.
- *
- * @param members the cluster size
- * @param product the server that the members run
- * @param flags additional flags for every member
- * @param proxied whether peer traffic goes through proxies (Tidemark only; etcd has no hook for
- *     this)
- * @param peerScheme the scheme of the peer URLs
- * @param jdks the JDK home, by member index, of members that do not use the default JDK
- * @param smallDisks the members whose data directory is on its own small tmpfs
- * @param fakeClocks whether each member has an adjustable wall clock
- * @param powerLoss whether power loss can be simulated for each member
- * @param snapshot the snapshot file that every member is restored from before its first start
+ * The specification of a test cluster. Each configuration method returns a modified copy; a spec
+ * does not change once it has been returned.
  */
-public record ClusterSpec(
-    int members,
-    Product product,
-    List<String> flags,
-    boolean proxied,
-    String peerScheme,
-    Map<Integer, Path> jdks,
-    Set<Integer> smallDisks,
-    boolean fakeClocks,
-    boolean powerLoss,
-    Optional<Path> snapshot) {
-  public ClusterSpec {
-    flags = List.copyOf(flags);
-    jdks = Map.copyOf(jdks);
-    smallDisks = Set.copyOf(smallDisks);
+public final class ClusterSpec {
+  final int members;
+  final Product product;
+  final List<String> flags = new ArrayList<>();
+  final Map<Integer, Path> jdks = new HashMap<>();
+  Set<Integer> smallDisks = Set.of();
+  String peerScheme = "http";
+  boolean proxied;
+  boolean fakeClocks;
+  boolean powerLoss;
+  Optional<Path> snapshot = Optional.empty();
+
+  private ClusterSpec(int members, Product product) {
+    this.members = members;
+    this.product = product;
+  }
+
+  private ClusterSpec with(Consumer<ClusterSpec> change) {
+    ClusterSpec copy = new ClusterSpec(members, product);
+    copy.flags.addAll(flags);
+    copy.jdks.putAll(jdks);
+    copy.smallDisks = smallDisks;
+    copy.peerScheme = peerScheme;
+    copy.proxied = proxied;
+    copy.fakeClocks = fakeClocks;
+    copy.powerLoss = powerLoss;
+    copy.snapshot = snapshot;
+    change.accept(copy);
+    return copy;
   }
 
   /** Returns a spec for the product under test with default flags. */
@@ -52,95 +55,36 @@ public record ClusterSpec(
 
   /** Returns a spec for the given product with default flags. */
   public static ClusterSpec of(int members, Product product) {
-    return new ClusterSpec(
-        members,
-        product,
-        List.of(),
-        false,
-        "http",
-        Map.of(),
-        Set.of(),
-        false,
-        false,
-        Optional.empty());
+    return new ClusterSpec(members, product);
   }
 
+  public Product product() {
+    return product;
+  }
+
+  /** Returns a copy with additional flags for every member. */
   public ClusterSpec flags(String... more) {
-    List<String> all = new ArrayList<>(flags);
-    all.addAll(List.of(more));
-    return new ClusterSpec(
-        members,
-        product,
-        all,
-        proxied,
-        peerScheme,
-        jdks,
-        smallDisks,
-        fakeClocks,
-        powerLoss,
-        snapshot);
+    return with(copy -> copy.flags.addAll(List.of(more)));
   }
 
-  /** Returns a copy with a proxy on every peer link. */
+  /** Returns a copy with a proxy on every peer link. etcd has no hook for this. */
   public ClusterSpec withPeerProxies() {
-    return new ClusterSpec(
-        members,
-        product,
-        flags,
-        true,
-        peerScheme,
-        jdks,
-        smallDisks,
-        fakeClocks,
-        powerLoss,
-        snapshot);
+    return with(copy -> copy.proxied = true);
   }
 
   /** Returns a copy with {@code https} peer URLs. The certificates must be supplied as flags. */
   public ClusterSpec withPeerTls() {
-    return new ClusterSpec(
-        members,
-        product,
-        flags,
-        proxied,
-        "https",
-        jdks,
-        smallDisks,
-        fakeClocks,
-        powerLoss,
-        snapshot);
+    return with(copy -> copy.peerScheme = "https");
   }
 
   /** Returns a copy in which one member runs on the given JDK. */
   public ClusterSpec withJdk(int member, Path home) {
-    Map<Integer, Path> all = new HashMap<>(jdks);
-    all.put(member, home);
-    return new ClusterSpec(
-        members,
-        product,
-        flags,
-        proxied,
-        peerScheme,
-        all,
-        smallDisks,
-        fakeClocks,
-        powerLoss,
-        snapshot);
+    return with(copy -> copy.jdks.put(member, home));
   }
 
   /** Returns a copy in which the given members have a small disk. Requires permission to mount. */
   public ClusterSpec smallDisks(Set<Integer> memberIndexes) {
-    return new ClusterSpec(
-        members,
-        product,
-        flags,
-        proxied,
-        peerScheme,
-        jdks,
-        memberIndexes,
-        fakeClocks,
-        powerLoss,
-        snapshot);
+    return with(copy -> copy.smallDisks = Set.copyOf(memberIndexes));
   }
 
   /**
@@ -148,8 +92,7 @@ public record ClusterSpec(
    * MemberClock#isAvailable}.
    */
   public ClusterSpec withFakeClocks() {
-    return new ClusterSpec(
-        members, product, flags, proxied, peerScheme, jdks, smallDisks, true, powerLoss, snapshot);
+    return with(copy -> copy.fakeClocks = true);
   }
 
   /**
@@ -157,23 +100,12 @@ public record ClusterSpec(
    * PowerLossSimulator#isAvailable}.
    */
   public ClusterSpec withPowerLoss() {
-    return new ClusterSpec(
-        members, product, flags, proxied, peerScheme, jdks, smallDisks, fakeClocks, true, snapshot);
+    return with(copy -> copy.powerLoss = true);
   }
 
   /** Returns a copy whose members are restored from a snapshot file. */
   public ClusterSpec restoredFrom(Path file) {
-    return new ClusterSpec(
-        members,
-        product,
-        flags,
-        proxied,
-        peerScheme,
-        jdks,
-        smallDisks,
-        fakeClocks,
-        powerLoss,
-        Optional.of(file));
+    return with(copy -> copy.snapshot = Optional.of(file));
   }
 
   /** Starts the cluster and waits until every member serves requests. */

@@ -32,7 +32,8 @@ public final class PowerLossSimulator {
   private final Path dataDir;
   private final Path stallFile;
 
-  private PowerLossSimulator(Path library, Path directory, String member) {
+  /** Creates the simulator for one member of the cluster in {@code directory}. */
+  PowerLossSimulator(Path library, Path directory, String member) {
     this.library = library;
     this.directory = directory;
     this.member = member;
@@ -101,11 +102,6 @@ public final class PowerLossSimulator {
     } catch (UncheckedIOException noCompiler) {
       return false;
     }
-  }
-
-  /** Returns the simulator for one member of the cluster in {@code directory}. */
-  static PowerLossSimulator of(Path library, Path directory, String member) {
-    return new PowerLossSimulator(library, directory, member);
   }
 
   Path library() {

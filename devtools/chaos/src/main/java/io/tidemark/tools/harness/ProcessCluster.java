@@ -7,6 +7,8 @@ import io.tidemark.tools.client.MemberClient;
 import io.tidemark.tools.client.MemberMetrics;
 import io.tidemark.tools.process.Await;
 import io.tidemark.tools.process.Directories;
+import io.tidemark.tools.process.EtcdBinaries;
+import io.tidemark.tools.process.ExternalCommand;
 import io.tidemark.tools.process.MemberProcess;
 import io.tidemark.tools.process.MemberSpec;
 import io.tidemark.tools.process.PortAllocator;
@@ -24,6 +26,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -36,7 +39,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ProcessCluster implements AutoCloseable {
   private static final Duration READY_TIMEOUT = Duration.ofSeconds(60);
+  private static final Duration RESTORE_TIMEOUT = Duration.ofMinutes(1);
   private static final Duration LEADER_TIMEOUT = Duration.ofSeconds(30);
+
+  private static final Set<ProcessCluster> RUNNING = ConcurrentHashMap.newKeySet();
 
   private final ClusterSpec clusterSpec;
   private final Path directory;
@@ -51,21 +57,21 @@ public final class ProcessCluster implements AutoCloseable {
   private ProcessCluster(ClusterSpec clusterSpec) {
     this.clusterSpec = clusterSpec;
     this.directory = temporaryDirectory();
-    this.peerPorts = PortAllocator.allocate(clusterSpec.members());
-    List<Integer> clientPorts = PortAllocator.allocate(clusterSpec.members());
-    this.links = clusterSpec.proxied() ? network(clientPorts, peerPorts) : null;
+    this.peerPorts = PortAllocator.allocate(clusterSpec.members);
+    List<Integer> clientPorts = PortAllocator.allocate(clusterSpec.members);
+    this.links = clusterSpec.proxied ? network(clientPorts, peerPorts) : null;
     String initialCluster =
-        IntStream.range(0, clusterSpec.members())
+        IntStream.range(0, clusterSpec.members)
             .mapToObj(
-                i -> name(i) + "=" + clusterSpec.peerScheme() + "://127.0.0.1:" + peerPorts.get(i))
+                i -> name(i) + "=" + clusterSpec.peerScheme + "://127.0.0.1:" + peerPorts.get(i))
             .collect(Collectors.joining(","));
-    clusterSpec.smallDisks().forEach(i -> disks.add(TmpfsDisk.mount(directory.resolve(name(i)))));
-    @Nullable Path library = clusterSpec.powerLoss() ? PowerLossSimulator.library(directory) : null;
-    for (int i = 0; i < clusterSpec.members(); i++) {
+    clusterSpec.smallDisks.forEach(i -> disks.add(TmpfsDisk.mount(directory.resolve(name(i)))));
+    @Nullable Path library = clusterSpec.powerLoss ? PowerLossSimulator.library(directory) : null;
+    for (int i = 0; i < clusterSpec.members; i++) {
       if (library != null) {
-        powerSimulators.add(PowerLossSimulator.of(library, directory, name(i)));
+        powerSimulators.add(new PowerLossSimulator(library, directory, name(i)));
       }
-      if (clusterSpec.fakeClocks()) {
+      if (clusterSpec.fakeClocks) {
         clocks.add(
             MemberClock.create(directory.resolve(name(i) + ".clock"), PortAllocator.allocate()));
       }
@@ -74,12 +80,12 @@ public final class ProcessCluster implements AutoCloseable {
               name(i),
               clientPorts.get(i),
               peerPorts.get(i),
-              clusterSpec.peerScheme(),
+              clusterSpec.peerScheme,
               directory,
               initialCluster,
-              clusterSpec.flags(),
+              clusterSpec.flags,
               environment(i));
-      members.add(new MemberProcess(clusterSpec.product(), spec));
+      members.add(new MemberProcess(clusterSpec.product, spec));
       clients.add(MemberClient.connect(clientPorts.get(i)));
     }
   }
@@ -107,15 +113,15 @@ public final class ProcessCluster implements AutoCloseable {
   /** Starts all members and waits until each serves requests. */
   static ProcessCluster start(ClusterSpec clusterSpec, Consumer<MemberProcess> prepare) {
     ProcessCluster cluster = new ProcessCluster(clusterSpec);
-    RunningClusters.add(cluster);
+    RUNNING.add(cluster);
     try {
       cluster.members.forEach(prepare);
-      clusterSpec.snapshot().ifPresent(cluster::restoreAll);
+      clusterSpec.snapshot.ifPresent(cluster::restoreAll);
       cluster.members.forEach(MemberProcess::start);
-      for (int i = 0; i < clusterSpec.members(); i++) {
+      for (int i = 0; i < clusterSpec.members; i++) {
         cluster.awaitServing(i);
       }
-      if (clusterSpec.product() == Product.TIDEMARK) {
+      if (clusterSpec.product == Product.TIDEMARK) {
         cluster.members.forEach(cluster::awaitHighestFeatureLevel);
       }
       return cluster;
@@ -152,7 +158,7 @@ public final class ProcessCluster implements AutoCloseable {
   }
 
   public Product product() {
-    return clusterSpec.product();
+    return clusterSpec.product;
   }
 
   public MemberProcess member(int index) {
@@ -202,7 +208,7 @@ public final class ProcessCluster implements AutoCloseable {
 
   /** Returns the clock of an initial member. Requires {@link ClusterSpec#withFakeClocks}. */
   public MemberClock clock(int index) {
-    if (!clusterSpec.fakeClocks()) {
+    if (!clusterSpec.fakeClocks) {
       throw new IllegalStateException(
           "cluster has no fake clocks; use ClusterSpec.withFakeClocks()");
     }
@@ -214,7 +220,7 @@ public final class ProcessCluster implements AutoCloseable {
    * ClusterSpec#withPowerLoss}.
    */
   public PowerLossSimulator powerLossSimulator(int index) {
-    if (!clusterSpec.powerLoss()) {
+    if (!clusterSpec.powerLoss) {
       throw new IllegalStateException(
           "cluster has no power loss simulators; use ClusterSpec.withPowerLoss()");
     }
@@ -234,7 +240,19 @@ public final class ProcessCluster implements AutoCloseable {
 
   /** Restores the data directory of a stopped member from a snapshot file. */
   public void restoreFrom(int index, Path snapshot) {
-    SnapshotRestoreTool.restore(clusterSpec.product(), members.get(index).spec(), snapshot);
+    MemberSpec spec = members.get(index).spec();
+    ExternalCommand program =
+        product() == Product.TIDEMARK
+            ? ExternalCommand.of(Product.script("tidemarkctl").toString())
+            : EtcdBinaries.etcdutl();
+    ExternalCommand.Result result =
+        program
+            .withArgs("snapshot", "restore", snapshot.toString())
+            .withArgs(spec.initialClusterFlags().toArray(String[]::new))
+            .run(RESTORE_TIMEOUT);
+    if (result.exitCode() != 0) {
+      throw new AssertionError("failed to restore " + spec.name() + "\n" + result.describe());
+    }
   }
 
   private void restoreAll(Path snapshot) {
@@ -262,12 +280,12 @@ public final class ProcessCluster implements AutoCloseable {
             name(index),
             clientPort,
             PortAllocator.allocate(),
-            clusterSpec.peerScheme(),
+            clusterSpec.peerScheme,
             directory,
             "",
-            clusterSpec.flags(),
+            clusterSpec.flags,
             environment(index));
-    members.add(new MemberProcess(clusterSpec.product(), spec));
+    members.add(new MemberProcess(clusterSpec.product, spec));
     clients.add(MemberClient.connect(clientPort));
     return index;
   }
@@ -278,7 +296,7 @@ public final class ProcessCluster implements AutoCloseable {
    */
   public void join(int index, String initialCluster) {
     MemberSpec spec = members.get(index).spec();
-    List<String> flags = new ArrayList<>(clusterSpec.flags());
+    List<String> flags = new ArrayList<>(clusterSpec.flags);
     flags.add("--initial-cluster-state=existing");
     members.get(index).setSpec(spec.withInitialCluster(initialCluster, flags));
     members.get(index).start();
@@ -320,7 +338,8 @@ public final class ProcessCluster implements AutoCloseable {
     return others;
   }
 
-  private Set<Integer> all() {
+  /** Returns all member indexes in ascending order. */
+  public Set<Integer> all() {
     return IntStream.range(0, size()).boxed().collect(Collectors.toCollection(TreeSet::new));
   }
 
@@ -372,9 +391,14 @@ public final class ProcessCluster implements AutoCloseable {
         .collect(Collectors.joining("\n"));
   }
 
+  /** Returns the recent output of all clusters that this JVM is running. Thread-safe. */
+  public static String logsOfAllClusters() {
+    return RUNNING.stream().map(ProcessCluster::logs).collect(Collectors.joining("\n"));
+  }
+
   @Override
   public void close() {
-    RunningClusters.remove(this);
+    RUNNING.remove(this);
     clients.forEach(MemberClient::close);
     members.forEach(MemberProcess::close);
     if (links != null) {
@@ -388,7 +412,7 @@ public final class ProcessCluster implements AutoCloseable {
     Map<String, String> environment = new HashMap<>();
     String routes = links == null ? "" : " -Dtidemark.peer.routes=" + peerRoutes(links, index);
     environment.put("TIDEMARK_JVM_FLAGS", MemberProcess.JVM_FLAGS + routes);
-    Path jdk = clusterSpec.jdks().get(index);
+    Path jdk = clusterSpec.jdks.get(index);
     if (jdk != null) {
       environment.put("TIDEMARK_JAVA_HOME", jdk.toString());
     }

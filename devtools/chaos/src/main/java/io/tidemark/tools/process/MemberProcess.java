@@ -206,12 +206,9 @@ public final class MemberProcess implements AutoCloseable {
 
   @Override
   public void close() {
-    Process running = process;
-    if (running == null) {
-      return;
+    if (process != null) {
+      kill();
     }
-    running.destroyForcibly();
-    awaitExit(Duration.ofSeconds(10));
   }
 
   private void destroy() {

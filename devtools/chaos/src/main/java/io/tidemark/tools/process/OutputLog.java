@@ -116,9 +116,7 @@ public final class OutputLog {
         copy.flush();
         accept(line);
       }
-    } catch (IOException e) {
-      accept("(output no longer readable: " + e + ")");
-    } catch (UncheckedIOException e) {
+    } catch (IOException | UncheckedIOException e) {
       accept("(output no longer readable: " + e + ")");
     } finally {
       end();

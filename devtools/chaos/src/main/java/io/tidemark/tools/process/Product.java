@@ -3,7 +3,6 @@ package io.tidemark.tools.process;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Locale;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The server implementation that a member process runs. Both accept the same flags and log the same
@@ -50,16 +49,12 @@ public enum Product {
     }
     for (Path directory = Path.of("").toAbsolutePath();
         directory != null;
-        directory = parent(directory)) {
+        directory = directory.getParent()) {
       if (Files.isDirectory(directory.resolve("it-tests"))
           && Files.exists(directory.resolve("pom.xml"))) {
         return directory;
       }
     }
     throw new IllegalStateException("not inside a checkout: " + Path.of("").toAbsolutePath());
-  }
-
-  private static @Nullable Path parent(Path path) {
-    return path.getParent();
   }
 }

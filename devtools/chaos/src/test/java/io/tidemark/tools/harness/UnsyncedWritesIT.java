@@ -28,7 +28,7 @@ class UnsyncedWritesIT {
   void powerLossDiscardsOnlyUnsyncedWrites(int seed) throws Exception {
     assumeTrue(PowerLossSimulator.isAvailable(), "requires gcc");
     PowerLossSimulator power =
-        PowerLossSimulator.of(PowerLossSimulator.library(directory), directory, "m");
+        new PowerLossSimulator(PowerLossSimulator.library(directory), directory, "m");
     Path data = Files.createDirectory(directory.resolve("m"));
     Path classes =
         Path.of(

@@ -16,22 +16,18 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Iterator;
 import java.util.List;
-import java.util.Queue;
 import java.util.Random;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 
 /**
  * A client that downloads a backup from a random member every few seconds and verifies the file.
  */
-public final class BackupWorkload implements AutoCloseable {
+public final class BackupWorkload extends Workload<BackupRecord> {
   private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(2);
   private static final Duration BACKUP_TIMEOUT = Duration.ofSeconds(10);
 
-  private final Queue<BackupRecord> records = new ConcurrentLinkedQueue<>();
   private final List<MemberClient> members;
   private final Path file;
-  private final WorkerPool workers;
 
   /**
    * Starts the client.
@@ -41,12 +37,11 @@ public final class BackupWorkload implements AutoCloseable {
   public BackupWorkload(List<MemberClient> members, Path file, long seed) {
     this.members = members;
     this.file = file;
-    this.workers = new WorkerPool("it-backup-", 1, seed, this::takeBackup);
-    workers.start();
+    start("it-backup-", 1, seed, this::takeBackup);
   }
 
   private void takeBackup(int worker, Random random) {
-    workers.sleep(Duration.ofMillis(3_000 + random.nextInt(3_000)));
+    sleep(Duration.ofMillis(3_000 + random.nextInt(3_000)));
     int member = random.nextInt(members.size());
     MemberClient client = members.get(member).withTimeout(REQUEST_TIMEOUT);
     client.resetConnectBackoff();
@@ -88,16 +83,5 @@ public final class BackupWorkload implements AutoCloseable {
         SnapshotFileReader.open(file, SnapshotFileReader.HashCheck.REQUIRED)) {
       return snapshot.status().revision();
     }
-  }
-
-  /** Stops the client and returns all backup attempts. */
-  public List<BackupRecord> stop() {
-    workers.stop();
-    return List.copyOf(records);
-  }
-
-  @Override
-  public void close() {
-    workers.close();
   }
 }

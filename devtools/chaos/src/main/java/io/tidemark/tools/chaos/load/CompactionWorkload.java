@@ -4,20 +4,17 @@ import io.tidemark.tools.chaos.history.CompactionRecord;
 import io.tidemark.tools.client.MemberClient;
 import java.time.Duration;
 import java.util.List;
-import java.util.Queue;
 import java.util.Random;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.LongSupplier;
 
 /**
  * A client that compacts the store every few seconds, at a recent revision whose watch events have
- * already been recorded, so that the checkers lose none.
+ * already been recorded, so that the checkers lose none. Records all its requests, acknowledged or
+ * not.
  */
-public final class CompactionWorkload implements AutoCloseable {
+public final class CompactionWorkload extends Workload<CompactionRecord> {
   private final List<MemberClient> members;
   private final LongSupplier recordedRevision;
-  private final Queue<CompactionRecord> requested = new ConcurrentLinkedQueue<>();
-  private final WorkerPool workers;
 
   /**
    * Starts the client.
@@ -27,12 +24,11 @@ public final class CompactionWorkload implements AutoCloseable {
   public CompactionWorkload(List<MemberClient> members, LongSupplier recordedRevision, long seed) {
     this.members = members;
     this.recordedRevision = recordedRevision;
-    this.workers = new WorkerPool("it-compactor-", 1, seed, this::compactOnce);
-    workers.start();
+    start("it-compactor-", 1, seed, this::compactOnce);
   }
 
   private void compactOnce(int worker, Random random) {
-    workers.sleep(Duration.ofMillis(2_000 + random.nextInt(3_000)));
+    sleep(Duration.ofMillis(2_000 + random.nextInt(3_000)));
     MemberClient client =
         members.get(random.nextInt(members.size())).withTimeout(Duration.ofSeconds(3));
     client.resetConnectBackoff();
@@ -42,19 +38,8 @@ public final class CompactionWorkload implements AutoCloseable {
     }
     long startNanos = System.nanoTime();
     boolean acknowledged = client.compact(revision).isSuccess();
-    requested.add(
+    records.add(
         new CompactionRecord(
             revision, startNanos, acknowledged ? System.nanoTime() : Long.MAX_VALUE));
-  }
-
-  /** Stops the client and returns all its requests, acknowledged or not. */
-  public List<CompactionRecord> stop() {
-    workers.stop();
-    return List.copyOf(requested);
-  }
-
-  @Override
-  public void close() {
-    workers.close();
   }
 }

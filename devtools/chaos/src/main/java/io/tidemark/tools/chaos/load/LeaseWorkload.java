@@ -13,9 +13,7 @@ import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.tools.client.MemberClient;
 import java.time.Duration;
 import java.util.List;
-import java.util.Queue;
 import java.util.Random;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -23,9 +21,9 @@ import java.util.concurrent.atomic.AtomicLong;
  * A lease workload. Each client repeatedly grants a short lease with one key, sends keep-alives to
  * random members for a while, and then lets the lease expire. One additional client grants, renews
  * and revokes a few leases that outlive the run and moves keys between them, so that the members
- * have leases to compare at the end.
+ * have leases to compare at the end. Only the short leases whose key was written are recorded.
  */
-public final class LeaseWorkload implements AutoCloseable {
+public final class LeaseWorkload extends Workload<LeaseLifetimeRecord> {
   /**
    * The prefix of the keys attached to the short-lived leases, which are left to expire during the
    * run.
@@ -39,19 +37,14 @@ public final class LeaseWorkload implements AutoCloseable {
   private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(2);
   private static final Duration RETRY_DELAY = Duration.ofMillis(200);
 
-  private final Queue<LeaseLifetimeRecord> records = new ConcurrentLinkedQueue<>();
   private final AtomicLong nextId = new AtomicLong(FIRST_ID);
   private final List<MemberClient> members;
-  private final WorkerPool workers;
-  private final WorkerPool longLeaseWorker;
 
   /** Starts the clients. */
   public LeaseWorkload(List<MemberClient> members, int clients, long seed) {
     this.members = members;
-    this.workers = new WorkerPool("it-holder-", clients, seed, this::runShortLease);
-    this.longLeaseWorker = new WorkerPool("it-long-leases-", 1, seed, this::changeLongLease);
-    workers.start();
-    longLeaseWorker.start();
+    start("it-holder-", clients, seed, this::runShortLease);
+    start("it-long-leases-", 1, seed, this::changeLongLease);
   }
 
   /**
@@ -66,7 +59,7 @@ public final class LeaseWorkload implements AutoCloseable {
       case 1, 2 -> keepAlive(randomClient(random), id);
       default -> put(randomClient(random), LONG_PREFIX + random.nextInt(LONG_LEASES), id);
     }
-    longLeaseWorker.sleep(RETRY_DELAY);
+    sleep(RETRY_DELAY);
   }
 
   /**
@@ -82,18 +75,18 @@ public final class LeaseWorkload implements AutoCloseable {
     long id = nextId.getAndIncrement();
     long lastAckedSendNanos = System.nanoTime();
     if (!grant(randomClient(random), id, ttl)) {
-      workers.sleep(RETRY_DELAY);
+      sleep(RETRY_DELAY);
       return;
     }
     String key = PREFIX + id;
     if (!put(randomClient(random), key, id)) {
-      workers.sleep(RETRY_DELAY);
+      sleep(RETRY_DELAY);
       return; // The key may or may not exist, so its deletion cannot show the lease's expiry.
     }
     long lastAttemptNanos = System.nanoTime();
     long notFoundNanos = 0;
-    for (int renewals = random.nextInt(12); renewals > 0 && !workers.isStopped(); renewals--) {
-      workers.sleep(Duration.ofMillis(300 + random.nextInt(500)));
+    for (int renewals = random.nextInt(12); renewals > 0 && !isStopped(); renewals--) {
+      sleep(Duration.ofMillis(300 + random.nextInt(500)));
       long sendNanos = System.nanoTime();
       long remainingTtl = keepAlive(randomClient(random), id);
       lastAttemptNanos = System.nanoTime();
@@ -115,8 +108,9 @@ public final class LeaseWorkload implements AutoCloseable {
 
   private static boolean grant(MemberClient client, long id, long ttl) {
     try {
-      return LeaseGrpc.newBlockingStub(client.channel())
-              .withDeadlineAfter(REQUEST_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+      return client
+              .withTimeout(REQUEST_TIMEOUT)
+              .lease()
               .leaseGrant(LeaseGrantRequest.newBuilder().setID(id).setTTL(ttl).build())
               .getTTL()
           == ttl;
@@ -127,8 +121,9 @@ public final class LeaseWorkload implements AutoCloseable {
 
   private static boolean revoke(MemberClient client, long id) {
     try {
-      return LeaseGrpc.newBlockingStub(client.channel())
-          .withDeadlineAfter(REQUEST_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+      return client
+          .withTimeout(REQUEST_TIMEOUT)
+          .lease()
           .leaseRevoke(LeaseRevokeRequest.newBuilder().setID(id).build())
           .hasHeader();
     } catch (StatusRuntimeException e) {
@@ -164,18 +159,5 @@ public final class LeaseWorkload implements AutoCloseable {
     } finally {
       call.cancel("keep-alive finished", null);
     }
-  }
-
-  /** Stops the clients and returns all short leases whose key was written. */
-  public List<LeaseLifetimeRecord> stop() {
-    workers.stop();
-    longLeaseWorker.stop();
-    return List.copyOf(records);
-  }
-
-  @Override
-  public void close() {
-    workers.close();
-    longLeaseWorker.close();
   }
 }

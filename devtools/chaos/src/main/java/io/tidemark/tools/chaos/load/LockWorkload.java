@@ -3,7 +3,6 @@ package io.tidemark.tools.chaos.load;
 import com.google.protobuf.ByteString;
 import io.grpc.StatusRuntimeException;
 import io.tidemark.api.etcdserverpb.LeaseGrantRequest;
-import io.tidemark.api.etcdserverpb.LeaseGrpc;
 import io.tidemark.api.etcdserverpb.LeaseRevokeRequest;
 import io.tidemark.api.v3lockpb.LockGrpc;
 import io.tidemark.api.v3lockpb.LockRequest;
@@ -13,9 +12,7 @@ import io.tidemark.tools.client.MemberClient;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.Queue;
 import java.util.Random;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
@@ -25,7 +22,7 @@ import java.util.function.Function;
  * uses a new long-lived lease and therefore a new key, so neither lease expiry nor a delayed
  * earlier request can delete a holder's key; only a bug can.
  */
-public final class LockWorkload implements AutoCloseable {
+public final class LockWorkload extends Workload<LockHoldRecord> {
   /** The lock name, which is the prefix of all its keys. */
   public static final String NAME = "lock/contended";
 
@@ -42,23 +39,21 @@ public final class LockWorkload implements AutoCloseable {
   private static final int LONG_HOLD_ONE_IN = 5;
 
   private final AtomicLong nextLease = new AtomicLong(FIRST_LEASE);
-  private final Queue<LockHoldRecord> holds = new ConcurrentLinkedQueue<>();
   private final List<MemberClient> members;
-  private final WorkerPool workers;
 
   /** Starts the clients. */
   public LockWorkload(List<MemberClient> members, int clients, long seed) {
     this.members = members;
-    this.workers = new WorkerPool("it-contender-", clients, seed, this::lockOnce);
-    workers.start();
+    start("it-contender-", clients, seed, this::lockOnce);
   }
 
   private void lockOnce(int worker, Random random) {
     long lease = nextLease.getAndIncrement();
     LeaseGrantRequest grant =
         LeaseGrantRequest.newBuilder().setID(lease).setTTL(TTL_SECONDS).build();
-    if (attempt(random, client -> leaseStub(client).leaseGrant(grant)).isEmpty()) {
-      workers.sleep(RETRY_DELAY);
+    if (attempt(random, client -> client.withTimeout(REQUEST_TIMEOUT).lease().leaseGrant(grant))
+        .isEmpty()) {
+      sleep(RETRY_DELAY);
       return;
     }
     LockRequest request = LockRequest.newBuilder().setName(LOCK).setLease(lease).build();
@@ -69,11 +64,10 @@ public final class LockWorkload implements AutoCloseable {
     }
     long startNanos = System.nanoTime();
     boolean holdsLong = random.nextInt(LONG_HOLD_ONE_IN) == 0;
-    workers.sleep(
-        Duration.ofMillis(holdsLong ? 1000 + random.nextInt(2000) : 20 + random.nextInt(100)));
+    sleep(Duration.ofMillis(holdsLong ? 1000 + random.nextInt(2000) : 20 + random.nextInt(100)));
     UnlockRequest unlock = UnlockRequest.newBuilder().setKey(acquired.get().getKey()).build();
     long endNanos = System.nanoTime();
-    holds.add(
+    records.add(
         new LockHoldRecord(
             worker,
             acquired.get().getKey().toStringUtf8(),
@@ -82,8 +76,10 @@ public final class LockWorkload implements AutoCloseable {
             endNanos));
     if (retryUntilSuccess(random, client -> lockStub(client).unlock(unlock)).isPresent()) {
       LeaseRevokeRequest revoke = LeaseRevokeRequest.newBuilder().setID(lease).build();
-      var unused = attempt(random, client -> leaseStub(client).leaseRevoke(revoke));
-      workers.sleep(RETRY_DELAY);
+      var unused =
+          attempt(
+              random, client -> client.withTimeout(REQUEST_TIMEOUT).lease().leaseRevoke(revoke));
+      sleep(RETRY_DELAY);
     }
   }
 
@@ -92,19 +88,14 @@ public final class LockWorkload implements AutoCloseable {
         .withDeadlineAfter(REQUEST_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
   }
 
-  private static LeaseGrpc.LeaseBlockingStub leaseStub(MemberClient client) {
-    return LeaseGrpc.newBlockingStub(client.channel())
-        .withDeadlineAfter(REQUEST_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
-  }
-
   /** Retries a call until it succeeds. Returns empty only if the workload is stopped. */
   private <T> Optional<T> retryUntilSuccess(Random random, Function<MemberClient, T> call) {
-    while (!workers.isStopped()) {
+    while (!isStopped()) {
       Optional<T> response = attempt(random, call);
       if (response.isPresent()) {
         return response;
       }
-      workers.sleep(RETRY_DELAY);
+      sleep(RETRY_DELAY);
     }
     return Optional.empty();
   }
@@ -117,16 +108,5 @@ public final class LockWorkload implements AutoCloseable {
     } catch (StatusRuntimeException e) {
       return Optional.empty();
     }
-  }
-
-  /** Stops the clients and returns all lock acquisitions. */
-  public List<LockHoldRecord> stop() {
-    workers.stop();
-    return List.copyOf(holds);
-  }
-
-  @Override
-  public void close() {
-    workers.close();
   }
 }

@@ -8,9 +8,7 @@ import java.net.URI;
 import java.time.Duration;
 import java.util.List;
 import java.util.OptionalLong;
-import java.util.Queue;
 import java.util.Random;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -19,11 +17,10 @@ import java.util.function.Supplier;
  * A client that adds a learner every few seconds, lists the members, and removes the learner again.
  * Each request goes to a random member. The learner process is never started.
  */
-public final class MembershipWorkload implements AutoCloseable {
+public final class MembershipWorkload extends Workload<MemberChangeRecord> {
   private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(5);
   private static final Duration CLEANUP_TIMEOUT = Duration.ofSeconds(60);
 
-  private final Queue<MemberChangeRecord> records = new ConcurrentLinkedQueue<>();
   private final List<MemberClient> members;
   private final URI learnerUrl;
 
@@ -33,8 +30,6 @@ public final class MembershipWorkload implements AutoCloseable {
    */
   private final ReentrantLock membershipLock = new ReentrantLock();
 
-  private final WorkerPool workers;
-
   /**
    * Starts the client.
    *
@@ -43,12 +38,11 @@ public final class MembershipWorkload implements AutoCloseable {
   public MembershipWorkload(List<MemberClient> members, URI learnerUrl, long seed) {
     this.members = members.stream().map(client -> client.withTimeout(REQUEST_TIMEOUT)).toList();
     this.learnerUrl = learnerUrl;
-    this.workers = new WorkerPool("it-membership-", 1, seed, this::addAndRemoveLearner);
-    workers.start();
+    start("it-membership-", 1, seed, this::addAndRemoveLearner);
   }
 
   private void addAndRemoveLearner(int worker, Random random) {
-    workers.sleep(Duration.ofMillis(3_000 + random.nextInt(3_000)));
+    sleep(Duration.ofMillis(3_000 + random.nextInt(3_000)));
     membershipLock.lock();
     try {
       // An earlier failed or timed-out request may have left a learner behind.
@@ -56,7 +50,7 @@ public final class MembershipWorkload implements AutoCloseable {
       long learner = existing.isPresent() ? existing.getAsLong() : add(random);
       if (learner != 0) {
         var unused = findLearner(random, OptionalLong.of(learner));
-        workers.sleep(Duration.ofMillis(random.nextInt(500)));
+        sleep(Duration.ofMillis(random.nextInt(500)));
         remove(random, learner);
       }
     } finally {
@@ -167,14 +161,10 @@ public final class MembershipWorkload implements AutoCloseable {
   }
 
   /** Stops the client, removes any remaining learner, and returns all recorded operations. */
+  @Override
   public List<MemberChangeRecord> stop() {
-    workers.stop();
+    var unused = super.stop();
     removeLeftoverLearners();
     return List.copyOf(records);
-  }
-
-  @Override
-  public void close() {
-    workers.close();
   }
 }

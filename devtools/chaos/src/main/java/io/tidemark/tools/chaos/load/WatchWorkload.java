@@ -9,9 +9,7 @@ import io.tidemark.tools.harness.ReplicaStates;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Queue;
 import java.util.Random;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.LongSupplier;
 
 /**
@@ -20,7 +18,7 @@ import java.util.function.LongSupplier;
  * a past or a future revision. Before closing a stream, the client waits for its watches to reach
  * the member's revision, which exposes a stalled watch.
  */
-public final class WatchWorkload implements AutoCloseable {
+public final class WatchWorkload extends Workload<WatchRecording> {
   private static final int MAX_REVISIONS_BEHIND = 600;
   private static final int MAX_REVISIONS_AHEAD = 200;
   private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
@@ -31,9 +29,6 @@ public final class WatchWorkload implements AutoCloseable {
    */
   private static final Duration CATCH_UP_TIMEOUT = Duration.ofSeconds(30);
 
-  private final Queue<WatchRecording> watchRecordings = new ConcurrentLinkedQueue<>();
-  private final WorkerPool workers;
-
   /**
    * Starts the clients.
    *
@@ -42,14 +37,12 @@ public final class WatchWorkload implements AutoCloseable {
    */
   public WatchWorkload(
       List<MemberClient> members, int clients, int keys, LongSupplier latestRevision, long seed) {
-    this.workers =
-        new WorkerPool(
-            "it-watcher-",
-            clients,
-            seed,
-            (worker, random) ->
-                watchOnce(members, random.nextInt(members.size()), keys, latestRevision, random));
-    workers.start();
+    start(
+        "it-watcher-",
+        clients,
+        seed,
+        (worker, random) ->
+            watchOnce(members, random.nextInt(members.size()), keys, latestRevision, random));
   }
 
   private void watchOnce(
@@ -69,15 +62,15 @@ public final class WatchWorkload implements AutoCloseable {
       stream.requestProgress();
       listen(stream, half);
       stream.awaitCaughtUp(ReplicaStates.localRevision(members.get(member)), CATCH_UP_TIMEOUT);
-      watchRecordings.add(stream.recording());
+      records.add(stream.recording());
     }
-    workers.sleep(Duration.ofMillis(100));
+    sleep(Duration.ofMillis(100));
   }
 
   /** Waits for the given time, or until the stream terminates or the workload is stopped. */
   private void listen(RecordingWatchStream stream, Duration time) throws InterruptedException {
     long deadline = System.nanoTime() + time.toNanos();
-    while (!stream.hasEnded() && !workers.isStopped() && System.nanoTime() - deadline < 0) {
+    while (!stream.hasEnded() && !isStopped() && System.nanoTime() - deadline < 0) {
       stream.awaitEnd(POLL_INTERVAL);
     }
   }
@@ -91,7 +84,10 @@ public final class WatchWorkload implements AutoCloseable {
     switch (random.nextInt(8)) {
       case 0, 1, 2, 3, 4 -> request.setKey(keyName(random.nextInt(keys)));
       case 5 -> request.setKey(keyName(0)).setRangeEnd(ByteString.copyFromUtf8("key5"));
-      case 6 -> request.setKey(ByteString.copyFromUtf8("key")).setRangeEnd(prefixEnd("key"));
+      case 6 ->
+          request
+              .setKey(ByteString.copyFromUtf8("key"))
+              .setRangeEnd(ByteString.copyFromUtf8("kez"));
       default -> request.setKey(zeroByte()).setRangeEnd(zeroByte());
     }
     switch (random.nextInt(4)) {
@@ -114,23 +110,7 @@ public final class WatchWorkload implements AutoCloseable {
     return ByteString.copyFromUtf8("key" + key);
   }
 
-  private static ByteString prefixEnd(String prefix) {
-    int last = prefix.length() - 1;
-    return ByteString.copyFromUtf8(prefix.substring(0, last) + (char) (prefix.charAt(last) + 1));
-  }
-
   private static ByteString zeroByte() {
     return ByteString.copyFrom(new byte[] {0});
-  }
-
-  /** Stops the clients and returns the recordings of their streams. */
-  public List<WatchRecording> stop() {
-    workers.stop();
-    return List.copyOf(watchRecordings);
-  }
-
-  @Override
-  public void close() {
-    workers.close();
   }
 }

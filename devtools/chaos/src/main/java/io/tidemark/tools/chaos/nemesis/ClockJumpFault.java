@@ -7,14 +7,13 @@ import java.time.Duration;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Random;
-import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
 
 /**
  * Moves a member's wall clock forward or back by several minutes, then resets it. The member must
  * keep running.
  */
-final class ClockJumpFault implements Fault {
+final class ClockJumpFault extends MemberFault {
   private static final int MIN_JUMP_SECONDS = 60;
   private static final int MAX_JUMP_SECONDS = 600;
 
@@ -23,8 +22,6 @@ final class ClockJumpFault implements Fault {
 
   private static final Duration OBSERVE_TIMEOUT = TimeoutScale.scale(Duration.ofSeconds(10));
 
-  private final ProcessCluster cluster;
-  private final int target;
   private final Duration jump;
 
   /**
@@ -32,8 +29,7 @@ final class ClockJumpFault implements Fault {
    * wall clocks adjustable.
    */
   ClockJumpFault(ProcessCluster cluster, int target, Random random) {
-    this.cluster = cluster;
-    this.target = target;
+    super(cluster, target, /* forcesElection= */ false);
     int seconds = MIN_JUMP_SECONDS + random.nextInt(MAX_JUMP_SECONDS - MIN_JUMP_SECONDS);
     this.jump = Duration.ofSeconds(random.nextBoolean() ? seconds : -seconds);
   }
@@ -45,16 +41,6 @@ final class ClockJumpFault implements Fault {
   @Override
   public void inject() {
     clock().setOffset(jump);
-  }
-
-  @Override
-  public Set<Integer> targets() {
-    return Set.of(target);
-  }
-
-  @Override
-  public boolean forcesElection() {
-    return false;
   }
 
   @Override

@@ -17,24 +17,20 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
 
 /**
  * Fills a member's disk, which must make the member exit. The member may raise the NOSPACE alarm
  * first, which is disarmed once it has exited. Healing frees the space and restarts the member.
  */
-final class DiskFullFault implements Fault {
+final class DiskFullFault extends MemberFault {
   private static final Duration EXIT_TIMEOUT = Duration.ofSeconds(30);
 
-  private final ProcessCluster cluster;
-  private final int target;
   private int exitCode = -1;
 
   /** Requires the target's data directory to be on its own small file system. */
   DiskFullFault(ProcessCluster cluster, int target) {
-    this.cluster = cluster;
-    this.target = target;
+    super(cluster, target, /* forcesElection= */ true);
   }
 
   private Path fillerFile() {
@@ -86,16 +82,6 @@ final class DiskFullFault implements Fault {
           }
           return alarms.isEmpty();
         });
-  }
-
-  @Override
-  public Set<Integer> targets() {
-    return Set.of(target);
-  }
-
-  @Override
-  public boolean forcesElection() {
-    return true;
   }
 
   @Override

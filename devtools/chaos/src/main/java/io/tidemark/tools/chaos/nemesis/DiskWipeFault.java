@@ -1,20 +1,16 @@
 package io.tidemark.tools.chaos.nemesis;
 
 import io.tidemark.tools.harness.ProcessCluster;
-import java.util.Set;
 
 /**
  * Kills a member, deletes its data, and starts it again with the flags of its first start. The
  * members must run with {@code --autopilot}.
  */
-final class DiskWipeFault implements Fault {
-  private final ProcessCluster cluster;
-  private final int target;
+final class DiskWipeFault extends MemberFault {
   private long oldId;
 
   DiskWipeFault(ProcessCluster cluster, int target) {
-    this.cluster = cluster;
-    this.target = target;
+    super(cluster, target, /* forcesElection= */ true);
   }
 
   @Override
@@ -25,23 +21,8 @@ final class DiskWipeFault implements Fault {
   }
 
   @Override
-  public Set<Integer> targets() {
-    return Set.of(target);
-  }
-
-  @Override
-  public boolean forcesElection() {
-    return true;
-  }
-
-  @Override
   public String evidence() {
     return "member " + Long.toHexString(oldId) + " lost its data";
-  }
-
-  @Override
-  public void heal() {
-    cluster.member(target).start();
   }
 
   @Override

@@ -11,25 +11,22 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
-import java.util.Set;
 
 /**
  * Kills a member and corrupts or deletes one of its files. The member must fail to start with an
  * error that names the remedy; the file is then restored. A torn write at the end of the Raft log
  * is the exception: the member must repair it on startup.
  */
-final class FileFault implements Fault {
+final class FileFault extends MemberFault {
   private static final Duration EXIT_TIMEOUT = TimeoutScale.scale(Duration.ofSeconds(60));
 
   /** The kind of damage to inflict. */
-  private enum Damage {
+  enum Damage {
     MISSING,
     CORRUPT,
     TORN
   }
 
-  private final ProcessCluster cluster;
-  private final int target;
   private final Random random;
   private final Damage damage;
   private String description = "";
@@ -37,23 +34,10 @@ final class FileFault implements Fault {
   private Path damaged = Path.of("");
   private byte[] original = {};
 
-  private FileFault(ProcessCluster cluster, int target, Random random, Damage damage) {
-    this.cluster = cluster;
-    this.target = target;
+  FileFault(ProcessCluster cluster, int target, Random random, Damage damage) {
+    super(cluster, target, /* forcesElection= */ true);
     this.random = random;
     this.damage = damage;
-  }
-
-  static Fault missing(ProcessCluster cluster, int target, Random random) {
-    return new FileFault(cluster, target, random, Damage.MISSING);
-  }
-
-  static Fault corrupt(ProcessCluster cluster, int target, Random random) {
-    return new FileFault(cluster, target, random, Damage.CORRUPT);
-  }
-
-  static Fault torn(ProcessCluster cluster, int target, Random random) {
-    return new FileFault(cluster, target, random, Damage.TORN);
   }
 
   @Override
@@ -110,16 +94,6 @@ final class FileFault implements Fault {
   }
 
   @Override
-  public Set<Integer> targets() {
-    return Set.of(target);
-  }
-
-  @Override
-  public boolean forcesElection() {
-    return true;
-  }
-
-  @Override
   public String evidence() {
     if (damage == Damage.TORN) {
       return "torn: " + description;
@@ -130,11 +104,6 @@ final class FileFault implements Fault {
     return exitCode == 1 && reported
         ? "failed to start and reported the remedy: " + description
         : "";
-  }
-
-  @Override
-  public void heal() {
-    cluster.member(target).start();
   }
 
   @Override

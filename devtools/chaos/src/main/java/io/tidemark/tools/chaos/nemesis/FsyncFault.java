@@ -5,7 +5,6 @@ import io.tidemark.tools.process.MemberProcess;
 import io.tidemark.tools.process.TimeoutScale;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
@@ -13,21 +12,17 @@ import org.jspecify.annotations.Nullable;
  * Makes a member's fsync calls fail or stall. A member must exit after an fsync error, and must
  * keep running if fsync is only slow.
  */
-final class FsyncFault implements Fault {
+final class FsyncFault extends MemberFault {
   private static final Duration EXIT_TIMEOUT = TimeoutScale.scale(Duration.ofSeconds(30));
   private static final Duration TRACE_TIMEOUT = TimeoutScale.scale(Duration.ofSeconds(10));
 
-  private final ProcessCluster cluster;
-  private final int target;
   private final String effect;
   private final boolean fatal;
   private @Nullable StraceInjector injector;
   private int exitCode = -1;
-  private long injectedCalls;
 
   private FsyncFault(ProcessCluster cluster, int target, String effect, boolean fatal) {
-    this.cluster = cluster;
-    this.target = target;
+    super(cluster, target, /* forcesElection= */ fatal);
     this.effect = effect;
     this.fatal = fatal;
   }
@@ -52,18 +47,8 @@ final class FsyncFault implements Fault {
   }
 
   @Override
-  public Set<Integer> targets() {
-    return Set.of(target);
-  }
-
-  @Override
-  public boolean forcesElection() {
-    return fatal;
-  }
-
-  @Override
   public String evidence() {
-    injectedCalls = awaitInjectedCalls();
+    long injectedCalls = awaitInjectedCalls();
     if (injectedCalls == 0) {
       return "";
     }

@@ -9,7 +9,6 @@ import io.tidemark.tools.process.TimeoutScale;
 import java.net.URI;
 import java.time.Duration;
 import java.util.List;
-import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -17,18 +16,15 @@ import org.jspecify.annotations.Nullable;
  * Replaces a member: removes it from the cluster, waits for its process to exit, deletes its data,
  * and adds a new member with the same peer URL.
  */
-final class MemberReplacementFault implements Fault {
+final class MemberReplacementFault extends MemberFault {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
-  private final ProcessCluster cluster;
-  private final int target;
   private long oldId;
   private long newId;
   private int exitCode = -1;
 
   MemberReplacementFault(ProcessCluster cluster, int target) {
-    this.cluster = cluster;
-    this.target = target;
+    super(cluster, target, /* forcesElection= */ true);
   }
 
   @Override
@@ -74,16 +70,6 @@ final class MemberReplacementFault implements Fault {
   }
 
   @Override
-  public Set<Integer> targets() {
-    return Set.of(target);
-  }
-
-  @Override
-  public boolean forcesElection() {
-    return true;
-  }
-
-  @Override
   public String evidence() {
     return exitCode == 0 && newId != oldId
         ? String.format("member %x exited with code 0 and was replaced by %x", oldId, newId)
@@ -93,8 +79,8 @@ final class MemberReplacementFault implements Fault {
   @Override
   public void heal() {
     String initialCluster =
-        java.util.stream.IntStream.range(0, cluster.size())
-            .mapToObj(cluster::member)
+        cluster.all().stream()
+            .map(cluster::member)
             .map(member -> member.spec().name() + "=" + member.spec().peerUrl())
             .collect(Collectors.joining(","));
     cluster.join(target, initialCluster);

@@ -1,5 +1,6 @@
 package io.tidemark.tools.chaos.nemesis;
 
+import io.tidemark.tools.chaos.nemesis.FileFault.Damage;
 import io.tidemark.tools.client.MemberClient;
 import io.tidemark.tools.harness.ProcessCluster;
 import io.tidemark.tools.harness.ReplicaStates;
@@ -89,16 +90,12 @@ public final class Nemesis {
     return members.stream().sorted().map(member -> "m" + member).collect(Collectors.joining("+"));
   }
 
-  private Set<Integer> allMembers() {
-    return IntStream.range(0, cluster.size()).boxed().collect(Collectors.toSet());
-  }
-
   private Fault createFault(ScheduledFault scheduledFault, int target, Random random) {
     return switch (scheduledFault.kind()) {
       case KILL -> ProcessFault.kill(cluster, Set.of(target));
-      case BLACKOUT -> ProcessFault.kill(cluster, allMembers());
+      case BLACKOUT -> ProcessFault.kill(cluster, cluster.all());
       case POWER_LOSS -> new PowerLossFault(cluster, Set.of(target), random);
-      case POWER_OUTAGE -> new PowerLossFault(cluster, allMembers(), random);
+      case POWER_OUTAGE -> new PowerLossFault(cluster, cluster.all(), random);
       case PAUSE -> ProcessFault.pause(cluster, target);
       case CLOCK_JUMP -> new ClockJumpFault(cluster, target, random);
       case ISOLATE -> NetworkFault.isolate(cluster, target);
@@ -118,9 +115,9 @@ public final class Nemesis {
       case SLOW_DISK ->
           FsyncFault.delay(cluster, target, Duration.ofMillis(10 + random.nextInt(100)));
       case DISK_STALL -> FsyncFault.delay(cluster, target, Duration.ofSeconds(3));
-      case TORN_TAIL -> FileFault.torn(cluster, target, random);
-      case MISSING_FILES -> FileFault.missing(cluster, target, random);
-      case CORRUPT_LOG -> FileFault.corrupt(cluster, target, random);
+      case TORN_TAIL -> new FileFault(cluster, target, random, Damage.TORN);
+      case MISSING_FILES -> new FileFault(cluster, target, random, Damage.MISSING);
+      case CORRUPT_LOG -> new FileFault(cluster, target, random, Damage.CORRUPT);
     };
   }
 

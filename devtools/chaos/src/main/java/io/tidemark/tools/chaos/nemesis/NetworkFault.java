@@ -11,7 +11,6 @@ import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
-import java.util.stream.IntStream;
 
 /** Injects partitions, latency or packet loss on the peer links. */
 final class NetworkFault implements Fault {
@@ -122,7 +121,7 @@ final class NetworkFault implements Fault {
   static Fault loss(ProcessCluster cluster, Random random) {
     double probability = 0.02 + random.nextDouble() * 0.15;
     long seed = random.nextLong();
-    Set<Integer> all = Set.copyOf(IntStream.range(0, cluster.size()).boxed().toList());
+    Set<Integer> all = cluster.all();
     return new NetworkFault(
         cluster.links(),
         all,

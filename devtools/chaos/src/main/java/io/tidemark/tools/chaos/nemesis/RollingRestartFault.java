@@ -8,8 +8,6 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
-import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 
 /**
  * Restarts the members one at a time with SIGTERM, waiting for each to serve requests before
@@ -24,8 +22,7 @@ final class RollingRestartFault implements Fault {
 
   RollingRestartFault(ProcessCluster cluster, Random random) {
     this.cluster = cluster;
-    this.order =
-        new ArrayList<>(IntStream.range(0, cluster.size()).boxed().collect(Collectors.toList()));
+    this.order = new ArrayList<>(cluster.all());
     Collections.shuffle(order, random);
   }
 

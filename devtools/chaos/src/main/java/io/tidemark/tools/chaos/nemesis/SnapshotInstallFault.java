@@ -9,13 +9,12 @@ import io.tidemark.tools.process.Await;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 
 /**
  * Forces a snapshot install. Kills a member and writes large values until the other members have
  * purged their Raft logs past its last entry, so that it can catch up only from a snapshot.
  */
-final class SnapshotInstallFault implements Fault {
+final class SnapshotInstallFault extends MemberFault {
   /**
    * The key prefix of the large values that are written to make the members purge their Raft logs.
    */
@@ -29,13 +28,10 @@ final class SnapshotInstallFault implements Fault {
   /** How many entries beyond the target's last index the other members must have purged. */
   private static final int MARGIN_ENTRIES = 20;
 
-  private final ProcessCluster cluster;
-  private final int target;
   private long firstLogIndex;
 
   SnapshotInstallFault(ProcessCluster cluster, int target) {
-    this.cluster = cluster;
-    this.target = target;
+    super(cluster, target, /* forcesElection= */ false);
   }
 
   @Override
@@ -80,23 +76,8 @@ final class SnapshotInstallFault implements Fault {
   }
 
   @Override
-  public Set<Integer> targets() {
-    return Set.of(target);
-  }
-
-  @Override
-  public boolean forcesElection() {
-    return false;
-  }
-
-  @Override
   public String evidence() {
     return firstLogIndex > 0 ? "the other members' logs start at index " + firstLogIndex : "";
-  }
-
-  @Override
-  public void heal() {
-    cluster.member(target).start();
   }
 
   @Override

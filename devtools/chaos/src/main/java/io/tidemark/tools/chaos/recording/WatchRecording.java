@@ -87,15 +87,4 @@ public record WatchRecording(
     }
     return position;
   }
-
-  /** Returns the revision of the last event, or 0 if there are no events. */
-  public long lastRevision() {
-    for (int i = timedResponses.size() - 1; i >= 0; i--) {
-      WatchResponse response = timedResponses.get(i).response();
-      if (response.getEventsCount() > 0) {
-        return response.getEvents(response.getEventsCount() - 1).getKv().getModRevision();
-      }
-    }
-    return 0;
-  }
 }

@@ -9,7 +9,6 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
-import java.util.OptionalLong;
 import java.util.TreeMap;
 
 /** Extracts the operations, events and faults around a violation from a recording. */
@@ -27,17 +26,6 @@ final class ViolationExcerpt {
   }
 
   /**
-   * Returns the completion time of the last operation at the violation's revision, or empty if
-   * there is none.
-   */
-  static OptionalLong timestamp(RunRecording runRecording, Violation violation) {
-    return runRecording.operations().stream()
-        .filter(kvOperation -> isRelated(kvOperation, violation, 0))
-        .mapToLong(KvOperation::endNanos)
-        .max();
-  }
-
-  /**
    * Returns the excerpt in chronological order. Each line starts with the seconds since the start
    * of the run.
    */
@@ -49,7 +37,7 @@ final class ViolationExcerpt {
 
   private void collect() {
     runRecording.operations().stream()
-        .filter(kvOperation -> isRelated(kvOperation, violation, REVISION_WINDOW))
+        .filter(kvOperation -> isRelated(kvOperation, violation))
         .sorted(
             Comparator.comparingLong(
                 o ->
@@ -108,12 +96,12 @@ final class ViolationExcerpt {
     }
   }
 
-  private static boolean isRelated(KvOperation kvOperation, Violation violation, int window) {
+  private static boolean isRelated(KvOperation kvOperation, Violation violation) {
     return violation.revision() > 0
         && kvOperation.result().success().isPresent()
         && (violation.key().isEmpty() || kvOperation.request().touches(violation.key()))
         && Math.abs(kvOperation.result().success().get().revision() - violation.revision())
-            <= window;
+            <= REVISION_WINDOW;
   }
 
   private void add(long nanos, String line) {

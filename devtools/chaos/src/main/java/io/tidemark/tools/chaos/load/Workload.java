@@ -4,11 +4,17 @@ import io.tidemark.tools.process.TimeoutScale;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Queue;
 import java.util.Random;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.locks.LockSupport;
 
-/** A fixed set of threads that each run a task in a loop until stopped. */
-final class WorkerPool implements AutoCloseable {
+/**
+ * Clients that each run a task in a loop, on a thread of their own, until they are stopped.
+ *
+ * @param <R> what the clients record for the checkers
+ */
+public abstract class Workload<R> implements AutoCloseable {
   private static final Duration STOP_TIMEOUT = Duration.ofSeconds(60);
 
   /** One iteration of a worker's loop. */
@@ -16,26 +22,23 @@ final class WorkerPool implements AutoCloseable {
     void run(int worker, Random random) throws InterruptedException;
   }
 
+  final Queue<R> records = new ConcurrentLinkedQueue<>();
   private final List<Thread> threads = new ArrayList<>();
   private volatile boolean stopped;
   private volatile String failure = "";
 
-  /**
-   * Creates the threads without starting them. Each has its own {@link Random}, derived from {@code
-   * seed}.
-   */
-  WorkerPool(String name, int size, long seed, Task task) {
+  Workload() {}
+
+  /** Starts threads that each have their own {@link Random}, derived from {@code seed}. */
+  final void start(String name, int size, long seed, Task task) {
     for (int i = 0; i < size; i++) {
       int worker = i;
       Thread thread =
           new Thread(() -> run(worker, new Random(seed * 131 + worker), task), name + worker);
       thread.setDaemon(true);
       threads.add(thread);
+      thread.start();
     }
-  }
-
-  void start() {
-    threads.forEach(Thread::start);
   }
 
   private void run(int worker, Random random, Task task) {
@@ -54,7 +57,7 @@ final class WorkerPool implements AutoCloseable {
     return stopped;
   }
 
-  /** Sleeps for the given duration, returning early if the pool is stopped. */
+  /** Sleeps for the given duration, returning early if the workload is stopped. */
   void sleep(Duration duration) {
     long deadline = System.nanoTime() + duration.toNanos();
     for (long remainingNanos = duration.toNanos();
@@ -65,18 +68,18 @@ final class WorkerPool implements AutoCloseable {
   }
 
   /**
-   * Stops the workers after their current iteration and waits for them.
+   * Stops the workers after their current iteration and returns their records.
    *
    * @throws AssertionError if a worker failed or does not terminate in time
    */
-  void stop() {
+  public List<R> stop() {
     stopped = true;
     for (Thread thread : threads) {
       try {
         thread.join(TimeoutScale.scale(STOP_TIMEOUT).toMillis());
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
-        return;
+        return List.copyOf(records);
       }
       if (thread.isAlive()) {
         throw new AssertionError(thread.getName() + " did not terminate");
@@ -85,6 +88,7 @@ final class WorkerPool implements AutoCloseable {
     if (!failure.isEmpty()) {
       throw new AssertionError(failure);
     }
+    return List.copyOf(records);
   }
 
   @Override
