@@ -104,19 +104,6 @@ public final class BenchCommand implements Runnable {
     }
   }
 
-  /** Base class of the workloads that measure their effect on the latency of background puts. */
-  abstract static class BackgroundPutsCommand extends WorkloadCommand {
-    @Option(
-        names = "--rate",
-        defaultValue = "1000",
-        description = "Background puts per second (default: ${DEFAULT-VALUE}).")
-    private int rate;
-
-    int rate() {
-      return rate;
-    }
-  }
-
   /** Base class of the workloads that can watch and write on different endpoints. */
   abstract static class WatchWorkloadCommand extends WorkloadCommand {
     @Option(
@@ -176,7 +163,13 @@ public final class BenchCommand implements Runnable {
       name = "noisy-neighbor",
       description =
           "Measure put latency while another client saturates the cluster with large puts.")
-  static final class NoisyNeighborCommand extends BackgroundPutsCommand {
+  static final class NoisyNeighborCommand extends WorkloadCommand {
+    @Option(
+        names = "--rate",
+        defaultValue = "1000",
+        description = "Background puts per second (default: ${DEFAULT-VALUE}).")
+    private int rate;
+
     @Option(
         names = "--noisy-puts",
         defaultValue = "500",
@@ -191,7 +184,7 @@ public final class BenchCommand implements Runnable {
 
     @Override
     BenchWorkload workload() {
-      return new BenchWorkload.NoisyNeighbor(puts, valueBytes, rate());
+      return new BenchWorkload.NoisyNeighbor(puts, valueBytes, rate);
     }
   }
 }

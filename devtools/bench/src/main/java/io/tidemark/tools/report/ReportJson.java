@@ -1,19 +1,19 @@
 package io.tidemark.tools.report;
 
-import com.google.gson.stream.JsonWriter;
-import io.tidemark.common.json.JsonText;
-import java.io.IOException;
+import com.google.gson.Gson;
+import com.google.gson.GsonBuilder;
 import java.math.BigDecimal;
 import java.math.RoundingMode;
-import java.util.List;
-import java.util.Map;
 
 /** Encodes maps, lists, strings, numbers and booleans as single-line JSON, in iteration order. */
 public final class ReportJson {
+  private static final Gson GSON =
+      new GsonBuilder().disableHtmlEscaping().serializeSpecialFloatingPointValues().create();
+
   private ReportJson() {}
 
   public static String encode(Object value) {
-    return JsonText.of(json -> write(json, value));
+    return GSON.toJson(value);
   }
 
   /** Rounds half up and strips trailing zeros. NaN and infinity become 0. */
@@ -26,27 +26,5 @@ public final class ReportJson {
             .setScale(fractionDigits, RoundingMode.HALF_UP)
             .stripTrailingZeros();
     return rounded.scale() < 0 ? rounded.setScale(0) : rounded;
-  }
-
-  private static void write(JsonWriter json, Object value) throws IOException {
-    if (value instanceof Map<?, ?> map) {
-      json.beginObject();
-      for (Map.Entry<?, ?> entry : map.entrySet()) {
-        write(json.name(entry.getKey().toString()), entry.getValue());
-      }
-      json.endObject();
-    } else if (value instanceof List<?> list) {
-      json.beginArray();
-      for (Object element : list) {
-        write(json, element);
-      }
-      json.endArray();
-    } else if (value instanceof BigDecimal decimal) {
-      json.jsonValue(decimal.toPlainString());
-    } else if (value instanceof Number || value instanceof Boolean) {
-      json.jsonValue(value.toString());
-    } else {
-      json.value(value.toString());
-    }
   }
 }

@@ -143,11 +143,6 @@ record BenchCase(
     return description.replace("%s", size) + ", " + routing.description();
   }
 
-  BenchCase withRouting(Routing other) {
-    return new BenchCase(
-        name, description, generator, keySpace, freshPhases, other, workload, warmupWorkload);
-  }
-
   /** Returns the name in the syntax of {@code --rows}, such as {@code put-1@leader}. */
   String fullName() {
     return name + "@" + routing.name().toLowerCase(Locale.ROOT);

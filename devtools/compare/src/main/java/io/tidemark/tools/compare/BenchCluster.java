@@ -1,9 +1,9 @@
 package io.tidemark.tools.compare;
 
+import io.tidemark.api.etcdserverpb.StatusResponse;
 import io.tidemark.tools.bench.client.BenchAdminClient;
 import io.tidemark.tools.bench.client.BenchEndpoint;
 import io.tidemark.tools.bench.client.BenchException;
-import io.tidemark.tools.bench.client.BenchMemberStatus;
 import io.tidemark.tools.process.Cgroup;
 import io.tidemark.tools.process.Directories;
 import io.tidemark.tools.process.ExternalCommand;
@@ -156,12 +156,12 @@ final class BenchCluster implements AutoCloseable {
     int leader = -1;
     long leaderId = 0;
     for (int i = 0; i < endpoints.size(); i++) {
-      BenchMemberStatus status = BenchMemberStatus.fetch(endpoints.get(i), PROBE_TIMEOUT);
-      if (status.leaderId() == 0 || (leaderId != 0 && leaderId != status.leaderId())) {
+      StatusResponse status = BenchAdminClient.status(endpoints.get(i), PROBE_TIMEOUT);
+      if (status.getLeader() == 0 || (leaderId != 0 && leaderId != status.getLeader())) {
         throw new BenchException(system.name() + ": the members do not agree on a leader");
       }
-      leaderId = status.leaderId();
-      if (status.isLeader()) {
+      leaderId = status.getLeader();
+      if (status.getHeader().getMemberId() == leaderId) {
         leader = i;
       }
     }
@@ -266,7 +266,7 @@ final class BenchCluster implements AutoCloseable {
   }
 
   private long memberId(int member) {
-    return BenchMemberStatus.fetch(endpoints.get(member), PROBE_TIMEOUT).memberId();
+    return BenchAdminClient.status(endpoints.get(member), PROBE_TIMEOUT).getHeader().getMemberId();
   }
 
   /** Stops the members and deletes their data directories. Their logs remain. */

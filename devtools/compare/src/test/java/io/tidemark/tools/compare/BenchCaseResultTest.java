@@ -183,7 +183,6 @@ final class BenchCaseResultTest {
   void longAndSlowCasesWarmUpWithAnotherWorkload() {
     List<String> names =
         BenchCase.all(Routing.LEADER, 500).stream()
-            .map(benchCase -> benchCase.withRouting(Routing.SPREAD))
             .filter(benchCase -> !benchCase.forWarmup().workload().equals(benchCase.workload()))
             .map(BenchCase::name)
             .toList();

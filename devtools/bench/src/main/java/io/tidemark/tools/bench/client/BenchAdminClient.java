@@ -16,6 +16,8 @@ import io.tidemark.api.etcdserverpb.MemberRemoveRequest;
 import io.tidemark.api.etcdserverpb.MoveLeaderRequest;
 import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.api.etcdserverpb.RangeResponse;
+import io.tidemark.api.etcdserverpb.StatusRequest;
+import io.tidemark.api.etcdserverpb.StatusResponse;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.locks.LockSupport;
@@ -40,6 +42,12 @@ public final class BenchAdminClient {
   public static RangeResponse read(BenchEndpoint benchEndpoint, Duration timeout) {
     RangeRequest request = RangeRequest.newBuilder().setKey(PROBE_KEY).build();
     return invoke(benchEndpoint, timeout, KVGrpc::newBlockingStub, stub -> stub.range(request));
+  }
+
+  public static StatusResponse status(BenchEndpoint benchEndpoint, Duration timeout) {
+    StatusRequest request = StatusRequest.getDefaultInstance();
+    return invoke(
+        benchEndpoint, timeout, MaintenanceGrpc::newBlockingStub, stub -> stub.status(request));
   }
 
   /** Compacts to the current revision and waits for the physical compaction on this member. */
@@ -91,7 +99,7 @@ public final class BenchAdminClient {
   }
 
   @CanIgnoreReturnValue
-  static <S extends AbstractBlockingStub<S>, R> R invoke(
+  private static <S extends AbstractBlockingStub<S>, R> R invoke(
       BenchEndpoint benchEndpoint,
       Duration timeout,
       Function<Channel, S> stubFactory,

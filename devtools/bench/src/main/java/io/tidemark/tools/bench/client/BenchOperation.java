@@ -32,5 +32,7 @@ public interface BenchOperation {
   UnaryCall firstCall();
 
   /** Returns the RPC that follows {@code response}, or null if the operation is complete. */
-  @Nullable UnaryCall nextCall(byte[] response);
+  default @Nullable UnaryCall nextCall(byte[] response) {
+    return null;
+  }
 }

@@ -43,11 +43,6 @@ final class BackgroundPuts {
     return new BackgroundPuts(benchChannelPool, config, rate);
   }
 
-  /** Returns the recorder for the puts and for errors of the main workload. */
-  LatencyRecorder recorder() {
-    return recorder;
-  }
-
   /** Creates a measurement of the puts during the main workload, without running it. */
   Measurement newMeasurement(Duration warmup, Duration measured) {
     return new Measurement(

@@ -24,14 +24,7 @@ final class BenchOperations {
   private BenchOperations() {}
 
   /** Puts a random key. */
-  static final class Put implements BenchOperation {
-    private final BenchKeySpace keys;
-    private final SplittableRandom random;
-
-    Put(BenchKeySpace keys, SplittableRandom random) {
-      this.keys = keys;
-      this.random = random;
-    }
+  record Put(BenchKeySpace keys, SplittableRandom random) implements BenchOperation {
 
     @Override
     public UnaryCall firstCall() {
@@ -41,11 +34,6 @@ final class BenchOperations {
               .setValue(keys.randomValue(random))
               .build();
       return new UnaryCall(BenchMethodDescriptors.PUT, request);
-    }
-
-    @Override
-    public @Nullable UnaryCall nextCall(byte[] response) {
-      return null;
     }
   }
 
@@ -74,11 +62,6 @@ final class BenchOperations {
               .build();
       return new UnaryCall(BenchMethodDescriptors.RANGE_DISCARDING, request);
     }
-
-    @Override
-    public @Nullable UnaryCall nextCall(byte[] response) {
-      return null;
-    }
   }
 
   /** Reads or puts a random key. */
@@ -102,11 +85,6 @@ final class BenchOperations {
     @Override
     public UnaryCall firstCall() {
       return (random.nextInt(100) < readPercent ? read : put).firstCall();
-    }
-
-    @Override
-    public @Nullable UnaryCall nextCall(byte[] response) {
-      return null;
     }
   }
 
