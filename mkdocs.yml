@@ -105,6 +105,7 @@ nav:
           - Tiers and layers: TESTING.md
           - internals/fault-injection.md
           - internals/conformance.md
+          - internals/promises.md
           - internals/known-bugs-tests.md
       - Design decisions:
           - adr/index.md

@@ -26,6 +26,7 @@ import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
+import java.util.Random;
 import java.util.Set;
 import java.util.stream.Stream;
 import java.util.zip.GZIPInputStream;
@@ -164,6 +165,30 @@ final class ArchiveTest {
     byte[] stored = Files.readAllBytes(directory.resolve(segment(1, 1).name()));
     assertArrayEquals(
         new byte[] {7}, new GZIPInputStream(new ByteArrayInputStream(stored)).readAllBytes());
+  }
+
+  /** Random contents survive gzip unchanged, so only encryption can hide them. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void onlyAnEncryptedObjectHidesItsContents(boolean encrypted) throws IOException {
+    ArchiveKeys keys =
+        encrypted
+            ? ArchiveKeys.read(Files.writeString(directory.resolve("key"), "k".repeat(32)))
+            : ArchiveKeys.NONE;
+    ArchiveObject segment = object(Kind.SEGMENT, state(0), state(1), keys.currentId());
+    byte[] value = new byte[200_000];
+    new Random(1).nextBytes(value);
+    new Archive(ObjectStore.open(directory.toString()), keys)
+        .upload(
+            segment,
+            out ->
+                SegmentCodec.write(
+                    segment, index -> new LogReader.Entry(1, ByteString.copyFrom(value)), out));
+
+    String stored =
+        Files.readString(directory.resolve(segment.name()), StandardCharsets.ISO_8859_1);
+    assertEquals(
+        !encrypted, stored.contains(new String(value, 100_000, 16, StandardCharsets.ISO_8859_1)));
   }
 
   @Test

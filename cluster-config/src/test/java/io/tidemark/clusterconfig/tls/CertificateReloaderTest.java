@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.clusterconfig.model.TlsInfo;
 import java.io.IOException;
@@ -14,8 +15,10 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.FileTime;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 import org.jspecify.annotations.Nullable;
@@ -26,14 +29,15 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Tests certificate reloading. The tests set modification times and trigger each poll explicitly.
+ * Tests certificate reloading. Most tests set modification times and trigger each poll explicitly.
  */
 class CertificateReloaderTest {
   private static final String AUTH_FAILED_MESSAGE = "client certificate authentication failed";
 
   @TempDir Path directory;
 
-  private final List<String> events = new ArrayList<>();
+  private final List<String> events = new CopyOnWriteArrayList<>();
+  private final Semaphore reloads = new Semaphore(0);
   private long modifiedMillis = 1_000;
 
   @BeforeEach
@@ -170,6 +174,17 @@ class CertificateReloaderTest {
   }
 
   @Test
+  void pollingThreadAppliesARevocationWithinSeconds() throws Exception {
+    install("empty.crl", "list.crl");
+    try (CertificateReloader reloader = open("list.crl", List.of(), List.of())) {
+      checkClient(reloader, "renewed.crt");
+      install("revoked.crl", "list.crl");
+      assertTrue(reloads.tryAcquire(10, TimeUnit.SECONDS));
+      assertThrows(CertificateException.class, () -> checkClient(reloader, "renewed.crt"));
+    }
+  }
+
+  @Test
   void enforcesAllowedCommonNames() throws Exception {
     try (CertificateReloader reloader = open(null, List.of("node-1", "node-9"), List.of())) {
       checkClient(reloader, "node.crt");
@@ -229,6 +244,7 @@ class CertificateReloaderTest {
           @Override
           public void onReloaded() {
             events.add("renewed");
+            reloads.release();
           }
 
           @Override

@@ -20,7 +20,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Checks that every test referenced by {@code docs/internals/known-bugs-tests.md}, {@code
- * docs/internals/ratis.md}, {@code docs/reference/compatibility.md} or a mutant patch exists.
+ * docs/internals/promises.md}, {@code docs/internals/ratis.md}, {@code
+ * docs/reference/compatibility.md} or a mutant patch exists.
  */
 final class TestReferencesTest {
   private static final Path ROOT = Product.repositoryRoot();
@@ -59,7 +60,12 @@ final class TestReferencesTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"docs/internals/ratis.md", "docs/reference/compatibility.md"})
+  @ValueSource(
+      strings = {
+        "docs/internals/promises.md",
+        "docs/internals/ratis.md",
+        "docs/reference/compatibility.md"
+      })
   void testsReferencedByPageExist(String page) throws IOException {
     String markdown = Files.readString(ROOT.resolve(page));
     assertEquals(List.of(), missingTests(testReferences(markdown)));

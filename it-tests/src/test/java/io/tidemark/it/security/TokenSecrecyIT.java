@@ -35,12 +35,16 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Searches everything that a member writes for tokens and passwords, at both feature levels. */
+/**
+ * Searches everything that a member writes for tokens and passwords, and its log for values, at
+ * both feature levels.
+ */
 @Tag("security")
 final class TokenSecrecyIT {
   private static final Duration TIMEOUT = TimeoutScale.scale(Duration.ofSeconds(60));
   private static final String FIRST_PASSWORD = "Zq7first-Xw";
   private static final String PASSWORD = "Kv3second-Jy";
+  private static final String VALUE = "Hb5value-Qn";
 
   @RegisterExtension final ClustersExtension clustersExtension = ClustersExtension.perTest();
   @TempDir Path directory;
@@ -113,6 +117,8 @@ final class TokenSecrecyIT {
     assertEquals(0, cluster.member(0).awaitExit(TIMEOUT));
     assertAbsent(secrets, read(cluster.directory()) + cluster.logs(), "at-level-2");
     assertAbsent(secrets, read(directory), "at-level-2");
+    Path log = cluster.member(0).spec().home().resolve(cluster.member(0).spec().name() + ".log");
+    assertAbsent(List.of(VALUE), read(log), "at-level-2");
   }
 
   private static void supportLevel(MemberProcess member, int level) {
@@ -125,8 +131,10 @@ final class TokenSecrecyIT {
     AuthenticateRequest login =
         AuthenticateRequest.newBuilder().setName("root").setPassword(PASSWORD).build();
     String token = client.auth().withWaitForReady().authenticate(login).getToken();
-    client.withToken(token).put(key, "v").orThrow();
-    assertFalse(client.withToken(token + "0").put(key, "v").isSuccess());
+    client.withToken(token).put(key, VALUE).orThrow();
+    assertEquals(
+        VALUE, client.withToken(token).get(key).orThrow().getKvs(0).getValue().toStringUtf8());
+    assertFalse(client.withToken(token + "0").put(key, VALUE).isSuccess());
     String[] parts = token.split("\\.", -1);
     return parts.length == 3 ? parts[2] : parts[0];
   }

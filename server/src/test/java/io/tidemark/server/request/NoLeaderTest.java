@@ -2,6 +2,7 @@ package io.tidemark.server.request;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import io.grpc.Channel;
@@ -34,6 +35,7 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -50,10 +52,12 @@ final class NoLeaderTest {
   private static Member member;
   private static ManagedChannel channel;
   private static Channel requiringLeader;
+  private static Duration requestTimeout;
 
   @BeforeAll
   static void start(@TempDir Path data) throws Exception {
     List<MemberConfig> pair = SingleMemberCluster.twoMemberConfigs(data);
+    requestTimeout = Duration.ofMillis(5000 + 2L * pair.get(0).raft().electionTimeoutMillis());
     member = Member.start(pair.get(0));
     try (Member other = Member.start(pair.get(1))) {
       member.ready().get();
@@ -154,10 +158,13 @@ final class NoLeaderTest {
   /** The write's outcome is unknown, so it must time out instead of being reported as failed. */
   @Test
   void writeWithoutLeaderTimesOut() {
+    long start = System.nanoTime();
     StatusRuntimeException e =
         assertThrows(StatusRuntimeException.class, () -> KVGrpc.newBlockingStub(channel).put(PUT));
     assertEquals(EtcdError.TIMEOUT.message(), e.getStatus().getDescription());
     assertEquals(EtcdError.TIMEOUT.code(), e.getStatus().getCode().value());
+    Duration late = Duration.ofNanos(System.nanoTime() - start).minus(requestTimeout);
+    assertTrue(!late.isNegative() && late.toSeconds() < 5, late::toString);
   }
 
   @Test

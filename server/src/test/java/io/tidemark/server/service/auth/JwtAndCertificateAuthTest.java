@@ -34,6 +34,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Base64;
 import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
@@ -136,6 +138,24 @@ final class JwtAndCertificateAuthTest {
             Objects.requireNonNull(JwtAndCertificateAuthTest.class.getResource("/tls/" + name))
                 .toURI())
         .toFile();
+  }
+
+  @Test
+  void everySimpleTokenHasASecretOfItsOwn() throws Exception {
+    try (SingleMemberCluster server = SingleMemberCluster.start(data, "--bcrypt-cost=4")) {
+      setUp(server.channel, "ann");
+      AuthenticateRequest login =
+          AuthenticateRequest.newBuilder().setName("ann").setPassword("ann").build();
+      Set<String> secrets = new TreeSet<>();
+      for (int i = 0; i < 10; i++) {
+        String token = AuthGrpc.newBlockingStub(server.channel).authenticate(login).getToken();
+        assertTrue(token.matches("[A-Za-z]{16}\\.\\d+"), token);
+        assertTrue(secrets.add(token.substring(0, 16)), token);
+        put(withHeader(server.channel, "token", token), "k");
+        Channel guessed = withHeader(server.channel, "token", "a".repeat(16) + token.substring(16));
+        assertRejected(EtcdError.INVALID_AUTH_TOKEN, () -> put(guessed, "k"));
+      }
+    }
   }
 
   @Test

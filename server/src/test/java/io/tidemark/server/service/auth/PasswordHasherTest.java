@@ -74,6 +74,22 @@ final class PasswordHasherTest {
     }
   }
 
+  @Test
+  void unknownUserTakesAsLongAsAWrongPassword() {
+    try (PasswordHasher hasher = new PasswordHasher("test", 8)) {
+      ByteString hash = hasher.hash("another password");
+      long unknownUser = Long.MAX_VALUE;
+      long wrongPassword = Long.MAX_VALUE;
+      for (int i = 0; i < 10; i++) {
+        unknownUser = Math.min(unknownUser, cpuNanos(hasher, null));
+        wrongPassword = Math.min(wrongPassword, cpuNanos(hasher, hash));
+      }
+      assertTrue(
+          unknownUser > wrongPassword / 3 && unknownUser < wrongPassword * 3,
+          unknownUser + " ns instead of " + wrongPassword);
+    }
+  }
+
   private static long cpuNanos(PasswordHasher hasher, @Nullable ByteString hash) {
     ThreadMXBean threads = ManagementFactory.getThreadMXBean();
     long start = threads.getCurrentThreadCpuTime();

@@ -19,6 +19,7 @@ import io.tidemark.api.etcdserverpb.LeaseGrantRequest;
 import io.tidemark.api.etcdserverpb.LeaseGrpc;
 import io.tidemark.api.etcdserverpb.LeaseRevokeRequest;
 import io.tidemark.api.etcdserverpb.PutRequest;
+import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.api.etcdserverpb.TxnRequest;
 import io.tidemark.api.etcdserverpb.WatchCancelRequest;
 import io.tidemark.api.etcdserverpb.WatchCreateRequest;
@@ -192,6 +193,25 @@ final class WatchServiceTest {
                 .setVersion(1)
                 .setLease(lease))
         .build();
+  }
+
+  @Test
+  void eventIsReadableWhenItArrives() throws Exception {
+    ByteString key = ByteString.copyFromUtf8("readable");
+    Client client = Client.open(server);
+    client.create("readable", 0);
+    assertTrue(client.next().getCreated());
+    for (int i = 0; i < 50; i++) {
+      var pending =
+          KVGrpc.newFutureStub(server.channel).put(PutRequest.newBuilder().setKey(key).build());
+      KeyValue sent = client.next().getEvents(0).getKv();
+      assertEquals(
+          List.of(sent),
+          kv.range(RangeRequest.newBuilder().setKey(key).setSerializable(true).build())
+              .getKvsList());
+      assertEquals(sent.getModRevision(), pending.get().getHeader().getRevision());
+    }
+    client.cancel();
   }
 
   @Test
