@@ -1,5 +1,6 @@
 package io.tidemark.clusterconfig;
 
+import java.util.List;
 import java.util.Map;
 
 /**
@@ -21,6 +22,14 @@ public final class MemberConfigReader {
    * @param env the process environment
    */
   public static ConfigResult read(String[] args, Map<String, String> env) {
+    if (args.length > 0 && List.of("gateway", "grpc-proxy").contains(args[0])) {
+      return new ConfigResult.Invalid(
+          List.of(
+              "`etcd %s` is not included; run it with etcd's own binary, which works in front of Tidemark."
+                      .formatted(args[0])
+                  + " To scale reads and watches, add read replicas (--read-replica)"),
+          List.of());
+    }
     ParsedArgs parsedArgs = ParsedArgs.parse(args);
     if (parsedArgs.helpRequested()) {
       return new ConfigResult.Help(HelpText.render(FlagRegistry.INSTANCE));

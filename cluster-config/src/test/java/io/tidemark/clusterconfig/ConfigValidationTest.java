@@ -2,6 +2,7 @@ package io.tidemark.clusterconfig;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.clusterconfig.model.Password;
 import java.io.IOException;
@@ -11,6 +12,8 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class ConfigValidationTest {
   @Test
@@ -20,6 +23,64 @@ class ConfigValidationTest {
             "--read-replica needs --autopilot; otherwise omit it, and add the member with"
                 + " `tidemarkctl member add --read-replica`"),
         ConfigTestUtils.errors(Map.of(), "--read-replica"));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "datadir, data-dir",
+    "data_dir, data-dir",
+    "Name, name",
+    "listen-client-url, listen-client-urls",
+    "inital-clsuter, initial-cluster",
+    "quota-backend-size, quota-backend-bytes",
+    "peer-certfile, peer-cert-file"
+  })
+  void suggestsTheClosestFlag(String typed, String meant) {
+    assertEquals(
+        List.of("flag provided but not defined: -" + typed + "; did you mean --" + meant + "?"),
+        ConfigTestUtils.errors("--" + typed, "value"));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"gateway, start", "grpc-proxy, start", "grpc-proxy, --help"})
+  void proxySubcommandsNameTheAlternatives(String command, String argument) {
+    assertEquals(
+        List.of(
+            "`etcd "
+                + command
+                + "` is not included; run it with etcd's own binary, which works in"
+                + " front of Tidemark. To scale reads and watches, add read replicas (--read-replica)"),
+        ConfigTestUtils.errors(command, argument, "--endpoints", "127.0.0.1:2379"));
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          without a unit | --heartbeat-interval=50ms | --heartbeat-interval=50
+          remove the flag | --name=a --v2-deprecation=not-yet | --name=a
+          its own file | --audit-log-path=a --log-outputs=a | --audit-log-path=a --log-outputs=b
+          Choose one | --discovery-srv=a.test --initial-cluster=default=http://localhost:2380 | --discovery-srv=a.test
+          replace the --discovery-* | DISCOVERY --initial-cluster-state=existing | --initial-cluster=default=http://localhost:2380,b=http://b:1 --initial-cluster-state=existing
+          needs --autopilot | --read-replica | --read-replica --autopilot
+          needs --autopilot | --instance-id=a | --instance-id=a --autopilot
+          omit it | --autopilot --wal-dir=w --instance-id=a | --autopilot --wal-dir=w
+          or --discovery-srv | --autopilot DISCOVERY | --autopilot --discovery-srv=a.test
+          with http or https | --autopilot --listen-peer-urls=unix://localhost:1 | --autopilot --listen-peer-urls=http://localhost:1
+          not verified | --peer-auto-tls --peer-client-cert-auth | --peer-client-cert-auth --peer-cert-file=c --peer-key-file=k --peer-trusted-ca-file=ca
+          """)
+  void theRemedyGivesAValidConfiguration(String remedy, String before, String after) {
+    String discovery = "--discovery-endpoints=127.0.0.1:1 --discovery-token=t";
+    ConfigResult result =
+        MemberConfigReader.read(before.replace("DISCOVERY", discovery).split(" ", -1), Map.of());
+    List<String> messages =
+        result instanceof ConfigResult.Invalid invalid
+            ? invalid.errors()
+            : ((ConfigResult.Valid) result).warnings();
+    assertTrue(messages.toString().contains(remedy), messages::toString);
+    String warnings = ConfigTestUtils.warnings(Map.of(), after.split(" ", -1)).toString();
+    assertFalse(warnings.contains(remedy), warnings);
   }
 
   @Test
@@ -185,6 +246,10 @@ class ConfigValidationTest {
             "--root-password and ETCD_ROOT_PASSWORD cannot be combined with --config-file; set"
                 + " root-password in the file"),
         ((ConfigResult.Invalid) result).errors());
+    Files.writeString(file, "root-password: a\n");
+    assertEquals(
+        new Password("a"),
+        ConfigTestUtils.config("--config-file=" + file).security().rootPassword());
   }
 
   @Test
