@@ -34,8 +34,13 @@ final class CertificateFile {
       try {
         certificates.add(parse(block));
       } catch (CertificateException | IllegalArgumentException e) {
+        String cause = String.valueOf(e.getMessage());
+        String remedy =
+            cause.matches("(?i).*(empty (issuer|subject)|subject field is empty).*")
+                ? "; issue it again with a subject such as /CN=NAME, from a CA that has one too"
+                : "";
         throw new CertificateException(
-            "malformed certificate in " + file + ": " + e.getMessage(), e);
+            "malformed certificate in " + file + ": " + cause + remedy, e);
       }
     }
     if (certificates.isEmpty()) {

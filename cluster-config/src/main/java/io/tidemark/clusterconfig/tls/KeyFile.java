@@ -23,10 +23,18 @@ import org.bouncycastle.asn1.sec.ECPrivateKey;
 import org.bouncycastle.asn1.x509.AlgorithmIdentifier;
 import org.bouncycastle.asn1.x509.SubjectPublicKeyInfo;
 import org.bouncycastle.asn1.x9.X9ObjectIdentifiers;
+import org.bouncycastle.crypto.params.AsymmetricKeyParameter;
+import org.bouncycastle.crypto.params.ECPrivateKeyParameters;
+import org.bouncycastle.crypto.params.ECPublicKeyParameters;
+import org.bouncycastle.crypto.params.Ed25519PrivateKeyParameters;
+import org.bouncycastle.crypto.params.RSAKeyParameters;
+import org.bouncycastle.crypto.params.RSAPrivateCrtKeyParameters;
+import org.bouncycastle.crypto.util.PrivateKeyFactory;
+import org.bouncycastle.crypto.util.SubjectPublicKeyInfoFactory;
 
 /**
- * Reads RSA, EC and EdDSA keys from PEM files, for TLS and JWT. Bouncy Castle only parses the ASN.1
- * structures; the keys are the JDK's. Blocks on file I/O.
+ * Reads RSA, EC and EdDSA keys from PEM files, for TLS and JWT. Bouncy Castle parses the ASN.1
+ * structures and derives public keys; the returned keys are the JDK's. Blocks on file I/O.
  */
 public final class KeyFile {
   private static final Map<ASN1ObjectIdentifier, String> ALGORITHMS =
@@ -35,6 +43,9 @@ public final class KeyFile {
           Map.entry(X9ObjectIdentifiers.id_ecPublicKey, "EC"),
           Map.entry(new ASN1ObjectIdentifier("1.3.101.112"), "Ed25519"),
           Map.entry(new ASN1ObjectIdentifier("1.3.101.113"), "Ed448"));
+
+  private static final AlgorithmIdentifier RSA =
+      new AlgorithmIdentifier(PKCSObjectIdentifiers.rsaEncryption, DERNull.INSTANCE);
 
   private KeyFile() {}
 
@@ -45,7 +56,7 @@ public final class KeyFile {
    * @throws InvalidKeySpecException if there is none, or if it is malformed or of another type
    */
   public static PrivateKey readPrivate(Path file) throws IOException, GeneralSecurityException {
-    List<String> blocks = TlsFile.pemBlocks(file, "(?:RSA |EC )?PRIVATE KEY");
+    List<String> blocks = TlsFile.pemBlocks(file, "(?!ENCRYPTED)[A-Z0-9 ]*PRIVATE KEY");
     if (blocks.isEmpty()) {
       throw new InvalidKeySpecException(
           "no unencrypted private key in " + file + "; convert it to PEM with openssl pkey");
@@ -60,7 +71,8 @@ public final class KeyFile {
   }
 
   /**
-   * Reads the public key of the first certificate in the file, or else its first public key.
+   * Reads the public key of the first certificate in the file, or else its first public key, in
+   * PKIX or PKCS#1 (RSA) format.
    *
    * @throws InvalidKeySpecException if there is neither, or if it is malformed or of another type
    */
@@ -68,18 +80,44 @@ public final class KeyFile {
     if (!CertificateFile.pemBlocks(file).isEmpty()) {
       return CertificateFile.read(file)[0].getPublicKey();
     }
-    List<String> blocks = TlsFile.pemBlocks(file, "PUBLIC KEY");
+    List<String> blocks = TlsFile.pemBlocks(file, "[A-Z0-9 ]*PUBLIC KEY");
     if (blocks.isEmpty()) {
       throw new InvalidKeySpecException(
           "no public key or certificate in " + file + "; it must be in PEM format");
     }
     try {
-      byte[] key = TlsFile.decode(blocks.get(0));
-      return keyFactory(SubjectPublicKeyInfo.getInstance(key).getAlgorithm())
-          .generatePublic(new X509EncodedKeySpec(key));
+      ASN1Sequence key = ASN1Sequence.getInstance(TlsFile.decode(blocks.get(0)));
+      return toJdkKey(
+          key.getObjectAt(0) instanceof ASN1Integer
+              ? new SubjectPublicKeyInfo(RSA, key)
+              : SubjectPublicKeyInfo.getInstance(key));
     } catch (InvalidKeySpecException | RuntimeException e) {
       throw invalidKey(file, e);
     }
+  }
+
+  /** Derives the public key of an RSA, EC or Ed25519 key, for which the JDK has no API. */
+  public static PublicKey publicKeyOf(PrivateKey privateKey)
+      throws IOException, GeneralSecurityException {
+    AsymmetricKeyParameter key = PrivateKeyFactory.createKey(privateKey.getEncoded());
+    AsymmetricKeyParameter derived;
+    if (key instanceof RSAPrivateCrtKeyParameters rsa) {
+      derived = new RSAKeyParameters(false, rsa.getModulus(), rsa.getPublicExponent());
+    } else if (key instanceof ECPrivateKeyParameters ec) {
+      derived =
+          new ECPublicKeyParameters(
+              ec.getParameters().getG().multiply(ec.getD()), ec.getParameters());
+    } else if (key instanceof Ed25519PrivateKeyParameters ed) {
+      derived = ed.generatePublicKey();
+    } else {
+      throw new InvalidKeySpecException("cannot derive the public key; set pub-key");
+    }
+    return toJdkKey(SubjectPublicKeyInfoFactory.createSubjectPublicKeyInfo(derived));
+  }
+
+  private static PublicKey toJdkKey(SubjectPublicKeyInfo key)
+      throws IOException, GeneralSecurityException {
+    return keyFactory(key.getAlgorithm()).generatePublic(new X509EncodedKeySpec(key.getEncoded()));
   }
 
   /**
@@ -90,8 +128,7 @@ public final class KeyFile {
   private static PrivateKeyInfo toPkcs8(ASN1Sequence key) throws IOException {
     ASN1Encodable field = key.getObjectAt(1);
     if (field instanceof ASN1Integer) {
-      return new PrivateKeyInfo(
-          new AlgorithmIdentifier(PKCSObjectIdentifiers.rsaEncryption, DERNull.INSTANCE), key);
+      return new PrivateKeyInfo(RSA, key);
     }
     if (field instanceof ASN1OctetString) {
       ASN1Encodable curve = ECPrivateKey.getInstance(key).getParametersObject();

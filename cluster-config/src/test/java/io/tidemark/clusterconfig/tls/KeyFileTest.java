@@ -2,6 +2,7 @@ package io.tidemark.clusterconfig.tls;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -9,6 +10,7 @@ import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
+import java.security.cert.CertificateException;
 import java.security.interfaces.ECPrivateKey;
 import java.security.spec.InvalidKeySpecException;
 import java.util.Arrays;
@@ -111,6 +113,40 @@ class KeyFileTest {
             + ": unsupported key type 1.3.101.110; use an RSA key, an Ed25519 key or an ECDSA key"
             + " with a named curve",
         failure(() -> KeyFile.readPrivate(pem("PRIVATE KEY", x25519))));
+  }
+
+  @Test
+  void theRemediesForEncryptedKeysAndUnnamedCertificatesWork() throws Exception {
+    Path key = directory.resolve("key");
+    Path certificate = directory.resolve("certificate");
+    for (String format : List.of("", "-traditional", "-outform DER")) {
+      String encryption = format.contains("DER") ? "" : " -aes128 -passout pass:secret";
+      shell(
+          "openssl ecparam -name prime256v1 -genkey | openssl pkey -out bad "
+              + format
+              + encryption);
+      assertTrue(
+          failure(() -> KeyFile.readPrivate(directory.resolve("bad"))).endsWith("openssl pkey"));
+      shell("openssl pkey -in bad -passin pass:secret -out key");
+      assertEquals("EC", KeyFile.readPrivate(key).getAlgorithm());
+    }
+
+    String issue = "openssl req -x509 -key key -out certificate -subj ";
+    shell(issue + "/");
+    assertEquals(
+        "malformed certificate in "
+            + certificate
+            + ": Empty issuer DN not allowed in X509Certificates; issue it again with a subject such"
+            + " as /CN=NAME, from a CA that has one too",
+        assertThrows(CertificateException.class, () -> CertificateFile.read(certificate))
+            .getMessage());
+    shell(issue + "/CN=NAME");
+    assertEquals(KeyFile.publicKeyOf(KeyFile.readPrivate(key)), KeyFile.readPublic(certificate));
+  }
+
+  private void shell(String command) throws Exception {
+    ProcessBuilder shell = new ProcessBuilder("sh", "-c", command).directory(directory.toFile());
+    assertEquals(0, shell.start().waitFor(), command);
   }
 
   @Test

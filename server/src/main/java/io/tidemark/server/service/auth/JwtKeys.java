@@ -10,24 +10,23 @@ import com.nimbusds.jose.crypto.MACSigner;
 import com.nimbusds.jose.crypto.MACVerifier;
 import com.nimbusds.jose.crypto.RSASSASigner;
 import com.nimbusds.jose.crypto.RSASSAVerifier;
+import com.nimbusds.jose.crypto.opts.AllowWeakRSAKey;
 import io.tidemark.clusterconfig.tls.KeyFile;
 import io.tidemark.clusterconfig.tls.KeyPairValidator;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
-import java.security.KeyFactory;
 import java.security.PrivateKey;
 import java.security.PublicKey;
 import java.security.interfaces.ECPrivateKey;
 import java.security.interfaces.ECPublicKey;
-import java.security.interfaces.EdECPrivateKey;
 import java.security.interfaces.EdECPublicKey;
-import java.security.interfaces.RSAPrivateCrtKey;
-import java.security.interfaces.RSAPrivateKey;
 import java.security.interfaces.RSAPublicKey;
 import java.security.spec.InvalidKeySpecException;
-import java.security.spec.RSAPublicKeySpec;
+import java.util.Arrays;
+import java.util.Objects;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,6 +36,11 @@ import org.jspecify.annotations.Nullable;
  * @param signer null if this member only verifies tokens
  */
 record JwtKeys(@Nullable JWSSigner signer, JWSVerifier verifier) {
+  private static final int MIN_SECRET_BYTES = 32;
+
+  /** The smallest RSA key that Go, and therefore etcd, uses. */
+  private static final int MIN_RSA_BITS = 1024;
+
   static boolean isSupported(JWSAlgorithm algorithm) {
     return JWSAlgorithm.Family.HMAC_SHA.contains(algorithm)
         || JWSAlgorithm.Family.RSA.contains(algorithm)
@@ -56,64 +60,67 @@ record JwtKeys(@Nullable JWSSigner signer, JWSVerifier verifier) {
   }
 
   private static JwtKeys fromSecret(JwtOptions options) throws IOException, JOSEException {
-    Path file = options.privateKey() == null ? options.publicKey() : options.privateKey();
-    if (file == null) {
-      throw new IOException("--auth-token: no file with the HMAC secret; set priv-key");
-    }
+    Path file =
+        Objects.requireNonNull(
+            options.privateKey() == null ? options.publicKey() : options.privateKey());
     byte[] secret = Files.readAllBytes(file);
-    return new JwtKeys(new MACSigner(secret), new MACVerifier(secret));
+    if (secret.length < MIN_SECRET_BYTES) {
+      throw new JOSEException(
+          "the HMAC secret is shorter than 32 bytes; create one with `openssl rand -base64 32`");
+    }
+    // Nimbus wants up to 64 bytes. HMAC pads its key with zeros (RFC 2104), so no token changes.
+    byte[] padded = Arrays.copyOf(secret, Math.max(secret.length, 64));
+    return new JwtKeys(new MACSigner(padded), new MACVerifier(padded));
   }
 
   private static JwtKeys fromKeyPair(JwtOptions options)
       throws IOException, GeneralSecurityException, JOSEException {
     Path file = options.privateKey();
     PrivateKey privateKey = file == null ? null : KeyFile.readPrivate(file);
-    PublicKey publicKey = publicKey(options, privateKey);
-    JWSAlgorithm algorithm = options.algorithm();
-    if (publicKey instanceof RSAPublicKey rsa && JWSAlgorithm.Family.RSA.contains(algorithm)) {
-      JWSSigner signer = privateKey instanceof RSAPrivateKey key ? new RSASSASigner(key) : null;
-      return requireMatching(new JwtKeys(signer, new RSASSAVerifier(rsa)), privateKey, publicKey);
-    }
-    if (publicKey instanceof ECPublicKey ec && isEc(algorithm)) {
-      JWSSigner signer = privateKey instanceof ECPrivateKey key ? new ECDSASigner(key) : null;
-      return requireMatching(new JwtKeys(signer, new ECDSAVerifier(ec)), privateKey, publicKey);
-    }
-    if (publicKey instanceof EdECPublicKey ed && algorithm.equals(JWSAlgorithm.EdDSA)) {
-      JWSSigner signer = privateKey instanceof EdECPrivateKey key ? new EdDsa.Signer(key) : null;
-      return requireMatching(new JwtKeys(signer, new EdDsa.Verifier(ed)), privateKey, publicKey);
-    }
-    throw new InvalidKeySpecException("key type does not match sign-method " + algorithm);
-  }
-
-  private static JwtKeys requireMatching(
-      JwtKeys keys, @Nullable PrivateKey privateKey, PublicKey publicKey)
-      throws GeneralSecurityException {
-    if (privateKey != null && keys.signer() == null) {
-      throw new InvalidKeySpecException("private key and public key are of different types");
-    }
+    PublicKey publicKey =
+        options.publicKey() == null
+            ? KeyFile.publicKeyOf(Objects.requireNonNull(privateKey))
+            : KeyFile.readPublic(options.publicKey());
     // With mismatched keys, every issued token would be rejected, including the token needed to
     // disable authentication.
     if (privateKey != null && !KeyPairValidator.matches(privateKey, publicKey)) {
       throw new InvalidKeySpecException("private key does not match public key");
     }
-    return keys;
+    JWSAlgorithm algorithm = options.algorithm();
+    if (publicKey instanceof RSAPublicKey rsa && JWSAlgorithm.Family.RSA.contains(algorithm)) {
+      // PS512 needs room for a hash and a salt of 64 bytes each (RFC 8017, section 9.1.1).
+      int minBits = algorithm.equals(JWSAlgorithm.PS512) ? 1034 : MIN_RSA_BITS;
+      if (rsa.getModulus().bitLength() < minBits) {
+        throw new InvalidKeySpecException(
+            "the RSA key is too short for "
+                + algorithm
+                + "; create one with `openssl genrsa 2048`");
+      }
+      return new JwtKeys(
+          privateKey == null
+              ? null
+              : new RSASSASigner(privateKey, Set.of(AllowWeakRSAKey.getInstance())),
+          new RSASSAVerifier(rsa));
+    }
+    if (publicKey instanceof ECPublicKey ec && isEc(algorithm)) {
+      ECDSAVerifier verifier = new ECDSAVerifier(ec);
+      if (!verifier.supportedECDSAAlgorithm().equals(algorithm)) {
+        throw new InvalidKeySpecException(
+            "the key is on another curve; set sign-method=" + verifier.supportedECDSAAlgorithm());
+      }
+      return new JwtKeys(
+          privateKey instanceof ECPrivateKey key ? new ECDSASigner(key) : null, verifier);
+    }
+    if (publicKey instanceof EdECPublicKey && algorithm.equals(JWSAlgorithm.EdDSA)) {
+      return new JwtKeys(
+          privateKey == null ? null : new EdDsa.Signer(privateKey), new EdDsa.Verifier(publicKey));
+    }
+    throw new InvalidKeySpecException("key type does not match sign-method " + algorithm);
   }
 
   private static boolean isEc(JWSAlgorithm algorithm) {
     return algorithm.equals(JWSAlgorithm.ES256)
         || algorithm.equals(JWSAlgorithm.ES384)
         || algorithm.equals(JWSAlgorithm.ES512);
-  }
-
-  private static PublicKey publicKey(JwtOptions options, @Nullable PrivateKey privateKey)
-      throws IOException, GeneralSecurityException {
-    if (options.publicKey() != null) {
-      return KeyFile.readPublic(options.publicKey());
-    }
-    if (privateKey instanceof RSAPrivateCrtKey rsa) {
-      return KeyFactory.getInstance("RSA")
-          .generatePublic(new RSAPublicKeySpec(rsa.getModulus(), rsa.getPublicExponent()));
-    }
-    throw new InvalidKeySpecException("sign-method " + options.algorithm() + " requires pub-key");
   }
 }

@@ -12,8 +12,7 @@ import org.jspecify.annotations.Nullable;
  * The options of {@code --auth-token jwt,...}.
  *
  * @param algorithm the only signing algorithm that is used and accepted
- * @param publicKey the PEM file for verifying tokens; optional for HMAC, and for RSA if there is a
- *     private key
+ * @param publicKey the PEM file for verifying tokens; optional if there is a private key
  * @param privateKey the PEM file for signing tokens, or for HMAC a file with the secret; without
  *     it, this member only verifies tokens
  * @param ttl the TTL of issued tokens
