@@ -22,7 +22,11 @@ import jdk.jfr.consumer.RecordingFile;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests {@code --wal-dir} and {@code --unsafe-no-fsync}. */
 @Timeout(120)
@@ -65,10 +69,13 @@ final class WalFlagsTest {
       assertEquals(1, version(server));
       put(server);
     }
-    try (SingleMemberCluster server = start("--wal-dir=" + moved, "--force-new-cluster")) {
-      assertEquals(2, version(server));
-    }
+    assertVersion(2, "--wal-dir=" + moved, "--force-new-cluster");
     assertEquals(List.of(), segments(data));
+
+    data = home.resolve("new");
+    assertRejected("remove that log to start without it", "--wal-dir=" + moved);
+    shell("rm -r moved/*");
+    start("--wal-dir=" + moved).close();
   }
 
   @Test
@@ -113,6 +120,86 @@ final class WalFlagsTest {
     assertRejected("entries between them are missing", "--wal-dir=" + wal, "--data-dir=" + copy);
   }
 
+  /** The original has acknowledged a write since the copy, which must not be lost. */
+  @ParameterizedTest
+  @CsvSource({
+    "cp -rL data copy, holds a copy of the Raft log",
+    "cp -a data copy, start it with --wal-dir",
+    // As rsync -r does, this skips the link.
+    "cp -a data copy && find copy -type l -delete, 'if the member has a --wal-dir, set that flag'"
+  })
+  void aCopyOfTheDataDirectoryStartsOnlyOnTheLatestLog(String copy, String errorWithoutFlag)
+      throws Exception {
+    copyBetweenTwoWrites(copy);
+    assertRejected(errorWithoutFlag);
+    assertRejected("Raft log", "--force-new-cluster");
+    assertRejected("Raft log", "--wal-dir=" + home.resolve("unmounted"));
+    if (copy.contains("-rL")) {
+      shell(commands(assertRejected(errorWithoutFlag, "--wal-dir=" + wal)).get(0));
+    }
+    assertVersion(2, "--wal-dir=" + wal);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aSingleMemberClusterReturnsToACopyByTheCommandsInTheErrors(boolean withFlag)
+      throws Exception {
+    wal = home.resolve("the member's log"); // the commands have to quote this
+    copyBetweenTwoWrites("cp -rL data copy");
+    String[] flags = withFlag ? new String[] {"--wal-dir=" + wal} : new String[0];
+    shell(commands(assertRejected("holds a copy of the Raft log", flags)).get(1));
+    if (withFlag) {
+      String error = assertRejected("is in the data directory", flags);
+      shell(error.substring(error.indexOf("mkdir ")));
+    }
+    assertVersion(1, flags);
+  }
+
+  @Test
+  void aCopyOfTheWalDirectoryIsUsedOnlyAfterTheCommandInTheError() throws Exception {
+    copyBetweenTwoWrites("cp -a data copy && cp -a wal wal-copy && cp -rL data flat");
+    String flag = "--wal-dir=" + home.resolve("wal-copy");
+    assertRejected("start with --wal-dir=" + wal, flag, "--data-dir=" + home.resolve("data"));
+    try (SingleMemberCluster original =
+        start("--wal-dir=" + wal, "--data-dir=" + home.resolve("data"))) {
+      assertEquals(2, version(original));
+      Executable flat =
+          () -> SingleMemberCluster.start(home.resolve("flat"), "--wal-dir=" + wal).close();
+      String error = String.valueOf(assertThrows(IOException.class, flat).getMessage());
+      assertTrue(error.contains("is locked by a running member"), error);
+    }
+    shell(commands(assertRejected("may lack later writes", flag)).get(0));
+    assertVersion(1, flag);
+  }
+
+  /** Runs the command while the member is stopped, and makes the copy the data directory. */
+  private void copyBetweenTwoWrites(String command) throws Exception {
+    for (int write = 1; write <= 2; write++) {
+      try (SingleMemberCluster server = start("--wal-dir=" + wal)) {
+        put(server);
+      }
+      if (write == 1) {
+        shell(command);
+      }
+    }
+    data = home.resolve("copy");
+  }
+
+  private void assertVersion(long expected, String... flags) throws Exception {
+    try (SingleMemberCluster server = start(flags)) {
+      assertEquals(expected, version(server));
+    }
+  }
+
+  private static List<String> commands(String error) {
+    return error.lines().filter(line -> line.startsWith("  ")).toList();
+  }
+
+  private void shell(String command) throws Exception {
+    ProcessBuilder shell = new ProcessBuilder("sh", "-c", command).directory(home.toFile());
+    assertEquals(0, shell.start().waitFor(), command);
+  }
+
   @Test
   void anExistingRaftLogIsMovedByTheCommandInTheError() throws Exception {
     wal = data.resolve("wal"); // must not be mistaken for etcd's WAL directory
@@ -120,8 +207,7 @@ final class WalFlagsTest {
       put(server);
     }
     String error = assertRejected("is in the data directory", "--wal-dir=" + wal);
-    String command = error.substring(error.indexOf("mkdir "));
-    assertEquals(0, new ProcessBuilder("sh", "-c", command).inheritIO().start().waitFor());
+    shell(error.substring(error.indexOf("mkdir ")));
     try (SingleMemberCluster server = start("--wal-dir=" + wal)) {
       assertEquals(1, version(server));
     }

@@ -76,6 +76,7 @@ public final class ForceNewCluster {
       if (wal != null) {
         wal.link();
       }
+      StorageOpener.requireLog(directory, config.clusterId());
       try (OfflineLog log = OfflineLog.open(directory, config.clusterId())) {
         // The change is irreversible, so check first that the peer port and TLS flags allow a
         // start.

@@ -65,7 +65,9 @@ public final class StorageOpener {
     // Use notExists: !exists is also true for a file that is merely inaccessible.
     if (Files.exists(member.resolve(LOG_CREATED_MARKER)) && Files.notExists(meta)) {
       throw new CorruptDataException(
-          "the Raft log was created earlier, but is now missing: " + meta);
+          "the Raft log was created earlier, but is now missing: "
+              + meta
+              + " (if the member has a --wal-dir, set that flag)");
     }
   }
 

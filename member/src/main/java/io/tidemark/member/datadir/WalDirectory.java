@@ -73,7 +73,13 @@ public final class WalDirectory implements AutoCloseable {
     Path current = group.resolve("current");
     Path linked = Files.isSymbolicLink(current) ? Files.readSymbolicLink(current) : null;
     Path wal = config.wal().directory();
+    boolean inDataDirectory = Files.isDirectory(current, LinkOption.NOFOLLOW_LINKS);
+    // Only a log in a WAL directory gets a lock file, so a copy has followed the link.
+    boolean copied = inDataDirectory && Files.exists(current.resolve(LOCK_FILE));
     if (wal == null) {
+      if (copied) {
+        throw copiedLog(current, null, config);
+      }
       if (linked != null) {
         throw new IOException(
             "the Raft log of this member is outside its data directory; start it with --wal-dir="
@@ -84,13 +90,29 @@ public final class WalDirectory implements AutoCloseable {
 
     Path target =
         wal.toAbsolutePath().resolve("%x-%x".formatted(config.clusterId(), config.memberId()));
-    if (Files.isDirectory(current, LinkOption.NOFOLLOW_LINKS)) {
+    boolean hasLog = Files.exists(target.resolve(RAFT_META_FILE));
+    if (copied || (inDataDirectory && hasLog)) {
+      if (hasLog) {
+        acquire(current, target).close(); // the remedy must not move the log of a running member
+      }
+      throw copiedLog(current, hasLog ? target : null, config);
+    }
+    if (inDataDirectory) {
       throw new IOException(
           ("--wal-dir is set, but the Raft log is in the data directory; start without the flag, or"
-                  + " move the log: mkdir -p '%s' && mv -T '%s' '%s' && sync")
-              .formatted(target.getParent(), current.toAbsolutePath(), target));
+                  + " move the log: mkdir -p %s && %s && sync")
+              .formatted(quote(target), move(current, target)));
     }
-    boolean hasLog = Files.exists(target.resolve(RAFT_META_FILE));
+    if (linked != null
+        && hasLog
+        && Files.exists(current.resolve(RAFT_META_FILE))
+        && !Files.isSameFile(current, target)) {
+      throw new IOException(
+          ("this data directory last used the Raft log in %s, and the copy in --wal-dir may lack"
+                  + " later writes and votes; start with --wal-dir=%s. Only if both directories were"
+                  + " copied together and the member has not run since, run:\n  rm %s")
+              .formatted(linked, linked.getParent(), quote(current)));
+    }
     boolean logCreated = Files.exists(member.resolve(StorageOpener.LOG_CREATED_MARKER));
     if (logCreated && !hasLog) {
       throw new IOException(
@@ -107,6 +129,36 @@ public final class WalDirectory implements AutoCloseable {
               .formatted(wal, target, config.dataDirectory()));
     }
 
+    return acquire(current, target);
+  }
+
+  /**
+   * Returns the error for a log that was copied into the data directory.
+   *
+   * @param original the log in {@code --wal-dir}, or null if there is none
+   */
+  private static IOException copiedLog(
+      Path current, @Nullable Path original, RaftMemberConfig config) {
+    String old = ".old-" + System.currentTimeMillis();
+    return new IOException(
+        "the data directory holds a copy of the Raft log of a --wal-dir, which may lack later writes"
+            + " and votes; nothing was changed. To use the log in --wal-dir, set that flag and run:\n  "
+            + move(current, config.dataDirectory().resolve("log" + old))
+            + "\nOnly if that log is lost or incomplete and the member has not run since the copy"
+            + " was made, or to return a single-member cluster to the copy, run:\n  rm -f "
+            + quote(current.resolve(LOCK_FILE))
+            + (original == null ? "" : " && " + move(original, Path.of(original + old))));
+  }
+
+  private static String move(Path from, Path to) {
+    return "mv -T " + quote(from) + " " + quote(to);
+  }
+
+  private static String quote(Path path) {
+    return "'" + path.toAbsolutePath().toString().replace("'", "'\\''") + "'";
+  }
+
+  private static WalDirectory acquire(Path current, Path target) throws IOException {
     Path realTarget = Files.createDirectories(target).toRealPath();
     if (LOCKED.add(realTarget)) {
       FileChannel lock = null;

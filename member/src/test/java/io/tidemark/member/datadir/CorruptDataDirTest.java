@@ -12,6 +12,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.time.Duration;
 import java.util.List;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -128,6 +129,20 @@ class CorruptDataDirTest {
     assertEquals("v".repeat(300), cluster.read(0, "k0"));
     assertEquals("v".repeat(300), cluster.read(0, "k" + (writes - 1)));
     assertEquals(writes + 2, cluster.putSync(0, "more", "x"));
+  }
+
+  /** The store lacks the latest writes, so only the operator can decide to continue with it. */
+  @Test
+  void offlineBackupAndForceNewClusterRejectAMissingLogUntilItsMarkerIsDeleted() throws Exception {
+    deleteTree(member.resolve("raft"));
+    Executable backup = () -> OfflineBackup.write(cluster.directoryOf(0), directory, view -> {});
+    for (Executable use : List.<Executable>of(backup, () -> cluster.forceNewCluster(0))) {
+      String message = String.valueOf(assertThrows(IOException.class, use).getMessage());
+      assertTrue(message.contains("the Raft log was created earlier, but is now missing"), message);
+    }
+    Files.delete(member.resolve(StorageOpener.LOG_CREATED_MARKER));
+    assertTrue(cluster.forceNewCluster(0).awaitReady(Duration.ofSeconds(30)));
+    assertEquals("v".repeat(300), cluster.read(0, "k0"));
   }
 
   @Test

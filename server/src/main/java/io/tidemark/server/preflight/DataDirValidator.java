@@ -122,7 +122,10 @@ public final class DataDirValidator {
    * be a directory or mount point named {@code wal} inside the data directory.
    */
   private static boolean mayBeEtcdFile(Path entry) {
-    return !entry.getFileName().toString().matches("\\p{XDigit}+-\\p{XDigit}+|lost\\+found");
+    return !entry
+        .getFileName()
+        .toString()
+        .matches("\\p{XDigit}+-\\p{XDigit}+(\\.old-\\d+)?|lost\\+found");
   }
 
   private static IOException etcdDataDirError(MemberConfig config, Path dataDir, Path root) {
