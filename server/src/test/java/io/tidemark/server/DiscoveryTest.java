@@ -177,7 +177,7 @@ final class DiscoveryTest {
   }
 
   @Test
-  void theSizeKeyMustHoldAPositiveNumber() {
+  void theSizeKeyMustHoldAPositiveNumber() throws IOException {
     assertRejected(
         config("a", A),
         "size key not found; check --discovery-token, or put the number of members in "
@@ -189,6 +189,8 @@ final class DiscoveryTest {
           "size key is bad: \"%s\"; put the number of members, at least 1, in %s"
               .formatted(size, key("_config/size")));
     }
+    put("_config/size", "1");
+    assertEquals(List.of("a"), List.copyOf(join(config("a", A)).keySet()));
   }
 
   @Test

@@ -86,6 +86,7 @@ final class TimelineTest {
       assertEquals(2, cluster.member(0).store().revision());
       assertEquals(7, cluster.putSync(1, "k", "after"));
       assertEquals(List.of(), List.copyOf(cluster.fatalErrors));
+      assertRecoversWithForceNewCluster(cluster, 0, "old");
     }
   }
 
@@ -224,7 +225,19 @@ final class TimelineTest {
       assertTrue(error.contains("the history of this member differs from the leader's"), error);
       assertEquals(revision, cluster.member(witness).store().revision());
       assertEquals("acknowledged", cluster.readSerializable(witness, "k"));
+      assertRecoversWithForceNewCluster(cluster, witness, "acknowledged");
     }
+  }
+
+  /** Follows the remedy that keeps the data of the member that stopped. */
+  private static void assertRecoversWithForceNewCluster(
+      TestCluster cluster, int member, String value) throws Exception {
+    for (int i = 0; i < 3; i++) {
+      cluster.stop(i);
+    }
+    assertTrue(cluster.forceNewCluster(member).awaitReady(READY));
+    assertEquals(value, cluster.read(member, "k"));
+    cluster.putSync(member, "k", "recovered");
   }
 
   @Tag("long")
