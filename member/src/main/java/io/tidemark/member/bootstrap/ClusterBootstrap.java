@@ -217,6 +217,9 @@ public final class ClusterBootstrap {
       throws IOException {
     DescribeClusterResponse newest =
         Collections.max(responses, Comparator.comparing(DescribeClusterResponse::getFeatureLevel));
+    if (newest.getFeatureLevel() == 0) {
+      return; // The initial members have agreed on a timeline, but none has opened its store yet.
+    }
     FeatureLevelFile.requireSupported(
         "join cluster " + Long.toHexString(newest.getClusterId()),
         newest.getFeatureLevel(),

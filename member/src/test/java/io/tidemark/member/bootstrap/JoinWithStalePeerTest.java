@@ -3,11 +3,14 @@ package io.tidemark.member.bootstrap;
 import static io.tidemark.member.membership.ClusterMembershipTest.addUnchecked;
 import static io.tidemark.member.membership.ClusterMembershipTest.applyChange;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.api.peerpb.DescribeClusterResponse;
 import io.tidemark.member.RaftMember;
 import io.tidemark.member.testing.TestCluster;
 import io.tidemark.raftcore.config.PeerInfo;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -17,8 +20,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests that a member can join even if the first peer that it contacts has not applied its
- * addition.
+ * Tests that a member can join even if a peer has not applied its addition, or has not started yet.
  */
 @Timeout(120)
 final class JoinWithStalePeerTest {
@@ -44,5 +46,24 @@ final class JoinWithStalePeerTest {
       assertEquals(4, TestCluster.memberTable(joined).size());
       assertEquals(List.of(), List.copyOf(cluster.fatalErrors));
     }
+  }
+
+  /** With autopilot, an initial member announces the timeline before it opens its store. */
+  @Test
+  void ignoresPeersWithoutFeatureLevel() throws Exception {
+    DescribeClusterResponse announcing =
+        DescribeClusterResponse.newBuilder().setBootstrapping(true).build();
+    ClusterBootstrap.requireSupportedLevel(List.of(announcing));
+    DescribeClusterResponse newer =
+        DescribeClusterResponse.newBuilder()
+            .setFeatureLevel(77)
+            .setFeatureLevelRelease("77.0")
+            .build();
+    IOException failure =
+        assertThrows(
+            IOException.class,
+            () -> ClusterBootstrap.requireSupportedLevel(List.of(announcing, newer)));
+    assertTrue(
+        failure.getMessage().contains("the cluster is at feature level 77"), failure::getMessage);
   }
 }
