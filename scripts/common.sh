@@ -88,3 +88,45 @@ is_alive() {
   process_state "$1"
   [ -n "$REPLY" ] && [ "$REPLY" != Z ]
 }
+
+# isolated COMMAND...: runs it in a network namespace, where its fixed ports are free, and in a PID namespace, which
+# ends the processes that it leaves behind. Some tests interrupt a process, and a background job inherits an ignored SIGINT.
+isolated() {
+  local unshare=(unshare --net --pid --fork --kill-child --mount-proc)
+  if [ "$EUID" -ne 0 ]; then unshare+=(--map-root-user); fi
+  PATH=$PATH:/usr/sbin env --default-signal=INT "${unshare[@]}" sh -c 'ip link set lo up && "$@"; exit' sh "$@"
+}
+
+# select_tests NAMES PATTERN...: sets `tests` to those of the names, one per line, that match a shell pattern, or to all.
+select_tests() {
+  local names=$1 pattern name before
+  shift
+  tests=()
+  for pattern in "${@:-*}"; do
+    before=${#tests[@]}
+    while read -r name; do
+      # shellcheck disable=SC2053 # a pattern
+      if [[ $name == $pattern ]]; then tests+=("$name"); fi
+    done <<<"$names"
+    [ "${#tests[@]}" -gt "$before" ] || die "no test matches '$pattern'; names look like ${names%%$'\n'*}"
+  done
+}
+
+# run_tests LOG_DIRECTORY NAMES PATTERN...: calls the function run_test with each selected name, and prints the totals.
+run_tests() {
+  local logs=$1 name log started result number=0
+  local -A totals=([passed]=0 [FAILED]=0 [skipped]=0)
+  select_tests "${@:2}"
+  for name in "${tests[@]}"; do
+    log=$logs/$name.log started=$SECONDS result=passed
+    mkdir -p "${log%/*}"
+    printf '[%d/%d] %s ' $((++number)) "${#tests[@]}" "$name"
+    run_test "$name" >"$log" 2>&1 </dev/null || result=FAILED
+    if [ $result = passed ] && grep -q '^--- SKIP' "$log"; then result=skipped; fi
+    echo "$result ($((SECONDS - started)) s)"
+    if [ $result = FAILED ]; then tail -n 10 "$log" | sed "s,^,  $log: ,"; fi
+    totals[$result]=$((totals[$result] + 1))
+  done
+  echo "${totals[passed]} passed, ${totals[FAILED]} failed, ${totals[skipped]} skipped"
+  [ "${totals[FAILED]}" -eq 0 ]
+}

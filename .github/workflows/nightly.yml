@@ -9,7 +9,7 @@ permissions:
   contents: read
 
 jobs:
-  # Together, these jobs run what scripts/test --long runs.
+  # Together, these jobs run what scripts/test --long runs, except for the stage robustness, which needs root.
   long:
     name: ${{ matrix.stage }}
     runs-on: ubuntu-24.04
@@ -17,7 +17,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        stage: [integration, mutants, pit, conformance]
+        stage: [integration, mutants, pit, conformance, kubernetes]
     steps:
       - uses: actions/checkout@v4
         with:
@@ -31,4 +31,5 @@ jobs:
           path: |
             target/test-logs
             target/conformance
+            target/kubernetes-tests
             **/target/*-reports
