@@ -73,11 +73,8 @@ public final class WalDirectory implements AutoCloseable {
     Path current = group.resolve("current");
     Path linked = Files.isSymbolicLink(current) ? Files.readSymbolicLink(current) : null;
     Path wal = config.wal().directory();
-    boolean inDataDirectory = Files.isDirectory(current, LinkOption.NOFOLLOW_LINKS);
-    // Only a log in a WAL directory gets a lock file, so a copy has followed the link.
-    boolean copied = inDataDirectory && Files.exists(current.resolve(LOCK_FILE));
     if (wal == null) {
-      if (copied) {
+      if (isCopy(current)) {
         throw copiedLog(current, null, config);
       }
       if (linked != null) {
@@ -91,28 +88,7 @@ public final class WalDirectory implements AutoCloseable {
     Path target =
         wal.toAbsolutePath().resolve("%x-%x".formatted(config.clusterId(), config.memberId()));
     boolean hasLog = Files.exists(target.resolve(RAFT_META_FILE));
-    if (copied || (inDataDirectory && hasLog)) {
-      if (hasLog) {
-        acquire(current, target).close(); // the remedy must not move the log of a running member
-      }
-      throw copiedLog(current, hasLog ? target : null, config);
-    }
-    if (inDataDirectory) {
-      throw new IOException(
-          ("--wal-dir is set, but the Raft log is in the data directory; start without the flag, or"
-                  + " move the log: mkdir -p %s && %s && sync")
-              .formatted(quote(target), move(current, target)));
-    }
-    if (linked != null
-        && hasLog
-        && Files.exists(current.resolve(RAFT_META_FILE))
-        && !Files.isSameFile(current, target)) {
-      throw new IOException(
-          ("this data directory last used the Raft log in %s, and the copy in --wal-dir may lack"
-                  + " later writes and votes; start with --wal-dir=%s. Only if both directories were"
-                  + " copied together and the member has not run since, run:\n  rm %s")
-              .formatted(linked, linked.getParent(), quote(current)));
-    }
+    requireNoOtherLog(current, target, hasLog, config);
     boolean logCreated = Files.exists(member.resolve(StorageOpener.LOG_CREATED_MARKER));
     if (logCreated && !hasLog) {
       throw new IOException(
@@ -130,6 +106,39 @@ public final class WalDirectory implements AutoCloseable {
     }
 
     return acquire(current, target);
+  }
+
+  /** Fails if the data directory holds or links to a log other than the one in {@code target}. */
+  private static void requireNoOtherLog(
+      Path current, Path target, boolean hasLog, RaftMemberConfig config) throws IOException {
+    boolean inDataDirectory = Files.isDirectory(current, LinkOption.NOFOLLOW_LINKS);
+    if (isCopy(current) || (inDataDirectory && hasLog)) {
+      if (hasLog) {
+        acquire(current, target).close(); // the remedy must not move the log of a running member
+      }
+      throw copiedLog(current, hasLog ? target : null, config);
+    }
+    if (inDataDirectory) {
+      throw new IOException(
+          ("--wal-dir is set, but the Raft log is in the data directory; start without the flag, or"
+                  + " move the log: mkdir -p %s && %s && sync")
+              .formatted(quote(target), move(current, target)));
+    }
+    if (hasLog
+        && Files.exists(current.resolve(RAFT_META_FILE))
+        && !Files.isSameFile(current, target)) {
+      Path linked = Files.readSymbolicLink(current);
+      throw new IOException(
+          ("this data directory last used the Raft log in %s, and the copy in --wal-dir may lack"
+                  + " later writes and votes; start with --wal-dir=%s. Only if both directories were"
+                  + " copied together and the member has not run since, run:\n  rm %s")
+              .formatted(linked, linked.getParent(), quote(current)));
+    }
+  }
+
+  /** Only a log in a WAL directory gets a lock file, so a copy has followed the link. */
+  private static boolean isCopy(Path current) {
+    return !Files.isSymbolicLink(current) && Files.exists(current.resolve(LOCK_FILE));
   }
 
   /**
