@@ -4,12 +4,12 @@ import static io.tidemark.mvcc.StoreTestUtils.withCompactionThresholds;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.google.protobuf.ByteString;
-import io.tidemark.api.etcdserverpb.RangeRequest.SortOrder;
-import io.tidemark.api.etcdserverpb.RangeRequest.SortTarget;
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.mvcc.model.RangeQuery;
 import io.tidemark.mvcc.model.RevisionBounds;
+import io.tidemark.mvcc.model.SortOrder;
+import io.tidemark.mvcc.model.SortTarget;
 import io.tidemark.mvcc.schema.VersionedValue;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -148,8 +148,8 @@ class MvccModelTest {
             ranges(),
             Arbitraries.longs().between(-1, 30),
             Arbitraries.longs().between(-1, 5),
-            Arbitraries.of(SortOrder.class).filter(order -> order != SortOrder.UNRECOGNIZED),
-            Arbitraries.of(SortTarget.class).filter(target -> target != SortTarget.UNRECOGNIZED),
+            Arbitraries.of(SortOrder.class),
+            Arbitraries.of(SortTarget.class),
             Arbitraries.of(true, false),
             Arbitraries.frequency(Tuple.of(1, true), Tuple.of(5, false)),
             bounds)

@@ -1,8 +1,6 @@
 package io.tidemark.mvcc;
 
 import com.google.protobuf.ByteString;
-import io.tidemark.api.etcdserverpb.RangeRequest.SortOrder;
-import io.tidemark.api.etcdserverpb.RangeRequest.SortTarget;
 import io.tidemark.api.etcdserverpb.RangeResponse;
 import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.mvcc.model.Change;
@@ -11,6 +9,8 @@ import io.tidemark.mvcc.model.RangeQuery;
 import io.tidemark.mvcc.model.RangeResult;
 import io.tidemark.mvcc.model.RevisionBatch;
 import io.tidemark.mvcc.model.RevisionBounds;
+import io.tidemark.mvcc.model.SortOrder;
+import io.tidemark.mvcc.model.SortTarget;
 import io.tidemark.mvcc.txn.RevisionBatchFactory;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -203,7 +203,7 @@ final class ReferenceMvccStore {
   // The sort is stable and its input is in key order, so ties stay in key order.
   private static Comparator<KeyValue> comparatorFor(SortTarget target) {
     return switch (target) {
-      case KEY, UNRECOGNIZED -> Comparator.comparing(KeyValue::getKey, ORDER);
+      case KEY -> Comparator.comparing(KeyValue::getKey, ORDER);
       case VERSION -> Comparator.comparingLong(KeyValue::getVersion);
       case CREATE -> Comparator.comparingLong(KeyValue::getCreateRevision);
       case MOD -> Comparator.comparingLong(KeyValue::getModRevision);

@@ -1,7 +1,5 @@
 package io.tidemark.mvcc.model;
 
-import io.tidemark.api.etcdserverpb.RangeRequest.SortOrder;
-import io.tidemark.api.etcdserverpb.RangeRequest.SortTarget;
 import java.util.Objects;
 
 /**
@@ -27,9 +25,6 @@ public record RangeQuery(
     Objects.requireNonNull(order, "order");
     Objects.requireNonNull(target, "target");
     Objects.requireNonNull(bounds, "bounds");
-    if (order == SortOrder.UNRECOGNIZED || target == SortTarget.UNRECOGNIZED) {
-      throw new IllegalArgumentException("unknown sort option passed validation");
-    }
   }
 
   /** Returns whether the query may have to read the whole range, regardless of the limit. */

@@ -1,9 +1,9 @@
 package io.tidemark.mvcc.read;
 
-import io.tidemark.api.etcdserverpb.RangeRequest.SortOrder;
-import io.tidemark.api.etcdserverpb.RangeRequest.SortTarget;
 import io.tidemark.mvcc.model.KeyComparator;
 import io.tidemark.mvcc.model.RangeQuery;
+import io.tidemark.mvcc.model.SortOrder;
+import io.tidemark.mvcc.model.SortTarget;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -63,7 +63,7 @@ final class RangeSorter {
 
   private static Comparator<KeyValueCursor> comparatorFor(SortTarget target) {
     return switch (target) {
-      case KEY, UNRECOGNIZED -> RangeSorter::compareKeys;
+      case KEY -> RangeSorter::compareKeys;
       case VERSION -> Comparator.comparingLong(row -> row.version.version());
       case CREATE -> Comparator.comparingLong(row -> row.version.createRevision());
       case MOD -> Comparator.comparingLong(row -> row.version.modRevision());
