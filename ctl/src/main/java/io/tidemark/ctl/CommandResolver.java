@@ -21,6 +21,7 @@ final class CommandResolver {
    * command and its subcommand first.
    *
    * @throws CommandException if only etcd's tool has the command
+   * @throws CommandLine.ParameterException if the command is unknown
    */
   static String[] resolve(
       ProgramName program,
@@ -44,14 +45,33 @@ final class CommandResolver {
     for (Supplier<Object> command : selected == null ? commands.values() : List.of(selected)) {
       root.addSubcommand(command.get());
     }
-    resolved.add(name);
-    CommandLine command = root.getSubcommands().get(name);
-    if (command != null && !command.getSubcommands().isEmpty()) {
-      resolved.add(removeFirstWord(command, rest));
+    CommandLine command = root;
+    while (!name.isEmpty()) {
+      command = findSubcommand(command, name);
+      resolved.add(command.getCommandName());
+      name = command.getSubcommands().isEmpty() ? "" : removeFirstWord(command, rest);
     }
-    resolved.removeIf(String::isEmpty);
     resolved.addAll(rest);
     return resolved.toArray(String[]::new);
+  }
+
+  /** Finds a command by its name, an alias or a unique abbreviation. */
+  private static CommandLine findSubcommand(CommandLine parent, String word) {
+    Map<String, CommandLine> commands = parent.getSubcommands();
+    List<CommandLine> matches =
+        commands.entrySet().stream()
+            .filter(
+                entry ->
+                    commands.containsKey(word)
+                        ? entry.getKey().equals(word)
+                        : entry.getKey().startsWith(word))
+            .map(Map.Entry::getValue)
+            .distinct()
+            .toList();
+    if (matches.size() != 1) {
+      throw UsageErrors.unknownCommand(parent, word);
+    }
+    return matches.get(0);
   }
 
   /**

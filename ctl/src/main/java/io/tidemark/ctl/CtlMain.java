@@ -2,6 +2,7 @@ package io.tidemark.ctl;
 
 import io.grpc.StatusRuntimeException;
 import io.tidemark.clusterconfig.types.GoBool;
+import io.tidemark.clusterconfig.types.GoDuration;
 import io.tidemark.ctl.cli.CommandException;
 import io.tidemark.ctl.cli.RpcErrorFormatter;
 import io.tidemark.ctl.client.GlobalOptions;
@@ -51,6 +52,7 @@ import picocli.CommandLine;
 import picocli.CommandLine.Model.ArgSpec;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.UnmatchedArgumentException;
 
@@ -117,6 +119,7 @@ public final class CtlMain {
         return CommandException.BAD_ARGUMENTS;
       }
     }
+    context.options().etcdTool = program != ProgramName.TIDEMARKCTL;
     CommandLine root =
         new CommandLine(new RootCommand(context)).setCommandName(program.executable());
     if (program == ProgramName.ETCDUTL) {
@@ -128,6 +131,8 @@ public final class CtlMain {
     } catch (CommandException e) {
       err.println("Error: " + e.getMessage());
       return e.exitCode();
+    } catch (ParameterException e) {
+      return reportUsageError(e, context);
     }
     configure(root, program, env, context);
     int exitCode = root.execute(resolved);
@@ -153,12 +158,13 @@ public final class CtlMain {
   private static void configure(
       CommandLine root, ProgramName program, Map<String, String> env, CliContext context) {
     Map<String, String> etcdctlEnv = program == ProgramName.ETCDCTL ? env : Map.of();
+    context.options().etcdctlEnv = etcdctlEnv;
     root.setOut(new PrintWriter(context.out(), true, StandardCharsets.UTF_8))
         .setErr(new PrintWriter(context.err(), true, StandardCharsets.UTF_8))
         .setExpandAtFiles(false)
         .setOverwrittenOptionsAllowed(true)
         .setAllowOptionsAsOptionParameters(true)
-        .setAbbreviatedSubcommandsAllowed(true)
+        .registerConverter(long.class, CtlMain::parseInteger)
         .registerConverter(boolean.class, CtlMain::parseBoolean)
         .registerConverter(Boolean.class, CtlMain::parseBoolean)
         .setDefaultValueProvider(
@@ -167,33 +173,50 @@ public final class CtlMain {
               value = value.isEmpty() ? env.get(variable("TIDEMARKCTL_", argument)) : value;
               return value == null || value.isEmpty() ? null : value;
             })
-        .setExecutionStrategy(parsed -> execute(parsed, etcdctlEnv, context.options()))
-        .setParameterExceptionHandler(
-            (failure, rawArgs) -> {
-              String name = failure.getCommandLine().getCommandSpec().qualifiedName();
-              context.err().println("Error: " + failure.getMessage());
-              context.err().println("Run '" + name + " --help' for usage.");
-              return CommandException.BAD_ARGUMENTS;
-            })
+        .setExecutionStrategy(parsed -> execute(parsed, context.options()))
+        .setParameterExceptionHandler((failure, rawArgs) -> reportUsageError(failure, context))
         .setExecutionExceptionHandler(
             (failure, command, parsed) -> reportFailure(failure, context));
   }
 
-  private static int execute(
-      ParseResult parsed, Map<String, String> etcdctlEnv, GlobalOptions options) {
-    for (CommandLine command : parsed.asCommandLineList()) {
+  private static int execute(ParseResult parsed, GlobalOptions options) {
+    List<CommandLine> commands = parsed.asCommandLineList();
+    for (CommandLine command : commands) {
       // picocli ignores unknown arguments next to -h, so "put key -hello" would report success.
       if (!command.getUnmatchedArguments().isEmpty()) {
         throw new UnmatchedArgumentException(command, command.getUnmatchedArguments());
       }
       for (OptionSpec option : command.getParseResult().matchedOptions()) {
+        // An unset shell variable must not turn TLS off.
+        if (option.longestName().matches("--(cacert|cert|key)")
+            && option.originalStringValues().contains("")) {
+          options.emptyTlsOption = option.longestName();
+        }
+        if (option.longestName().matches("--(dial|command|keepalive)-time(out)?")
+            && !option.originalStringValues().stream()
+                .allMatch(text -> GoDuration.parse(text).isPresent())) {
+          throw new ParameterException(
+              command, option.longestName() + " needs a duration, such as 5s");
+        }
         String variable = variable("ETCDCTL_", option);
-        if (!etcdctlEnv.getOrDefault(variable, "").isEmpty()) {
+        if (!options.etcdctlEnv.getOrDefault(variable, "").isEmpty()) {
           options.conflictingVariable = variable;
         }
       }
     }
+    CommandLine last = commands.get(commands.size() - 1);
+    if (options.etcdTool && !last.getSubcommands().isEmpty()) {
+      last.usage(last.getOut());
+      return 0;
+    }
     return new CommandLine.RunLast().execute(parsed);
+  }
+
+  private static int reportUsageError(ParameterException failure, CliContext context) {
+    String name = failure.getCommandLine().getCommandSpec().qualifiedName();
+    context.err().println("Error: " + UsageErrors.message(failure));
+    context.err().println("Run '" + name + " --help' for usage.");
+    return context.options().etcdTool ? CommandException.ERROR : CommandException.BAD_ARGUMENTS;
   }
 
   /** Returns the top-level commands by name, in the order in which the help lists them. */
@@ -282,7 +305,7 @@ public final class CtlMain {
     }
     if (failure instanceof StatusRuntimeException status) {
       context.err().println("Error: " + RpcErrorFormatter.message(status));
-      return RpcErrorFormatter.exitCode(status);
+      return context.exitCode(status);
     }
     throw failure;
   }
@@ -295,6 +318,15 @@ public final class CtlMain {
             && (option.inherited() || option.scopeType() == CommandLine.ScopeType.INHERIT)
         ? prefix + option.longestName().substring(2).toUpperCase(Locale.ROOT).replace('-', '_')
         : "";
+  }
+
+  /** Like Go's flags, accepts hexadecimal and octal numbers. */
+  private static long parseInteger(String text) {
+    try {
+      return Long.decode(text);
+    } catch (NumberFormatException e) {
+      throw new CommandLine.TypeConversionException("'" + text + "' is not an integer");
+    }
   }
 
   private static boolean parseBoolean(String text) {

@@ -75,6 +75,39 @@ class CommandArgumentsTest {
   }
 
   @Test
+  void aMistypedCommandOrFlagGetsASuggestion() {
+    Map.of(
+            "gte a", "get",
+            "lease grnat 1", "grant",
+            "member lsit", "list",
+            "snapshto save a", "snapshot",
+            "get a --prefx", "--prefix",
+            "get a --keys", "--keys-only",
+            "--endpoint=a:1 get a", "--endpoints",
+            "lease list --writeout json", "--write-out",
+            "get a --nonsense", "",
+            "nonsense", "")
+        .forEach(
+            (line, name) -> {
+              for (ProgramName program : List.of(ProgramName.TIDEMARKCTL, ProgramName.ETCDCTL)) {
+                assertEquals(name, suggestion(program, line), line);
+              }
+            });
+    assertEquals("--data-dir", suggestion(ProgramName.ETCDUTL, "snapshot restore a --datadir=b"));
+    assertEquals("status", suggestion(ProgramName.ETCDUTL, "snapshot stauts a"));
+  }
+
+  private static String suggestion(ProgramName program, String line) {
+    ByteArrayOutputStream errors = new ByteArrayOutputStream();
+    PrintStream err = new PrintStream(errors, true, StandardCharsets.UTF_8);
+    var context = new CliContext(new GlobalOptions(), InputStream.nullInputStream(), err, err);
+    CtlMain.run(program, line.split(" ", -1), Map.of(), context);
+    return errors
+        .toString(StandardCharsets.UTF_8)
+        .replaceFirst("(?s).*Did you mean '(.*?)'.*|.*", "$1");
+  }
+
+  @Test
   void optionsMayPrecedeTheirCommand() {
     assertEquals("4 Error: bad sort order XX", runFailing("--order", "XX", "-wjson", "get", "a"));
     assertEquals(
@@ -82,8 +115,7 @@ class CommandArgumentsTest {
         runFailing("member", "--consistency", "list", "list"));
     assertEquals(runSuccessfully("member", "add", "-h"), runSuccessfully("help", "member", "add"));
     assertEquals(
-        "128 Error: Unknown option: '-ello'",
-        runFailing("put", "a", "-hello").replaceFirst(" \\(while.*", ""));
+        "128 Error: unknown shorthand flag: 'e' in -ello", runFailing("put", "a", "-hello"));
   }
 
   private static GlobalOptions parseOptions(Map<String, String> env, String... args) {
@@ -159,7 +191,7 @@ class CommandArgumentsTest {
     assertEquals(
         "1 Error: strconv.ParseInt: parsing \"x\": invalid syntax", runFailing("compaction", "x"));
     assertEquals(
-        "128 Error: bad lease ID (\"zz\"), expecting ID in Hex",
+        "128 Error: bad lease ID (strconv.ParseInt: parsing \"zz\": invalid syntax), expecting ID in Hex",
         runFailing("put", "a", "b", "--lease=zz"));
     assertEquals("128 Error: member name not provided", runFailing("member", "add"));
     assertEquals("128 Error: too many arguments", runFailing("member", "add", "a", "b"));
@@ -170,7 +202,7 @@ class CommandArgumentsTest {
         "128 Error: bad member ID arg (strconv.ParseUint: parsing \"zz\": invalid syntax),"
             + " expecting ID in Hex",
         runFailing("member", "promote", "zz"));
-    assertEquals("128 Error: Unknown option: '--bogus'", runFailing("get", "a", "--bogus"));
+    assertEquals("128 Error: unknown flag: --bogus", runFailing("get", "a", "--bogus"));
     assertEquals(
         "128 Error: endpoint \"nowhere\" is not host:port or a URL",
         runFailing("get", "a", "--endpoints=nowhere"));

@@ -6,6 +6,7 @@ import java.math.BigDecimal;
 import java.time.Duration;
 import java.util.HexFormat;
 import java.util.Locale;
+import java.util.function.Function;
 
 /**
  * Formats and parses values as Go does, so that scripts written for etcdctl keep working.
@@ -142,6 +143,26 @@ public final class GoFormat {
             () ->
                 CommandException.badArguments(
                     "invalid argument " + quote(text) + " for \"" + option + "\": not a duration"));
+  }
+
+  /**
+   * Parses an integer like Go's {@code strconv.ParseInt} or {@code ParseUint}.
+   *
+   * @param failure turns Go's error message into the exception to throw
+   */
+  public static long parseInteger(
+      String text, int radix, boolean signed, Function<String, CommandException> failure) {
+    try {
+      return signed ? Long.parseLong(text, radix) : Long.parseUnsignedLong(text, radix);
+    } catch (NumberFormatException e) {
+      boolean digits = text.matches(radix == 16 ? "\\p{XDigit}+" : "\\d+");
+      throw failure.apply(
+          "strconv.Parse%s: parsing %s: %s"
+              .formatted(
+                  signed ? "Int" : "Uint",
+                  quote(text),
+                  digits ? "value out of range" : "invalid syntax"));
+    }
   }
 
   private static String formatDecimal(long value, int scale) {

@@ -14,6 +14,12 @@ import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.AbstractStub;
 import io.grpc.stub.MetadataUtils;
 import io.netty.channel.ChannelOption;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.epoll.Epoll;
+import io.netty.channel.epoll.EpollDomainSocketChannel;
+import io.netty.channel.epoll.EpollIoHandler;
+import io.netty.util.concurrent.DefaultThreadFactory;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.AuthGrpc;
 import io.tidemark.api.etcdserverpb.ClusterGrpc;
@@ -24,6 +30,8 @@ import io.tidemark.api.etcdserverpb.StatusRequest;
 import io.tidemark.api.tidemarkpb.ConsoleGrpc;
 import io.tidemark.ctl.cli.CommandException;
 import io.tidemark.ctl.cli.GoFormat;
+import io.tidemark.ctl.cli.RpcErrorFormatter;
+import java.io.FileNotFoundException;
 import java.net.ConnectException;
 import java.time.Duration;
 import java.util.Arrays;
@@ -92,6 +100,9 @@ public final class ClusterConnection implements AutoCloseable {
     options.validateForConnection();
     boolean tls = options.usesTls(endpoints.get(0));
     for (ClientEndpoint endpoint : endpoints) {
+      if (endpoint.isUnix() != endpoints.get(0).isUnix()) {
+        throw CommandException.badArguments("cannot mix Unix socket and TCP endpoints");
+      }
       if (options.usesTls(endpoint) != tls) {
         throw CommandException.badArguments("cannot mix TLS and plaintext endpoints");
       }
@@ -103,6 +114,9 @@ public final class ClusterConnection implements AutoCloseable {
             .withOption(
                 ChannelOption.CONNECT_TIMEOUT_MILLIS,
                 (int) GoFormat.parseDuration("--dial-timeout", options.dialTimeout).toMillis());
+    if (endpoints.get(0).isUnix()) {
+      useUnixSockets(builder);
+    }
     if (!options.keepaliveTime.isEmpty()) {
       long time = GoFormat.parseDuration("--keepalive-time", options.keepaliveTime).toNanos();
       long wait = GoFormat.parseDuration("--keepalive-timeout", options.keepaliveTimeout).toNanos();
@@ -133,6 +147,23 @@ public final class ClusterConnection implements AutoCloseable {
         managedChannel, authenticate(managedChannel, options, timeout), timeout);
   }
 
+  private static void useUnixSockets(NettyChannelBuilder builder) {
+    if (!Epoll.isAvailable()) {
+      throw CommandException.badFeature("Unix socket endpoints need Linux; use a TCP endpoint");
+    }
+    builder
+        .channelType(EpollDomainSocketChannel.class)
+        .eventLoopGroup(UnixEventLoop.GROUP)
+        .withOption(ChannelOption.SO_KEEPALIVE, null); // avoids a Netty warning
+  }
+
+  /** Holds one daemon thread, which starts with the first connection to a Unix socket. */
+  private static final class UnixEventLoop {
+    static final EventLoopGroup GROUP =
+        new MultiThreadIoEventLoopGroup(
+            1, new DefaultThreadFactory("tidemark-ctl-unix", true), EpollIoHandler.newFactory());
+  }
+
   /** Connects, and returns whether that failed because nothing listens. Other errors are final. */
   private static boolean isRefused(ManagedChannel channel, Deadline deadline) {
     ConnectivityState state = channel.getState(true);
@@ -156,7 +187,9 @@ public final class ClusterConnection implements AutoCloseable {
               .status(StatusRequest.getDefaultInstance());
       return false;
     } catch (StatusRuntimeException error) {
-      return error.getCause() instanceof ConnectException;
+      // A Unix socket does not exist until its member listens.
+      return error.getCause() instanceof ConnectException
+          || error.getCause() instanceof FileNotFoundException;
     }
   }
 
@@ -177,6 +210,10 @@ public final class ClusterConnection implements AutoCloseable {
         return null;
       }
       managedChannel.shutdownNow();
+      if (options.etcdTool) {
+        throw new CommandException(
+            CommandException.BAD_CONNECTION, RpcErrorFormatter.message(error));
+      }
       throw error;
     }
   }

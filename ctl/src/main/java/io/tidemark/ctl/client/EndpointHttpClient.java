@@ -29,6 +29,9 @@ public final class EndpointHttpClient {
    * trusted or does not respond with 200 OK.
    */
   public @Nullable String get(ClientEndpoint endpoint, String path) {
+    if (endpoint.isUnix()) {
+      return null; // The JDK's HTTP clients support only TCP.
+    }
     int timeoutMillis = (int) options.commandTimeout().toMillis();
     try {
       HttpURLConnection http = open(endpoint, path);

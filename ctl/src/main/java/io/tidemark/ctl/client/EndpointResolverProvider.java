@@ -5,6 +5,7 @@ import io.grpc.EquivalentAddressGroup;
 import io.grpc.NameResolver;
 import io.grpc.NameResolverProvider;
 import io.grpc.StatusOr;
+import io.netty.channel.unix.DomainSocketAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.net.URI;
@@ -24,9 +25,8 @@ final class EndpointResolverProvider extends NameResolverProvider {
 
   /** Returns the channel target for these endpoints. */
   static String target(List<ClientEndpoint> endpoints) {
-    String list =
-        endpoints.stream().map(ClientEndpoint::authority).collect(Collectors.joining(","));
-    return SCHEME + ":///" + URLEncoder.encode(list, StandardCharsets.UTF_8);
+    String list = endpoints.stream().map(ClientEndpoint::text).collect(Collectors.joining(","));
+    return SCHEME + ":///" + URLEncoder.encode(list, StandardCharsets.UTF_8).replace("+", "%20");
   }
 
   @Override
@@ -46,7 +46,7 @@ final class EndpointResolverProvider extends NameResolverProvider {
 
   @Override
   public Collection<Class<? extends SocketAddress>> getProducedSocketAddressTypes() {
-    return Set.of(InetSocketAddress.class);
+    return Set.of(); // gRPC would require the channel to support every listed type.
   }
 
   @Override
@@ -73,7 +73,9 @@ final class EndpointResolverProvider extends NameResolverProvider {
 
   private static EquivalentAddressGroup addresses(ClientEndpoint endpoint) {
     return new EquivalentAddressGroup(
-        new InetSocketAddress(endpoint.host(), endpoint.port()),
+        endpoint.isUnix()
+            ? new DomainSocketAddress(endpoint.host())
+            : new InetSocketAddress(endpoint.host(), endpoint.port()),
         Attributes.newBuilder()
             .set(EquivalentAddressGroup.ATTR_AUTHORITY_OVERRIDE, endpoint.authority())
             .build());

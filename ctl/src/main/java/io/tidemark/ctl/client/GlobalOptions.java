@@ -2,11 +2,18 @@ package io.tidemark.ctl.client;
 
 import io.tidemark.ctl.cli.CommandException;
 import io.tidemark.ctl.cli.GoFormat;
+import java.io.ByteArrayOutputStream;
 import java.io.Console;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ScopeType;
@@ -28,12 +35,12 @@ public final class GlobalOptions {
       scope = ScopeType.INHERIT,
       defaultValue = "127.0.0.1:2379",
       description = "Comma-separated client endpoints (default: ${DEFAULT-VALUE}).")
-  public String endpoints = "127.0.0.1:2379";
+  public List<String> endpoints = new ArrayList<>();
 
   @Option(
       names = {"-w", "--write-out"},
       scope = ScopeType.INHERIT,
-      description = "Output format: simple, fields, json or table.")
+      description = "Output format: simple, fields, json, protobuf or table.")
   public String writeOut = "simple";
 
   @Option(
@@ -150,6 +157,15 @@ public final class GlobalOptions {
   /** An {@code ETCDCTL_*} variable whose option was given too, or an empty string. */
   public String conflictingVariable = "";
 
+  /** An option for a TLS file that was given with an empty value, or an empty string. */
+  public String emptyTlsOption = "";
+
+  /** The environment if the program runs as etcdctl, and otherwise empty. */
+  public Map<String, String> etcdctlEnv = Map.of();
+
+  /** Whether the program runs as etcdctl or etcdutl, and keeps to their output and exit codes. */
+  public boolean etcdTool;
+
   /** Rejects the options with which a command might reach a cluster that the user did not mean. */
   void validateForConnection() {
     if (!conflictingVariable.isEmpty()) {
@@ -157,6 +173,10 @@ public final class GlobalOptions {
           "conflicting environment variable "
               + conflictingVariable
               + "; unset it or omit its flag");
+    }
+    if (!emptyTlsOption.isEmpty()) {
+      throw CommandException.badArguments(
+          "empty string is passed to " + emptyTlsOption + " option");
     }
     if (!discoverySrv.isEmpty()) {
       throw CommandException.badFeature(
@@ -181,6 +201,24 @@ public final class GlobalOptions {
     }
     int colon = user.indexOf(':');
     return colon < 0 || !password.isEmpty() ? user : user.substring(0, colon);
+  }
+
+  /** Like etcdctl, reads a missing password from the first line of a redirected input. */
+  public synchronized void readPipedPassword(InputStream in, PrintStream out) {
+    boolean given = user.contains(":") || !(password + passwordFile + authToken).isEmpty();
+    if (!etcdTool || user.isEmpty() || given || System.console() != null) {
+      return;
+    }
+    out.print("Password: \n");
+    ByteArrayOutputStream line = new ByteArrayOutputStream();
+    try {
+      for (int next = in.read(); next >= 0 && next != '\n'; next = in.read()) {
+        line.write(next);
+      }
+    } catch (IOException e) {
+      throw CommandException.failure("cannot read the password: " + e.getMessage());
+    }
+    password = line.toString(StandardCharsets.UTF_8).replaceFirst("\r$", "");
   }
 
   /** Returns the password. If none was given and there is a terminal, prompts for it once. */

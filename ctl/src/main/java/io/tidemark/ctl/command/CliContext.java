@@ -1,14 +1,16 @@
 package io.tidemark.ctl.command;
 
 import com.google.protobuf.Message;
+import io.grpc.StatusRuntimeException;
 import io.tidemark.ctl.cli.CommandException;
+import io.tidemark.ctl.cli.RpcErrorFormatter;
 import io.tidemark.ctl.client.ClientEndpoint;
 import io.tidemark.ctl.client.ClusterConnection;
 import io.tidemark.ctl.client.GlobalOptions;
 import io.tidemark.ctl.output.FieldsPrinter;
-import io.tidemark.ctl.output.GoJsonEncoder;
 import io.tidemark.ctl.output.JsonPrinter;
 import io.tidemark.ctl.output.Printer;
+import io.tidemark.ctl.output.ProtobufPrinter;
 import io.tidemark.ctl.output.SimplePrinter;
 import io.tidemark.ctl.output.TablePrinter;
 import java.io.InputStream;
@@ -24,10 +26,13 @@ import java.util.function.Function;
 public record CliContext(GlobalOptions options, InputStream in, PrintStream out, PrintStream err) {
 
   public List<ClientEndpoint> endpoints() {
-    return ClientEndpoint.parseAll(options.endpoints);
+    return ClientEndpoint.parseAll(String.join(",", options.endpoints));
   }
 
   public ClusterConnection connect() {
+    var unused = printer(); // rejects an unknown format before a request changes anything
+
+    options.readPipedPassword(in, out);
     return ClusterConnection.openWhenListening(options, endpoints());
   }
 
@@ -35,6 +40,7 @@ public record CliContext(GlobalOptions options, InputStream in, PrintStream out,
    * Connects to one member. It does not wait for the member, so that a report can name it as down.
    */
   public ClusterConnection connect(ClientEndpoint endpoint) {
+    options.readPipedPassword(in, out);
     return ClusterConnection.open(options, List.of(endpoint));
   }
 
@@ -52,30 +58,28 @@ public record CliContext(GlobalOptions options, InputStream in, PrintStream out,
   public Printer printer(SimplePrinter.Content content) {
     return switch (format()) {
       case "simple" -> new SimplePrinter(out, content, options.hex);
-      case "json" -> new JsonPrinter(out);
-      case "fields" -> new FieldsPrinter(out);
-      case "table" -> new TablePrinter(out);
+      case "json" -> new JsonPrinter(out, options.hex);
+      case "fields" -> new FieldsPrinter(out, options.hex);
+      case "protobuf" -> new ProtobufPrinter(out);
+      case "table" -> new TablePrinter(out, options.etcdTool);
       default -> throw CommandException.badFeature("unsupported output format");
     };
   }
 
-  /** Returns the printer for a command that rejects the table format before it sends a request. */
-  public Printer printerExceptTable() {
-    if (format().equals("table")) {
-      throw CommandException.unsupportedFormat("table");
-    }
-    return printer();
+  /** Returns the exit code for a failed RPC. etcdctl has none for an unreachable cluster. */
+  public int exitCode(StatusRuntimeException failure) {
+    return options.etcdTool ? CommandException.ERROR : RpcErrorFormatter.exitCode(failure);
   }
 
   /**
-   * Prints a response that supports only the json and simple formats.
+   * Prints a response that supports only the simple, json and protobuf formats.
    *
    * @param simple the text for the simple format
    */
   public void printMessage(Message message, String simple) {
     switch (format()) {
       case "simple" -> out.print(simple);
-      case "json" -> out.print(GoJsonEncoder.encode(message) + "\n");
+      case "json", "protobuf" -> printer().other(message);
       default -> throw CommandException.unsupportedFormat(options.writeOut);
     }
   }

@@ -2,10 +2,10 @@ package io.tidemark.ctl.output;
 
 import com.google.protobuf.Message;
 import io.tidemark.api.authpb.Permission;
+import io.tidemark.api.etcdserverpb.AlarmResponse;
 import io.tidemark.api.etcdserverpb.AuthRoleGetResponse;
 import io.tidemark.api.etcdserverpb.AuthStatusResponse;
 import io.tidemark.api.etcdserverpb.AuthUserGetResponse;
-import io.tidemark.api.etcdserverpb.CompactionResponse;
 import io.tidemark.api.etcdserverpb.DeleteRangeResponse;
 import io.tidemark.api.etcdserverpb.LeaseGrantResponse;
 import io.tidemark.api.etcdserverpb.LeaseKeepAliveResponse;
@@ -29,10 +29,9 @@ import io.tidemark.ctl.cli.CommandException;
 import io.tidemark.ctl.cli.GoFormat;
 import java.io.PrintStream;
 import java.util.List;
-import java.util.stream.Collectors;
 
 /** The {@code fields} output format: one {@code "Name" : value} line per field. */
-public record FieldsPrinter(PrintStream out) implements Printer {
+public record FieldsPrinter(PrintStream out, boolean hex) implements Printer {
   @Override
   public void put(PutResponse response) {
     printHeader(response.getHeader());
@@ -72,8 +71,24 @@ public record FieldsPrinter(PrintStream out) implements Printer {
   }
 
   @Override
-  public void compaction(CompactionResponse response, long revision) {
+  public void alarms(AlarmResponse response) {
     printHeader(response.getHeader());
+    for (var alarm : response.getAlarmsList()) {
+      printId("MemberID", alarm.getMemberID());
+      printField("AlarmType", alarm.getAlarm());
+      out.print('\n');
+    }
+  }
+
+  @Override
+  public void endpointHashKv(List<EndpointHashKv> endpoints) {
+    for (EndpointHashKv endpoint : endpoints) {
+      printHeader(endpoint.response().getHeader());
+      printField("Endpoint", GoFormat.quote(endpoint.endpoint()));
+      printField("Hash", Integer.toUnsignedString(endpoint.response().getHash()));
+      printField("HashRevision", endpoint.response().getHashRevision());
+      out.print('\n');
+    }
   }
 
   @Override
@@ -93,7 +108,7 @@ public record FieldsPrinter(PrintStream out) implements Printer {
   public void memberList(MemberListResponse response) {
     printHeader(response.getHeader());
     for (Member member : response.getMembersList()) {
-      printField("ID", Long.toUnsignedString(member.getID()));
+      printId("ID", member.getID());
       printField("Name", GoFormat.quote(member.getName()));
       member.getPeerURLsList().forEach(url -> printField("PeerURL", GoFormat.quote(url)));
       member.getClientURLsList().forEach(url -> printField("ClientURL", GoFormat.quote(url)));
@@ -120,13 +135,9 @@ public record FieldsPrinter(PrintStream out) implements Printer {
       printField("Leader", Long.toUnsignedString(status.getLeader()));
       printField("IsLearner", status.getIsLearner());
       printField("RaftIndex", Long.toUnsignedString(status.getRaftIndex()));
-      printField("RaftTerm", Long.toUnsignedString(status.getRaftTerm()));
+
       printField("RaftAppliedIndex", Long.toUnsignedString(status.getRaftAppliedIndex()));
-      printField(
-          "Errors",
-          status.getErrorsList().stream()
-              .map(GoFormat::quote)
-              .collect(Collectors.joining(" ", "[", "]")));
+      printField("Errors", "[" + String.join(" ", status.getErrorsList()) + "]");
       EndpointStatus.Lag lag = endpoint.lag();
       if (lag != null) {
         printField("AppliedRevision", lag.appliedRevision());
@@ -177,7 +188,9 @@ public record FieldsPrinter(PrintStream out) implements Printer {
   @Override
   public void nameList(Message response, ResponseHeader header, String field, List<String> names) {
     printHeader(header);
-    names.forEach(name -> printField(field, GoFormat.quote(name)));
+    out.print("\"" + field + "\" :");
+    names.forEach(name -> out.print(" " + GoFormat.quote(name)));
+    out.print('\n');
   }
 
   @Override
@@ -199,7 +212,7 @@ public record FieldsPrinter(PrintStream out) implements Printer {
   @Override
   public void grant(LeaseGrantResponse response) {
     printHeader(response.getHeader());
-    printField("ID", response.getID());
+    printLease("ID", response.getID());
     printField("TTL", response.getTTL());
   }
 
@@ -211,7 +224,7 @@ public record FieldsPrinter(PrintStream out) implements Printer {
   @Override
   public void timeToLive(LeaseTimeToLiveResponse response, boolean withKeys) {
     printHeader(response.getHeader());
-    printField("ID", response.getID());
+    printLease("ID", response.getID());
     printField("TTL", response.getTTL());
     printField("GrantedTTL", response.getGrantedTTL());
     response.getKeysList().forEach(key -> printField("Key", GoFormat.quote(key)));
@@ -221,21 +234,23 @@ public record FieldsPrinter(PrintStream out) implements Printer {
   public void leases(LeaseLeasesResponse response) {
     printHeader(response.getHeader());
     for (LeaseStatus lease : response.getLeasesList()) {
-      printField("ID", lease.getID());
+      printLease("ID", lease.getID());
     }
   }
 
   @Override
   public void keepAlive(LeaseKeepAliveResponse response) {
     printHeader(response.getHeader());
-    printField("ID", response.getID());
+    printLease("ID", response.getID());
     printField("TTL", response.getTTL());
   }
 
   private void printHeader(ResponseHeader header) {
-    printField("ClusterID", Long.toUnsignedString(header.getClusterId()));
-    printField("MemberID", Long.toUnsignedString(header.getMemberId()));
-    printField("Revision", header.getRevision());
+    printId("ClusterID", header.getClusterId());
+    printId("MemberID", header.getMemberId());
+    if (header.getRevision() > 0) {
+      printField("Revision", header.getRevision());
+    }
     printField("RaftTerm", Long.toUnsignedString(header.getRaftTerm()));
   }
 
@@ -245,7 +260,15 @@ public record FieldsPrinter(PrintStream out) implements Printer {
     printField(prefix + "ModRevision", kv.getModRevision());
     printField(prefix + "Version", kv.getVersion());
     printField(prefix + "Value", GoFormat.quote(kv.getValue()));
-    printField(prefix + "Lease", kv.getLease());
+    printLease(prefix + "Lease", kv.getLease());
+  }
+
+  private void printId(String name, long id) {
+    printField(name, Long.toUnsignedString(id, hex ? 16 : 10));
+  }
+
+  private void printLease(String name, long id) {
+    printField(name, hex ? "%016x".formatted(id) : Long.toString(id));
   }
 
   private void printField(String name, Object value) {

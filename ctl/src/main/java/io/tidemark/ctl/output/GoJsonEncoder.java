@@ -64,7 +64,7 @@ public final class GoJsonEncoder {
       if (field == null) {
         json.nullValue();
       } else {
-        json.beginObject().name(toCamelCase(field.getName()));
+        json.beginObject().name(field.getName());
         writeValue(json, field, message.getField(field));
         json.endObject();
       }

@@ -7,6 +7,7 @@ import io.tidemark.api.etcdserverpb.LeaseKeepAliveResponse;
 import io.tidemark.api.etcdserverpb.LeaseLeasesResponse;
 import io.tidemark.api.etcdserverpb.LeaseStatus;
 import io.tidemark.api.etcdserverpb.LeaseTimeToLiveResponse;
+import io.tidemark.api.etcdserverpb.MemberListResponse;
 import io.tidemark.api.etcdserverpb.ResponseHeader;
 import io.tidemark.api.etcdserverpb.WatchResponse;
 import io.tidemark.api.mvccpb.Event;
@@ -16,9 +17,43 @@ import io.tidemark.ctl.cli.GoFormat;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.util.List;
+import java.util.regex.Pattern;
 
 /** The {@code json} output format: one line per response, compatible with etcdctl's JSON. */
-public record JsonPrinter(PrintStream out) implements Printer {
+public record JsonPrinter(PrintStream out, boolean hex) implements Printer {
+  private static final Pattern ID = Pattern.compile("(\"(?:cluster_id|member_id|ID)\":)(\\d+)");
+
+  @Override
+  public void memberList(MemberListResponse response) {
+    memberChange(response, "");
+  }
+
+  /** As in etcdctl, {@code --hex} applies only to the member commands. */
+  @Override
+  public void memberChange(Message response, String message) {
+    String json = GoJsonEncoder.encode(response);
+    out.print(
+        hex
+            ? ID.matcher(json)
+                .replaceAll(id -> "$1\"%x\"".formatted(Long.parseUnsignedLong(id.group(2))))
+            : json);
+    out.print('\n');
+  }
+
+  @Override
+  public void endpointHashKv(List<EndpointHashKv> endpoints) {
+    printLine(
+        json -> {
+          json.beginArray();
+          for (EndpointHashKv endpoint : endpoints) {
+            json.beginObject().name("Endpoint").value(endpoint.endpoint());
+            GoJsonEncoder.write(json.name("HashKV"), endpoint.response());
+            json.endObject();
+          }
+          json.endArray();
+        });
+  }
+
   @Override
   public void watch(WatchResponse response) {
     printLine(
@@ -36,7 +71,8 @@ public record JsonPrinter(PrintStream out) implements Printer {
           }
           json.name("CompactRevision").value(response.getCompactRevision());
           json.name("Canceled").value(response.getCanceled());
-          json.name("Created").value(response.getCreated()).endObject();
+          json.name("Created").value(response.getCreated());
+          json.name("CancelReason").value(response.getCancelReason()).endObject();
         });
     out.flush();
   }

@@ -1,10 +1,10 @@
 package io.tidemark.ctl.output;
 
 import com.google.protobuf.Message;
+import io.tidemark.api.etcdserverpb.AlarmResponse;
 import io.tidemark.api.etcdserverpb.AuthRoleGetResponse;
 import io.tidemark.api.etcdserverpb.AuthStatusResponse;
 import io.tidemark.api.etcdserverpb.AuthUserGetResponse;
-import io.tidemark.api.etcdserverpb.CompactionResponse;
 import io.tidemark.api.etcdserverpb.DeleteRangeResponse;
 import io.tidemark.api.etcdserverpb.LeaseGrantResponse;
 import io.tidemark.api.etcdserverpb.LeaseKeepAliveResponse;
@@ -47,11 +47,6 @@ public interface Printer {
     other(response);
   }
 
-  /** Prints the result of a compaction to the requested {@code revision}. */
-  default void compaction(CompactionResponse response, long revision) {
-    other(response);
-  }
-
   default void watch(WatchResponse response) {
     other(response);
   }
@@ -69,9 +64,22 @@ public interface Printer {
     other(response);
   }
 
-  void endpointStatus(List<EndpointStatus> endpoints);
+  /** Only the protobuf format keeps this default, and those of the other reports. */
+  default void endpointStatus(List<EndpointStatus> endpoints) {
+    throw CommandException.unsupportedFormat("protobuf");
+  }
 
-  void endpointHealth(List<EndpointHealth> endpoints);
+  default void endpointHealth(List<EndpointHealth> endpoints) {
+    throw CommandException.unsupportedFormat("protobuf");
+  }
+
+  default void endpointHashKv(List<EndpointHashKv> endpoints) {
+    throw CommandException.unsupportedFormat("protobuf");
+  }
+
+  default void alarms(AlarmResponse response) {
+    other(response);
+  }
 
   /**
    * Prints the result of a change to a user or role.
@@ -92,7 +100,7 @@ public interface Printer {
     other(response);
   }
 
-  /** Prints user or role names; {@code field} labels each one in the {@code fields} format. */
+  /** Prints user or role names; {@code field} labels them in the {@code fields} format. */
   default void nameList(Message response, ResponseHeader header, String field, List<String> names) {
     other(response);
   }
@@ -102,7 +110,9 @@ public interface Printer {
     other(response);
   }
 
-  void snapshotStatus(FileStatus status);
+  default void snapshotStatus(FileStatus status) {
+    throw CommandException.unsupportedFormat("protobuf");
+  }
 
   default void grant(LeaseGrantResponse response) {
     other(response);

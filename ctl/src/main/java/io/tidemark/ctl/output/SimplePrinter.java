@@ -3,10 +3,10 @@ package io.tidemark.ctl.output;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import io.tidemark.api.authpb.Permission;
+import io.tidemark.api.etcdserverpb.AlarmResponse;
 import io.tidemark.api.etcdserverpb.AuthRoleGetResponse;
 import io.tidemark.api.etcdserverpb.AuthStatusResponse;
 import io.tidemark.api.etcdserverpb.AuthUserGetResponse;
-import io.tidemark.api.etcdserverpb.CompactionResponse;
 import io.tidemark.api.etcdserverpb.DeleteRangeResponse;
 import io.tidemark.api.etcdserverpb.LeaseGrantResponse;
 import io.tidemark.api.etcdserverpb.LeaseKeepAliveResponse;
@@ -90,8 +90,21 @@ public record SimplePrinter(PrintStream out, Content content, boolean hex) imple
   }
 
   @Override
-  public void compaction(CompactionResponse response, long revision) {
-    printLine("compacted revision " + revision);
+  public void alarms(AlarmResponse response) {
+    response
+        .getAlarmsList()
+        .forEach(
+            alarm ->
+                printLine(
+                    "memberID:"
+                        + Long.toUnsignedString(alarm.getMemberID())
+                        + " alarm:"
+                        + alarm.getAlarm()));
+  }
+
+  @Override
+  public void endpointHashKv(List<EndpointHashKv> endpoints) {
+    endpoints.forEach(endpoint -> printLine(String.join(", ", TableColumns.of(endpoint))));
   }
 
   @Override
@@ -99,6 +112,7 @@ public record SimplePrinter(PrintStream out, Content content, boolean hex) imple
     if (response.getEventsCount() == 0 && !response.getCreated() && !response.getCanceled()) {
       printLine("progress notify: " + response.getHeader().getRevision());
     }
+
     for (Event event : response.getEventsList()) {
       printLine(event.getType().name());
       if (event.hasPrevKv()) {
@@ -134,9 +148,6 @@ public record SimplePrinter(PrintStream out, Content content, boolean hex) imple
             health.endpoint()
                 + " is healthy: successfully committed proposal: took = "
                 + GoFormat.formatDuration(health.took()));
-      } else {
-        printLine(
-            health.endpoint() + " is unhealthy: failed to commit proposal: " + health.error());
       }
     }
   }
@@ -169,7 +180,10 @@ public record SimplePrinter(PrintStream out, Content content, boolean hex) imple
   @Override
   public void userGet(AuthUserGetResponse response, String name) {
     printLine("User: " + name);
-    printLine("Roles: " + String.join(" ", response.getRolesList()));
+    printLine(
+        response.getRolesList().stream()
+            .map(role -> " " + role)
+            .collect(Collectors.joining("", "Roles:", "")));
   }
 
   @Override

@@ -6,6 +6,7 @@ import io.tidemark.backup.SnapshotFileReader.FileStatus;
 import io.tidemark.ctl.cli.GoFormat;
 import java.time.Duration;
 import java.util.List;
+import java.util.stream.Stream;
 
 /** The column headings and cell values shared by the simple and table formats. Stateless. */
 final class TableColumns {
@@ -29,12 +30,12 @@ final class TableColumns {
           "raft applied index",
           "errors",
           "downgrade target version",
-          "downgrade enabled",
-          "applied revision",
-          "dispatched revision",
-          "leader commit",
-          "lag",
-          "lag age");
+          "downgrade enabled");
+
+  static final List<String> LAG =
+      List.of("applied revision", "dispatched revision", "leader commit", "lag", "lag age");
+
+  static final List<String> HASH_KV = List.of("endpoint", "hash", "hash revision");
 
   static final List<String> HEALTH = List.of("endpoint", "health", "took", "error");
 
@@ -65,28 +66,42 @@ final class TableColumns {
   static List<String> of(EndpointStatus endpoint) {
     StatusResponse status = endpoint.status();
     EndpointStatus.Lag lag = endpoint.lag();
+    List<String> cells =
+        List.of(
+            endpoint.endpoint(),
+            Long.toHexString(status.getHeader().getMemberId()),
+            status.getVersion(),
+            status.getStorageVersion(),
+            GoFormat.formatSize(status.getDbSize()),
+            GoFormat.formatSize(status.getDbSizeInUse()),
+            endpoint.unusedPercent() + "%",
+            GoFormat.formatSize(status.getDbSizeQuota()),
+            Boolean.toString(endpoint.isLeader()),
+            Boolean.toString(status.getIsLearner()),
+            Long.toUnsignedString(status.getRaftTerm()),
+            Long.toUnsignedString(status.getRaftIndex()),
+            Long.toUnsignedString(status.getRaftAppliedIndex()),
+            String.join(", ", status.getErrorsList()),
+            status.getDowngradeInfo().getTargetVersion(),
+            Boolean.toString(status.getDowngradeInfo().getEnabled()));
+    return lag == null
+        ? cells
+        : Stream.concat(
+                cells.stream(),
+                Stream.of(
+                    Long.toString(lag.appliedRevision()),
+                    Long.toString(lag.dispatchedRevision()),
+                    Long.toString(lag.leaderCommit()),
+                    Long.toString(lag.entries()),
+                    GoFormat.formatDuration(Duration.ofMillis(lag.ageMillis()))))
+            .toList();
+  }
+
+  static List<String> of(EndpointHashKv endpoint) {
     return List.of(
         endpoint.endpoint(),
-        Long.toHexString(status.getHeader().getMemberId()),
-        status.getVersion(),
-        status.getStorageVersion(),
-        GoFormat.formatSize(status.getDbSize()),
-        GoFormat.formatSize(status.getDbSizeInUse()),
-        endpoint.unusedPercent() + "%",
-        GoFormat.formatSize(status.getDbSizeQuota()),
-        Boolean.toString(endpoint.isLeader()),
-        Boolean.toString(status.getIsLearner()),
-        Long.toUnsignedString(status.getRaftTerm()),
-        Long.toUnsignedString(status.getRaftIndex()),
-        Long.toUnsignedString(status.getRaftAppliedIndex()),
-        String.join(", ", status.getErrorsList()),
-        status.getDowngradeInfo().getTargetVersion(),
-        Boolean.toString(status.getDowngradeInfo().getEnabled()),
-        lag == null ? "" : Long.toString(lag.appliedRevision()),
-        lag == null ? "" : Long.toString(lag.dispatchedRevision()),
-        lag == null ? "" : Long.toString(lag.leaderCommit()),
-        lag == null ? "" : Long.toString(lag.entries()),
-        lag == null ? "" : GoFormat.formatDuration(Duration.ofMillis(lag.ageMillis())));
+        Integer.toUnsignedString(endpoint.response().getHash()),
+        Long.toString(endpoint.response().getHashRevision()));
   }
 
   static List<String> of(EndpointHealth health) {

@@ -3,35 +3,46 @@ package io.tidemark.ctl.output;
 import io.tidemark.api.etcdserverpb.MemberListResponse;
 import io.tidemark.backup.SnapshotFileReader.FileStatus;
 import java.io.PrintStream;
+import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The {@code table} output format. Supports only the member list, endpoint status and health, and
+ * The {@code table} output format. Supports only the member list, the endpoint commands and the
  * snapshot status.
+ *
+ * @param unicode whether to draw the borders as etcd 3.7's tools do, instead of in ASCII
  */
-public record TablePrinter(PrintStream out) implements Printer {
+public record TablePrinter(PrintStream out, boolean unicode) implements Printer {
   @Override
   public void memberList(MemberListResponse response) {
-    out.print(
-        TextTable.render(
-            TableColumns.MEMBER,
-            response.getMembersList().stream().map(TableColumns::of).toList()));
+    print(TableColumns.MEMBER, response.getMembersList().stream().map(TableColumns::of).toList());
   }
 
   @Override
   public void endpointStatus(List<EndpointStatus> endpoints) {
-    out.print(
-        TextTable.render(TableColumns.STATUS, endpoints.stream().map(TableColumns::of).toList()));
+    List<String> headings = new ArrayList<>(TableColumns.STATUS);
+    if (endpoints.stream().anyMatch(endpoint -> endpoint.lag() != null)) {
+      headings.addAll(TableColumns.LAG);
+    }
+    print(headings, endpoints.stream().map(TableColumns::of).toList());
   }
 
   @Override
   public void endpointHealth(List<EndpointHealth> endpoints) {
-    out.print(
-        TextTable.render(TableColumns.HEALTH, endpoints.stream().map(TableColumns::of).toList()));
+    print(TableColumns.HEALTH, endpoints.stream().map(TableColumns::of).toList());
+  }
+
+  @Override
+  public void endpointHashKv(List<EndpointHashKv> endpoints) {
+    print(TableColumns.HASH_KV, endpoints.stream().map(TableColumns::of).toList());
   }
 
   @Override
   public void snapshotStatus(FileStatus status) {
-    out.print(TextTable.render(TableColumns.SNAPSHOT, List.of(TableColumns.of(status))));
+    print(TableColumns.SNAPSHOT, List.of(TableColumns.of(status)));
+  }
+
+  private void print(List<String> headings, List<List<String>> rows) {
+    out.print(TextTable.render(headings, rows, unicode ? TextTable.UNICODE : TextTable.ASCII));
   }
 }

@@ -65,13 +65,13 @@ class AuthPrintersTest {
             + "\"PermType\" :  WRITE\n\"Key\" : \"p\"\n\"RangeEnd\" : \"q\"\n"
             + "\"PermType\" :  READ\n\"Key\" : \"x\"\n\"RangeEnd\" : \"\\x00\"\n"
             + "\"PermType\" :  WRITE\n\"Key\" : \"y\"\n\"RangeEnd\" : \"\"\n",
-        printed(FieldsPrinter::new, p -> p.roleGet(ROLE, "r")));
+        printed(out -> new FieldsPrinter(out, false), p -> p.roleGet(ROLE, "r")));
     assertEquals(
         "{\"header\":{\"cluster_id\":1,\"member_id\":2,\"revision\":3},\"perm\":["
             + "{\"permType\":2,\"key\":\"YQ==\",\"range_end\":\"Yw==\"},"
             + "{\"permType\":1,\"key\":\"cA==\",\"range_end\":\"cQ==\"},"
             + "{\"key\":\"eA==\",\"range_end\":\"AA==\"},{\"permType\":1,\"key\":\"eQ==\"}]}\n",
-        printed(JsonPrinter::new, p -> p.roleGet(ROLE, "r")));
+        printed(out -> new JsonPrinter(out, false), p -> p.roleGet(ROLE, "r")));
   }
 
   @Test
@@ -88,7 +88,8 @@ class AuthPrintersTest {
             AuthPrintersTest::simple,
             p -> p.nameList(list, list.getHeader(), "Users", list.getUsersList())));
     assertEquals(
-        HEADER_FIELDS, printed(FieldsPrinter::new, p -> p.authChange(list, HEADER, "done")));
+        HEADER_FIELDS,
+        printed(out -> new FieldsPrinter(out, false), p -> p.authChange(list, HEADER, "done")));
     assertEquals(
         "done\n", printed(AuthPrintersTest::simple, p -> p.authChange(list, HEADER, "done")));
   }

@@ -41,8 +41,8 @@ class LeasePrinterTest {
       String simple, String json, String fields, Consumer<Printer> action) {
     assertEquals(
         simple, printed(out -> new SimplePrinter(out, SimplePrinter.Content.ALL, false), action));
-    assertEquals(json, printed(JsonPrinter::new, action));
-    assertEquals(fields, printed(FieldsPrinter::new, action));
+    assertEquals(json, printed(out -> new JsonPrinter(out, false), action));
+    assertEquals(fields, printed(out -> new FieldsPrinter(out, false), action));
   }
 
   private static String printed(Function<PrintStream, Printer> format, Consumer<Printer> action) {

@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import com.google.protobuf.ByteString;
-import io.tidemark.api.etcdserverpb.CompactionResponse;
 import io.tidemark.api.etcdserverpb.DeleteRangeResponse;
 import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.api.etcdserverpb.MemberListResponse;
@@ -76,7 +75,7 @@ class PrintersTest {
     assertEquals("OK\nb\n3\n", printed(PrintersTest::simple, p -> p.put(response)));
     assertEquals(
         "{\"header\":" + HEADER_JSON + ",\"prev_kv\":" + B_JSON + "}\n",
-        printed(JsonPrinter::new, p -> p.put(response)));
+        printed(out -> new JsonPrinter(out, false), p -> p.put(response)));
     assertEquals(
         HEADER_FIELDS
             + """
@@ -87,10 +86,11 @@ class PrintersTest {
             "PrevValue" : "3"
             "PrevLease" : 0
             """,
-        printed(FieldsPrinter::new, p -> p.put(response)));
+        printed(out -> new FieldsPrinter(out, false), p -> p.put(response)));
     CommandException failure =
         assertThrows(
-            CommandException.class, () -> printed(TablePrinter::new, p -> p.put(response)));
+            CommandException.class,
+            () -> printed(out -> new TablePrinter(out, false), p -> p.put(response)));
     assertEquals("table not supported as output format", failure.getMessage());
     assertEquals(4, failure.exitCode());
   }
@@ -123,7 +123,7 @@ class PrintersTest {
             p -> p.range(count)));
     assertEquals(
         "{\"header\":" + HEADER_JSON + ",\"kvs\":[" + B_JSON + "],\"more\":true,\"count\":2}\n",
-        printed(JsonPrinter::new, p -> p.range(response)));
+        printed(out -> new JsonPrinter(out, false), p -> p.range(response)));
     assertEquals(
         HEADER_FIELDS
             + """
@@ -136,17 +136,14 @@ class PrintersTest {
             "More" : true
             "Count" : 2
             """,
-        printed(FieldsPrinter::new, p -> p.range(response)));
+        printed(out -> new FieldsPrinter(out, false), p -> p.range(response)));
   }
 
   @Test
-  void deleteAndCompaction() {
+  void delete() {
     DeleteRangeResponse response =
         DeleteRangeResponse.newBuilder().setHeader(HEADER).setDeleted(1).addPrevKvs(B).build();
     assertEquals("1\nb\n3\n", printed(PrintersTest::simple, p -> p.delete(response)));
-    CompactionResponse compacted = CompactionResponse.newBuilder().setHeader(HEADER).build();
-    assertEquals(
-        "compacted revision 3\n", printed(PrintersTest::simple, p -> p.compaction(compacted, 3)));
   }
 
   @Test
@@ -163,11 +160,11 @@ class PrintersTest {
     assertEquals(
         "{\"header\":"
             + HEADER_JSON
-            + ",\"responses\":[{\"Response\":{\"ResponsePut\":{}}},"
-            + "{\"Response\":{\"ResponseRange\":{\"kvs\":["
+            + ",\"responses\":[{\"Response\":{\"response_put\":{}}},"
+            + "{\"Response\":{\"response_range\":{\"kvs\":["
             + B_JSON
             + "],\"count\":1}}}]}\n",
-        printed(JsonPrinter::new, p -> p.txn(response)));
+        printed(out -> new JsonPrinter(out, false), p -> p.txn(response)));
   }
 
   @Test
@@ -191,8 +188,8 @@ class PrintersTest {
             + ",\"prev_kv\":"
             + B_JSON
             + "},{\"type\":1,\"kv\":{\"key\":\"Yg==\",\"mod_revision\":6}}],"
-            + "\"CompactRevision\":0,\"Canceled\":false,\"Created\":false}\n",
-        printed(JsonPrinter::new, p -> p.watch(response)));
+            + "\"CompactRevision\":0,\"Canceled\":false,\"Created\":false,\"CancelReason\":\"\"}\n",
+        printed(out -> new JsonPrinter(out, false), p -> p.watch(response)));
     assertEquals(
         "progress notify: 6\n",
         printed(
@@ -228,7 +225,7 @@ class PrintersTest {
         |               10 | unstarted |      |             http://a:1 |                        |       true |
         +------------------+-----------+------+------------------------+------------------------+------------+
         """,
-        printed(TablePrinter::new, p -> p.memberList(response)));
+        printed(out -> new TablePrinter(out, false), p -> p.memberList(response)));
     assertEquals(
         "{\"header\":"
             + HEADER_JSON
@@ -236,7 +233,7 @@ class PrintersTest {
             + "\"peerURLs\":[\"http://127.0.0.1:24821\"],"
             + "\"clientURLs\":[\"http://127.0.0.1:24820\"]},"
             + "{\"ID\":16,\"peerURLs\":[\"http://a:1\"],\"isLearner\":true}]}\n",
-        printed(JsonPrinter::new, p -> p.memberList(response)));
+        printed(out -> new JsonPrinter(out, false), p -> p.memberList(response)));
   }
 
   @Test
@@ -268,7 +265,7 @@ class PrintersTest {
             + "\"raftIndex\":61,\"raftTerm\":19,\"raftAppliedIndex\":60,\"dbSizeInUse\":16384,"
             + "\"storageVersion\":\"3.7.0\",\"dbSizeQuota\":2147483648},"
             + "\"Lag\":{\"appliedRevision\":31,\"dispatchedRevision\":30,\"leaderCommit\":61,\"entries\":1,\"ageMillis\":40}}]\n",
-        printed(JsonPrinter::new, p -> p.endpointStatus(one)));
+        printed(out -> new JsonPrinter(out, false), p -> p.endpointStatus(one)));
   }
 
   @Test
@@ -280,13 +277,12 @@ class PrintersTest {
     assertEquals(
         """
         a:1 is healthy: successfully committed proposal: took = 1.855428ms
-        b:1 is unhealthy: failed to commit proposal: context deadline exceeded
         """,
         printed(PrintersTest::simple, p -> p.endpointHealth(both)));
     assertEquals(
         "[{\"endpoint\":\"a:1\",\"health\":true,\"took\":\"1.855428ms\"},"
             + "{\"endpoint\":\"b:1\",\"health\":false,\"took\":\"5s\","
             + "\"error\":\"context deadline exceeded\"}]\n",
-        printed(JsonPrinter::new, p -> p.endpointHealth(both)));
+        printed(out -> new JsonPrinter(out, false), p -> p.endpointHealth(both)));
   }
 }

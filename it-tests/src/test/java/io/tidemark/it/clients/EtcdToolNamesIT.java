@@ -88,8 +88,8 @@ class EtcdToolNamesIT {
         }
       }
       // The comparison relies on --help not hiding an unknown flag or command.
-      assertEquals(128, run(program, "snapshot status --unknown --help").exitCode());
-      assertEquals(128, run(program, "snapshot unknown --help").exitCode());
+      assertEquals(1, run(program, "snapshot status --unknown --help").exitCode());
+      assertEquals(1, run(program, "snapshot unknown --help").exitCode());
     }
     assertEquals(Map.of(), rejected);
   }
@@ -166,10 +166,12 @@ class EtcdToolNamesIT {
     env.put("ETCDCTL_ENDPOINTS", cluster.endpoint(0));
     Path file = directory.resolve("snapshot.db");
     output(ETCDCTL, "put key saved");
-    assertEquals("Snapshot saved at " + file + "\n", output(ETCDCTL, "snapshot save " + file));
+    assertEquals(
+        "Snapshot saved at " + file + "\nServer version 3.7.0\n",
+        output(ETCDCTL, "snapshot save " + file));
     output(ETCDCTL, "put key lost");
     String status = output(ETCDUTL, "--write-out=table snapshot status " + file);
-    assertTrue(status.contains("|        2 |          1 |"), status);
+    assertTrue(status.contains("│        2 │          1 │"), status);
     assertEquals(status, output(ETCDCTL, "snapshot status " + file + " -w table"));
 
     cluster.kill(0);
@@ -200,7 +202,7 @@ class EtcdToolNamesIT {
   private void assertOtherEtcdctlFormsWork() throws IOException {
     assertEquals("key\nsaved\n", output(ETCDCTL, "get k --prefix --stream --keepalive-time=10s"));
     assertTrue(run(ETCDCTL, "get key --max-recv-bytes=5").err().contains("exceeds maximum size 5"));
-    assertTrue(output(ETCDCTL, "endpoint hashkv -w table").contains("| HASH REVISION |"));
+    assertTrue(output(ETCDCTL, "endpoint hashkv -w table").contains("│ HASH REVISION │"));
     assertTrue(
         output(ETCDCTL, "endpoint hashkv -w json")
             .matches("\\[\\{\"Endpoint\":\".*\",\"HashKV\":\\{.*}}]\n"));

@@ -2,6 +2,7 @@ package io.tidemark.ctl.command.auth;
 
 import static io.tidemark.ctl.command.auth.AuthArguments.USAGE;
 
+import com.google.protobuf.ByteString;
 import io.tidemark.api.authpb.Permission;
 import io.tidemark.api.etcdserverpb.AuthRoleAddRequest;
 import io.tidemark.api.etcdserverpb.AuthRoleDeleteRequest;
@@ -29,6 +30,11 @@ public final class RoleCommand extends CliCommand {
 
     @Option(names = "--from-key", description = "Apply to all keys greater than or equal to KEY.")
     boolean fromKey;
+
+    /** As in etcdctl, an empty key stands for the lowest key. */
+    KeyRange range(String key, String end) {
+      return KeyRangeArgument.of(key.isEmpty() && !prefix ? "\0" : key, end, prefix, fromKey);
+    }
   }
 
   @Command(customSynopsis = USAGE + "ROLE", description = "Add a role.")
@@ -82,7 +88,7 @@ public final class RoleCommand extends CliCommand {
           case "readwrite" -> Permission.Type.READWRITE;
           default -> throw CommandException.badArguments("invalid permission type: " + args.get(1));
         };
-    KeyRange range = KeyRangeArgument.of(args.get(2), args.get(3), options.prefix, options.fromKey);
+    KeyRange range = options.range(args.get(2), args.get(3));
     Permission.Builder permission =
         Permission.newBuilder().setPermType(type).setKey(range.key()).setRangeEnd(range.rangeEnd());
     var request =
@@ -102,7 +108,7 @@ public final class RoleCommand extends CliCommand {
   void revokePermission(@Mixin AuthArguments args, @Mixin RangeOptions options) {
     args.require(
         2, 3, "role revoke-permission command requires role name and key [endkey] as its argument");
-    KeyRange range = KeyRangeArgument.of(args.get(1), args.get(2), options.prefix, options.fromKey);
+    KeyRange range = options.range(args.get(1), args.get(2));
     var request =
         AuthRoleRevokePermissionRequest.newBuilder()
             .setRole(args.get(0))
@@ -111,7 +117,7 @@ public final class RoleCommand extends CliCommand {
             .build();
     String keys =
         (range.isSingle() ? "key " : "range ")
-            + KeyRangeArgument.format(range.key(), range.rangeEnd());
+            + KeyRangeArgument.format(ByteString.copyFromUtf8(args.get(1)), range.rangeEnd());
     Printer printer = context().printer();
     var response = context().call(connection -> connection.auth().roleRevokePermission(request));
     printer.authChange(

@@ -102,7 +102,11 @@ public final class MemberCommand extends CliCommand {
     var response =
         context()
             .call(connection -> connection.cluster().withInterceptors(metadata).memberAdd(request));
-    String summary = formatResult(response.getMember().getID(), "added to", response.getHeader());
+    String summary =
+        formatResult(
+            response.getMember().getID(),
+            learner ? "added as learner to" : "added to",
+            response.getHeader());
     printer.memberChange(response, summary + formatStartupEnv(response, name, peerUrls));
   }
 
@@ -204,20 +208,26 @@ public final class MemberCommand extends CliCommand {
 
   private static long parseMemberId(@Nullable List<String> args) {
     String arg = onlyArgument(args, "member ID is not provided");
-    try {
-      return Long.parseUnsignedLong(arg, 16);
-    } catch (NumberFormatException e) {
-      throw CommandException.badArguments(
-          "bad member ID arg (strconv.ParseUint: parsing "
-              + GoFormat.quote(arg)
-              + ": invalid syntax), expecting ID in Hex");
-    }
+    return GoFormat.parseInteger(
+        arg,
+        16,
+        false,
+        error ->
+            CommandException.badArguments(
+                "bad member ID arg (" + error + "), expecting ID in Hex"));
   }
 
   private static List<String> parsePeerUrls(String text) {
     if (text.isEmpty()) {
       throw CommandException.badArguments("member peer urls not provided");
     }
-    return List.of(text.split(",", -1));
+    List<String> urls = List.of(text.split(",", -1));
+    for (String url : urls) {
+      // etcd's server does not check the URLs of an update.
+      if (!url.strip().matches("(?i)(https?|unixs?)://.+")) {
+        throw CommandException.failure("URL scheme must be http, https, unix, or unixs: " + url);
+      }
+    }
+    return urls;
   }
 }

@@ -25,21 +25,18 @@ public final class MoveLeaderCommand extends CliCommand implements Runnable {
   @Override
   public void run() {
     String arg = onlyArgument(args, "move-leader command needs 1 argument");
-    long target;
-    try {
-      target = Long.parseUnsignedLong(arg, 16);
-    } catch (NumberFormatException e) {
-      throw CommandException.badArguments(
-          "strconv.ParseUint: parsing " + GoFormat.quote(arg) + ": invalid syntax");
-    }
+    long target = GoFormat.parseInteger(arg, 16, false, CommandException::badArguments);
     for (ClientEndpoint endpoint : context().endpoints()) {
       try (ClusterConnection connection = context().connect(endpoint)) {
         var stub = connection.maintenance();
         StatusResponse status = stub.status(StatusRequest.getDefaultInstance());
         long leader = status.getHeader().getMemberId();
         if (status.getLeader() == leader) {
-          var unused = stub.moveLeader(MoveLeaderRequest.newBuilder().setTargetID(target).build());
-          out().printf("Leadership transferred from %x to %x\n", leader, target);
+          var response =
+              stub.moveLeader(MoveLeaderRequest.newBuilder().setTargetID(target).build());
+          context()
+              .printMessage(
+                  response, "Leadership transferred from %x to %x\n".formatted(leader, target));
           return;
         }
       }

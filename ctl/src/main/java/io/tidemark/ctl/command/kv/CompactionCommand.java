@@ -27,17 +27,10 @@ public final class CompactionCommand extends CliCommand implements Runnable {
   @Override
   public void run() {
     String arg = onlyArgument(args, "compaction command needs 1 argument");
-    long revision;
-    try {
-      revision = Long.parseLong(arg);
-    } catch (NumberFormatException e) {
-      throw CommandException.failure(
-          "strconv.ParseInt: parsing " + GoFormat.quote(arg) + ": invalid syntax");
-    }
+    long revision = GoFormat.parseInteger(arg, 10, true, CommandException::failure);
     CompactionRequest request =
         CompactionRequest.newBuilder().setRevision(revision).setPhysical(physical).build();
-    context()
-        .printer()
-        .compaction(context().call(connection -> connection.kv().compact(request)), revision);
+    context().call(connection -> connection.kv().compact(request));
+    out().print("compacted revision " + revision + "\n"); // As in etcdctl, in every format.
   }
 }

@@ -84,10 +84,7 @@ public final class GetCommand extends CliCommand implements Runnable {
   public void run() {
     RangeRequest request = buildRequest();
     if (valuesOnly && !context().format().equals("simple")) {
-      throw CommandException.badArguments(
-          "print-value-only is only for `--write-out=simple`, not `--write-out="
-              + context().options().writeOut
-              + "`");
+      throw CommandException.badArguments("print-value-only is only for `--write-out=simple`");
     }
     Printer printer = context().printer(content());
     if (at != null && revision != 0) {
@@ -115,7 +112,7 @@ public final class GetCommand extends CliCommand implements Runnable {
     if (countOnly) {
       return SimplePrinter.Content.COUNT;
     }
-    if (keysOnly) {
+    if (keysOnly && !valuesOnly) {
       return SimplePrinter.Content.KEYS;
     }
     return valuesOnly ? SimplePrinter.Content.VALUES : SimplePrinter.Content.ALL;
@@ -143,10 +140,18 @@ public final class GetCommand extends CliCommand implements Runnable {
         .setKeysOnly(keysOnly)
         .setCountOnly(countOnly)
         .setMinModRevision(minModRevision)
-        .setMaxModRevision(maxModRevision)
+        .setMaxModRevision(upperBound("Mod", minModRevision, maxModRevision))
         .setMinCreateRevision(minCreateRevision)
-        .setMaxCreateRevision(maxCreateRevision)
+        .setMaxCreateRevision(upperBound("Create", minCreateRevision, maxCreateRevision))
         .build();
+  }
+
+  private static long upperBound(String kind, long min, long max) {
+    if (max > 0 && min > max) {
+      throw CommandException.badFeature(
+          "getMin%sRev(=%s) > getMax%sRev(=%s)".formatted(kind, min, kind, max));
+    }
+    return Math.max(0, max);
   }
 
   private SortOrder sortOrder() {

@@ -3,6 +3,7 @@ package io.tidemark.ctl.command.kv;
 import com.google.protobuf.ByteString;
 import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.ctl.cli.CommandException;
+import io.tidemark.ctl.cli.GoFormat;
 import io.tidemark.ctl.command.CliCommand;
 import java.io.IOException;
 import java.util.List;
@@ -45,7 +46,9 @@ public final class PutCommand extends CliCommand implements Callable<Integer> {
 
   /** Builds the request, with {@code input} as the value if no value argument was given. */
   PutRequest buildRequest(ByteString input) {
-    if (args.isEmpty() || args.size() > 2) {
+    if (args.isEmpty()
+        || args.size() > 2
+        || (args.size() == 1 && !ignoreValue && input.isEmpty())) {
       throw CommandException.badArguments(
           "put command needs 1 argument and input from stdin or 2 arguments");
     }
@@ -60,10 +63,15 @@ public final class PutCommand extends CliCommand implements Callable<Integer> {
             .setPrevKv(prevKv)
             .setIgnoreValue(ignoreValue)
             .setIgnoreLease(ignoreLease);
-    try {
-      return request.setLease(Long.parseUnsignedLong(lease, 16)).build();
-    } catch (NumberFormatException e) {
-      throw CommandException.badArguments("bad lease ID (\"" + lease + "\"), expecting ID in Hex");
-    }
+    return request
+        .setLease(
+            GoFormat.parseInteger(
+                lease,
+                16,
+                true,
+                error ->
+                    CommandException.badArguments(
+                        "bad lease ID (" + error + "), expecting ID in Hex")))
+        .build();
   }
 }

@@ -1,6 +1,7 @@
 package io.tidemark.ctl.command.kv;
 
 import io.tidemark.api.etcdserverpb.TxnRequest;
+import io.tidemark.ctl.cli.CommandException;
 import io.tidemark.ctl.command.CliCommand;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -11,6 +12,7 @@ import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
 
 /** The {@code txn} command, which reads a transaction from standard input. */
 @Command(
@@ -25,8 +27,14 @@ public final class TxnCommand extends CliCommand implements Callable<Integer> {
       description = "Prompt for each group.")
   boolean interactive;
 
+  @Parameters(arity = "0..*", hidden = true)
+  List<String> args = List.of();
+
   @Override
   public Integer call() throws IOException {
+    if (!args.isEmpty()) {
+      throw CommandException.badArguments("txn command does not accept argument");
+    }
     TxnRequest request;
     try (BufferedReader reader =
         new BufferedReader(new InputStreamReader(context().in(), StandardCharsets.UTF_8))) {

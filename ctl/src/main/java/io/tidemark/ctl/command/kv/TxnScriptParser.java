@@ -5,6 +5,8 @@ import io.tidemark.api.etcdserverpb.Compare;
 import io.tidemark.api.etcdserverpb.RequestOp;
 import io.tidemark.api.etcdserverpb.TxnRequest;
 import io.tidemark.ctl.cli.CommandException;
+import java.io.ByteArrayOutputStream;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;
@@ -22,6 +24,12 @@ public final class TxnScriptParser {
           "(\\w+)\\((\"(?:[^\"\\\\]|\\\\.)*\")\\)\\s*([<=>!]+)\\s*(\"(?:[^\"\\\\]|\\\\.)*\")");
   private static final Pattern TOKEN =
       Pattern.compile("\"((?:[^\"\\\\]|\\\\.)*)\"|'([^']*)'|(\\S+)");
+
+  /** One of Go's escapes for a character, a byte or a code point; else plain text. */
+  private static final Pattern LITERAL_PART =
+      Pattern.compile(
+          "\\\\(?:([abfnrtv\"\\\\])|(x\\p{XDigit}{2}|[0-3][0-7]{2})"
+              + "|((?:u|U000\\p{XDigit}|U0010)\\p{XDigit}{4}))?|[^\\\\]+");
 
   private TxnScriptParser() {}
 
@@ -51,8 +59,7 @@ public final class TxnScriptParser {
     if (!parts.matches()) {
       throw invalid("malformed comparison: " + text);
     }
-    Compare.Builder compare =
-        Compare.newBuilder().setKey(ByteString.copyFromUtf8(unquote(parts.group(2))));
+    Compare.Builder compare = Compare.newBuilder().setKey(unquote(parts.group(2)));
     switch (parts.group(3)) {
       case "=" -> compare.setResult(Compare.CompareResult.EQUAL);
       case "!=" -> compare.setResult(Compare.CompareResult.NOT_EQUAL);
@@ -60,7 +67,8 @@ public final class TxnScriptParser {
       case "<" -> compare.setResult(Compare.CompareResult.LESS);
       default -> throw invalid("unknown result op: " + parts.group(3));
     }
-    String value = unquote(parts.group(4));
+    ByteString bytes = unquote(parts.group(4));
+    String value = bytes.toStringUtf8();
     switch (parts.group(1)) {
       case "ver", "version" ->
           compare.setTarget(Compare.CompareTarget.VERSION).setVersion(parseNumber(value, 10));
@@ -68,8 +76,7 @@ public final class TxnScriptParser {
           compare.setTarget(Compare.CompareTarget.CREATE).setCreateRevision(parseNumber(value, 10));
       case "m", "mod" ->
           compare.setTarget(Compare.CompareTarget.MOD).setModRevision(parseNumber(value, 10));
-      case "val", "value" ->
-          compare.setTarget(Compare.CompareTarget.VALUE).setValue(ByteString.copyFromUtf8(value));
+      case "val", "value" -> compare.setTarget(Compare.CompareTarget.VALUE).setValue(bytes);
       case "lease" ->
           compare.setTarget(Compare.CompareTarget.LEASE).setLease(parseNumber(value, 16));
       default ->
@@ -89,6 +96,9 @@ public final class TxnScriptParser {
 
   private static RequestOp parseRequest(String line) {
     List<String> tokens = tokenize(line);
+    if (tokens.size() < 2) {
+      throw invalid("invalid txn compare request: " + line);
+    }
     String[] args = tokens.subList(1, tokens.size()).toArray(String[]::new);
     RequestOp.Builder op = RequestOp.newBuilder();
     switch (tokens.get(0)) {
@@ -115,7 +125,11 @@ public final class TxnScriptParser {
     Matcher token = TOKEN.matcher(line);
     while (token.find()) {
       if (token.group(1) != null) {
-        tokens.add(unquote("\"" + token.group(1) + "\""));
+        ByteString bytes = unquote(token.group());
+        if (!bytes.isValidUtf8()) {
+          throw invalid("invalid txn request: not valid UTF-8: " + line);
+        }
+        tokens.add(bytes.toStringUtf8());
       } else {
         tokens.add(token.group(2) != null ? token.group(2) : token.group(3));
       }
@@ -124,25 +138,26 @@ public final class TxnScriptParser {
   }
 
   /** Removes the double quotes of a string literal and resolves its escapes. */
-  private static String unquote(String literal) {
-    StringBuilder text = new StringBuilder();
-    int i = 1;
-    while (i < literal.length() - 1) {
-      char c = literal.charAt(i++);
-      if (c != '\\') {
-        text.append(c);
-        continue;
-      }
-      char escaped = literal.charAt(i++);
-      switch (escaped) {
-        case 'n' -> text.append('\n');
-        case 'r' -> text.append('\r');
-        case 't' -> text.append('\t');
-        case '"', '\\' -> text.append(escaped);
-        default -> throw invalid("unknown escape in " + literal);
+  private static ByteString unquote(String literal) {
+    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+    Matcher part = LITERAL_PART.matcher(literal).region(1, literal.length() - 1);
+    while (part.find()) {
+      String text = part.group();
+      if (text.equals("\\")) {
+        throw invalid("unknown escape in " + literal);
+      } else if (part.group(1) != null) {
+        bytes.write("\007\b\f\n\r\t\013\"\\".charAt("abfnrtv\"\\".indexOf(part.group(1))));
+      } else if (part.group(2) != null) {
+        bytes.write(Integer.decode("0" + part.group(2)));
+      } else {
+        text =
+            part.group(3) == null
+                ? text
+                : Character.toString(Integer.parseInt(text.substring(2), 16));
+        bytes.writeBytes(text.getBytes(StandardCharsets.UTF_8));
       }
     }
-    return text.toString();
+    return ByteString.copyFrom(bytes.toByteArray());
   }
 
   private static CommandException invalid(String message) {

@@ -18,6 +18,7 @@ import io.tidemark.ctl.client.ClusterConnection;
 import io.tidemark.ctl.command.CliCommand;
 import io.tidemark.ctl.command.CliContext;
 import io.tidemark.ctl.output.Printer;
+import io.tidemark.ctl.output.SimplePrinter;
 import io.tidemark.mvcc.model.KeyRange;
 import java.io.IOException;
 import java.util.List;
@@ -89,18 +90,42 @@ public final class WatchCommand extends CliCommand implements Runnable {
     }
     List<String> all = spec().commandLine().getParseResult().originalArgs();
     int afterDashes = all.contains("--") ? all.size() - all.indexOf("--") - 1 : 0;
-    if (afterDashes < args.size()) { // Otherwise "--" precedes a key that starts with a dash.
+    if (all.indexOf("--") == all.size() - 1) {
+      throw CommandException.badArguments(
+          "bad number of arguments (found separator --, but no commands)");
+    }
+    List<String> variables = rangeFromEnvironment();
+    // Otherwise "--" precedes a key that starts with a dash.
+    if (afterDashes < args.size() || !variables.isEmpty()) {
       program = args.subList(args.size() - afterDashes, args.size());
       args = args.subList(0, args.size() - afterDashes);
     }
+    if (!variables.isEmpty()) {
+      if (!args.isEmpty()) {
+        throw CommandException.badArguments(
+            "bad number of arguments (found conflicting environment key)");
+      }
+      args = variables;
+    }
     WatchCreateRequest create = buildRequest();
-    Printer printer = context().printerExceptTable();
+    Printer printer = context().printer();
     try (ClusterConnection connection = context().connect()) {
       nextRevision = revision;
       throw reportCanceled(
+          printer,
           connection.callWithRetry(
               () -> created, () -> watchUntilCanceled(connection, create, printer)));
     }
+  }
+
+  private List<String> rangeFromEnvironment() {
+    String key = context().options().etcdctlEnv.getOrDefault("ETCDCTL_WATCH_KEY", "");
+    String end = context().options().etcdctlEnv.getOrDefault("ETCDCTL_WATCH_RANGE_END", "");
+    if (key.isEmpty() && !end.isEmpty()) {
+      throw CommandException.badArguments(
+          "ETCDCTL_WATCH_KEY is empty but got ETCDCTL_WATCH_RANGE_END=" + GoFormat.quote(end));
+    }
+    return key.isEmpty() ? List.of() : List.of(key, end);
   }
 
   /**
@@ -127,6 +152,12 @@ public final class WatchCommand extends CliCommand implements Runnable {
           created = true;
           nextRevision = nextRevision > 0 ? nextRevision : response.getHeader().getRevision() + 1;
         } else {
+          // etcdctl prints this line in every format.
+          if (response.getEventsCount() == 0
+              && context().options().etcdTool
+              && !(printer instanceof SimplePrinter)) {
+            out().print("progress notify: " + response.getHeader().getRevision() + "\n");
+          }
           printer.watch(response);
           if (!program.isEmpty()) {
             runProgram(response);
@@ -191,13 +222,13 @@ public final class WatchCommand extends CliCommand implements Runnable {
         : response.getEvents(count - 1).getKv().getModRevision();
   }
 
-  private CommandException reportCanceled(WatchResponse response) {
+  private CommandException reportCanceled(Printer printer, WatchResponse response) {
     String reason = response.getCancelReason();
     if (response.getCompactRevision() != 0) {
       reason = EtcdError.COMPACTED.message();
     }
-    out().flush();
     err().println("watch was canceled (" + reason + ")");
+    printer.watch(response);
     return new CommandException(CommandException.INTERRUPTED, "watch is canceled by the server");
   }
 

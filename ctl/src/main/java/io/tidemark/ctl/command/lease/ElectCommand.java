@@ -108,6 +108,9 @@ public final class ElectCommand extends CliCommand implements Callable<Integer> 
                               .setLease(lease.id())
                               .setValue(ByteString.copyFromUtf8(args.get(1)))
                               .build()));
+      if (context().options().etcdTool) {
+        lease.exitNormallyOnSignal();
+      }
       printer.range(
           connection.callWithRetry(
               lease::isAlive,

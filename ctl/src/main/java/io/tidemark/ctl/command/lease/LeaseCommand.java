@@ -32,15 +32,12 @@ public final class LeaseCommand extends CliCommand {
       @Parameters(arity = "0..*", paramLabel = "TTL", hideParamSyntax = true)
           @Nullable List<String> args) {
     String arg = onlyArgument(args, "lease grant command needs TTL argument");
-    LeaseGrantRequest request;
-    try {
-      request = LeaseGrantRequest.newBuilder().setTTL(Long.parseLong(arg)).build();
-    } catch (NumberFormatException e) {
-      throw CommandException.badArguments(
-          "bad TTL (strconv.ParseInt: parsing " + GoFormat.quote(arg) + ": invalid syntax)");
-    }
+    long ttl =
+        GoFormat.parseInteger(
+            arg, 10, true, error -> CommandException.badArguments("bad TTL (" + error + ")"));
+    var request = LeaseGrantRequest.newBuilder().setTTL(ttl).build();
     context()
-        .printerExceptTable()
+        .printer()
         .grant(attempt("grant", connection -> connection.lease().leaseGrant(request)));
   }
 
@@ -50,7 +47,7 @@ public final class LeaseCommand extends CliCommand {
           @Nullable List<String> args) {
     long id = parseLeaseId(onlyArgument(args, "lease revoke command needs 1 argument"));
     var request = LeaseRevokeRequest.newBuilder().setID(id).build();
-    Printer printer = context().printerExceptTable();
+    Printer printer = context().printer();
     printer.revoke(id, attempt("revoke", connection -> connection.lease().leaseRevoke(request)));
   }
 
@@ -59,8 +56,17 @@ public final class LeaseCommand extends CliCommand {
       return context().call(rpc);
     } catch (StatusRuntimeException e) {
       throw new CommandException(
-          RpcErrorFormatter.exitCode(e),
+          context().exitCode(e),
           "failed to " + verb + " lease (" + RpcErrorFormatter.message(e) + ")");
+    }
+  }
+
+  /** As in etcdctl, any failure of a query counts as a failed connection. */
+  private <T> T query(Function<ClusterConnection, T> rpc) {
+    try {
+      return context().call(rpc);
+    } catch (StatusRuntimeException e) {
+      throw new CommandException(CommandException.BAD_CONNECTION, RpcErrorFormatter.message(e));
     }
   }
 
@@ -73,16 +79,15 @@ public final class LeaseCommand extends CliCommand {
     long id =
         parseLeaseId(onlyArgument(args, "lease timetolive command needs lease ID as argument"));
     var request = LeaseTimeToLiveRequest.newBuilder().setID(id).setKeys(keys).build();
-    Printer printer = context().printerExceptTable();
-    printer.timeToLive(
-        context().call(connection -> connection.lease().leaseTimeToLive(request)), keys);
+    Printer printer = context().printer();
+    printer.timeToLive(query(connection -> connection.lease().leaseTimeToLive(request)), keys);
   }
 
   @Command(description = "List all leases.")
   void list() {
     var request = LeaseLeasesRequest.getDefaultInstance();
-    Printer printer = context().printerExceptTable();
-    printer.leases(context().call(connection -> connection.lease().leaseLeases(request)));
+    Printer printer = context().printer();
+    printer.leases(query(connection -> connection.lease().leaseLeases(request)));
   }
 
   /** Renews a lease, either once or until it expires or is revoked. */
@@ -93,7 +98,7 @@ public final class LeaseCommand extends CliCommand {
       @Option(names = "--once", description = "Renew the lease once and exit.") boolean once) {
     long id =
         parseLeaseId(onlyArgument(args, "lease keep-alive command needs lease ID as argument"));
-    Printer printer = context().printerExceptTable();
+    Printer printer = context().printer();
     try (ClusterConnection connection = context().connect()) {
       LeaseKeepAliveResponse response = LeaseKeepAliveClient.keepAliveOnce(connection, id);
       while (response.getTTL() > 0) {
@@ -123,13 +128,11 @@ public final class LeaseCommand extends CliCommand {
   }
 
   private static long parseLeaseId(String arg) {
-    try {
-      return Long.parseLong(arg, 16);
-    } catch (NumberFormatException e) {
-      throw CommandException.badArguments(
-          "bad lease ID arg (strconv.ParseInt: parsing "
-              + GoFormat.quote(arg)
-              + ": invalid syntax), expecting ID in Hex");
-    }
+    return GoFormat.parseInteger(
+        arg,
+        16,
+        true,
+        error ->
+            CommandException.badArguments("bad lease ID arg (" + error + "), expecting ID in Hex"));
   }
 }

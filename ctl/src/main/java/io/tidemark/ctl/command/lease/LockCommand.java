@@ -37,10 +37,10 @@ public final class LockCommand extends CliCommand implements Callable<Integer> {
   long ttl = 10;
 
   @Override
-  public Integer call() throws IOException, InterruptedException {
+  public Integer call() throws InterruptedException {
     if (args.isEmpty()) {
       throw CommandException.badArguments(
-          "lock takes one lock name argument and an optional command to execute");
+          "lock takes a lock name argument and an optional command to execute");
     }
     Printer printer = context().printer();
     try (ClusterConnection connection = context().connect();
@@ -65,6 +65,9 @@ public final class LockCommand extends CliCommand implements Callable<Integer> {
       if (key.getKvsCount() == 0) {
         throw CommandException.failure("lock lost on init");
       }
+      if (context().options().etcdTool) {
+        lease.exitNormallyOnSignal();
+      }
       if (args.size() > 1) {
         return runProgram(lease, lockResponse, key.getKvs(0).getCreateRevision());
       }
@@ -76,10 +79,18 @@ public final class LockCommand extends CliCommand implements Callable<Integer> {
   }
 
   private int runProgram(LeaseSession lease, LockResponse lockResponse, long revision)
-      throws IOException, InterruptedException {
+      throws InterruptedException {
     ProcessBuilder builder = CliContext.childProcess(args.subList(1, args.size()));
     builder.environment().put("ETCD_LOCK_KEY", lockResponse.getKey().toStringUtf8());
     builder.environment().put("ETCD_LOCK_REV", Long.toString(revision));
-    return lease.startProcess(builder).waitFor();
+    try {
+      int status = lease.startProcess(builder).waitFor();
+      if (status != 0) {
+        throw new CommandException(status, "exit status " + status);
+      }
+      return 0;
+    } catch (IOException e) {
+      throw CommandException.failure(String.valueOf(e.getMessage()));
+    }
   }
 }

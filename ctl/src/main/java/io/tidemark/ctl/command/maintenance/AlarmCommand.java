@@ -4,20 +4,26 @@ import io.tidemark.api.etcdserverpb.AlarmMember;
 import io.tidemark.api.etcdserverpb.AlarmRequest;
 import io.tidemark.api.etcdserverpb.AlarmRequest.AlarmAction;
 import io.tidemark.api.etcdserverpb.AlarmResponse;
+import io.tidemark.ctl.cli.CommandException;
 import io.tidemark.ctl.client.ClusterConnection;
 import io.tidemark.ctl.command.CliCommand;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Parameters;
 
 /** The {@code alarm list|disarm} commands. */
 @Command(name = "alarm", description = "Manage alarms.")
 public final class AlarmCommand extends CliCommand {
   @Command(description = "List all active alarms.")
-  void list() {
-    print(context().call(AlarmCommand::active));
+  void list(@Parameters(arity = "0..*", hidden = true) @Nullable List<String> args) {
+    rejectArguments(args, "list");
+    context().printer().alarms(context().call(AlarmCommand::active));
   }
 
   @Command(description = "Disarm all alarms.")
-  void disarm() {
+  void disarm(@Parameters(arity = "0..*", hidden = true) @Nullable List<String> args) {
+    rejectArguments(args, "disarm");
     try (ClusterConnection connection = context().connect()) {
       AlarmResponse.Builder disarmed = AlarmResponse.newBuilder();
       for (AlarmMember alarm : active(connection).getAlarmsList()) {
@@ -28,9 +34,9 @@ public final class AlarmCommand extends CliCommand {
                 .setAlarm(alarm.getAlarm())
                 .build();
         AlarmResponse response = connection.maintenance().alarm(request);
-        disarmed.setHeader(response.getHeader()).addAllAlarms(response.getAlarmsList());
+        disarmed.addAllAlarms(response.getAlarmsList());
       }
-      print(disarmed.build());
+      context().printer().alarms(disarmed.build());
     }
   }
 
@@ -38,12 +44,9 @@ public final class AlarmCommand extends CliCommand {
     return connection.maintenance().alarm(AlarmRequest.getDefaultInstance());
   }
 
-  private void print(AlarmResponse response) {
-    StringBuilder text = new StringBuilder();
-    for (AlarmMember alarm : response.getAlarmsList()) {
-      text.append("memberID:").append(Long.toUnsignedString(alarm.getMemberID()));
-      text.append(" alarm:").append(alarm.getAlarm().name()).append('\n');
+  private static void rejectArguments(@Nullable List<String> args, String command) {
+    if (args != null && !args.isEmpty()) {
+      throw CommandException.badArguments("alarm " + command + " command accepts no arguments");
     }
-    context().printMessage(response, text.toString());
   }
 }

@@ -29,16 +29,18 @@ public final class DefragCommand extends CliCommand implements Callable<Integer>
   public Integer call() {
     int exitCode = 0;
     for (ClientEndpoint endpoint : selection.resolve(context())) {
+      long start = System.nanoTime();
       try (ClusterConnection connection = context().connect(endpoint)) {
-        long start = System.nanoTime();
         var unused = connection.maintenance().defragment(DefragmentRequest.getDefaultInstance());
         String elapsed = GoFormat.formatDuration(Duration.ofNanos(System.nanoTime() - start));
         out().printf("Finished defragmenting etcd member[%s]. took %s\n", endpoint.text(), elapsed);
       } catch (StatusRuntimeException e) {
         err()
             .printf(
-                "Failed to defragment etcd member[%s] (%s)%n",
-                endpoint.text(), RpcErrorFormatter.message(e));
+                "Failed to defragment etcd member[%s]. took %s. (%s)%n",
+                endpoint.text(),
+                GoFormat.formatDuration(Duration.ofNanos(System.nanoTime() - start)),
+                RpcErrorFormatter.message(e));
         exitCode = CommandException.ERROR;
       }
     }

@@ -37,6 +37,9 @@ public final class DowngradeCommand extends CliCommand implements Runnable {
     if (action != DowngradeAction.CANCEL && version.isEmpty()) {
       throw CommandException.badArguments("TARGET_VERSION not provided");
     }
+    if (action != DowngradeAction.CANCEL && args.size() > 2) {
+      throw CommandException.badArguments("too many arguments");
+    }
     DowngradeRequest request =
         DowngradeRequest.newBuilder().setAction(action).setVersion(version).build();
     DowngradeResponse response =

@@ -5,26 +5,23 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.tidemark.api.etcdserverpb.AlarmMember;
 import io.tidemark.api.etcdserverpb.HashKVRequest;
-import io.tidemark.api.etcdserverpb.HashKVResponse;
 import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.api.etcdserverpb.StatusRequest;
 import io.tidemark.api.etcdserverpb.StatusResponse;
 import io.tidemark.ctl.cli.CommandException;
-import io.tidemark.ctl.cli.GoFormat;
 import io.tidemark.ctl.cli.RpcErrorFormatter;
 import io.tidemark.ctl.client.ClientEndpoint;
 import io.tidemark.ctl.client.ClusterConnection;
 import io.tidemark.ctl.command.CliCommand;
 import io.tidemark.ctl.command.EndpointSelection;
+import io.tidemark.ctl.output.EndpointHashKv;
 import io.tidemark.ctl.output.EndpointHealth;
 import io.tidemark.ctl.output.EndpointStatus;
-import io.tidemark.ctl.output.GoJsonEncoder;
 import io.tidemark.ctl.output.Printer;
-import io.tidemark.ctl.output.TextTable;
+import io.tidemark.ctl.output.SimplePrinter;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.StringJoiner;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -41,7 +38,8 @@ public final class EndpointCommand extends CliCommand {
     for (ClientEndpoint endpoint : selection.resolve(context())) {
       try (ClusterConnection connection = context().connect(endpoint)) {
         StatusResponse status = connection.maintenance().status(StatusRequest.getDefaultInstance());
-        EndpointStatus.Lag lag = LagClient.fetchLag(context().options(), endpoint);
+        EndpointStatus.Lag lag =
+            context().options().etcdTool ? null : LagClient.fetchLag(context().options(), endpoint);
         results.add(new EndpointStatus(endpoint.text(), status, lag));
       } catch (StatusRuntimeException e) {
         String error = RpcErrorFormatter.message(e);
@@ -59,6 +57,13 @@ public final class EndpointCommand extends CliCommand {
     Printer printer = context().printer();
     List<EndpointHealth> results = selection.resolve(context()).stream().map(this::probe).toList();
     printer.endpointHealth(results);
+    for (EndpointHealth health : results) {
+      if (!health.isHealthy() && printer instanceof SimplePrinter) {
+        err()
+            .println(
+                health.endpoint() + " is unhealthy: failed to commit proposal: " + health.error());
+      }
+    }
     if (!results.stream().allMatch(EndpointHealth::isHealthy)) {
       throw CommandException.failure("unhealthy cluster");
     }
@@ -82,6 +87,14 @@ public final class EndpointCommand extends CliCommand {
       String error = responded ? "" : RpcErrorFormatter.message(e);
       return new EndpointHealth(
           endpoint.text(), Duration.ofNanos(System.nanoTime() - startNanos), error);
+    } catch (CommandException e) {
+      if (e.exitCode() != CommandException.BAD_CONNECTION) {
+        throw e;
+      }
+      return new EndpointHealth(
+          endpoint.text(),
+          Duration.ofNanos(System.nanoTime() - startNanos),
+          String.valueOf(e.getMessage()));
     }
   }
 
@@ -90,7 +103,7 @@ public final class EndpointCommand extends CliCommand {
         ? ""
         : alarms.stream()
             .map(alarm -> alarm.getAlarm().name())
-            .collect(Collectors.joining(" ", "Active Alarm(s): ", ""));
+            .collect(Collectors.joining(" ", "Active Alarm(s): ", " "));
   }
 
   @Command(
@@ -103,32 +116,21 @@ public final class EndpointCommand extends CliCommand {
               paramLabel = "<revision>",
               description = "Maximum revision to hash; 0 means the latest (default: 0).")
           long revision) {
-    List<List<String>> rows = new ArrayList<>();
-    StringJoiner json = new StringJoiner(",", "[", "]\n");
+    Printer printer = context().printer();
+    var request = HashKVRequest.newBuilder().setRevision(revision).build();
+    List<EndpointHashKv> results = new ArrayList<>();
+    String error = "";
     for (ClientEndpoint endpoint : selection.resolve(context())) {
       try (ClusterConnection connection = context().connect(endpoint)) {
-        HashKVResponse response =
-            connection
-                .maintenance()
-                .hashKV(HashKVRequest.newBuilder().setRevision(revision).build());
-        String hash = Integer.toUnsignedString(response.getHash());
-        List<String> row =
-            List.of(endpoint.text(), hash, Long.toString(response.getHashRevision()));
-        rows.add(row);
-        json.add(
-            "{\"Endpoint\":%s,\"HashKV\":%s}"
-                .formatted(GoFormat.quote(endpoint.text()), GoJsonEncoder.encode(response)));
-        if (context().format().equals("simple")) {
-          out().print(String.join(", ", row) + "\n");
-        }
+        results.add(new EndpointHashKv(endpoint.text(), connection.maintenance().hashKV(request)));
+      } catch (StatusRuntimeException e) {
+        error = RpcErrorFormatter.message(e);
+        err().printf("Failed to get the hash of endpoint %s (%s)%n", endpoint.text(), error);
       }
     }
-    switch (context().format()) {
-      case "simple" -> {}
-      case "json" -> out().print(json);
-      case "table" ->
-          out().print(TextTable.render(List.of("endpoint", "hash", "hash revision"), rows));
-      default -> throw CommandException.unsupportedFormat(context().options().writeOut);
+    printer.endpointHashKv(results);
+    if (!error.isEmpty()) {
+      throw CommandException.failure(error);
     }
   }
 }

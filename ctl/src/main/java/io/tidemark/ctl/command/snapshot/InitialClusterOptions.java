@@ -72,6 +72,10 @@ final class InitialClusterOptions {
 
   /** Checks these options, and returns the data directory, which is absent or empty. */
   Path checkDataDirectory() throws IOException {
+    return checkDataDirectory(CommandException.BAD_ARGUMENTS);
+  }
+
+  private Path checkDataDirectory(int exitCodeForInvalidFlags) throws IOException {
     if (markCompacted != (bumpRevision != 0)) {
       throw CommandException.badArguments(
           "if any flags in the group [bump-revision mark-compacted] are set they must all be set;"
@@ -85,7 +89,7 @@ final class InitialClusterOptions {
     try {
       return SnapshotRestore.checkDataDirectory(memberFlags());
     } catch (IllegalArgumentException e) {
-      throw CommandException.badArguments(String.valueOf(e.getMessage()));
+      throw new CommandException(exitCodeForInvalidFlags, String.valueOf(e.getMessage()));
     }
   }
 
@@ -96,7 +100,8 @@ final class InitialClusterOptions {
   void restore(CliContext context, Path file, boolean verifyHash, String source) {
     SnapshotRestore.RestoreResult result;
     try {
-      checkDataDirectory();
+      checkDataDirectory(
+          context.options().etcdTool ? CommandException.ERROR : CommandException.BAD_ARGUMENTS);
       result =
           SnapshotRestore.restore(
               new SnapshotRestore.RestoreOptions(
@@ -106,8 +111,8 @@ final class InitialClusterOptions {
     } catch (IOException e) {
       throw SnapshotCommand.toCommandException(e);
     }
-    context
-        .out()
+    // etcdutl only logs.
+    (context.options().etcdTool ? context.err() : context.out())
         .printf(
             "Restored %s into %s: revision %d%s, member %x of cluster %x%n",
             source,

@@ -1,10 +1,12 @@
 package io.tidemark.ctl.command.snapshot;
 
+import io.grpc.StatusRuntimeException;
 import io.tidemark.api.etcdserverpb.MaintenanceGrpc;
 import io.tidemark.api.etcdserverpb.SnapshotRequest;
 import io.tidemark.api.etcdserverpb.SnapshotResponse;
 import io.tidemark.backup.SnapshotRestore;
 import io.tidemark.ctl.cli.CommandException;
+import io.tidemark.ctl.cli.RpcErrorFormatter;
 import io.tidemark.ctl.client.ClientEndpoint;
 import io.tidemark.ctl.client.ClusterConnection;
 import io.tidemark.ctl.command.CliCommand;
@@ -14,6 +16,7 @@ import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
@@ -31,6 +34,8 @@ import picocli.CommandLine.Parameters;
 /** The {@code snapshot save|status|restore} commands. */
 @Command(name = "snapshot", description = "Save, inspect and restore snapshots (backups).")
 public final class SnapshotCommand extends CliCommand {
+  private String serverVersion = "";
+
   @Command(
       description =
           "Show the hash, revision, key count, size and storage version of a snapshot file.")
@@ -72,10 +77,13 @@ public final class SnapshotCommand extends CliCommand {
           @Nullable Path dataDir,
       @Parameters(arity = "0..*", paramLabel = "FILE", hideParamSyntax = true)
           @Nullable List<String> args) {
-    String name = onlyArgument(args, "snapshot save expects one argument");
+    String name = onlyArgument(args, "snapshot save expects one argument <filename>");
     List<ClientEndpoint> endpoints = dataDir == null ? context().endpoints() : List.of();
     if (endpoints.size() > 1) {
-      throw CommandException.badArguments(
+      throw new CommandException(
+          context().options().etcdTool
+              ? CommandException.INTERRUPTED
+              : CommandException.BAD_ARGUMENTS,
           "snapshot must be requested to one selected node, not multiple "
               + ClientEndpoint.format(endpoints));
     }
@@ -86,16 +94,32 @@ public final class SnapshotCommand extends CliCommand {
       SnapshotRestore.verify(partFile);
       moveDurably(partFile, file);
     } catch (IOException e) {
-      throw toCommandException(e);
+      throw saveFailure(toCommandException(e));
+    } catch (StatusRuntimeException e) {
+      throw saveFailure(new CommandException(context().exitCode(e), RpcErrorFormatter.message(e)));
+    } catch (CommandException e) {
+      throw e.exitCode() == CommandException.BAD_CONNECTION ? saveFailure(e) : e;
     }
     out().print("Snapshot saved at " + name + "\n");
+    if (context().options().etcdTool && !serverVersion.isEmpty()) {
+      out().print("Server version " + serverVersion + "\n");
+    }
+  }
+
+  private CommandException saveFailure(CommandException failure) {
+    return context().options().etcdTool
+        ? new CommandException(CommandException.INTERRUPTED, String.valueOf(failure.getMessage()))
+        : failure;
   }
 
   /**
    * Converts an I/O error to a command error. Includes the exception class for errors such as
-   * {@code NoSuchFileException}, whose message is only a path.
+   * {@code AccessDeniedException}, whose message is only a path.
    */
   static CommandException toCommandException(IOException e) {
+    if (e instanceof NoSuchFileException) {
+      return CommandException.failure(e.getMessage() + ": no such file or directory");
+    }
     String message = e.getMessage();
     return CommandException.failure(
         e instanceof FileSystemException || message == null ? e.toString() : message);
@@ -148,6 +172,7 @@ public final class SnapshotCommand extends CliCommand {
               .snapshot(SnapshotRequest.getDefaultInstance());
       while (chunks.hasNext()) {
         SnapshotResponse chunk = chunks.next();
+        serverVersion = chunk.getVersion().isEmpty() ? serverVersion : chunk.getVersion();
         ByteBuffer blob = chunk.getBlob().asReadOnlyByteBuffer();
         bar.advance(blob.remaining(), chunk.getRemainingBytes());
         while (blob.hasRemaining()) {

@@ -1,0 +1,63 @@
+package io.tidemark.it.differential;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.common.io.Resources;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * One case of {@code tools.txt}, whose header describes the syntax.
+ *
+ * @param outcome {@code same}, {@code post}, or the parts of the result that differ
+ * @param difference the bold name of the difference in compatibility.md, or empty
+ * @param line the variables, the program and its arguments
+ */
+record ToolCase(String outcome, String difference, String line) {
+  private static final Pattern ALTERNATIVES = Pattern.compile("<([^<>]*;[^<>]*)>");
+  private static final Pattern WORD = Pattern.compile("(?:'[^']*'|[^ '])+");
+
+  static List<ToolCase> readAll(List<String> formats) throws IOException {
+    List<ToolCase> cases = new ArrayList<>();
+    for (String row :
+        Resources.readLines(Resources.getResource(ToolCase.class, "tools.txt"), UTF_8)) {
+      if (!row.isBlank() && !row.startsWith("#")) {
+        String[] columns = row.split(" *\\| ", 2);
+        String[] expected = (columns[0] + ": ").split(": ", -1);
+        for (String line :
+            expand(columns[1].replace("<*>", "<" + String.join(";", formats) + ">"))) {
+          for (String step : line.split(" && ", -1)) {
+            cases.add(new ToolCase(expected[0], expected[1], step));
+          }
+        }
+      }
+    }
+    return cases;
+  }
+
+  private static List<String> expand(String line) {
+    Matcher group = ALTERNATIVES.matcher(line);
+    if (!group.find()) {
+      return List.of(line);
+    }
+    List<String> lines = new ArrayList<>();
+    for (String choice : group.group(1).split(";", -1)) {
+      String chosen = line.substring(0, group.start()) + choice + line.substring(group.end());
+      lines.addAll(expand(chosen.replace("$CHOICE", choice)));
+    }
+    return lines;
+  }
+
+  /** Returns the words of the line, without their single quotes. */
+  List<String> words() {
+    return WORD.matcher(line).results().map(word -> word.group().replace("'", "")).toList();
+  }
+
+  /** Returns the words from the program's name on. */
+  List<String> command() {
+    return words().stream().dropWhile(word -> word.contains("=")).toList();
+  }
+}
