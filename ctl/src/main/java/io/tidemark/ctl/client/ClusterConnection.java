@@ -117,15 +117,7 @@ public final class ClusterConnection implements AutoCloseable {
     if (endpoints.get(0).isUnix()) {
       useUnixSockets(builder);
     }
-    if (!options.keepaliveTime.isEmpty()) {
-      long time = GoFormat.parseDuration("--keepalive-time", options.keepaliveTime).toNanos();
-      long wait = GoFormat.parseDuration("--keepalive-timeout", options.keepaliveTimeout).toNanos();
-      if (time > 0 && wait > 0) {
-        builder
-            .keepAliveTime(time, TimeUnit.NANOSECONDS)
-            .keepAliveTimeout(wait, TimeUnit.NANOSECONDS);
-      }
-    }
+    configureKeepalive(builder, options);
     if (!options.authToken.isEmpty()) {
       Metadata headers = new Metadata();
       headers.put(TokenAuthInterceptor.TOKEN, options.authToken);
@@ -145,6 +137,19 @@ public final class ClusterConnection implements AutoCloseable {
     }
     return new ClusterConnection(
         managedChannel, authenticate(managedChannel, options, timeout), timeout);
+  }
+
+  private static void configureKeepalive(NettyChannelBuilder builder, GlobalOptions options) {
+    if (options.keepaliveTime.isEmpty()) {
+      return;
+    }
+    long time = GoFormat.parseDuration("--keepalive-time", options.keepaliveTime).toNanos();
+    long wait = GoFormat.parseDuration("--keepalive-timeout", options.keepaliveTimeout).toNanos();
+    if (time > 0 && wait > 0) {
+      builder
+          .keepAliveTime(time, TimeUnit.NANOSECONDS)
+          .keepAliveTimeout(wait, TimeUnit.NANOSECONDS);
+    }
   }
 
   private static void useUnixSockets(NettyChannelBuilder builder) {

@@ -318,7 +318,8 @@ class TidemarkctlIT {
     Result added =
         ctl(0, "member", "add", "fresh", "--learner", "--peer-urls=http://127.0.0.1:1").run();
     assertEquals(0, added.exitCode(), added::describe);
-    Matcher id = Pattern.compile("Member +([0-9a-f]+) added to cluster.*").matcher(added.out());
+    Matcher id =
+        Pattern.compile("Member +([0-9a-f]+) added as learner to cluster.*").matcher(added.out());
     assertTrue(id.find(), added::describe);
     String envOutput = added.out().substring(id.end());
     assertTrue(

@@ -48,7 +48,7 @@ record ToolCase(String outcome, String difference, String line) {
       String chosen = line.substring(0, group.start()) + choice + line.substring(group.end());
       lines.addAll(expand(chosen.replace("$CHOICE", choice)));
     }
-    return lines;
+    return List.copyOf(lines);
   }
 
   /** Returns the words of the line, without their single quotes. */
