@@ -75,7 +75,7 @@ class EtcdToolNamesIT {
     for (ProgramName program : List.of(ETCDCTL, ETCDUTL)) {
       lines.clear();
       collectCommandLines(program, "", lines);
-      assertTrue(lines.contains(" snapshot " + (program == ETCDCTL ? "save" : "restore --name=7")));
+      assertTrue(lines.contains(" snapshot " + (program == ETCDCTL ? "save" : "restore --name=0")));
       if (program == ETCDCTL) {
         collectFlags(" version", reference(ETCDCTL, "options"), lines);
         assertTrue(lines.contains(" version --insecure-transport=false"));
@@ -111,12 +111,12 @@ class EtcdToolNamesIT {
     Matcher flag = FLAG.matcher(help);
     while (flag.find()) {
       boolean isBoolean = flag.group(3) == null;
-      lines.add(path + " " + flag.group(2) + (isBoolean ? "" : "=7"));
+      lines.add(path + " " + flag.group(2) + (isBoolean ? "" : "=0"));
       if (isBoolean && !flag.group(2).equals("--help")) {
         lines.add(path + " " + flag.group(2) + "=false");
       }
       if (flag.group(1) != null) {
-        lines.add(path + " " + flag.group(1) + (isBoolean ? "" : " 7"));
+        lines.add(path + " " + flag.group(1) + (isBoolean ? "" : " 0"));
       }
     }
   }
