@@ -2,11 +2,9 @@ package io.tidemark.clusterconfig;
 
 import io.tidemark.clusterconfig.types.GoBool;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.IntStream;
 
 /**
  * The command line, parsed by the rules of Go's {@code flag} package: one or two dashes, {@code
@@ -75,27 +73,9 @@ record ParsedArgs(
     return new ParsedArgs(values, errors, help, version);
   }
 
-  /** Names the closest flag, if at most a third of the typed characters are wrong. */
   private static String suggestion(String typed) {
-    return FlagRegistry.INSTANCE.all().stream()
-        .map(Flag::name)
-        .filter(name -> editDistance(typed, name) <= Math.max(2, typed.length() / 3))
-        .min(Comparator.comparingInt(name -> editDistance(typed, name)))
+    return Spelling.closest(typed, FlagRegistry.INSTANCE.all().stream().map(Flag::name).toList())
         .map(name -> "; did you mean --" + name + "?")
         .orElse("");
-  }
-
-  /** Returns the Levenshtein distance. */
-  private static int editDistance(String a, String b) {
-    int[] row = IntStream.rangeClosed(0, b.length()).toArray();
-    for (int i = 0; i < a.length(); i++) {
-      int[] above = row.clone();
-      row[0] = i + 1;
-      for (int j = 0; j < b.length(); j++) {
-        int replaced = above[j] + (a.charAt(i) == b.charAt(j) ? 0 : 1);
-        row[j + 1] = Math.min(replaced, Math.min(row[j], above[j + 1]) + 1);
-      }
-    }
-    return row[b.length()];
   }
 }

@@ -64,6 +64,7 @@ final class JoinWithStalePeerTest {
             IOException.class,
             () -> ClusterBootstrap.requireSupportedLevel(List.of(announcing, newer)));
     assertTrue(
-        failure.getMessage().contains("the cluster is at feature level 77"), failure::getMessage);
+        String.valueOf(failure.getMessage()).contains("the cluster is at feature level 77"),
+        failure::getMessage);
   }
 }
