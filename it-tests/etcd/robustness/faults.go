@@ -248,10 +248,11 @@ func installAfterKill(ctx context.Context, c *cluster, m *member) error {
 	})
 }
 
-// installAfterIsolation keeps the member's watches open while it installs a snapshot.
+// installAfterIsolation keeps the member's watches open while it installs a snapshot. The connections are reset, because
+// the entries that wait in a stalled one could bring the member up to the start of the leader's log.
 func installAfterIsolation(ctx context.Context, c *cluster, m *member) error {
 	return c.requireSnapshotInstall(m, func() error {
-		return c.partition(ctx, []*member{m}, c.without(m), drop, func() error { return c.purgeLogsBeyond(ctx, m) })
+		return c.partition(ctx, []*member{m}, c.without(m), reset, func() error { return c.purgeLogsBeyond(ctx, m) })
 	})
 }
 
