@@ -131,7 +131,7 @@ public final class S3Server implements AutoCloseable {
   private boolean prepareBucket() {
     try {
       if (admin.listBuckets().buckets().isEmpty()) {
-        admin.createBucket(request -> request.bucket(BUCKET));
+        createBucket(BUCKET);
       }
       // The first write creates a volume. The next blocks until the master has run for 15 s.
       for (int i = 0; i < 2; i++) {
@@ -197,6 +197,10 @@ public final class S3Server implements AutoCloseable {
 
   public void accept() {
     relay.attach(0, port, port);
+  }
+
+  void createBucket(String name) {
+    admin.createBucket(request -> request.bucket(name));
   }
 
   @Override

@@ -1,5 +1,8 @@
 package io.tidemark.it.operations;
 
+import static io.tidemark.it.support.Remedies.TIMEOUT;
+import static io.tidemark.it.support.Remedies.assertHasKey;
+import static io.tidemark.it.support.Remedies.awaitLog;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
@@ -23,7 +26,6 @@ import io.tidemark.tools.process.Product;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -34,8 +36,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** Provokes errors that need a process or a cluster, and follows their remedies. */
 @Tag("long")
 class RemediesIT {
-  private static final Duration TIMEOUT = Duration.ofSeconds(60);
-
   @RegisterExtension final ClustersExtension clusters = ClustersExtension.perTest();
 
   @Test
@@ -233,13 +233,5 @@ class RemediesIT {
   private static boolean tidemarkctl(String... arguments) {
     ExternalCommand command = ExternalCommand.of(Product.script("tidemarkctl").toString());
     return command.withArgs(arguments).run(TIMEOUT).exitCode() == 0;
-  }
-
-  private static void assertHasKey(MemberClient client) {
-    assertEquals("value", client.get("key").orThrow().getKvs(0).getValue().toStringUtf8());
-  }
-
-  private static void awaitLog(MemberProcess member, String text) {
-    member.output().awaitLine(text, line -> line.contains(text), TIMEOUT);
   }
 }
