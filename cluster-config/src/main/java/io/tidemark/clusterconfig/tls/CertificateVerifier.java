@@ -277,7 +277,9 @@ final class CertificateVerifier {
     }
     require(
         accepted,
-        "insecure or unsupported signature algorithm " + algorithm + "; reissue it with SHA-256");
+        "insecure or unsupported signature algorithm "
+            + algorithm
+            + "; reissue it with SHA-256, from a CA with an ECDSA or RSA key");
   }
 
   private static boolean isSupported(PublicKey key) {
