@@ -1,0 +1,137 @@
+package io.tidemark.it.clients;
+
+import static io.tidemark.it.support.Remedies.TIMEOUT;
+import static io.tidemark.it.support.Remedies.assertFails;
+import static io.tidemark.it.support.Remedies.assertHasKey;
+import static io.tidemark.it.support.Remedies.assertSucceeds;
+import static io.tidemark.it.support.Remedies.shell;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.it.support.ClustersExtension;
+import io.tidemark.tools.harness.ClusterSpec;
+import io.tidemark.tools.harness.ProcessCluster;
+import io.tidemark.tools.process.Await;
+import io.tidemark.tools.process.ExternalCommand;
+import io.tidemark.tools.process.ExternalCommand.Result;
+import io.tidemark.tools.process.Product;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Follows the remedies that the command-line client prints. */
+@Tag("long")
+class CtlRemediesIT {
+  @RegisterExtension static final ClustersExtension CLUSTERS = ClustersExtension.perClass();
+
+  @SuppressWarnings("NullAway.Init")
+  private static ProcessCluster cluster;
+
+  /** The key has the value "old" at revision 2, and "value" at revision 3. */
+  @BeforeAll
+  static void startMember(@TempDir Path directory) throws IOException {
+    Path keys = Files.writeString(directory.resolve("keys"), "k".repeat(32));
+    cluster =
+        CLUSTERS.start(
+            ClusterSpec.of(1).flags("--backup-url=archive", "--backup-key-file=" + keys));
+    cluster.client(0).put("key", "old").orThrow();
+    cluster.client(0).put("key", "value").orThrow();
+    Files.copy(keys, cluster.directory().resolve("keys"));
+    shell(
+        cluster,
+        "mkdir bin; for name in tidemarkctl etcdctl etcdutl; do ln -s '%s/bin/tidemarkctl' bin/$name; done"
+            .formatted(Product.installation()));
+    Await.until(
+        "a backup",
+        TIMEOUT,
+        () ->
+            run("tidemarkctl backup restore archive --key-file=keys --latest --output=first.db")
+                    .exitCode()
+                == 0);
+  }
+
+  /** The commands run in a shell. The last column is a regular expression. */
+  @ParameterizedTest(name = "{0}")
+  @CsvSource(
+      delimiter = '¦',
+      textBlock =
+          """
+          # Command ¦ Remedy ¦ Corrected command ¦ Part of its output
+          tidemarkctl get --nonsense ¦ Run 'tidemarkctl get --help' for usage ¦ tidemarkctl get --help ¦ --prefix
+          tidemarkctl get k --prefix --from-key ¦ choose one ¦ tidemarkctl get k --prefix && tidemarkctl get k --from-key --limit=1 ¦ ^key.value.key.value.$
+          tidemarkctl get key --at=0s --rev=2 ¦ choose one ¦ tidemarkctl get key --at=0s && tidemarkctl get key --rev=2 ¦ ^key.value.key.old.$
+          tidemarkctl get key --keys-only --count-only ¦ choose one ¦ tidemarkctl get key --keys-only && tidemarkctl get key --count-only -w fields ¦ ^key.*"Count" : 1
+          tidemarkctl get key --at=2026-03-01 ¦ use RFC 3339 with a time zone ¦ tidemarkctl get key --at=$(date -u +%FT%T.%NZ) ¦ ^key.value.$
+          tidemarkctl get key --print-value-only -w json ¦ only for `--write-out=simple` ¦ tidemarkctl get key --print-value-only --write-out=simple ¦ ^value.$
+          tidemarkctl get key --dial-timeout=5 ¦ needs a duration, such as 5s ¦ tidemarkctl get key --dial-timeout 5s ¦ ^key.value.$
+          tidemarkctl get key --debug=maybe ¦ the valid values are true and false ¦ tidemarkctl get key --debug=false ¦ ^key.value.$
+          tidemarkctl get key --discovery-srv=example.test ¦ list the members in --endpoints ¦ unset TIDEMARKCTL_ENDPOINTS; tidemarkctl get key --endpoints=$AT ¦ ^key.value.$
+          ETCDCTL_ENDPOINTS=$AT etcdctl get key --endpoints=$AT ¦ unset it or omit its flag ¦ unset TIDEMARKCTL_ENDPOINTS; etcdctl get key --endpoints=$AT && ETCDCTL_ENDPOINTS=$AT etcdctl get key ¦ ^key.value.key.value.$
+          tidemarkctl put binary $(printf '\\377') ¦ put reads a binary value from standard input ¦ printf '\\377' | tidemarkctl put binary && tidemarkctl get binary -w json ¦ "value":"/w=="
+          LC_ALL=C $JAVA_CTL put text $(printf '\\303\\251') ¦ set LC_ALL=C.UTF-8 ¦ LC_ALL=C.UTF-8 $JAVA_CTL put text $(printf '\\303\\251') && tidemarkctl get text ¦ text.é.$
+          tidemarkctl watch --interactive ¦ run one 'watch KEY' command ¦ ! tidemarkctl watch key --rev=3 -- false ¦ ^PUT.key.value.$
+          tidemarkctl history key --limit=1 ¦ raise --limit to see them ¦ tidemarkctl history key --limit=2 ¦ "value".*"old"
+          tidemarkctl revert key ¦ give either --to-time or a positive --to-revision ¦ tidemarkctl revert key --to-revision=2 --dry-run ¦ "value" -> "old"
+          tidemarkctl member retain http://127.0.0.1:1 ¦ see `member list` ¦ tidemarkctl member retain $(tidemarkctl member list | cut -d, -f4) && tidemarkctl member list ¦ started, m0
+          tidemarkctl downgrade ¦ validate, enable or cancel ¦ tidemarkctl downgrade validate 0.2 ¦ validate success
+          tidemarkctl policy set --priority=low ¦ give exactly one of --for-user, --certificate and --prefix ¦ tidemarkctl policy set --priority=low --prefix=/p ¦ ^Policy set
+          tidemarkctl policy set --prefix=/p ¦ give --priority ¦ tidemarkctl policy set --priority=low --prefix=/p ¦ ^Policy set
+          tidemarkctl policy set --prefix=k --keys-only ¦ the same options of `tidemarkctl watch` ¦ ! tidemarkctl watch key --rev=3 --keys-only --coalesce -- false ¦ ^PUT.key..$
+          tidemarkctl snapshot save saved.db --data-dir=m0 ¦ use --endpoints instead of --data-dir ¦ unset TIDEMARKCTL_ENDPOINTS; tidemarkctl snapshot save saved.db --endpoints=$AT ¦ Snapshot saved
+          tidemarkctl snapshot restore first.db --data-dir=archive ¦ give another directory ¦ tidemarkctl snapshot restore first.db --data-dir=another && ls another/member ¦ identity
+          tidemarkctl snapshot restore first.db --bump-revision=9 ¦ missing [mark-compacted] ¦ tidemarkctl snapshot restore first.db --bump-revision=9 --mark-compacted && ls default.etcd/member ¦ identity
+          tidemarkctl backup list archive ¦ give --key-file to read them ¦ tidemarkctl backup verify archive --key-file=keys && echo verified ¦ verified
+          tidemarkctl backup restore archive --key-file=keys --output=x.db ¦ give exactly one of --to-revision, --to-time and --latest ¦ tidemarkctl backup restore archive --key-file=keys --output=x.db --latest && ls x.db ¦ x.db
+          etcdutl defrag --data-dir=m0/member ¦ check --data-dir ¦ etcdutl defrag --data-dir=m0 2>&1 ¦ Nothing was changed
+          etcdutl defrag --data-dir=m0 ¦ 'etcdctl defrag' waits for that ¦ etcdctl defrag ¦ Finished defragmenting
+          etcdutl hashkv ¦ run 'etcdctl endpoint hashkv' against a running member ¦ etcdctl endpoint hashkv -w json ¦ "hash":\\d+
+          etcdutl migrate ¦ run 'etcdctl downgrade enable' ¦ etcdctl downgrade enable 0.2 && etcdctl downgrade cancel ¦ enable success
+          etcdctl completion ¦ --help lists the commands and options ¦ etcdctl --help ¦ snapshot
+          """)
+  void theRemedyWorks(String command, String remedy, String corrected, String output) {
+    Result error = run(command);
+    assertTrue(error.err().contains(remedy), error::describe);
+    Result result = run(corrected);
+    assertTrue(
+        Pattern.compile(output, Pattern.DOTALL).matcher(assertSucceeds(result)).find(),
+        result::describe);
+    assertHasKey(cluster.client(0));
+  }
+
+  @Test
+  void theBenchmarkReplacesCheck() {
+    assertFails(run("etcdctl check perf"), "measure the cluster with tidemark-bench");
+    assertSucceeds(run("tidemark-bench put --endpoints=$AT --duration=1s --warmup=1s"));
+  }
+
+  private static Result run(String command) {
+    Path installation = Product.installation();
+    return ExternalCommand.of("sh", "-c", command)
+        .inDirectory(cluster.directory())
+        .env(
+            Map.of(
+                "PATH",
+                    cluster.directory().resolve("bin")
+                        + ":"
+                        + installation.resolve("bin")
+                        + ":"
+                        + System.getenv("PATH"),
+                "TIDEMARK_JAVA_HOME", ClusterSpec.newestJdk().toString(),
+                "TIDEMARKCTL_ENDPOINTS", cluster.endpoint(0),
+                "AT", cluster.endpoint(0),
+                "JAVA_CTL",
+                    ClusterSpec.newestJdk().resolve("bin/java")
+                        + " -cp "
+                        + installation.resolve("lib/tidemark.jar")
+                        + " io.tidemark.ctl.CtlMain"))
+        .run(TIMEOUT);
+  }
+}
