@@ -111,7 +111,8 @@ public final class CommandApplier implements Command.Visitor<CommandResult> {
   }
 
   /**
-   * Applies a command as the given user. Permission errors take precedence over all other errors.
+   * Applies a command as the given user. A permission error takes precedence over other errors,
+   * except that the alarms of an {@link Command.Authenticated} command are checked first.
    */
   private CommandResult applyAs(AuthInfo authInfo, Command command) {
     if (auth.state().isEnabled()) {
