@@ -30,7 +30,10 @@ c1_only=-XX:TieredStopAtLevel=1
 less_inlining=(-XX:FreqInlineSize=60 -XX:MaxInlineLevel=6 -XX:InlineSmallCode=500)
 
 use_cache() {
-  if [ -r "$cache.aot" ]; then flags+=("-XX:AOTCache=$cache.aot"); fi
+  local file
+  for file in "$cache"{-without-profiles,}.aot; do
+    if [ -r "$file" ]; then flags+=("-XX:AOTCache=$file"); fi
+  done
   if [ -r "$cache.jsa" ]; then flags+=("-XX:SharedArchiveFile=$cache.jsa"); fi
 }
 
