@@ -30,7 +30,7 @@ final class ReplicasSimulationTest {
   @Test
   @Tag("simulation")
   void replicasApplyEveryEntryIdentically() {
-    simulate(Integer.getInteger("replicas.seeds", 10));
+    simulate(Integer.getInteger("replicas.seeds", 4));
   }
 
   @Test

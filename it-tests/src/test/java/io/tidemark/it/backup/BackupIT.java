@@ -45,7 +45,7 @@ class BackupIT {
   @Test
   @RequiresEtcd37
   void etcdRestoresTidemarkSnapshot() throws IOException {
-    ProcessCluster tidemark = clustersExtension.start(ClusterSpec.of(1));
+    ProcessCluster tidemark = clustersExtension.startEmbedded(ClusterSpec.of(1));
     VisibleContents visibleContents = VisibleContents.populate(tidemark.client(0), 150, 1);
     Path file = directory.resolve("tidemark.db");
     assertExitCode(0, etcdctl(tidemark, "snapshot", "save", file.toString()));
@@ -108,7 +108,7 @@ class BackupIT {
     Path file = directory.resolve("etcd.db");
     assertExitCode(0, etcdctl(etcd, "snapshot", "save", file.toString()));
 
-    ProcessCluster tidemark = clustersExtension.start(ClusterSpec.of(3).restoredFrom(file));
+    ProcessCluster tidemark = clustersExtension.startEmbedded(ClusterSpec.of(3).restoredFrom(file));
     for (MemberClient client : tidemark.clients()) {
       visibleContents.assertSameAs(VisibleContents.read(client, visibleContents.compactRevision()));
     }
@@ -136,7 +136,7 @@ class BackupIT {
   @Test
   void makeMirrorWorksInBothDirections() {
     ProcessCluster etcd = clustersExtension.start(ClusterSpec.of(1, Product.ETCD));
-    ProcessCluster tidemark = clustersExtension.start(ClusterSpec.of(1));
+    ProcessCluster tidemark = clustersExtension.startEmbedded(ClusterSpec.of(1));
     assertMirrors(etcd, tidemark, "there/");
     assertMirrors(tidemark, etcd, "back/");
   }

@@ -50,7 +50,7 @@ class BackupRoundTripIT {
 
   private void roundTrip(int keys) throws Exception {
     StepTimer timer = new StepTimer();
-    ProcessCluster tidemark = clustersExtension.start(ClusterSpec.of(1));
+    ProcessCluster tidemark = clustersExtension.startEmbedded(ClusterSpec.of(1));
     long compactRevision = LargeStoreLoader.fill(tidemark.client(0), keys, 14);
     timer.finishStep("fill");
     VisibleContentsHash contents = VisibleContentsHash.read(tidemark.client(0), compactRevision);
@@ -72,7 +72,8 @@ class BackupRoundTripIT {
     timer.finishStep("save from etcd");
     assertSameStatus(etcdSnapshot);
     timer.finishStep("status");
-    ProcessCluster restored = clustersExtension.start(ClusterSpec.of(1).restoredFrom(etcdSnapshot));
+    ProcessCluster restored =
+        clustersExtension.startEmbedded(ClusterSpec.of(1).restoredFrom(etcdSnapshot));
     timer.finishStep("restore in Tidemark");
     assertEquals(contents, VisibleContentsHash.read(restored.client(0), compactRevision));
     timer.finishStep("hash Tidemark");

@@ -62,7 +62,7 @@ final class ContinuousBackupIT {
     directory = temporary;
     archive = ArchiveFixture.create(directory.resolve("archive").toString(), directory);
     ProcessCluster cluster =
-        CLUSTERS.start(
+        CLUSTERS.startEmbedded(
             ClusterSpec.of(1).flags(archive.memberFlags()).flags("--backup-interval=50ms"));
     MemberClient client = cluster.client(0);
     archive.awaitRevision(1);
@@ -151,7 +151,7 @@ final class ContinuousBackupIT {
     ArchiveFixture copy = copyArchive("continued");
     Range old = copy.ranges().get(0);
     ProcessCluster cluster =
-        CLUSTERS.start(
+        CLUSTERS.startEmbedded(
             ClusterSpec.of(1)
                 .flags(copy.memberFlags())
                 .flags(
@@ -191,7 +191,7 @@ final class ContinuousBackupIT {
     String timeline = copy.ranges().get(0).timeline();
     // The second restore must also exceed the revisions of the first.
     for (long revision : new long[] {2_000_000_000L, 4_000_000_000L}) {
-      ProcessCluster cluster = CLUSTERS.start(spec);
+      ProcessCluster cluster = CLUSTERS.startEmbedded(spec);
       assertEquals("alice\nbob\n", ctl(cluster, "user", "list").out());
       Hash hash = Hash.of(cluster.client(0).hashKv(0).orThrow());
       assertEquals(List.of(revision, revision), List.of(hash.revision(), hash.compactRevision()));

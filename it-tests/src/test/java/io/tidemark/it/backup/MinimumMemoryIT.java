@@ -47,7 +47,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -87,15 +86,6 @@ final class MinimumMemoryIT {
   private int keys;
   private int keyBytes;
   private int valueBytes;
-
-  @Tag("operations")
-  @Test
-  void largeInlineValues() throws Exception {
-    start(Form.INLINE, 20, 8, 1_500_000);
-    applyAndReplay();
-    client.compact(revision() - 1).orThrow();
-    assertRestoresSnapshot();
-  }
 
   @Tag("long")
   @ParameterizedTest

@@ -40,12 +40,6 @@ class KillRecoveryIT {
 
   @RegisterExtension final ClustersExtension clustersExtension = ClustersExtension.perTest();
 
-  @Tag("chaos")
-  @Test
-  void everyMemberRecoversFromKill() {
-    runKillRounds(3, 256, 8, Duration.ofMillis(50), 150, MAX_RECOVERY_TIME_ON_SHARED_CPU);
-  }
-
   @Tag("long")
   @Test
   void everyMemberRecoversFromKillWithLargeValues() {

@@ -55,12 +55,6 @@ class LeaseExpiryIT {
   @RegisterExtension final ClustersExtension clustersExtension = ClustersExtension.perTest();
 
   @Test
-  @Tag("chaos")
-  void leasesExpireOnTimeAcrossLeaderFailures() throws Exception {
-    runRounds(12, 1);
-  }
-
-  @Test
   @Tag("long")
   void leasesExpireOnTimeAcrossRepeatedLeaderFailures() throws Exception {
     runRounds(60, 5);

@@ -60,12 +60,6 @@ class LockAndElectionFailoverIT {
   @RegisterExtension final ClustersExtension clustersExtension = ClustersExtension.perTest();
 
   @Test
-  @Tag("chaos")
-  void lockStaysExclusiveAcrossLeaderKill() throws Exception {
-    contend(30, 1, Duration.ofSeconds(60));
-  }
-
-  @Test
   @Tag("long")
   @Timeout(value = 12, unit = TimeUnit.MINUTES)
   void lockStaysExclusiveAcrossRepeatedLeaderKills() throws Exception {

@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.tidemark.it.chaos.UniqueKeyWriters.AcknowledgedPut;
 import io.tidemark.it.support.ClustersExtension;
-import io.tidemark.it.support.ResourceIntensive;
 import io.tidemark.tools.harness.ClusterSpec;
 import io.tidemark.tools.harness.DataDirInspector;
 import io.tidemark.tools.harness.PowerLossSimulator;
@@ -33,7 +32,6 @@ import org.junit.jupiter.params.provider.ValueSource;
  * again with every write that it has acknowledged. {@code -Dit.rounds=N} sets the number of power
  * failures in the long tests.
  */
-@ResourceIntensive
 class PowerLossIT {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final int ROUNDS = Integer.getInteger("it.rounds", 20);

@@ -33,7 +33,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * Tests linearizable reads on a deposed leader that has not yet stepped down, while the new leader
  * commits writes. The reads may fail but must never be stale.
  */
-@Tag("chaos")
+@Tag("long")
 @SuppressWarnings("NullAway.Init")
 class StaleReadIT {
   private static final Duration TIMEOUT = Duration.ofSeconds(40);

@@ -27,7 +27,7 @@ class DialTimeoutIT {
 
   @Test
   void commandSucceedsOnceTheMemberListensAndFailsAfterTheTimeout() {
-    ProcessCluster cluster = clustersExtension.start(ClusterSpec.of(1));
+    ProcessCluster cluster = clustersExtension.startEmbedded(ClusterSpec.of(1));
     cluster.member(0).kill();
     ExternalCommand put =
         ExternalCommand.of(

@@ -160,7 +160,7 @@ class EtcdToolNamesIT {
     assumeTrue(Product.underTest() == Product.TIDEMARK, "restores a Tidemark data directory");
     Path wal = directory.resolve("wal");
     ProcessCluster cluster =
-        clustersExtension.start(
+        clustersExtension.startEmbedded(
             ClusterSpec.of(1).withPeerTls().flags("--peer-auto-tls", "--wal-dir=" + wal));
     env.put("ETCDCTL_API", "3");
     env.put("ETCDCTL_ENDPOINTS", cluster.endpoint(0));

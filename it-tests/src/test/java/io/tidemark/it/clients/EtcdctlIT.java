@@ -35,7 +35,7 @@ class EtcdctlIT {
 
   @BeforeAll
   static void start() {
-    cluster = CLUSTERS.start(ClusterSpec.of(3));
+    cluster = CLUSTERS.startEmbedded(ClusterSpec.of(3));
   }
 
   private static ExternalCommand etcdctl(int member) {

@@ -34,7 +34,7 @@ class EtcdctlLeaseIT {
 
   @BeforeAll
   static void start() {
-    cluster = CLUSTERS.start(ClusterSpec.of(3));
+    cluster = CLUSTERS.startEmbedded(ClusterSpec.of(3));
   }
 
   private static ExternalCommand etcdctl(int member) {

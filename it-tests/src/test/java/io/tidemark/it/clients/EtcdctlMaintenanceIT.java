@@ -38,7 +38,8 @@ class EtcdctlMaintenanceIT {
 
   @BeforeAll
   static void start() {
-    cluster = CLUSTERS.start(ClusterSpec.of(3).flags("--quota-backend-bytes=" + QUOTA_BYTES));
+    cluster =
+        CLUSTERS.startEmbedded(ClusterSpec.of(3).flags("--quota-backend-bytes=" + QUOTA_BYTES));
   }
 
   private static ExternalCommand etcdctl(int member) {

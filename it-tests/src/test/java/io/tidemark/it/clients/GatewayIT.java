@@ -77,7 +77,7 @@ class GatewayIT {
   @BeforeAll
   static void start() {
     etcd = CLUSTERS.start(ClusterSpec.of(1, Product.ETCD));
-    tidemark = CLUSTERS.start(ClusterSpec.of(1, Product.TIDEMARK));
+    tidemark = CLUSTERS.startEmbedded(ClusterSpec.of(1, Product.TIDEMARK));
   }
 
   private static HttpRequest request(ProcessCluster cluster, String path, String body) {

@@ -70,7 +70,7 @@ class JetcdClusterIT {
     // The strict check would reject the removal until the new voter has been connected for the
     // health interval.
     ProcessCluster cluster =
-        clustersExtension.start(ClusterSpec.of(1).flags("--strict-reconfig-check=false"));
+        clustersExtension.startEmbedded(ClusterSpec.of(1).flags("--strict-reconfig-check=false"));
     Client client =
         clustersExtension.register(
             Client.builder().endpoints("http://" + cluster.endpoint(0)).build());

@@ -55,7 +55,7 @@ class JetcdIT {
 
   @BeforeAll
   static void start() {
-    cluster = CLUSTERS.start(ClusterSpec.of(3));
+    cluster = CLUSTERS.startEmbedded(ClusterSpec.of(3));
     for (int i = 0; i < cluster.size(); i++) {
       CLIENTS.add(
           CLUSTERS.register(Client.builder().endpoints("http://" + cluster.endpoint(i)).build()));

@@ -50,7 +50,7 @@ class JetcdLeaseIT {
 
   @BeforeAll
   static void start() {
-    ProcessCluster cluster = CLUSTERS.start(ClusterSpec.of(3));
+    ProcessCluster cluster = CLUSTERS.startEmbedded(ClusterSpec.of(3));
     for (int i = 0; i < cluster.size(); i++) {
       CLIENTS.add(
           CLUSTERS.register(Client.builder().endpoints("http://" + cluster.endpoint(i)).build()));

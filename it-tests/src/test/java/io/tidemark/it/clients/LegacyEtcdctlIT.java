@@ -28,7 +28,8 @@ class LegacyEtcdctlIT {
 
   @Test
   void usesEveryService() {
-    ProcessCluster cluster = clustersExtension.start(ClusterSpec.of(1).flags("--bcrypt-cost=4"));
+    ProcessCluster cluster =
+        clustersExtension.startEmbedded(ClusterSpec.of(1).flags("--bcrypt-cost=4"));
     ExternalCommand etcdctl = EtcdBinaries.legacyEtcdctl("--endpoints=" + cluster.endpoint(0));
     assertTrue(runForStdout(etcdctl.withArgs("version")).startsWith("etcdctl version: 3.4."));
 

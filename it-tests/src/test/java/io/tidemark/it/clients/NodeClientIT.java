@@ -24,7 +24,7 @@ class NodeClientIT {
 
   @BeforeAll
   static void start() {
-    cluster = CLUSTERS.start(ClusterSpec.of(3));
+    cluster = CLUSTERS.startEmbedded(ClusterSpec.of(3));
   }
 
   @ParameterizedTest

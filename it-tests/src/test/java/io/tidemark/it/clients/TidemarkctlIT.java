@@ -47,7 +47,7 @@ class TidemarkctlIT {
   static void start() {
     assumeTrue(Product.underTest() == Product.TIDEMARK, "Tidemark only");
     // Otherwise member add is rejected during the health interval after a start.
-    cluster = CLUSTERS.start(ClusterSpec.of(3).flags("--strict-reconfig-check=false"));
+    cluster = CLUSTERS.startEmbedded(ClusterSpec.of(3).flags("--strict-reconfig-check=false"));
   }
 
   private static TidemarkctlRunner ctl(String... args) {
@@ -257,20 +257,15 @@ class TidemarkctlIT {
    */
   @Test
   void lockHolderReportsSessionExpiryWhenMemberHangs() {
-    int follower = cluster.otherThan(cluster.awaitLeader());
-    try (Running holder =
-        ctl(follower, "--command-timeout=1h", "lock", "--ttl=4", "ctl-hangs")
-            .asProcess()
-            .start(cluster.directory().resolve("ctl-hangs.log"))) {
+    try (ProcessCluster process = ClusterSpec.of(1).start();
+        Running holder =
+            ctl("--endpoints=" + process.endpoint(0), "--command-timeout=1h")
+                .with("lock", "--ttl=4", "ctl-hangs")
+                .asProcess()
+                .start(cluster.directory().resolve("ctl-hangs.log"))) {
       holder.output().awaitLine("the lock key", line -> line.startsWith("ctl-hangs/"), TIMEOUT);
-      cluster.member(follower).pause();
-      try {
-        holder
-            .output()
-            .awaitLine("the session to expire", "Error: session expired"::equals, TIMEOUT);
-      } finally {
-        cluster.member(follower).resume();
-      }
+      process.member(0).pause();
+      holder.output().awaitLine("the session to expire", "Error: session expired"::equals, TIMEOUT);
     }
   }
 

@@ -59,7 +59,7 @@ class ConsoleIT {
   static void start() {
     assumeTrue(Product.underTest() == Product.TIDEMARK, "Tidemark only");
     assumeTrue(Browser.isInstalled(), "Chromium is not installed");
-    cluster = CLUSTERS.start(ClusterSpec.of(3));
+    cluster = CLUSTERS.startEmbedded(ClusterSpec.of(3));
     browser = CLUSTERS.register(Browser.start(directory));
     fixture = new ConsoleFixture(cluster.client(0));
     fixture.populate();

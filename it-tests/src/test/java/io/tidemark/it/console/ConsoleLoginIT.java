@@ -41,7 +41,7 @@ class ConsoleLoginIT {
   void usersSeeOnlyWhatTheirRolesAllow() {
     assumeTrue(Product.underTest() == Product.TIDEMARK, "Tidemark only");
     assumeTrue(Browser.isInstalled(), "Chromium is not installed");
-    ProcessCluster cluster = clustersExtension.start(ClusterSpec.of(1));
+    ProcessCluster cluster = clustersExtension.startEmbedded(ClusterSpec.of(1));
     String httpsUrl = listenOverTls(cluster);
     MemberClient client = cluster.client(0);
     var open = client.put("/open/a", "yes").orThrow();

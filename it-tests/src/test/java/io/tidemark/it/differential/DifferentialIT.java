@@ -82,7 +82,7 @@ class DifferentialIT {
     };
     ProcessCluster etcd = clustersExtension.start(ClusterSpec.of(1, Product.ETCD).flags(limits));
     ProcessCluster tidemark =
-        clustersExtension.start(ClusterSpec.of(members, Product.TIDEMARK).flags(limits));
+        clustersExtension.startEmbedded(ClusterSpec.of(members, Product.TIDEMARK).flags(limits));
     List<WatchProbe> watches = new ArrayList<>();
     watches.add(watch(etcd.client(0)));
     tidemark.clients().forEach(client -> watches.add(watch(client)));

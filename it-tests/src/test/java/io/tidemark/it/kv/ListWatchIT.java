@@ -70,7 +70,7 @@ class ListWatchIT {
   }
 
   private void listWatch(Duration compactionInterval) {
-    ProcessCluster cluster = clustersExtension.start(ClusterSpec.of(3));
+    ProcessCluster cluster = clustersExtension.startEmbedded(ClusterSpec.of(3));
     WatchProbe historyWatch =
         clustersExtension.register(cluster.client(0).watch()).create(ReplicaStates.watchAllFrom(1));
     createAll(cluster.client(0));

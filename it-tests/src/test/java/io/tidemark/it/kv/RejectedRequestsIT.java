@@ -50,7 +50,7 @@ class RejectedRequestsIT {
 
   @BeforeAll
   static void start() {
-    cluster = CLUSTERS.start(ClusterSpec.of(3));
+    cluster = CLUSTERS.startEmbedded(ClusterSpec.of(3));
     MemberClient client = cluster.client(0);
     client.put("kept", "1").orThrow();
     client.put("kept", "2").orThrow();

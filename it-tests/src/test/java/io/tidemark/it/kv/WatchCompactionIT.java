@@ -34,7 +34,7 @@ class WatchCompactionIT {
   /** Starts a cluster and compacts it at the revision of a delete. */
   @BeforeAll
   static void start() {
-    cluster = CLUSTERS.start(ClusterSpec.of(3));
+    cluster = CLUSTERS.startEmbedded(ClusterSpec.of(3));
     MemberClient client = cluster.client(0);
     client.put("a", "1").orThrow();
     client.put("b", "1").orThrow();

@@ -37,7 +37,7 @@ class WatchDeliveryIT {
 
   @BeforeAll
   static void start() {
-    cluster = CLUSTERS.start(ClusterSpec.of(3));
+    cluster = CLUSTERS.startEmbedded(ClusterSpec.of(3));
     cluster.client(0).put("key0", "before").orThrow();
   }
 

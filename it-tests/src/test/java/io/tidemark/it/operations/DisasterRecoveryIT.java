@@ -143,7 +143,7 @@ class DisasterRecoveryIT {
   @Test
   void survivorRecoversAsSingleMemberCluster() throws IOException {
     assumeTrue(Product.underTest() == Product.TIDEMARK, "applies only to Tidemark");
-    ProcessCluster cluster = clustersExtension.start(ClusterSpec.of(3));
+    ProcessCluster cluster = clustersExtension.startEmbedded(ClusterSpec.of(3));
     for (int i = 0; i < 50; i++) {
       cluster.client(i % 3).put("key" + i % 20, "value" + i).orThrow();
     }
@@ -162,6 +162,7 @@ class DisasterRecoveryIT {
     assertEquals(originalHeader.getClusterId(), recoveredHeader.getClusterId());
     assertEquals(List.of(originalHeader.getMemberId()), memberIds(cluster, 0));
 
+    cluster.member(2).setLauncher(null); // only a process has an exit status and a log
     cluster.member(2).start(); // This member restarts with its old data directory.
     assertEquals(0, cluster.member(2).awaitExit(TimeoutScale.scale(TIMEOUT)), cluster::logs);
     String last = cluster.member(2).recentOutput();

@@ -60,7 +60,9 @@ class LauncherIT {
   @BeforeAll
   static void build() {
     Result result =
-        ExternalCommand.of(Product.script("cluster").toString(), "build").run(BUILD_TIMEOUT);
+        ExternalCommand.of(Product.script("cluster").toString(), "build")
+            .env(Map.of("TIDEMARK_JVM_FLAGS", MemberProcess.JVM_FLAGS))
+            .run(BUILD_TIMEOUT);
     assertEquals(0, result.exitCode(), result::describe);
   }
 

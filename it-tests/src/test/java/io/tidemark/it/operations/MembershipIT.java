@@ -142,7 +142,7 @@ class MembershipIT {
    */
   @Test
   void restoredMemberAcceptsNewMembers() {
-    ProcessCluster lost = clustersExtension.start(ClusterSpec.of(1));
+    ProcessCluster lost = clustersExtension.startEmbedded(ClusterSpec.of(1));
     for (int i = 0; i < 20; i++) {
       lost.client(0).put("key" + i % 7, "value" + i).orThrow();
     }
@@ -153,7 +153,7 @@ class MembershipIT {
     assertEquals(0, saved.exitCode(), saved::describe);
     ReplicaStates.State before = ReplicaStates.state(lost.client(0), 21);
 
-    cluster = clustersExtension.start(ClusterSpec.of(1).restoredFrom(file));
+    cluster = clustersExtension.startEmbedded(ClusterSpec.of(1).restoredFrom(file));
     int second = addAndStartMember(0);
     cluster.awaitServing(second);
     int third = addAndStartMember(second);

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /**
  * Tests that members on the oldest and the newest supported JDK stay consistent within one cluster.
  */
-@Tag("operations")
+@Tag("long")
 class MixedJdkIT {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
 

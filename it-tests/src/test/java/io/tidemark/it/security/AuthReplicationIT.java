@@ -117,7 +117,8 @@ class AuthReplicationIT {
 
   @Test
   void usersAndTokensAreValidOnAllMembersAndUsersSurviveRestarts() {
-    ProcessCluster cluster = clustersExtension.start(ClusterSpec.of(3).flags("--bcrypt-cost=4"));
+    ProcessCluster cluster =
+        clustersExtension.startEmbedded(ClusterSpec.of(3).flags("--bcrypt-cost=4"));
     // Find the leader first, because the Status RPC needs a token once authentication is enabled.
     int leader = cluster.awaitLeader();
     setUp(cluster.client(0));
@@ -169,7 +170,8 @@ class AuthReplicationIT {
    */
   @Test
   void togglingAuthUnderWritesKeepsMembersConsistent() throws Exception {
-    ProcessCluster cluster = clustersExtension.start(ClusterSpec.of(3).flags("--bcrypt-cost=4"));
+    ProcessCluster cluster =
+        clustersExtension.startEmbedded(ClusterSpec.of(3).flags("--bcrypt-cost=4"));
     setUp(cluster.client(0));
     AtomicBoolean stopped = new AtomicBoolean();
     AtomicInteger acknowledged = new AtomicInteger();

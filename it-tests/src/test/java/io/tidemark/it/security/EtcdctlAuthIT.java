@@ -129,7 +129,7 @@ class EtcdctlAuthIT {
 
   @Test
   void authCommandsMatchEtcd() {
-    ProcessCluster tidemark = clustersExtension.start(clusterSpec(3, Product.TIDEMARK));
+    ProcessCluster tidemark = clustersExtension.startEmbedded(clusterSpec(3, Product.TIDEMARK));
     ProcessCluster etcd = clustersExtension.start(clusterSpec(1, Product.ETCD));
     for (int i = 0; i < SCRIPT.size(); i++) {
       String line = SCRIPT.get(i);

@@ -59,7 +59,8 @@ class JetcdAuthIT {
 
   @Test
   void usersAndRoles() throws Exception {
-    ProcessCluster cluster = clustersExtension.start(ClusterSpec.of(3).flags("--bcrypt-cost=4"));
+    ProcessCluster cluster =
+        clustersExtension.startEmbedded(ClusterSpec.of(3).flags("--bcrypt-cost=4"));
     MemberClient raw = cluster.client(0);
     AuthFixtures.addUser(raw, "root", "root");
     AuthFixtures.enableAuth(raw);

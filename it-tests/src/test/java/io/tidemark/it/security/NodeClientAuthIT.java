@@ -25,7 +25,7 @@ class NodeClientAuthIT {
 
   @BeforeAll
   static void start() {
-    cluster = CLUSTERS.start(ClusterSpec.of(3).flags("--bcrypt-cost=4"));
+    cluster = CLUSTERS.startEmbedded(ClusterSpec.of(3).flags("--bcrypt-cost=4"));
     MemberClient client = cluster.client(0);
     AuthFixtures.addRole(client, "keys", "n", "o");
     AuthFixtures.addUser(client, "node", "keys");

@@ -13,6 +13,7 @@ import io.tidemark.tools.harness.ClusterSpec;
 import io.tidemark.tools.harness.ProcessCluster;
 import io.tidemark.tools.harness.ReplicaStates;
 import io.tidemark.tools.process.Await;
+import io.tidemark.tools.process.MemberProcess;
 import io.tidemark.tools.process.MemberSpec;
 import io.tidemark.tools.process.OutputLog;
 import io.tidemark.tools.process.Product;
@@ -66,7 +67,7 @@ class PeerTlsIT {
     TestCertificateAuthority.Identity member = ca.issue("member");
     revoked = ca.issue("member");
     cluster =
-        CLUSTERS.start(
+        CLUSTERS.startEmbedded(
             ClusterSpec.of(3)
                 .withPeerTls()
                 .flags(flags(ca, member).toArray(String[]::new))
@@ -118,7 +119,8 @@ class PeerTlsIT {
 
   @Test
   void peerAutoTlsUsesSelfSignedCertificates() throws Exception {
-    ProcessCluster auto = CLUSTERS.start(ClusterSpec.of(2).withPeerTls().flags("--peer-auto-tls"));
+    ProcessCluster auto =
+        CLUSTERS.startEmbedded(ClusterSpec.of(2).withPeerTls().flags("--peer-auto-tls"));
     write(auto, "key");
     ReplicaStates.assertConsistent(auto);
     int peerPort = auto.member(0).spec().peerPort();
@@ -142,7 +144,10 @@ class PeerTlsIT {
   private static void assertCannotJoin(ProcessCluster cluster, int victim, List<String> flags) {
     MemberSpec spec = cluster.member(victim).spec();
     cluster.member(victim).setSpec(spec.withInitialCluster(spec.initialCluster(), flags));
+    MemberProcess.Launcher launcher = cluster.member(victim).launcher();
+    cluster.member(victim).setLauncher(null); // only a process has a log of its own
     cluster.member(victim).start();
+    cluster.member(victim).setLauncher(launcher);
     OutputLog log = cluster.member(victim).output();
     log.awaitLine(
         "the election timeout", line -> line.contains("no heartbeat from the leader"), TIMEOUT);

@@ -72,10 +72,11 @@ class TlsClientsIT {
                     .formatted(server.key(), server.certificate()));
     ProcessCluster cluster =
         CLUSTERS.register(
-            clusterSpec.start(
-                spec ->
-                    spec.withFlags(
-                        "--listen-client-urls=" + spec.clientUrl() + ",https://" + endpoint)));
+            ClustersExtension.embedded(clusterSpec)
+                .start(
+                    spec ->
+                        spec.withFlags(
+                            "--listen-client-urls=" + spec.clientUrl() + ",https://" + endpoint)));
     MemberClient client = cluster.client(0);
     AuthFixtures.addUser(client, "root", "root");
     AuthFixtures.addRole(client, "as", "a", "b");

@@ -71,7 +71,10 @@ class TopOverTlsIT {
                 "--key-file=" + server.key(),
                 "--trusted-ca-file=" + ca.certificate(),
                 "--client-cert-auth");
-    cluster = CLUSTERS.register(clusterSpec.start(spec -> withClientUrl(spec, urls.next())));
+    cluster =
+        CLUSTERS.register(
+            ClustersExtension.embedded(clusterSpec)
+                .start(spec -> withClientUrl(spec, urls.next())));
     MemberClient client = cluster.client(0);
     AuthFixtures.addUser(client, "root", "root");
     AuthFixtures.addUser(client, "viewer");

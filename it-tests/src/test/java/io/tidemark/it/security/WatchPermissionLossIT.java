@@ -47,7 +47,9 @@ class WatchPermissionLossIT {
   @BeforeAll
   static void start() {
     anonymous =
-        CLUSTERS.start(ClusterSpec.of(1, Product.TIDEMARK).flags("--bcrypt-cost=4")).client(0);
+        CLUSTERS
+            .startEmbedded(ClusterSpec.of(1, Product.TIDEMARK).flags("--bcrypt-cost=4"))
+            .client(0);
     AuthFixtures.addUser(anonymous, "root", "root");
     AuthFixtures.enableAuth(anonymous);
     root = anonymous.login("root", "root");

@@ -2,6 +2,7 @@ package io.tidemark.it.support;
 
 import io.tidemark.tools.harness.ClusterSpec;
 import io.tidemark.tools.harness.ProcessCluster;
+import io.tidemark.tools.process.Product;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import org.junit.jupiter.api.extension.AfterAllCallback;
@@ -38,6 +39,22 @@ public final class ClustersExtension
   /** Starts a cluster and registers it for closing. */
   public ProcessCluster start(ClusterSpec spec) {
     return register(spec.start());
+  }
+
+  /** Starts a cluster whose members are {@link #embedded}, and registers it for closing. */
+  public ProcessCluster startEmbedded(ClusterSpec spec) {
+    return start(embedded(spec));
+  }
+
+  /**
+   * Returns a spec whose Tidemark members run in this JVM, unless {@code -Dit.embedded=false} is
+   * set. That suits a test that needs no signal, log, environment variable, memory limit or real
+   * crash; see {@link EmbeddedProcess}.
+   */
+  public static ClusterSpec embedded(ClusterSpec spec) {
+    boolean embed =
+        spec.product() == Product.TIDEMARK && !"false".equals(System.getProperty("it.embedded"));
+    return embed ? spec.launchedBy(EmbeddedProcess::new) : spec;
   }
 
   /** Registers a resource for closing. Resources are closed in reverse order of registration. */

@@ -12,6 +12,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The specification of a test cluster. Each configuration method returns a modified copy; a spec
@@ -24,6 +25,7 @@ public final class ClusterSpec {
   final Map<Integer, Path> jdks = new HashMap<>();
   Set<Integer> smallDisks = Set.of();
   String peerScheme = "http";
+  MemberProcess.@Nullable Launcher launcher;
   boolean proxied;
   boolean fakeClocks;
   boolean powerLoss;
@@ -40,6 +42,7 @@ public final class ClusterSpec {
     copy.jdks.putAll(jdks);
     copy.smallDisks = smallDisks;
     copy.peerScheme = peerScheme;
+    copy.launcher = launcher;
     copy.proxied = proxied;
     copy.fakeClocks = fakeClocks;
     copy.powerLoss = powerLoss;
@@ -65,6 +68,11 @@ public final class ClusterSpec {
   /** Returns a copy with additional flags for every member. */
   public ClusterSpec flags(String... more) {
     return with(copy -> copy.flags.addAll(List.of(more)));
+  }
+
+  /** Returns a copy whose members, including those added later, are started by a launcher. */
+  public ClusterSpec launchedBy(MemberProcess.Launcher custom) {
+    return with(copy -> copy.launcher = custom);
   }
 
   /** Returns a copy with a proxy on every peer link. etcd has no hook for this. */

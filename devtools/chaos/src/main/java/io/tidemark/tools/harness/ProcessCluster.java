@@ -85,9 +85,15 @@ public final class ProcessCluster implements AutoCloseable {
               initialCluster,
               clusterSpec.flags,
               environment(i));
-      members.add(new MemberProcess(clusterSpec.product, spec));
-      clients.add(MemberClient.connect(clientPorts.get(i)));
+      add(spec);
     }
+  }
+
+  private void add(MemberSpec spec) {
+    MemberProcess member = new MemberProcess(clusterSpec.product, spec);
+    member.setLauncher(clusterSpec.launcher);
+    members.add(member);
+    clients.add(MemberClient.connect(spec.clientPort()));
   }
 
   private static RelayNetwork network(List<Integer> clientPorts, List<Integer> peerPorts) {
@@ -285,8 +291,7 @@ public final class ProcessCluster implements AutoCloseable {
             "",
             clusterSpec.flags,
             environment(index));
-    members.add(new MemberProcess(clusterSpec.product, spec));
-    clients.add(MemberClient.connect(clientPort));
+    add(spec);
     return index;
   }
 

@@ -24,13 +24,20 @@ public final class MemberProcess implements AutoCloseable {
   public static final String JVM_FLAGS =
       System.getenv().getOrDefault("TIDEMARK_JVM_FLAGS", "-XX:TieredStopAtLevel=1");
 
-  private static final String READY_LINE = "ready to serve client requests";
+  /** What a member logs when it begins to serve clients. */
+  public static final String READY_LINE = "ready to serve client requests";
+
+  /** Starts a member in place of its program. */
+  public interface Launcher {
+    Process launch(MemberSpec spec) throws IOException;
+  }
 
   private final boolean testJvmFlags;
   private final Path logFile;
   private volatile Supplier<String> program;
   private volatile MemberSpec spec;
   private volatile List<String> commandPrefix = List.of();
+  private volatile @Nullable Launcher launcher;
   private volatile @Nullable Process process;
   private volatile @Nullable OutputLog log;
 
@@ -68,6 +75,15 @@ public final class MemberProcess implements AutoCloseable {
   /** Sets the executable for the next start, such as the launcher of another release. */
   public void setProgram(Path executable) {
     program = executable::toString;
+  }
+
+  public @Nullable Launcher launcher() {
+    return launcher;
+  }
+
+  /** Sets the launcher for the next starts, or null to run the program. */
+  public void setLauncher(@Nullable Launcher next) {
+    launcher = next;
   }
 
   /** Sets the cgroup for the next starts. The caller closes it after this process. */
@@ -112,7 +128,8 @@ public final class MemberProcess implements AutoCloseable {
       builder.environment().put("TIDEMARK_JVM_FLAGS", memoryFlags() + custom);
     }
     try {
-      Process launched = builder.start();
+      Launcher custom = launcher;
+      Process launched = custom == null ? builder.start() : custom.launch(spec);
       launched.getOutputStream().close();
       process = launched;
       log = OutputLog.follow(spec.name(), launched.getInputStream(), logFile);
