@@ -250,7 +250,10 @@ public final class Main {
           Member.start(
               config, EmbeddingOptions.defaults().withFatalErrorHandler(exitHandler), true);
     } catch (IOException | RuntimeException e) {
-      log.error("member {} failed to start: {}", config.name(), e.getMessage(), e);
+      // The message of an IOException is meant for the operator, and a stack trace would bury it.
+      log.atError()
+          .setCause(e instanceof IOException && !log.isDebugEnabled() ? null : e)
+          .log("member {} failed to start: {}", config.name(), e.getMessage());
       System.err.println("tidemark: failed to start: " + e.getMessage());
       if (!dataDirExisted) {
         // The directory was created for the native libraries. File.delete() removes it only if it

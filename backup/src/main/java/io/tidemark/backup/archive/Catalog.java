@@ -129,7 +129,7 @@ public record Catalog(
       return null;
     }
     if (damaged.contains(later)) {
-      return later.name() + " cannot be used";
+      return later.name() + " cannot be used, for the reason reported above";
     }
     long lastMissing =
         later.kind() == ArchiveObject.Kind.SNAPSHOT ? later.lastIndex() : later.start().index();

@@ -26,6 +26,8 @@ import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -89,7 +91,8 @@ final class ArchiveRecoveryIT {
   @Test
   void rolledBackClusterThatOvertakesALoneSnapshotStartsANewTimeline() throws IOException {
     cluster =
-        clusters.start(spec().flags("--backup-snapshot-interval=1ms", "--backup-retention=1ms"));
+        clusters.startEmbedded(
+            spec().flags("--backup-snapshot-interval=1ms", "--backup-retention=1ms"));
     putAndArchive("base", "");
     cluster.kill(0);
     Path dataDir = cluster.member(0).spec().dataDir();
@@ -140,7 +143,7 @@ final class ArchiveRecoveryIT {
 
   @Test
   void segmentOfACopyIsNeverRestoredUnaskedAndDoesNotStopTheBackup() throws IOException {
-    cluster = clusters.start(spec());
+    cluster = clusters.startEmbedded(spec());
     putAndArchive("base", "");
     cluster.kill(0);
     Path dataDir = cluster.member(0).spec().dataDir();
@@ -165,6 +168,7 @@ final class ArchiveRecoveryIT {
     var refused = merged.run("restore", "--latest", "--output=" + directory.resolve("out"));
     assertTrue(
         refused.exitCode() == 1 && refused.err().contains("different copies"), refused::describe);
+    assertRestoresWithoutTheOther(refused.err(), live);
 
     copy(directory.resolve("other/log/."), root.resolve("log"));
     Await.until("the alert", TIMEOUT, () -> metric("gaps_total") > 0);
@@ -177,9 +181,24 @@ final class ArchiveRecoveryIT {
     assertEquals(live, archive.restoreAndHash("--latest"));
   }
 
+  /** Follows the error's remedy in a copy of the archive that has the segments of both clusters. */
+  private void assertRestoresWithoutTheOther(String error, Hash live) throws IOException {
+    Path pruned = directory.resolve("pruned");
+    copy(directory.resolve("other"), pruned);
+    Matcher named =
+        Pattern.compile("(\\S+) and (\\S+) were written by different copies").matcher(error);
+    assertTrue(named.find() && error.contains("move the other out of the archive"), error);
+    boolean firstIsOurs = Files.exists(Path.of(archive.url(), named.group(1)));
+    Files.delete(pruned.resolve(named.group(firstIsOurs ? 2 : 1)));
+    assertEquals(
+        live,
+        new ArchiveFixture(pruned.toString(), archive.keyFile(), directory)
+            .restoreAndHash("--latest"));
+  }
+
   @Test
   void leaderReplacesEveryLostObjectThatTheLatestStateNeeds() throws IOException {
-    cluster = clusters.start(spec());
+    cluster = clusters.startEmbedded(spec());
     putAndArchive("base", "");
     String timeline = archive.ranges().get(0).timeline();
     for (int loss = 1; loss <= 5; loss++) {

@@ -209,7 +209,7 @@ final class AutopilotIT {
     }
     cluster.member(0).start();
     cluster.restartAll(Set.of(1, 2));
-    awaitLog(cluster.member(0), "was restored from a backup for a new cluster");
+    awaitLog(cluster.member(0), "was restored from another backup than the other members");
     assertEquals(1, cluster.member(0).awaitExit(TIMEOUT));
 
     Directories.deleteRecursively(cluster.member(0).spec().dataDir());

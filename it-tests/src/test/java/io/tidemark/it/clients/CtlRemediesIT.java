@@ -4,15 +4,21 @@ import static io.tidemark.it.support.Remedies.TIMEOUT;
 import static io.tidemark.it.support.Remedies.assertFails;
 import static io.tidemark.it.support.Remedies.assertHasKey;
 import static io.tidemark.it.support.Remedies.assertSucceeds;
+import static io.tidemark.it.support.Remedies.ctl;
 import static io.tidemark.it.support.Remedies.shell;
+import static io.tidemark.it.support.Remedies.startWithKey;
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.it.support.ClustersExtension;
+import io.tidemark.it.support.RequiresEtcd37;
 import io.tidemark.tools.harness.ClusterSpec;
 import io.tidemark.tools.harness.ProcessCluster;
 import io.tidemark.tools.process.Await;
+import io.tidemark.tools.process.EtcdBinaries;
 import io.tidemark.tools.process.ExternalCommand;
 import io.tidemark.tools.process.ExternalCommand.Result;
+import io.tidemark.tools.process.MemberSpec;
 import io.tidemark.tools.process.Product;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -110,6 +116,76 @@ class CtlRemediesIT {
   void theBenchmarkReplacesCheck() {
     assertFails(run("etcdctl check perf"), "measure the cluster with tidemark-bench");
     assertSucceeds(run("tidemark-bench put --endpoints=$AT --duration=1s --warmup=1s"));
+  }
+
+  @Test
+  @RequiresEtcd37
+  void etcdsOwnClientMakesAMirror() {
+    assertFails(run("etcdctl make-mirror"), "use etcd's own etcdctl");
+    ProcessCluster mirror = CLUSTERS.start(ClusterSpec.of(1));
+    try (ExternalCommand.Running unused =
+        EtcdBinaries.etcdctl(
+                "--endpoints=" + cluster.endpoint(0), "make-mirror", mirror.endpoint(0))
+            .start(mirror.directory().resolve("mirror.log"))) {
+      Await.until(
+          "the mirror", TIMEOUT, () -> mirror.client(0).get("key").orThrow().getCount() == 1);
+      assertHasKey(mirror.client(0));
+    }
+  }
+
+  @Test
+  void aRevertFinishesWithTheEarlierRequestLimit() {
+    ProcessCluster other = CLUSTERS.start(ClusterSpec.of(1));
+    String value = "v".repeat(100_000);
+    other.client(0).put("large", value).orThrow();
+    other.client(0).delete("large").orThrow();
+    MemberSpec spec = other.member(0).spec();
+    other.kill(0);
+    other.member(0).setSpec(spec.withFlags("--max-request-bytes=50000"));
+    other.restart(0);
+    String revert = "revert large --to-revision 2 --plan-dir=" + other.directory();
+    assertFails(
+        ctl(other, 0, revert),
+        "restore the --max-request-bytes with which they were written, and run the command again with --to-revision 2");
+    other.kill(0);
+    other.member(0).setSpec(spec);
+    other.restart(0);
+    assertSucceeds(ctl(other, 0, revert));
+    assertEquals("large\n" + value + "\n", assertSucceeds(ctl(other, 0, "get large")));
+  }
+
+  @Test
+  void anUnfinishedRevertIsAbandonedByDeletingItsPlan() throws IOException {
+    ProcessCluster other = CLUSTERS.start(ClusterSpec.of(1));
+    other.client(0).put("large", "v".repeat(100_000)).orThrow();
+    other.client(0).put("large", "small").orThrow();
+    other.client(0).delete("large").orThrow();
+    other.kill(0);
+    other.member(0).setSpec(other.member(0).spec().withFlags("--max-request-bytes=50000"));
+    other.restart(0);
+    String revert = "revert large --plan-dir=" + other.directory() + " --to-revision ";
+    assertFails(ctl(other, 0, revert + 2), "run the command again");
+    String notice = ctl(other, 0, revert + "3 --dry-run").err();
+    Files.delete(Path.of(notice.replaceFirst("(?s).*or delete (\\S+) to abandon it.*", "$1")));
+    assertEquals("", ctl(other, 0, revert + 3).err());
+    assertEquals("large\nsmall\n", assertSucceeds(ctl(other, 0, "get large")));
+  }
+
+  @Test
+  @RequiresEtcd37
+  void revisionsReplaceTimesWithEtcdAndItsSnapshots() {
+    ProcessCluster etcd = startWithKey(CLUSTERS, ClusterSpec.of(1, Product.ETCD));
+    etcd.client(0).delete("key").orThrow();
+    assertFails(
+        ctl(etcd, 0, "get key --at=1s"), "use get --rev, watch --rev or revert --to-revision");
+    assertEquals("key\nvalue\n", assertSucceeds(ctl(etcd, 0, "get key --rev=2")));
+    assertTrue(ctl(etcd, 0, "watch key --rev=2 -- false").out().startsWith("PUT\nkey\nvalue\n"));
+
+    Path backup = etcd.directory().resolve("backup.db");
+    assertSucceeds(ctl(etcd, 0, "snapshot save " + backup));
+    ProcessCluster restored = CLUSTERS.start(ClusterSpec.of(1).restoredFrom(backup));
+    assertFails(ctl(restored, 0, "get key --at=1h"), "give a revision instead");
+    assertEquals("key\nvalue\n", assertSucceeds(ctl(restored, 0, "get key --rev=2")));
   }
 
   private static Result run(String command) {

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.it.support.ClustersExtension;
+import io.tidemark.tools.process.ExternalCommand;
 import io.tidemark.tools.process.ExternalCommand.Result;
 import io.tidemark.tools.process.ExternalCommand.Running;
 import java.io.IOException;
@@ -111,6 +112,32 @@ final class SrvDiscoveryIT {
               assertTrue(result.exitCode() == 1 && result.err().contains(error), result::describe);
               assertFalse(Files.exists(directory.resolve("n1/member")));
             });
+  }
+
+  /** The name "tls" has the records of a member with an https peer URL, and no others. */
+  @Test
+  void aMemberStartsWithACaAndWithoutPlaintextRecords() {
+    run(
+        ExternalCommand.of("openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes")
+            .withArgs("-subj", "/CN=n1", "-keyout", "peer.key", "-out", "peer.crt")
+            .withArgs("-addext", "subjectAltName=DNS:n1.example.test,DNS:example.test")
+            .inDirectory(directory.resolve("n1")));
+    ExternalCommand member =
+        first()
+            .command("etcd", "--discovery-srv=example.test", "--discovery-srv-name=tls")
+            .withArgs("--listen-peer-urls=https://0.0.0.0:2380")
+            .withArgs("--initial-advertise-peer-urls=https://n1.example.test:2380")
+            .withArgs("--peer-cert-file=/var/lib/etcd/peer.crt")
+            .withArgs("--peer-key-file=/var/lib/etcd/peer.key")
+            .withArgs("--peer-trusted-ca-file=/var/lib/etcd/peer.crt");
+    network
+        .start("n1", member)
+        .output()
+        .awaitLine(
+            "the ready message",
+            line -> line.contains("ready to serve client requests"),
+            Commands.TIMEOUT);
+    assertEquals("OK", run(first().command("etcdctl", "put", "key", "value")).strip());
   }
 
   private Container first() {

@@ -9,6 +9,7 @@ import static io.tidemark.it.support.Remedies.ctl;
 import static io.tidemark.it.support.Remedies.failToStart;
 import static io.tidemark.it.support.Remedies.shell;
 import static io.tidemark.it.support.Remedies.startWithKey;
+import static io.tidemark.it.support.Remedies.withoutRootPermissions;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -24,6 +25,7 @@ import io.tidemark.tools.process.Product;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -32,6 +34,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -162,6 +165,38 @@ class JvmRemediesIT {
     failToStart(member, remedy);
     member.setSpec(
         member.spec().withEnvironment(Map.of(variable, System.getProperty("java.home"))));
+    assertStartsWithTheKey();
+  }
+
+  @Test
+  @Timeout(600)
+  void anInstallationWorksWithoutACacheUntilItsOwnerTrainsIt() {
+    Path copy = cluster.directory().resolve("copy");
+    shell(
+        cluster,
+        "mkdir copy; cd '" + Product.installation() + "'; cp -Rp bin conf lib '" + copy + "'");
+    Map<String, String> environment =
+        Map.of(
+            "TIDEMARK_JAVA_HOME",
+            ClusterSpec.newestJdk().toString(),
+            JVM_FLAGS,
+            MemberProcess.JVM_FLAGS);
+    ExternalCommand train =
+        withoutRootPermissions().withArgs(copy.resolve("bin/train").toString()).env(environment);
+    shell(cluster, "chmod a-w copy");
+    assertFails(train.run(TIMEOUT), "run this as the owner of the installation");
+    shell(cluster, "chmod u+w copy");
+
+    assertFails(
+        train.env(Map.of("JAVA_TOOL_OPTIONS", "-XX:+NoSuchFlag")).run(TIMEOUT),
+        "tidemark works without the cache");
+    member.setProgram(copy.resolve("bin/tidemark"));
+    member.setSpec(spec.withEnvironment(environment));
+    assertStartsWithTheKey();
+    member.kill();
+
+    assertSucceeds(train.run(Duration.ofMinutes(8)));
+    shell(cluster, "test -s copy/cache/*");
     assertStartsWithTheKey();
   }
 

@@ -69,6 +69,27 @@ class RecoveryRemediesIT {
   }
 
   @Test
+  void theVolumeOfAnEarlierClusterIsExchangedOrItsMemberReplaced() {
+    ProcessCluster cluster = clusters.start(ClusterSpec.of(3));
+    cluster.all().forEach(cluster::kill);
+    shell(cluster, "mv m2 earlier; rm -r m0 m1");
+    cluster.restartAll(cluster.all());
+    cluster.client(2).put("key", "value").orThrow();
+    long id = idOf(cluster, 2);
+    cluster.kill(2);
+    shell(cluster, "mv m2 right; cp -a earlier m2");
+    failToStart(cluster.member(2), "Attach the right volume");
+    shell(cluster, "rm -r m2; mv right m2");
+    cluster.restart(2);
+    assertHasKey(cluster.client(2));
+
+    cluster.kill(2);
+    shell(cluster, "rm -r m2; mv earlier m2");
+    failToStart(cluster.member(2), "remove the member and add it again with an empty one");
+    replaceLastMember(cluster, id);
+  }
+
+  @Test
   void aMemberWithAnotherHistoryIsReplaced() {
     ProcessCluster cluster = startWithKey(clusters, ClusterSpec.of(3));
     Set<Integer> others = Set.of(0, 1);

@@ -7,7 +7,9 @@ import static io.tidemark.it.support.Remedies.assertSucceeds;
 import static io.tidemark.it.support.Remedies.awaitLog;
 import static io.tidemark.it.support.Remedies.ctl;
 import static io.tidemark.it.support.Remedies.failToStart;
+import static io.tidemark.it.support.Remedies.shell;
 import static io.tidemark.it.support.Remedies.startWithKey;
+import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.it.support.ClustersExtension;
 import io.tidemark.it.support.RequiresEtcd37;
@@ -17,9 +19,13 @@ import io.tidemark.tools.harness.ProcessCluster;
 import io.tidemark.tools.process.Await;
 import io.tidemark.tools.process.MemberProcess;
 import io.tidemark.tools.process.Product;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Follows the remedies for a feature level that is too low or too high. */
@@ -81,5 +87,38 @@ class UpgradeRemediesIT {
     Path backup = cluster.directory().resolve("backup.db");
     assertSucceeds(ctl(cluster, 0, "snapshot save " + backup));
     assertHasKey(clusters.start(ClusterSpec.of(1, Product.ETCD).restoredFrom(backup)).client(0));
+  }
+
+  @Test
+  @Timeout(value = 20, unit = TimeUnit.MINUTES)
+  void aSnapshotReplacesADowngradeToTheFirstRelease() throws IOException {
+    String release =
+        Files.readAllLines(Product.repositoryRoot().resolve("RELEASES")).stream()
+            .filter(line -> line.startsWith("0.1.0 "))
+            .findFirst()
+            .orElseThrow();
+    Build first = Build.ofRevision(release.substring(release.lastIndexOf(' ') + 1));
+    ProcessCluster cluster = startWithKey(clusters, ClusterSpec.of(1));
+    // Release 0.1 has neither policies nor the column family for large values.
+    String large = "v".repeat(100_000);
+    cluster.client(0).put("large", large).orThrow();
+    assertSucceeds(ctl(cluster, 0, "policy set --prefix=/p --priority=low"));
+    assertFails(
+        ctl(cluster, 0, "downgrade enable 0.1"),
+        "save a snapshot and restore it with Tidemark 0.1 instead");
+
+    Path backup = cluster.directory().resolve("backup.db");
+    assertSucceeds(ctl(cluster, 0, "snapshot save " + backup));
+    cluster.kill(0);
+    shell(cluster, "mv m0 kept");
+    assertSucceeds(
+        first
+            .tidemarkctl("snapshot", "restore", backup.toString())
+            .withArgs(cluster.member(0).spec().initialClusterFlags().toArray(String[]::new))
+            .run(TIMEOUT));
+    first.install(cluster.member(0));
+    cluster.restart(0);
+    assertHasKey(cluster.client(0));
+    assertEquals("large\n" + large + "\n", assertSucceeds(ctl(cluster, 0, "get large")));
   }
 }

@@ -127,8 +127,8 @@ public final class TimelineMonitor {
           .addKeyValue("peer-id", Long.toHexString(survivor.peer().id()))
           .addKeyValue("peer-timeline", survivor.timeline())
           .log(
-              "a peer has forced a new cluster, which removed this member; keep this data directory until you know that"
-                  + " the peer has all acknowledged writes");
+              "a peer has forced a new cluster, which removed this member; move its data directory"
+                  + " aside, because it may have acknowledged writes that the peer lacks");
       member.onRemoved().run();
     }
   }

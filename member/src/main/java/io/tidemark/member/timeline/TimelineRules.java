@@ -25,8 +25,8 @@ import org.jspecify.annotations.Nullable;
  */
 public record TimelineRules(long clusterId, long memberId, DirectoryIdentity directory) {
   private static final String REMEDY =
-      "; nothing was changed. Attach the right volume, or move the data directory aside and add"
-          + " the member again with an empty one (--autopilot adds it by itself). If this"
+      "; nothing was changed. Attach the right volume, or move the data directory aside, remove the"
+          + " member and add it again with an empty one (--autopilot does both by itself). If this"
           + " directory has the data to keep, stop the other members and recover from it with"
           + " --force-new-cluster";
 
@@ -145,7 +145,9 @@ public record TimelineRules(long clusterId, long memberId, DirectoryIdentity dir
     List<DescribeClusterResponse> responses = members.stream().map(PeerView::response).toList();
     if (responses.stream().anyMatch(DescribeClusterResponse::getRemoved)) {
       return Decision.reject(
-          "member %x has been permanently removed from the cluster".formatted(memberId));
+          ("member %x has been permanently removed from the cluster; to add it again, run"
+                  + " member add, and start it with the settings that this command prints")
+              .formatted(memberId));
     }
     boolean published =
         responses.stream()
@@ -213,7 +215,8 @@ public record TimelineRules(long clusterId, long memberId, DirectoryIdentity dir
   /** Returns the error for a member that has lost its data directory; it begins like etcd's. */
   public static String alreadyBootstrapped(long memberId) {
     return ("member %x has already been bootstrapped; its data directory is empty or was"
-            + " replaced, so remove the member and add it again with an empty one")
+            + " replaced, so remove the member and add it again with an empty one. If the cluster"
+            + " has lost its quorum, first recover it from a member that has its data")
         .formatted(memberId);
   }
 
@@ -233,6 +236,15 @@ public record TimelineRules(long clusterId, long memberId, DirectoryIdentity dir
       return Optional.empty();
     }
     PeerView other = others.get(0);
+    if (!directory.hasTimeline()
+        && other.response().getClusterId() == clusterId
+        && other.directory().origin() != 0) {
+      return Optional.of(
+          ("member %x was restored from another backup than the other members, or with another"
+                  + " --bump-revision; nothing was changed. Move its data directory aside, and"
+                  + " restore the same file with the same flags")
+              .formatted(memberId));
+    }
     return Optional.of(
         mismatch("the other members belong", other.response().getClusterId(), other.timeline()));
   }
