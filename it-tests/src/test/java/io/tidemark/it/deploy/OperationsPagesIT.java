@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.it.support.ClustersExtension;
 import io.tidemark.it.support.CodeBlock;
+import io.tidemark.it.support.RequiresEtcd37;
+import io.tidemark.tools.process.EtcdBinaries;
 import io.tidemark.tools.process.Product;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -27,10 +29,10 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Follows the operations pages on five machines in namespaces, with the installation alone. In an
- * {@code sh} block of these pages, a comment such as {@code # On m1 and m2} names the machines that
- * run the commands below it. The test itself only copies files where a page says so, and kills
- * members.
+ * Follows the operations pages and the migration guide on five machines in namespaces, with the
+ * installation alone. In an {@code sh} block of these pages, a comment such as {@code # On m1 and
+ * m2} names the machines that run the commands below it. The test itself only copies files where a
+ * page says so, starts and stops etcd, and kills members.
  */
 @Tag("long")
 @Timeout(value = 20, unit = TimeUnit.MINUTES)
@@ -40,6 +42,8 @@ final class OperationsPagesIT {
   private static final String BACKUP = "operations/continuous-backup.md";
   private static final String RECOVERY = "operations/disaster-recovery.md";
   private static final String MEMBERSHIP = "operations/membership.md";
+  private static final String MIGRATION = "guides/migrating-from-etcd.md";
+  private static final List<String> MEMBERS = List.of("m1", "m2", "m3");
   private static final Pattern MACHINE = Pattern.compile("\\b(admin|m\\d)\\b");
 
   @RegisterExtension final ClustersExtension clustersExtension = ClustersExtension.perTest();
@@ -60,18 +64,98 @@ final class OperationsPagesIT {
       Path home = Files.createDirectory(directory.resolve(name));
       shells.put(name, clustersExtension.register(new OperatorShell(network, host, home)));
     }
-    for (String page : List.of(CLUSTERING, SECURITY, BACKUP, RECOVERY, MEMBERSHIP)) {
-      notRun.addAll(CodeBlock.parse(read(page)));
-    }
   }
 
   @Test
   void secureRestoreAndRepairACluster() throws IOException {
+    for (String page : List.of(CLUSTERING, SECURITY, BACKUP, RECOVERY, MEMBERSHIP)) {
+      notRun.addAll(CodeBlock.parse(read(page)));
+    }
     startCluster();
+    assertEmptyMajorityFormsNoCluster();
     restoreToAPointInTime();
     replaceADeadMember();
     recoverFromQuorumLoss();
     assertEquals(List.of(), notRun);
+  }
+
+  @Test
+  @RequiresEtcd37
+  void migrateASecuredEtcdClusterAndBack() throws IOException {
+    notRun.addAll(CodeBlock.parse(read(MIGRATION)));
+    for (OperatorShell shell : shells.values()) {
+      shell.run("PATH+=:" + EtcdBinaries.directory() + "\n");
+    }
+    follow(SECURITY, "Create the certificates");
+    copyCertificates("m1", "m2", "m3");
+    follow(CLUSTERING, "Configure the members");
+    onMembers("mv tidemark.env etcd.env\n");
+    onMembers(section(CLUSTERING, "Start the members").get(0).script().replace("\n./start", ""));
+    startEtcd();
+    run(section(CLUSTERING, "Check the cluster").get(0));
+    follow(SECURITY, "Enable authentication", "Give an application access");
+    follow(SECURITY, "Log in with a password");
+    shell("admin")
+        .run("tidemarkctl put leased 1 --lease $(tidemarkctl lease grant 3600 | cut -d' ' -f2)\n");
+    String before = describeData();
+
+    List<CodeBlock> blocks = section(MIGRATION, "With a snapshot");
+    run(blocks.get(0));
+    onMembers("kill $! && { wait $! || true; }; cp ../admin/etcd.db .\n");
+    run(blocks.subList(1, blocks.size()));
+    assertEquals(before, describeData());
+    shell("admin").run("tidemarkctl put written on-tidemark\n");
+    before = describeData();
+
+    blocks = section(MIGRATION, "Back to etcd");
+    run(blocks.get(0));
+    onMembers("cp ../admin/tidemark.db .\n");
+    run(blocks.subList(1, blocks.size()));
+    startEtcd();
+    assertEquals(before, describeData());
+    assertEquals(List.of(), notRun);
+  }
+
+  private void startEtcd() throws IOException {
+    onMembers("(set -a; . ./etcd.env; exec etcd) >>etcd.log 2>&1 &\n");
+  }
+
+  /** Returns the keys with their revisions and leases, the users, and what one user can do. */
+  private String describeData() throws IOException {
+    return shell("admin")
+        .run(
+            """
+            until tidemarkctl endpoint health >/dev/null 2>&1; do sleep 1; done
+            tidemarkctl get '' --prefix -w fields | grep -Ev 'ClusterID|MemberID|RaftTerm'
+            tidemarkctl lease list
+            tidemarkctl user list
+            tidemarkctl role get app
+            alice='tidemarkctl --user alice --password-file clients/alice.password'
+            $alice get /app/color
+            { $alice get greeting 2>&1 || true; } | grep -o 'permission denied'
+            """);
+  }
+
+  private void onMembers(String script) throws IOException {
+    for (String member : MEMBERS) {
+      shell(member).run(script);
+    }
+  }
+
+  /** Starts two members without their volumes while the third is down, and then with them. */
+  private void assertEmptyMajorityFormsNoCluster() throws IOException {
+    onMembers("./stop\n");
+    for (String member : List.of("m2", "m3")) {
+      shell(member).run("mv data volume; : >tidemark.log; ./start\n");
+    }
+    for (String member : List.of("m2", "m3")) {
+      shell(member)
+          .run(
+              "flock tidemark.pid true; grep 'cannot fetch cluster info' tidemark.log;"
+                  + " rm -rf data; mv volume data\n");
+    }
+    onMembers("./start\n");
+    shell("admin").run("until tidemarkctl endpoint health; do sleep 1; done\n");
   }
 
   private void startCluster() throws IOException {

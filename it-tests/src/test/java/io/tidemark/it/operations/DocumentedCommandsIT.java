@@ -4,11 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.tidemark.it.support.ClustersExtension;
 import io.tidemark.it.support.CodeBlock;
-import io.tidemark.it.support.RequiresEtcd37;
-import io.tidemark.tools.harness.ClusterSpec;
-import io.tidemark.tools.harness.ProcessCluster;
 import io.tidemark.tools.process.EtcdBinaries;
 import io.tidemark.tools.process.ExternalCommand;
 import io.tidemark.tools.process.ExternalCommand.Result;
@@ -32,7 +28,6 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -42,13 +37,12 @@ import org.junit.jupiter.params.provider.MethodSource;
  * of {@code scripts/cluster}. If a {@code text} block follows, the script must print its lines in
  * order; numbers may differ.
  *
- * <p>The regular test suite covers the README and maintenance.md; the long tests cover every listed
- * document. {@code OperationsPagesIT} runs the pages that need several machines.
+ * <p>The regular test suite covers the README; the long tests cover every listed document. {@code
+ * OperationsPagesIT} runs the pages that need several machines.
  */
 @Timeout(value = 7, unit = TimeUnit.MINUTES)
 class DocumentedCommandsIT {
   private static final Duration TIMEOUT = Duration.ofMinutes(6);
-  private static final String MIGRATION_PAGE = "guides/migrating-from-etcd.md";
 
   /** Maps each document in {@code docs} to a string that its commands must print. */
   private static final Map<String, String> EXPECTED_OUTPUT =
@@ -61,8 +55,7 @@ class DocumentedCommandsIT {
           Map.entry("guides/watch-options.md", "\n/pods/a\nrunning\n"),
           Map.entry("operations/upgrading.md", "Downgrade cancel success"),
           Map.entry("operations/audit-log.md", "\"result\":\"denied\""),
-          Map.entry("operations/policies.md", "Policy deleted\n"),
-          Map.entry(MIGRATION_PAGE, "\ngreeting\nhello\n"));
+          Map.entry("operations/policies.md", "Policy deleted\n"));
 
   /** The options of {@code scripts/cluster up} for the documents that assume a running cluster. */
   private static final Map<String, String> CLUSTER_OPTIONS =
@@ -73,7 +66,6 @@ class DocumentedCommandsIT {
           "operations/audit-log.md",
               "-n 1 -- --audit-log-path \"$PWD/audit.log\" --root-password secret");
 
-  @RegisterExtension final ClustersExtension clustersExtension = ClustersExtension.perTest();
   @TempDir Path directory;
   private int basePort;
 
@@ -96,13 +88,7 @@ class DocumentedCommandsIT {
   @Tag("console")
   @Test
   void readmeCommandsWork() throws IOException {
-    run("../README.md", Map.of());
-  }
-
-  @Tag("operations")
-  @Test
-  void maintenancePage() throws IOException {
-    runPage("operations/maintenance.md");
+    run("../README.md");
   }
 
   @Tag("long")
@@ -118,29 +104,17 @@ class DocumentedCommandsIT {
 
   private void runPage(String page) throws IOException {
     System.out.println("running the commands of docs/" + page);
-    Result result = page.equals(MIGRATION_PAGE) ? migrateFromEtcd() : run(page, Map.of());
+    Result result = run(page);
     assertTrue(result.out().contains(EXPECTED_OUTPUT.getOrDefault(page, "")), result::describe);
   }
 
-  private Result migrateFromEtcd() throws IOException {
-    assumeTrue(EtcdBinaries.hasReference(), RequiresEtcd37.REASON);
-    ProcessCluster etcd = clustersExtension.start(ClusterSpec.of(1, Product.ETCD));
-    etcd.client(0).put("greeting", "hello").orThrow();
-    Result result = run(MIGRATION_PAGE, Map.of("127.0.0.1:12379", etcd.endpoint(0)));
-    assertTrue(Files.exists(directory.resolve("back.etcd/member/snap/db")));
-    return result;
-  }
-
-  private Result run(String page, Map<String, String> replacements) throws IOException {
+  private Result run(String page) throws IOException {
     String text = Files.readString(Product.repositoryRoot().resolve("docs").resolve(page));
     List<CodeBlock> blocks = CodeBlock.parse(text);
     String script = blocks.stream().map(CodeBlock::script).collect(Collectors.joining());
     if (CLUSTER_OPTIONS.containsKey(page)) {
       script =
           "scripts/cluster up --detach --data data " + CLUSTER_OPTIONS.get(page) + "\n" + script;
-    }
-    for (Map.Entry<String, String> replaced : replacements.entrySet()) {
-      script = script.replace(replaced.getKey(), replaced.getValue());
     }
     script = withFreePorts(script).replace("scripts/", Product.repositoryRoot() + "/scripts/");
     Result result =
