@@ -47,6 +47,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -88,6 +89,7 @@ final class MinimumMemoryIT {
   private int valueBytes;
 
   @Tag("long")
+  @Timeout(value = 10, unit = TimeUnit.MINUTES)
   @ParameterizedTest
   @CsvSource({
     "SEPARATED, 128, 8, 1500000",

@@ -29,6 +29,16 @@ record Build(Path root, String version, OptionalInt simulatedLevel) {
     return of(Product.repositoryRoot());
   }
 
+  /** Returns the build of release 0.1.0, like {@link #ofRevision}. */
+  static Build firstRelease() throws IOException {
+    String release =
+        Files.readAllLines(Product.repositoryRoot().resolve("RELEASES")).stream()
+            .filter(line -> line.startsWith("0.1.0 "))
+            .findFirst()
+            .orElseThrow();
+    return ofRevision(release.substring(release.lastIndexOf(' ') + 1));
+  }
+
   /** Exports a Git revision and builds it, unless an earlier run has done so. Blocks. */
   static Build ofRevision(String revision) throws IOException {
     ExternalCommand git = ExternalCommand.of("git").inDirectory(Product.repositoryRoot());

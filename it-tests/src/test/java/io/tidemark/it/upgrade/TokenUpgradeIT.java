@@ -11,7 +11,6 @@ import io.tidemark.tools.harness.ClusterSpec;
 import io.tidemark.tools.harness.ProcessCluster;
 import io.tidemark.tools.process.Product;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -29,12 +28,7 @@ final class TokenUpgradeIT {
   @Test
   void plaintextTokensEndWithTheLastOldMember() throws IOException {
     assumeTrue(Product.underTest() == Product.TIDEMARK, "Tidemark only");
-    String release =
-        Files.readAllLines(Product.repositoryRoot().resolve("RELEASES")).stream()
-            .filter(line -> line.startsWith("0.1.0 "))
-            .findFirst()
-            .orElseThrow();
-    Build old = Build.ofRevision(release.substring(release.lastIndexOf(' ') + 1));
+    Build old = Build.firstRelease();
     ProcessCluster cluster =
         clustersExtension.register(
             ClusterSpec.of(3).flags("--bcrypt-cost=4").startAfter(old::install));

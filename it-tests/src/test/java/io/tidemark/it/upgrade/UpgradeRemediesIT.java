@@ -20,7 +20,6 @@ import io.tidemark.tools.process.Await;
 import io.tidemark.tools.process.MemberProcess;
 import io.tidemark.tools.process.Product;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
@@ -92,12 +91,7 @@ class UpgradeRemediesIT {
   @Test
   @Timeout(value = 20, unit = TimeUnit.MINUTES)
   void aSnapshotReplacesADowngradeToTheFirstRelease() throws IOException {
-    String release =
-        Files.readAllLines(Product.repositoryRoot().resolve("RELEASES")).stream()
-            .filter(line -> line.startsWith("0.1.0 "))
-            .findFirst()
-            .orElseThrow();
-    Build first = Build.ofRevision(release.substring(release.lastIndexOf(' ') + 1));
+    Build first = Build.firstRelease();
     ProcessCluster cluster = startWithKey(clusters, ClusterSpec.of(1));
     // Release 0.1 has neither policies nor the column family for large values.
     String large = "v".repeat(100_000);
