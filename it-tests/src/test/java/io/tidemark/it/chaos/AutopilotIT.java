@@ -1,5 +1,6 @@
 package io.tidemark.it.chaos;
 
+import static io.tidemark.it.support.Remedies.awaitLog;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -296,9 +297,5 @@ final class AutopilotIT {
             Product.script("tidemarkctl").toString(), "--endpoints=" + cluster.endpoint(0))
         .withArgs(words)
         .run(TIMEOUT);
-  }
-
-  private static void awaitLog(MemberProcess member, String text) {
-    member.output().awaitLine(text, line -> line.contains(text), TIMEOUT);
   }
 }

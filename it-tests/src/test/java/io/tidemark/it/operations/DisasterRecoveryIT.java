@@ -162,8 +162,8 @@ class DisasterRecoveryIT {
     assertEquals(originalHeader.getClusterId(), recoveredHeader.getClusterId());
     assertEquals(List.of(originalHeader.getMemberId()), memberIds(cluster, 0));
 
-    cluster.member(2).setLauncher(null); // only a process has an exit status and a log
-    cluster.member(2).start(); // This member restarts with its old data directory.
+    // This member restarts with its old data directory. Only a process has a log of its own.
+    cluster.member(2).startProgram();
     assertEquals(0, cluster.member(2).awaitExit(TimeoutScale.scale(TIMEOUT)), cluster::logs);
     String last = cluster.member(2).recentOutput();
     assertTrue(last.contains("has been permanently removed from the cluster"), last);

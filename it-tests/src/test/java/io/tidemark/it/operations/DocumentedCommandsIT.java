@@ -95,17 +95,13 @@ class DocumentedCommandsIT {
   @ParameterizedTest
   @MethodSource("pages")
   void commandsOfEveryPageWork(String page) throws IOException {
-    runPage(page);
+    System.out.println("running the commands of docs/" + page);
+    Result result = run(page);
+    assertTrue(result.out().contains(EXPECTED_OUTPUT.getOrDefault(page, "")), result::describe);
   }
 
   static List<String> pages() {
     return List.copyOf(new TreeSet<>(EXPECTED_OUTPUT.keySet()));
-  }
-
-  private void runPage(String page) throws IOException {
-    System.out.println("running the commands of docs/" + page);
-    Result result = run(page);
-    assertTrue(result.out().contains(EXPECTED_OUTPUT.getOrDefault(page, "")), result::describe);
   }
 
   private Result run(String page) throws IOException {

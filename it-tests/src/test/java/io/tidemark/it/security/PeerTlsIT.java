@@ -13,7 +13,6 @@ import io.tidemark.tools.harness.ClusterSpec;
 import io.tidemark.tools.harness.ProcessCluster;
 import io.tidemark.tools.harness.ReplicaStates;
 import io.tidemark.tools.process.Await;
-import io.tidemark.tools.process.MemberProcess;
 import io.tidemark.tools.process.MemberSpec;
 import io.tidemark.tools.process.OutputLog;
 import io.tidemark.tools.process.Product;
@@ -144,10 +143,7 @@ class PeerTlsIT {
   private static void assertCannotJoin(ProcessCluster cluster, int victim, List<String> flags) {
     MemberSpec spec = cluster.member(victim).spec();
     cluster.member(victim).setSpec(spec.withInitialCluster(spec.initialCluster(), flags));
-    MemberProcess.Launcher launcher = cluster.member(victim).launcher();
-    cluster.member(victim).setLauncher(null); // only a process has a log of its own
-    cluster.member(victim).start();
-    cluster.member(victim).setLauncher(launcher);
+    cluster.member(victim).startProgram(); // only a process has a log of its own
     OutputLog log = cluster.member(victim).output();
     log.awaitLine(
         "the election timeout", line -> line.contains("no heartbeat from the leader"), TIMEOUT);

@@ -77,10 +77,6 @@ public final class MemberProcess implements AutoCloseable {
     program = executable::toString;
   }
 
-  public @Nullable Launcher launcher() {
-    return launcher;
-  }
-
   /** Sets the launcher for the next starts, or null to run the program. */
   public void setLauncher(@Nullable Launcher next) {
     launcher = next;
@@ -114,6 +110,15 @@ public final class MemberProcess implements AutoCloseable {
 
   /** Launches the process without waiting for it to become ready. */
   public void start() {
+    launch(launcher);
+  }
+
+  /** Like {@link #start()}, but runs the program even if a launcher is set. */
+  public void startProgram() {
+    launch(null);
+  }
+
+  private void launch(@Nullable Launcher via) {
     if (isAlive()) {
       throw new IllegalStateException(spec.name() + " is already running");
     }
@@ -128,8 +133,7 @@ public final class MemberProcess implements AutoCloseable {
       builder.environment().put("TIDEMARK_JVM_FLAGS", memoryFlags() + custom);
     }
     try {
-      Launcher custom = launcher;
-      Process launched = custom == null ? builder.start() : custom.launch(spec);
+      Process launched = via == null ? builder.start() : via.launch(spec);
       launched.getOutputStream().close();
       process = launched;
       log = OutputLog.follow(spec.name(), launched.getInputStream(), logFile);
