@@ -83,9 +83,10 @@ public final class EmptyRpcs {
           }
         },
         new Metadata());
-    call.request(1);
     call.sendMessage(request);
     call.halfClose();
+    // Last, because onMessage may cancel the call, and halfClose fails on a cancelled call.
+    call.request(1);
     return result;
   }
 

@@ -86,9 +86,10 @@ final class FuzzClient implements AutoCloseable {
       headers.put(TestUsers.TOKEN, token);
     }
     call.start(new ResponseListener(seed, call), headers);
-    call.request(Integer.MAX_VALUE);
     call.sendMessage(message);
     call.halfClose();
+    // Last, because onMessage may cancel the call, and halfClose fails on a cancelled call.
+    call.request(Integer.MAX_VALUE);
   }
 
   private final class ResponseListener extends ClientCall.Listener<byte[]> {

@@ -53,9 +53,10 @@ final class SingleRequestCall<RespT> extends ClientCall.Listener<RespT> {
                 .withDeadlineAfter(60, TimeUnit.SECONDS));
     SingleRequestCall<RespT> listener = new SingleRequestCall<>(call, firstOnly);
     call.start(listener, new Metadata());
-    call.request(firstOnly ? 1 : Integer.MAX_VALUE);
     call.sendMessage(request);
     call.halfClose();
+    // Last, because onMessage may cancel the call, and halfClose fails on a cancelled call.
+    call.request(firstOnly ? 1 : Integer.MAX_VALUE);
     Status status = listener.closed.join();
     if (!status.isOk()) {
       throw status.asRuntimeException();
