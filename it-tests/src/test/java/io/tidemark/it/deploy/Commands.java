@@ -8,12 +8,14 @@ import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import io.tidemark.tools.process.ExternalCommand;
 import io.tidemark.tools.process.ExternalCommand.Result;
+import io.tidemark.tools.process.MemberProcess;
 import io.tidemark.tools.process.Product;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.yaml.snakeyaml.Yaml;
@@ -22,11 +24,27 @@ import org.yaml.snakeyaml.Yaml;
 final class Commands {
   static final Duration TIMEOUT = Duration.ofMinutes(2);
 
+  /** With the JVM flags of production, the training run alone takes a minute or two. */
+  private static final Duration PACKAGE_TIMEOUT = Duration.ofMinutes(6);
+
   private Commands() {}
 
   /** Returns the standard output of the command, and fails the test unless it exits with 0. */
   static String run(ExternalCommand command) {
-    Result result = command.run(TIMEOUT);
+    return run(command, TIMEOUT);
+  }
+
+  /** Runs {@code scripts/package}, with an AOT cache for the JVM flags of the tests. */
+  static void buildPackage(String... args) {
+    run(
+        ExternalCommand.of(Product.script("package").toString())
+            .withArgs(args)
+            .env(Map.of("TIDEMARK_JVM_FLAGS", MemberProcess.JVM_FLAGS)),
+        PACKAGE_TIMEOUT);
+  }
+
+  private static String run(ExternalCommand command, Duration timeout) {
+    Result result = command.run(timeout);
     assertEquals(0, result.exitCode(), result::describe);
     return result.out();
   }

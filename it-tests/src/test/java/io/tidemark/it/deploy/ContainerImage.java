@@ -10,7 +10,6 @@ import com.google.gson.JsonParser;
 import io.tidemark.clusterconfig.TidemarkVersion;
 import io.tidemark.tools.harness.ClusterSpec;
 import io.tidemark.tools.process.ExternalCommand;
-import io.tidemark.tools.process.MemberProcess;
 import io.tidemark.tools.process.Product;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
@@ -19,7 +18,6 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileTime;
 import java.util.List;
-import java.util.Map;
 
 /**
  * The image that {@code scripts/package} builds, unpacked by umoci.
@@ -66,9 +64,7 @@ record ContainerImage(Path root, List<String> command, String path) {
     Path layout = OUTPUT.resolve("layout");
     Path bundle = OUTPUT.resolve("bundle");
     run(ExternalCommand.of("rm", "-rf", layout.toString(), bundle.toString()));
-    run(
-        ExternalCommand.of(Product.script("package").toString(), "image")
-            .env(Map.of("TIDEMARK_JVM_FLAGS", MemberProcess.JVM_FLAGS)));
+    Commands.buildPackage("image");
     run(ExternalCommand.of("tar", "-x", "-f", archive().toString(), "--one-top-level=" + layout));
     String umoci = Product.repositoryRoot().resolve(".tools/umoci/umoci").toString();
     run(

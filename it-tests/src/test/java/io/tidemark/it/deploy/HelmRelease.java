@@ -8,6 +8,7 @@ import static io.tidemark.it.deploy.Commands.parseYaml;
 import static io.tidemark.it.deploy.Commands.run;
 import static io.tidemark.it.deploy.Commands.string;
 import static io.tidemark.it.deploy.Commands.strings;
+import static io.tidemark.tools.process.MemberProcess.READY_LINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -243,10 +244,7 @@ final class HelmRelease {
     Pod pod = pod(ordinal);
     pod.running()
         .output()
-        .awaitLine(
-            "the ready message",
-            line -> line.contains("ready to serve client requests"),
-            Commands.TIMEOUT);
+        .awaitLine("the ready message", line -> line.contains(READY_LINE), Commands.TIMEOUT);
     JsonElement container = at(object("StatefulSet"), "spec.template.spec.containers.0");
     for (String probe : List.of("startupProbe", "livenessProbe", "readinessProbe")) {
       String port =

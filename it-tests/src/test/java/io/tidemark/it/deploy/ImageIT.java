@@ -4,6 +4,7 @@ import static io.tidemark.it.deploy.Commands.at;
 import static io.tidemark.it.deploy.Commands.parseYaml;
 import static io.tidemark.it.deploy.Commands.run;
 import static io.tidemark.it.deploy.Commands.string;
+import static io.tidemark.tools.process.MemberProcess.READY_LINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.google.gson.JsonElement;
@@ -117,11 +118,9 @@ final class ImageIT {
   @Test
   @Tag("long")
   void twoBuildsWithoutTheAotCacheAreEqual() throws IOException {
-    ExternalCommand build =
-        ExternalCommand.of(Product.script("package").toString(), "--no-aot-cache", "image");
-    run(build);
+    Commands.buildPackage("--no-aot-cache", "image");
     Path first = Files.move(ContainerImage.archive(), directory.resolve("first.tar"));
-    run(build);
+    Commands.buildPackage("--no-aot-cache", "image");
     assertEquals(-1, Files.mismatch(first, ContainerImage.archive()));
   }
 
@@ -129,10 +128,7 @@ final class ImageIT {
     Running member = network.start(name, command);
     member
         .output()
-        .awaitLine(
-            "the ready message",
-            line -> line.contains("ready to serve client requests"),
-            Commands.TIMEOUT);
+        .awaitLine("the ready message", line -> line.contains(READY_LINE), Commands.TIMEOUT);
     return member;
   }
 }

@@ -1,6 +1,7 @@
 package io.tidemark.it.deploy;
 
 import static io.tidemark.it.deploy.Commands.run;
+import static io.tidemark.tools.process.MemberProcess.READY_LINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -71,10 +72,7 @@ final class SrvDiscoveryIT {
     for (Running member : members) {
       member
           .output()
-          .awaitLine(
-              "the ready message",
-              line -> line.contains("ready to serve client requests"),
-              Commands.TIMEOUT);
+          .awaitLine("the ready message", line -> line.contains(READY_LINE), Commands.TIMEOUT);
     }
     assertEquals(
         List.of(
@@ -133,10 +131,7 @@ final class SrvDiscoveryIT {
     network
         .start("n1", member)
         .output()
-        .awaitLine(
-            "the ready message",
-            line -> line.contains("ready to serve client requests"),
-            Commands.TIMEOUT);
+        .awaitLine("the ready message", line -> line.contains(READY_LINE), Commands.TIMEOUT);
     assertEquals("OK", run(first().command("etcdctl", "put", "key", "value")).strip());
   }
 

@@ -12,7 +12,6 @@ import io.tidemark.tools.harness.ClusterSpec;
 import io.tidemark.tools.process.ExternalCommand;
 import io.tidemark.tools.process.ExternalCommand.Result;
 import io.tidemark.tools.process.ExternalCommand.Running;
-import io.tidemark.tools.process.MemberProcess;
 import io.tidemark.tools.process.Product;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -65,9 +64,7 @@ final class SystemdIT {
     assumeTrue(
         Files.exists(Path.of("/usr/bin/systemd-analyze")), "needs the Debian package systemd");
     assumeTrue(System.getProperty("user.name").equals("root"), "installing the package needs root");
-    run(
-        ExternalCommand.of(Product.script("package").toString(), "deb")
-            .env(Map.of("TIDEMARK_JVM_FLAGS", MemberProcess.JVM_FLAGS)));
+    Commands.buildPackage("deb");
     String arch = run(ExternalCommand.of("dpkg", "--print-architecture")).strip();
     Path deb =
         Product.installation()

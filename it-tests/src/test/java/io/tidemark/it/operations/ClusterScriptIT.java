@@ -1,5 +1,6 @@
 package io.tidemark.it.operations;
 
+import static io.tidemark.tools.process.MemberProcess.READY_LINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -173,7 +174,7 @@ class ClusterScriptIT {
       assertEquals("last", value(third, "key"));
     }
     Result log = runScript("logs", "0");
-    assertTrue(log.out().contains("ready to serve client requests"), log::describe);
+    assertTrue(log.out().contains(READY_LINE), log::describe);
   }
 
   private static boolean isFree(int port) {

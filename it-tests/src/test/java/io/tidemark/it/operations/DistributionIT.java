@@ -1,5 +1,6 @@
 package io.tidemark.it.operations;
 
+import static io.tidemark.tools.process.MemberProcess.READY_LINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -31,7 +32,6 @@ import org.junit.jupiter.api.io.TempDir;
 class DistributionIT {
   private static final Duration BUILD_TIMEOUT = Duration.ofMinutes(15);
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
-  private static final String READY_LOG_LINE = "ready to serve client requests";
 
   @TempDir static Path directory;
   private static Path home;
@@ -100,7 +100,7 @@ class DistributionIT {
             "--initial-advertise-peer-urls=http://127.0.0.1:" + ports.get(1),
             "--initial-cluster=default=http://127.0.0.1:" + ports.get(1));
     try (Running running = started.start(data.resolveSibling(data.getFileName() + ".log"))) {
-      running.output().awaitLine("ready", line -> line.contains(READY_LOG_LINE), TIMEOUT);
+      running.output().awaitLine("ready", line -> line.contains(READY_LINE), TIMEOUT);
       run(TIMEOUT, home.resolve("bin/healthy").toString(), String.valueOf(ports.get(0)));
       String ctl = home.resolve("bin/tidemarkctl").toString();
       run(TIMEOUT, ctl, "--endpoints=" + client, "put", "greeting", "hello");

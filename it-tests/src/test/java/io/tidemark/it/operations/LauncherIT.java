@@ -1,5 +1,6 @@
 package io.tidemark.it.operations;
 
+import static io.tidemark.tools.process.MemberProcess.READY_LINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -41,7 +42,6 @@ class LauncherIT {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final Duration BUILD_TIMEOUT = Duration.ofMinutes(10);
   private static final long MIB = 1 << 20;
-  private static final String READY_LOG_LINE = "ready to serve client requests";
 
   @TempDir Path directory;
 
@@ -372,7 +372,7 @@ class LauncherIT {
       member
           .output()
           .awaitLine("warning", line -> line.contains("a heap of at least 96 MiB"), TIMEOUT);
-      member.output().awaitLine("ready", line -> line.contains(READY_LOG_LINE), TIMEOUT);
+      member.output().awaitLine("ready", line -> line.contains(READY_LINE), TIMEOUT);
       // At level 1, a deletion may return 32 MiB of previous values, whatever the memory budget.
       for (int i = 0; i < 60; i++) {
         var unused = client.put("k" + i, "v".repeat(500_000));
@@ -436,7 +436,7 @@ class LauncherIT {
                     "TIDEMARK_JVM_FLAGS",
                     MemberProcess.JVM_FLAGS + " -Djava.io.tmpdir=" + temporary))
             .start(directory.resolve("member.log"))) {
-      member.output().awaitLine("ready", line -> line.contains(READY_LOG_LINE), TIMEOUT);
+      member.output().awaitLine("ready", line -> line.contains(READY_LINE), TIMEOUT);
       assertFalse(Files.exists(directory.resolve("ignored")));
       assertEquals(List.of(), list(temporary), "a killed member would leak these temporary files");
       member.process().destroy();
@@ -476,9 +476,9 @@ class LauncherIT {
                 "--enable-log-rotation",
                 "--log-rotation-config-json={\"maxsize\": 1}")
             .start(directory.resolve("member.log"))) {
-      member.output().awaitLine("ready", line -> line.contains(READY_LOG_LINE), TIMEOUT);
+      member.output().awaitLine("ready", line -> line.contains(READY_LINE), TIMEOUT);
       assertTrue(
-          Files.readString(log).contains(READY_LOG_LINE),
+          Files.readString(log).contains(READY_LINE),
           "the log file must contain the ready line too");
       List<Path> rotated = list(logs).stream().filter(file -> !file.equals(log)).toList();
       assertEquals(1, rotated.size(), rotated::toString);

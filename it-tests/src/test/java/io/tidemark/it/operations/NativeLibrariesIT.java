@@ -1,5 +1,6 @@
 package io.tidemark.it.operations;
 
+import static io.tidemark.tools.process.MemberProcess.READY_LINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -74,7 +75,7 @@ class NativeLibrariesIT {
   static void assertLoadsAllLibraries(Path home, String tmp, String data, List<String> launcher)
       throws IOException {
     try (Running running = member(home, tmp, data, launcher).start(home.resolve("member.log"))) {
-      running.output().awaitLine("ready", line -> line.contains("ready to serve client"), TIMEOUT);
+      running.output().awaitLine("ready", line -> line.contains(READY_LINE), TIMEOUT);
       Path process = Path.of("/proc", Long.toString(running.process().pid()));
       String maps = Files.readString(process.resolve("maps"));
       for (String library : List.of("/librocksdbjni", "/libnetty_transport_native_epoll")) {
