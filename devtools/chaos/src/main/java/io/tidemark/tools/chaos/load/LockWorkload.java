@@ -60,6 +60,11 @@ public final class LockWorkload extends Workload<LockHoldRecord> {
     Optional<LockResponse> acquired =
         retryUntilSuccess(random, client -> lockStub(client).lock(request));
     if (acquired.isEmpty()) {
+      // The member deletes the key of a timed-out call in the background. Delete it now, so that
+      // the store does not change while the final state of the run is recorded.
+      ByteString key = ByteString.copyFromUtf8(NAME + "/" + Long.toHexString(lease));
+      UnlockRequest unlock = UnlockRequest.newBuilder().setKey(key).build();
+      var unused = attempt(random, client -> lockStub(client).unlock(unlock));
       return;
     }
     long startNanos = System.nanoTime();
