@@ -12,6 +12,7 @@ import io.tidemark.clusterconfig.model.HttpConfig;
 import io.tidemark.clusterconfig.model.MemberLimits;
 import io.tidemark.clusterconfig.model.MemberUrls;
 import io.tidemark.clusterconfig.model.RaftConfig;
+import io.tidemark.clusterconfig.model.RestoreConfig;
 import io.tidemark.clusterconfig.model.SecurityConfig;
 import io.tidemark.clusterconfig.model.TlsInfo;
 import io.tidemark.clusterconfig.tls.TlsConfig;
@@ -21,12 +22,19 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 
 class MemberConfigReaderTest {
   private static final URI CLIENT = URI.create("http://localhost:2379");
   private static final URI PEER = URI.create("http://localhost:2380");
+
+  @Test
+  void aRestoreBumpsTheRevisionByDefault() {
+    RestoreConfig restore = ConfigTestUtils.config("--restore-url=/archive").restore();
+    assertEquals(1_000_000_000L, Objects.requireNonNull(restore).bumpRevision());
+  }
 
   @Test
   void defaultsAreAsDocumented() {
