@@ -35,10 +35,9 @@ final class Commands {
   }
 
   /** Runs {@code scripts/package}, with an AOT cache for the JVM flags of the tests. */
-  static void buildPackage(String... args) {
+  static void buildPackage(String target) {
     run(
-        ExternalCommand.of(Product.script("package").toString())
-            .withArgs(args)
+        ExternalCommand.of(Product.script("package").toString(), target)
             .env(Map.of("TIDEMARK_JVM_FLAGS", MemberProcess.JVM_FLAGS)),
         PACKAGE_TIMEOUT);
   }

@@ -118,9 +118,11 @@ final class ImageIT {
   @Test
   @Tag("long")
   void twoBuildsWithoutTheAotCacheAreEqual() throws IOException {
-    Commands.buildPackage("--no-aot-cache", "image");
+    ExternalCommand build =
+        ExternalCommand.of(Product.script("package").toString(), "--no-aot-cache", "image");
+    run(build);
     Path first = Files.move(ContainerImage.archive(), directory.resolve("first.tar"));
-    Commands.buildPackage("--no-aot-cache", "image");
+    run(build);
     assertEquals(-1, Files.mismatch(first, ContainerImage.archive()));
   }
 
