@@ -32,7 +32,7 @@ import java.util.stream.Stream;
  *
  * @param scratch a directory for restored data
  */
-record ArchiveFixture(String url, Path keyFile, Path scratch) {
+public record ArchiveFixture(String url, Path keyFile, Path scratch) {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   /** A range of restorable revisions. */
@@ -47,18 +47,18 @@ record ArchiveFixture(String url, Path keyFile, Path scratch) {
   }
 
   /** Creates a key file for an archive. */
-  static ArchiveFixture create(String url, Path scratch) throws IOException {
+  public static ArchiveFixture create(String url, Path scratch) throws IOException {
     return new ArchiveFixture(
         url,
         Files.writeString(scratch.resolve("key"), "0123456789abcdef0123456789abcdef\n"),
         scratch);
   }
 
-  String[] memberFlags() {
+  public String[] memberFlags() {
     return new String[] {"--backup-url=" + url, "--backup-key-file=" + keyFile};
   }
 
-  Result run(String command, String... arguments) {
+  public Result run(String command, String... arguments) {
     return TidemarkctlRunner.of("backup", command, url, "--key-file=" + keyFile)
         .with(arguments)
         .run();
@@ -91,7 +91,7 @@ record ArchiveFixture(String url, Path keyFile, Path scratch) {
   }
 
   /** Waits until the newest range reaches a revision. */
-  void awaitRevision(long revision) {
+  public void awaitRevision(long revision) {
     Await.until(
         "revision " + revision + " in the archive",
         TIMEOUT,

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.api.etcdserverpb.LeaseGrantRequest;
-import io.tidemark.it.support.TidemarkctlRunner;
+import io.tidemark.it.backup.ArchiveFixture;
 import io.tidemark.mvcc.MvccStore;
 import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.server.Member;
@@ -28,9 +28,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Writes the data directory of the highest feature level for {@link DataDirArchiveTest}. It runs
- * only when it is named, and never overwrites an archive. RocksDB records the host name in each SST
- * file, so the command sets a neutral one:
+ * Writes the data directory and the continuous backup of the highest feature level for {@link
+ * DataDirArchiveTest}. It runs only when it is named, and never overwrites an archive. RocksDB
+ * records the host name in each SST file, so the command sets a neutral one:
  *
  * <pre>{@code
  * unshare -cu --keep-caps sh -c 'hostname localhost &&
@@ -48,20 +48,28 @@ final class DataDirArchiveGenerator {
             .resolve(DataDirArchiveTest.archiveName(LEVEL));
     assertFalse(Files.exists(archive), archive + " exists; a released level's data never changes");
 
-    try (Member member = DataDirArchiveTest.start(dataDir, "--snapshot-count=10")) {
+    ArchiveFixture backup = DataDirArchiveTest.backupIn(dataDir);
+    String[] flags =
+        Stream.concat(Stream.of(backup.memberFlags()), Stream.of("--snapshot-count=10"))
+            .toArray(String[]::new);
+    try (Member member = DataDirArchiveTest.start(dataDir, flags)) {
       run(member, "put a 1", "put a 2", "put b 1", "put a 3", "del b", "compaction --physical 3");
       grantLease(member, 1, 3600);
       run(member, "put leased/1 x --lease=1", "user add root:root", "user grant-role root root");
       run(member, "role add reader", "role grant-permission reader read a");
       run(member, "user add alice:alice", "user grant-role alice reader");
+      run(member, "policy set --for-user alice --priority high");
+      backup.awaitRevision(7);
       Await.until("a snapshot", Duration.ofSeconds(60), () -> hasSnapshot(dataDir));
     }
     // The following changes are only in the Raft log.
-    try (Member member = DataDirArchiveTest.start(dataDir)) {
+    try (Member member = DataDirArchiveTest.start(dataDir, backup.memberFlags())) {
       grantLease(member, 2, 7200);
-      run(member, "put leased/2 y --lease=2", "put a 4");
+      run(member, "put leased/2 y --lease=2", "policy set --for-user bob --priority low");
       run(member, "role add writer", "role grant-permission writer readwrite b");
       run(member, "user add bob:bob", "user grant-role bob writer", "auth enable");
+      run(member, "put a 4 --user=root:root");
+      backup.awaitRevision(9);
       member.abort();
     }
     byte[] zip = zip(dataDir);
@@ -77,11 +85,7 @@ final class DataDirArchiveGenerator {
 
   private static void run(Member member, String... commands) {
     for (String command : DataDirArchiveTest.withLargeValues(LEVEL, commands)) {
-      Result result =
-          TidemarkctlRunner.of("--endpoints=127.0.0.1:" + member.clientPorts().get(0))
-              .with("--dial-timeout=30s", "--command-timeout=30s")
-              .with(command.split(" "))
-              .run();
+      Result result = DataDirArchiveTest.tidemarkctl(member).with(command.split(" ")).run();
       assertEquals(0, result.exitCode(), result::describe);
     }
   }
@@ -107,7 +111,7 @@ final class DataDirArchiveGenerator {
   private static byte[] zip(Path dataDir) throws IOException {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     try (ZipOutputStream zip = new ZipOutputStream(bytes);
-        Stream<Path> paths = Files.walk(dataDir.resolve("member"))) {
+        Stream<Path> paths = Files.walk(dataDir).skip(1)) {
       for (Path path : paths.sorted().toList()) {
         String name = dataDir.relativize(path).toString();
         if (Files.isDirectory(path)) {

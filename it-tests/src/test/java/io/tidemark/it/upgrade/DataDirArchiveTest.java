@@ -2,6 +2,7 @@ package io.tidemark.it.upgrade;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertLinesMatch;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 
 import com.google.protobuf.ByteString;
@@ -13,12 +14,15 @@ import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.clusterconfig.ConfigResult;
 import io.tidemark.clusterconfig.MemberConfigReader;
+import io.tidemark.it.backup.ArchiveFixture;
+import io.tidemark.it.support.TidemarkctlRunner;
 import io.tidemark.server.Member;
 import io.tidemark.statemachine.feature.SupportedLevels;
 import io.tidemark.tools.client.MemberClient;
 import io.tidemark.tools.client.WatchProbe;
 import io.tidemark.tools.harness.ReplicaStates;
 import io.tidemark.tools.process.Await;
+import io.tidemark.tools.process.ExternalCommand.Result;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -38,7 +42,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 /**
  * Starts a member on the data directory that was checked in for each feature level. Each is that of
  * a killed single member: revisions up to 7 are in the store, and later changes only in the Raft
- * log. {@link DataDirArchiveGenerator} writes the archive of a new level.
+ * log. From level 2 on, it comes with an encrypted continuous backup of the same changes. {@link
+ * DataDirArchiveGenerator} writes the archive of a new level.
  */
 final class DataDirArchiveTest {
   private static final ByteString ALL_KEYS = ByteString.copyFrom(new byte[] {0});
@@ -52,6 +57,24 @@ final class DataDirArchiveTest {
   @MethodSource("levels")
   void opensTheDataDirectory(int level, @TempDir Path dataDir) throws Exception {
     unzip(archiveName(level), dataDir);
+    assertServesTheRecordedState(level, dataDir);
+  }
+
+  static IntStream levelsWithBackup() {
+    return levels().filter(level -> level >= 2);
+  }
+
+  @ParameterizedTest(name = "level {0}")
+  @MethodSource("levelsWithBackup")
+  void restoresTheContinuousBackup(int level, @TempDir Path directory) throws Exception {
+    unzip(archiveName(level), directory);
+    Path dataDir = directory.resolve("restored");
+    Result restored = backupIn(directory).run("restore", "--latest", "--data-dir=" + dataDir);
+    assertEquals(0, restored.exitCode(), restored::describe);
+    assertServesTheRecordedState(level, dataDir);
+  }
+
+  private static void assertServesTheRecordedState(int level, Path dataDir) throws Exception {
     try (Member member = start(dataDir);
         MemberClient anonymous = MemberClient.connect(member.clientPorts().get(0))) {
       MemberClient root = anonymous.login("root", "root");
@@ -62,6 +85,9 @@ final class DataDirArchiveTest {
       assertEquals(level == 1 ? 1330764013 : -1267876426, hash.getHash());
       assertLease(root, 1, 3600);
       assertLease(root, 2, 7200);
+      if (level >= 2) {
+        assertPoliciesAndAuthors(member);
+      }
 
       assertEquals(
           List.of("alice", "bob", "root"),
@@ -108,6 +134,17 @@ final class DataDirArchiveTest {
     }
   }
 
+  private static void assertPoliciesAndAuthors(Member member) {
+    TidemarkctlRunner root = tidemarkctl(member).with("--user=root:root");
+    assertEquals(
+        List.of("KIND  SUBJECT  PRIORITY", "user  \"alice\"  high", "user  \"bob\"    low"),
+        root.with("policy", "list").run().out().lines().toList());
+    assertLinesMatch(
+        List.of(
+            "REVISION +TIME +USER .*", "9 +\\S+Z +\"root\" .*", "5 +\\S+Z +- .*", "3 +\\S+Z +- .*"),
+        root.with("history", "a").run().out().lines().toList());
+  }
+
   private static void assertLease(MemberClient client, long id, long ttlSeconds) {
     LeaseTimeToLiveResponse lease =
         client
@@ -149,6 +186,15 @@ final class DataDirArchiveTest {
   static List<String> withLargeValues(int level, String... lines) {
     String padding = level == 1 ? "" : "x".repeat(8 << 10);
     return Stream.of(lines).map(line -> line.replaceAll("\\b[ab][= ]\\d", "$0" + padding)).toList();
+  }
+
+  static TidemarkctlRunner tidemarkctl(Member member) {
+    return TidemarkctlRunner.of("--endpoints=127.0.0.1:" + member.clientPorts().get(0))
+        .with("--dial-timeout=30s", "--command-timeout=30s");
+  }
+
+  static ArchiveFixture backupIn(Path directory) throws IOException {
+    return ArchiveFixture.create(directory.resolve("backup").toString(), directory);
   }
 
   static String archiveName(int level) {
