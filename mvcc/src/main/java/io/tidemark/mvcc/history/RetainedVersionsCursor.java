@@ -42,7 +42,13 @@ final class RetainedVersionsCursor implements AutoCloseable {
   private record VersionRef(long main, ByteString key) {}
 
   private final StoreReader reader;
-  private final ReadOptions options;
+
+  /**
+   * Reads values without filling the block cache. The other lookups do fill it: they share blocks,
+   * and each would otherwise read a partition of the filter and of the index again.
+   */
+  private final StoreReader valueReader;
+
   private final long end;
 
   /** The first revision that physical compaction has not fully processed. */
@@ -67,11 +73,13 @@ final class RetainedVersionsCursor implements AutoCloseable {
     byte[] compaction =
         reader.backend().get(ColumnFamily.META, CompactionState.key(), reader.options());
     long compactionPosition = CompactionState.decode(compaction).nextMain();
-    this.options = new ReadOptions().setFillCache(false);
+    ReadOptions options = new ReadOptions().setFillCache(false);
     if (reader.snapshot() != null) {
       options.setSnapshot(reader.snapshot());
     }
-    this.reader = new StoreReader(reader.backend(), reader.snapshot(), options, reader.state());
+    this.reader = reader;
+    this.valueReader =
+        new StoreReader(reader.backend(), reader.snapshot(), options, reader.state());
     this.end = Math.max(0, reader.state().compactRevision());
     this.firstUncompactedRevision = Math.min(end, compactionPosition);
     this.throttle = throttle;
@@ -142,7 +150,7 @@ final class RetainedVersionsCursor implements AutoCloseable {
       if (version != null) {
         records.add(
             new StoredRecord(
-                main, version.sub(), false, reader.withValue(version).toKeyValue(key)));
+                main, version.sub(), false, valueReader.withValue(version).toKeyValue(key)));
       }
     }
     records.sort(Comparator.comparingInt(StoredRecord::sub));
@@ -151,11 +159,14 @@ final class RetainedVersionsCursor implements AutoCloseable {
 
   /** Returns the version with that mod revision, or null if the compact revision hides it. */
   private @Nullable VersionedValue findVisible(ByteString key, long main) {
-    byte[] row = reader.backend().get(ColumnFamily.LATEST, key.toByteArray(), options);
+    byte[] row = reader.backend().get(ColumnFamily.LATEST, key.toByteArray(), reader.options());
     if (row != null && BigEndian.getLong(row, 0) == main) {
       return VersionedValue.decodeLatestRow(row);
     }
-    row = reader.backend().get(ColumnFamily.HISTORY, KeyCodec.historyKey(key, main), options);
+    row =
+        reader
+            .backend()
+            .get(ColumnFamily.HISTORY, KeyCodec.historyKey(key, main), reader.options());
     return row != null && VersionedValue.supersededAt(row) > end
         ? VersionedValue.decodeHistoryRow(main, row)
         : null;
@@ -163,6 +174,6 @@ final class RetainedVersionsCursor implements AutoCloseable {
 
   @Override
   public void close() {
-    options.close();
+    valueReader.options().close();
   }
 }

@@ -1,10 +1,12 @@
 package io.tidemark.mvcc.rocksdb;
 
+import com.google.common.math.LongMath;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.tidemark.common.concurrent.ThreadCounts;
 import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.mvcc.schema.ColumnFamily;
 import io.tidemark.mvcc.schema.VersionedValue;
+import java.math.RoundingMode;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.EnumMap;
@@ -20,9 +22,9 @@ import org.rocksdb.CompressionType;
 import org.rocksdb.DBOptions;
 import org.rocksdb.DataBlockIndexType;
 import org.rocksdb.HistogramType;
-import org.rocksdb.HyperClockCache;
 import org.rocksdb.IndexType;
 import org.rocksdb.InfoLogLevel;
+import org.rocksdb.LRUCache;
 import org.rocksdb.RateLimiter;
 import org.rocksdb.RateLimiterMode;
 import org.rocksdb.RocksDB;
@@ -43,6 +45,17 @@ final class RocksDbOptions implements AutoCloseable {
   // RocksDB keeps looking for cached blocks of a deleted file while about 0.99^(n - 1) of the
   // lookups find one, so this value looks up all blocks.
   private static final String UNCACHE_AGGRESSIVENESS = "10000";
+
+  // Each shard of the block cache has room for several blocks with a value of the largest size.
+  private static final long MIN_CACHE_SHARD_BYTES = 8L << 20;
+  private static final int MAX_CACHE_SHARDS = 64;
+  // The part of the cache for indexes, filters and blocks that were hit, which a scan cannot evict.
+  private static final double HIGH_PRIORITY_POOL_RATIO = 0.5;
+
+  private static final long MAX_FILE_BYTES = 64L << 20;
+  // Building an index takes about this multiple of its size. Files are small enough for that memory
+  // not to exceed the block cache's.
+  private static final int INDEX_COPIES = 3;
 
   private static final int MAX_WRITE_BUFFERS = 6;
   // Used as the L0 slowdown and stop triggers, and high enough not to be reached: RocksDB must
@@ -69,8 +82,7 @@ final class RocksDbOptions implements AutoCloseable {
   private boolean rateLimitDisabled;
 
   private RocksDbOptions(MvccLimits limits, boolean autoCompaction) {
-    // The arguments 0 and -1 let RocksDB choose the entry charge and the number of shards.
-    cache = register(new HyperClockCache(limits.blockCacheBytes(), 0, -1, false));
+    cache = register(newBlockCache(limits.blockCacheBytes()));
     // Ignore all histograms, which read the clock around each operation; tickers only count.
     statistics = register(new Statistics(EnumSet.allOf(HistogramType.class)));
     BloomFilter bloom = register(new BloomFilter(BLOOM_BITS_PER_KEY));
@@ -83,8 +95,9 @@ final class RocksDbOptions implements AutoCloseable {
                 RateLimiterMode.WRITES_ONLY,
                 false));
     for (ColumnFamily family : ColumnFamily.values()) {
+      BlockBasedTableConfig tableConfig = newTableConfig(family, cache, bloom);
       columnFamilyOptions.put(
-          family, register(newColumnFamilyOptions(family, limits, autoCompaction, cache, bloom)));
+          family, register(newColumnFamilyOptions(family, limits, autoCompaction, tableConfig)));
     }
     db =
         register(
@@ -159,12 +172,20 @@ final class RocksDbOptions implements AutoCloseable {
     return closeable;
   }
 
-  private static ColumnFamilyOptions newColumnFamilyOptions(
-      ColumnFamily family,
-      MvccLimits limits,
-      boolean autoCompaction,
-      Cache cache,
-      BloomFilter bloom) {
+  /**
+   * Returns an LRU cache, because it keeps its capacity. {@code HyperClockCache} is a little
+   * faster, but stops evicting when most of its entries are pinned, as the indexes of many files
+   * are beside a few large blocks.
+   */
+  private static Cache newBlockCache(long bytes) {
+    long shards = Math.max(1, Math.min(bytes / MIN_CACHE_SHARD_BYTES, MAX_CACHE_SHARDS));
+    int shardBits = LongMath.log2(shards, RoundingMode.FLOOR);
+    return new LRUCache(
+        bytes, shardBits, /* strictCapacityLimit= */ false, HIGH_PRIORITY_POOL_RATIO);
+  }
+
+  private static BlockBasedTableConfig newTableConfig(
+      ColumnFamily family, Cache cache, BloomFilter bloom) {
     BlockBasedTableConfig tableConfig =
         new BlockBasedTableConfig()
             // A newer RocksDB may default to a format that the previous release cannot read after a
@@ -183,6 +204,9 @@ final class RocksDbOptions implements AutoCloseable {
             .setPinL0FilterAndIndexBlocksInCache(true)
             .setPinTopLevelIndexAndFilter(true)
             .setIndexType(IndexType.kTwoLevelIndexSearch)
+            // With the default of 4 KiB, each long key gets an index partition of its own. A
+            // compaction then holds four copies of it, and the pinned top level another.
+            .setMetadataBlockSize(BLOCK_BYTES)
             .setPartitionFilters(true);
     if (family == ColumnFamily.LATEST
         || family == ColumnFamily.HISTORY
@@ -194,12 +218,24 @@ final class RocksDbOptions implements AutoCloseable {
           .setDataBlockIndexType(DataBlockIndexType.kDataBlockBinaryAndHash)
           .setBlockRestartInterval(LATEST_BLOCK_RESTART_INTERVAL);
     }
+    return tableConfig;
+  }
+
+  private static ColumnFamilyOptions newColumnFamilyOptions(
+      ColumnFamily family,
+      MvccLimits limits,
+      boolean autoCompaction,
+      BlockBasedTableConfig tableConfig) {
+    // RocksJava has no setters for these options.
+    Properties properties = new Properties();
     // Evict the blocks of deleted files at once. Otherwise they fill a cache of any size, however
-    // little data is live. RocksJava has no setter for this option.
-    Properties uncache = new Properties();
-    uncache.setProperty("uncache_aggressiveness", UNCACHE_AGGRESSIVENESS);
+    // little data is live.
+    properties.setProperty("uncache_aggressiveness", UNCACHE_AGGRESSIVENESS);
+    // Count a file's index towards its size. A compaction keeps that index in memory, and with long
+    // keys it can be far larger than the compressed data.
+    properties.setProperty("target_file_size_is_upper_bound", "true");
     ColumnFamilyOptions options =
-        Objects.requireNonNull(ColumnFamilyOptions.getColumnFamilyOptionsFromProps(uncache));
+        Objects.requireNonNull(ColumnFamilyOptions.getColumnFamilyOptionsFromProps(properties));
     if (family == ColumnFamily.LATEST) {
       // Use a memtable Bloom filter, because every overwrite looks up its key, which is usually in
       // none of the memtables.
@@ -212,6 +248,7 @@ final class RocksDbOptions implements AutoCloseable {
     }
     return options
         .setTableFormatConfig(tableConfig)
+        .setTargetFileSizeBase(Math.min(MAX_FILE_BYTES, limits.blockCacheBytes() / INDEX_COPIES))
         .setWriteBufferSize(limits.memtableBytes())
         .setMaxWriteBufferNumber(MAX_WRITE_BUFFERS)
         .setCompressionType(CompressionType.LZ4_COMPRESSION)
