@@ -92,9 +92,13 @@ public record ArchiveFixture(String url, Path keyFile, Path scratch) {
 
   /** Waits until the newest range reaches a revision. */
   public void awaitRevision(long revision) {
+    awaitRevision(revision, TIMEOUT);
+  }
+
+  void awaitRevision(long revision, Duration timeout) {
     Await.until(
         "revision " + revision + " in the archive",
-        TIMEOUT,
+        timeout,
         () -> {
           List<Range> ranges = ranges();
           return !ranges.isEmpty() && ranges.get(ranges.size() - 1).to() >= revision;

@@ -61,7 +61,12 @@ import org.junit.jupiter.params.provider.CsvSource;
 @ResourceIntensive
 @SuppressWarnings("NullAway.Init")
 final class MinimumMemoryIT {
-  private static final Duration TIMEOUT = Duration.ofMinutes(3);
+  /**
+   * Catches only a hang. So small a member has no optimizing compiler, and compresses and encrypts
+   * the 800 MB of the largest store at a few megabytes per second.
+   */
+  private static final Duration TIMEOUT = Duration.ofMinutes(6);
+
   private static final ApplyLimits LIMITS = FeatureLevel.LEVEL_2.limits();
   private static final int REQUEST_BYTES = 1_550_000;
   private static final long LEASE = 7;
@@ -89,7 +94,7 @@ final class MinimumMemoryIT {
   private int valueBytes;
 
   @Tag("long")
-  @Timeout(value = 10, unit = TimeUnit.MINUTES)
+  @Timeout(value = 25, unit = TimeUnit.MINUTES)
   @ParameterizedTest
   @CsvSource({
     "SEPARATED, 128, 8, 1500000",
@@ -105,7 +110,7 @@ final class MinimumMemoryIT {
     start(form, keyCount, keySize, valueSize);
     applyAndReplay();
     long revision = revision();
-    archive.awaitRevision(revision);
+    archive.awaitRevision(revision, TIMEOUT);
     String timeline = archive.ranges().get(0).timeline();
     assertRestoresSnapshot();
     client.compact(revision()).orThrow();
