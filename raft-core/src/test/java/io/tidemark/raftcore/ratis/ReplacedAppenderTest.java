@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.raftcore.testing.ToyCluster;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -37,12 +38,18 @@ final class ReplacedAppenderTest {
    */
   private static final int FAILURES = 10;
 
+  /**
+   * The leader hears nothing from its follower during those failures. On a busy machine they take
+   * seconds, and must not make it step down.
+   */
+  private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(5);
+
   @TempDir Path directory;
 
   @Test
   void leaderCommitsItsDemotionDespiteAppenderRestarts() throws Exception {
     CountDownLatch failures = new CountDownLatch(FAILURES);
-    try (ToyCluster cluster = new ToyCluster(directory, 2).startAll()) {
+    try (ToyCluster cluster = new ToyCluster(directory, 2, ELECTION_TIMEOUT).startAll()) {
       int leader = cluster.awaitLeader(-1);
       cluster.append(leader, "v");
       RaftServer ratis = cluster.node(leader).server();
@@ -59,8 +66,8 @@ final class ReplacedAppenderTest {
             return false;
           });
 
-      assertTrue(
-          ratis.setConfigurationAsync(demotion(ratis)).get(30, TimeUnit.SECONDS).isSuccess());
+      var reply = ratis.setConfigurationAsync(demotion(ratis)).get(30, TimeUnit.SECONDS);
+      assertTrue(reply.isSuccess(), reply::toString);
       assertEquals(0, failures.getCount());
     } finally {
       CodeInjectionForTesting.remove(GrpcServicesImpl.GRPC_SEND_SERVER_REQUEST);
