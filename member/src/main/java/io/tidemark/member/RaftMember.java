@@ -367,6 +367,11 @@ public final class RaftMember implements AutoCloseable {
     return diskSpace.isLow();
   }
 
+  /** Returns how many of the applied entries this member did not have when it started. */
+  public long newEntriesSinceStart() {
+    return Math.max(0, status().appliedIndex() - node.lastIndexAtStart());
+  }
+
   /** Returns whether the last probe found another voter that serves clients. */
   public boolean isAnotherMemberServing() {
     return membership.voters().stream().anyMatch(voter -> prober.servingMillis(voter.id()) > 0);

@@ -59,19 +59,16 @@ final class WarmUp {
   private final RaftMember raft;
   private final TransportConfig transportConfig;
   private final KvService kvService;
-  private final long indexAtStart;
 
   WarmUp(RaftMember raft, TransportConfig transportConfig, KvService kvService) {
     this.raft = raft;
     this.transportConfig = transportConfig;
     this.kvService = kvService;
-    this.indexAtStart = raft.status().appliedIndex();
   }
 
   /** Blocks for a few seconds at most, and only while other members serve a load. */
   void run() {
-    if (raft.status().appliedIndex() - indexAtStart < MIN_MISSED_ENTRIES
-        || !raft.isAnotherMemberServing()) {
+    if (raft.newEntriesSinceStart() < MIN_MISSED_ENTRIES || !raft.isAnotherMemberServing()) {
       return;
     }
     long startNanos = System.nanoTime();

@@ -1,6 +1,7 @@
 package io.tidemark.it.operations;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.checker.EventLog;
@@ -76,6 +77,21 @@ class RollingRestartIT {
       assertEquals(3 - leader - restarted, cluster.awaitLeader(cluster.allBut(leader)));
       cluster.restart(leader);
     }
+  }
+
+  @Tag("long")
+  @Test
+  void memberThatOnlyReplaysItsOwnLogDoesNotWarmUp() {
+    ProcessCluster cluster = clustersExtension.start(ClusterSpec.of(3));
+    int follower = cluster.otherThan(cluster.awaitLeader());
+    for (int i = 0; i < 200; i++) {
+      cluster.client(follower).put("k", "v").orThrow();
+    }
+    cluster.kill(follower);
+    cluster.restart(follower);
+
+    assertTrue(cluster.metrics(follower).get("tidemark_raft_replayed_entries") >= 100);
+    assertFalse(cluster.member(follower).recentOutput().contains("warmed up"));
   }
 
   /**

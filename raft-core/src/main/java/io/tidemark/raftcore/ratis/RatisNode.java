@@ -290,6 +290,11 @@ public final class RatisNode {
             snapshotFsyncExecutor.execute(() -> peerMetrics.snapshotFsyncSeconds().time(fsync)));
   }
 
+  /** Returns {@link DivisionLog#lastIndexAtStart}. */
+  public long lastIndexAtStart() {
+    return log.lastIndexAtStart();
+  }
+
   private Path logDirectory() {
     return groupDirectory.resolve(RaftStorageDirectory.CURRENT_DIR_NAME);
   }

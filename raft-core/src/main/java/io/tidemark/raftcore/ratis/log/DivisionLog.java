@@ -32,6 +32,7 @@ public final class DivisionLog implements SnapshotMetrics.LogStats {
   private final Path logDir;
   private final LongAdder writtenBytes = new LongAdder();
   private volatile long entriesToReplay;
+  private volatile long lastIndexAtStart;
 
   /**
    * Creates the view of a log that is not open yet.
@@ -64,14 +65,21 @@ public final class DivisionLog implements SnapshotMetrics.LogStats {
     while (last != null && last.getTerm() > persistedTerm) {
       last = log.getTermIndex(last.getIndex() - 1); // null before the first entry
     }
-    entriesToReplay = last == null ? 0 : Math.max(0, last.getIndex() - snapshotIndex());
+    long snapshotIndex = snapshotIndex();
+    lastIndexAtStart = last == null ? snapshotIndex : Math.max(snapshotIndex, last.getIndex());
+    entriesToReplay = lastIndexAtStart - snapshotIndex;
     LOG.atInfo()
         .addKeyValue("local-member-id", division.getId())
         .addKeyValue("log-start-index", startIndex())
-        .addKeyValue("snapshot-index", snapshotIndex())
+        .addKeyValue("snapshot-index", snapshotIndex)
         .addKeyValue("entries-to-replay", entriesToReplay)
         .addKeyValue("size-bytes", bytes())
         .log("opened Raft log");
+  }
+
+  /** Returns the last index of the log or the snapshot when the log was opened, or -1. */
+  public long lastIndexAtStart() {
+    return lastIndexAtStart;
   }
 
   public void recordWrite(long bytes) {
