@@ -61,11 +61,14 @@ import org.junit.jupiter.params.provider.CsvSource;
 @ResourceIntensive
 @SuppressWarnings("NullAway.Init")
 final class MinimumMemoryIT {
+  private static final Duration TIMEOUT = Duration.ofMinutes(3);
+
   /**
-   * Catches only a hang. So small a member has no optimizing compiler, and compresses and encrypts
-   * the 800 MB of the largest store at a few megabytes per second.
+   * For the member's upload or restore of the archive. So small a member has no optimizing
+   * compiler, and compresses and encrypts the 800 MB of the largest store at a few megabytes per
+   * second.
    */
-  private static final Duration TIMEOUT = Duration.ofMinutes(6);
+  private static final Duration ARCHIVE_TIMEOUT = Duration.ofMinutes(6);
 
   private static final ApplyLimits LIMITS = FeatureLevel.LEVEL_2.limits();
   private static final int REQUEST_BYTES = 1_550_000;
@@ -110,7 +113,7 @@ final class MinimumMemoryIT {
     start(form, keyCount, keySize, valueSize);
     applyAndReplay();
     long revision = revision();
-    archive.awaitRevision(revision, TIMEOUT);
+    archive.awaitRevision(revision, ARCHIVE_TIMEOUT);
     String timeline = archive.ranges().get(0).timeline();
     assertRestoresSnapshot();
     client.compact(revision()).orThrow();
@@ -129,7 +132,8 @@ final class MinimumMemoryIT {
             "--restore-url=" + archive.url(),
             "--restore-key-file=" + archive.keyFile(),
             "--restore-timeline=" + timeline,
-            "--restore-to-revision=" + revision));
+            "--restore-to-revision=" + revision),
+        ARCHIVE_TIMEOUT);
     assertEquals(counts, counts());
     assertFalse(cgroup.hadOomKill());
   }
@@ -274,10 +278,14 @@ final class MinimumMemoryIT {
   }
 
   private void restart(MemberSpec next) {
+    restart(next, TIMEOUT);
+  }
+
+  private void restart(MemberSpec next, Duration readyTimeout) {
     MemberProcess member = cluster.member(0);
     member.setSpec(next);
     member.start();
-    member.awaitReadyLine(TIMEOUT);
+    member.awaitReadyLine(readyTimeout);
     cluster.awaitServing(0);
     Await.until(
         "feature level 2",
