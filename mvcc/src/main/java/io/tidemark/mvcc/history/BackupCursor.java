@@ -21,15 +21,15 @@ import org.jspecify.annotations.Nullable;
  * <p>Not thread-safe. Blocks on disk I/O. Buffers a few MB of rows, or the rows of one revision.
  */
 public final class BackupCursor implements AutoCloseable {
-  // Reopen the iterator after this many rows because, unlike a snapshot, it pins obsolete memtables
-  // and SST files.
+  // Reopen the iterators after this many rows because, unlike a snapshot, they pin obsolete
+  // memtables and SST files.
   private static final int MAX_ROWS_PER_ITERATOR = 8_192;
   private static final long MAX_BYTES_PER_ITERATOR = 16L * 1024 * 1024;
 
   private final SharedSnapshot snapshot;
   private final StoreReader reader;
   private final ValueScanner values;
-  private @Nullable RetainedVersionsCursor retained;
+  private final RetainedVersionsCursor retained;
   private @Nullable RowIterator iterator;
   private byte[] from;
   private int rows;
@@ -40,7 +40,7 @@ public final class BackupCursor implements AutoCloseable {
   public BackupCursor(SharedSnapshot snapshot, StoreReader reader, Runnable throttle) {
     this.reader = reader;
     this.values = new ValueScanner(reader);
-    this.retained = new RetainedVersionsCursor(reader, throttle);
+    this.retained = new RetainedVersionsCursor(reader, values, throttle);
     this.from = KeyCodec.eventKey(Math.max(0, reader.state().compactRevision()), 0);
     this.snapshot = snapshot.share(); // last, so that a failed read leaks no reference
   }
@@ -50,16 +50,15 @@ public final class BackupCursor implements AutoCloseable {
     if (closed) {
       throw new IllegalStateException("the cursor is closed");
     }
-    RetainedVersionsCursor older = retained;
-    if (older != null) {
-      StoredRecord record = older.next();
-      if (record != null) {
-        return record;
+    StoredRecord older = retained.next();
+    StoredRecord record = older != null ? older : nextChange();
+    if (record != null) {
+      bytes += record.kv().getSerializedSize();
+      if (++rows >= MAX_ROWS_PER_ITERATOR || bytes >= MAX_BYTES_PER_ITERATOR) {
+        closeIterators();
       }
-      older.close();
-      retained = null;
     }
-    return nextChange();
+    return record;
   }
 
   private @Nullable StoredRecord nextChange() {
@@ -67,8 +66,6 @@ public final class BackupCursor implements AutoCloseable {
     if (current == null) {
       current = reader.newIterator(ColumnFamily.EVENTS, from, null, false);
       iterator = current;
-      rows = 0;
-      bytes = 0;
     }
     if (!current.isValid()) {
       return null;
@@ -78,15 +75,19 @@ public final class BackupCursor implements AutoCloseable {
     RevisionRow row = RevisionRow.decode(key, value);
     VersionedValue version = values.withValue(row.version());
     current.next();
-    bytes += row.bytes() + version.valueBytes();
-    if (++rows >= MAX_ROWS_PER_ITERATOR || bytes >= MAX_BYTES_PER_ITERATOR) {
-      from = Arrays.copyOf(key, key.length + 1); // The smallest key after this one.
-      current.close();
-      values.close();
-      iterator = null;
-    }
+    from = Arrays.copyOf(key, key.length + 1); // The smallest key after this one.
     return new StoredRecord(
         version.modRevision(), version.sub(), version.tombstone(), version.toKeyValue(row.key()));
+  }
+
+  private void closeIterators() {
+    if (iterator != null) {
+      iterator.close();
+      iterator = null;
+    }
+    values.close();
+    rows = 0;
+    bytes = 0;
   }
 
   @Override
@@ -95,13 +96,7 @@ public final class BackupCursor implements AutoCloseable {
       return;
     }
     closed = true;
-    if (retained != null) {
-      retained.close();
-    }
-    if (iterator != null) {
-      iterator.close();
-    }
-    values.close();
+    closeIterators();
     snapshot.release();
   }
 }

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.tidemark.mvcc.model.KeyComparator;
 import io.tidemark.mvcc.model.StoredRecord;
 import io.tidemark.mvcc.read.StoreReader;
+import io.tidemark.mvcc.read.ValueScanner;
 import io.tidemark.mvcc.rocksdb.RowIterator;
 import io.tidemark.mvcc.schema.BigEndian;
 import io.tidemark.mvcc.schema.ColumnFamily;
@@ -18,7 +19,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
-import org.rocksdb.ReadOptions;
 
 /**
  * Iterates in ascending revision order over the versions that are older than the compact revision
@@ -29,7 +29,7 @@ import org.rocksdb.ReadOptions;
  * only their {@code latest} or {@code history} rows show. Those rows are fetched one revision at a
  * time, because the order of its sub-revisions is known only once they are read.
  */
-final class RetainedVersionsCursor implements AutoCloseable {
+final class RetainedVersionsCursor {
   private static final int SCAN_BATCH_ROWS = 64;
 
   private static final int SCAN_BATCH_KEY_BYTES = 1024 * 1024;
@@ -42,13 +42,7 @@ final class RetainedVersionsCursor implements AutoCloseable {
   private record VersionRef(long main, ByteString key) {}
 
   private final StoreReader reader;
-
-  /**
-   * Reads values without filling the block cache. The other lookups do fill it: they share blocks,
-   * and each would otherwise read a partition of the filter and of the index again.
-   */
-  private final StoreReader valueReader;
-
+  private final ValueScanner values;
   private final long end;
 
   /** The first revision that physical compaction has not fully processed. */
@@ -69,17 +63,12 @@ final class RetainedVersionsCursor implements AutoCloseable {
 
   private long fetches;
 
-  RetainedVersionsCursor(StoreReader reader, Runnable throttle) {
+  RetainedVersionsCursor(StoreReader reader, ValueScanner values, Runnable throttle) {
     byte[] compaction =
         reader.backend().get(ColumnFamily.META, CompactionState.key(), reader.options());
     long compactionPosition = CompactionState.decode(compaction).nextMain();
-    ReadOptions options = new ReadOptions().setFillCache(false);
-    if (reader.snapshot() != null) {
-      options.setSnapshot(reader.snapshot());
-    }
     this.reader = reader;
-    this.valueReader =
-        new StoreReader(reader.backend(), reader.snapshot(), options, reader.state());
+    this.values = values;
     this.end = Math.max(0, reader.state().compactRevision());
     this.firstUncompactedRevision = Math.min(end, compactionPosition);
     this.throttle = throttle;
@@ -150,7 +139,7 @@ final class RetainedVersionsCursor implements AutoCloseable {
       if (version != null) {
         records.add(
             new StoredRecord(
-                main, version.sub(), false, valueReader.withValue(version).toKeyValue(key)));
+                main, version.sub(), false, values.withValue(version).toKeyValue(key)));
       }
     }
     records.sort(Comparator.comparingInt(StoredRecord::sub));
@@ -170,10 +159,5 @@ final class RetainedVersionsCursor implements AutoCloseable {
     return row != null && VersionedValue.supersededAt(row) > end
         ? VersionedValue.decodeHistoryRow(main, row)
         : null;
-  }
-
-  @Override
-  public void close() {
-    valueReader.options().close();
   }
 }
