@@ -37,6 +37,11 @@ use_cache() {
   if [ -r "$cache.jsa" ]; then flags+=("-XX:SharedArchiveFile=$cache.jsa"); fi
 }
 
+# The method profiles in the cache are those of a member under load.
+ignore_profiles() {
+  if ((feature >= 25)); then flags+=(-XX:+UnlockDiagnosticVMOptions -XX:-AOTReplayTraining); fi
+}
+
 # Appends the user's flags. The last value of a flag wins, but two selected GCs are an error.
 add_flags() {
   if [[ " $1 " =~ \ -XX:\+Use[[:alnum:]]+GC\  ]]; then flags+=(-XX:-UseG1GC -XX:-UseSerialGC); fi
@@ -46,7 +51,7 @@ add_flags() {
 
 exec_java() {
   # Without the optimizing compiler, the cache's method profiles would mostly lengthen the start.
-  if ((feature >= 25)) && [[ ${flags[*]} = *"$c1_only"* ]]; then flags+=(-XX:+UnlockDiagnosticVMOptions -XX:-AOTReplayTraining); fi
+  if [[ ${flags[*]} = *"$c1_only"* ]]; then ignore_profiles; fi
   # Without this, RocksDB starts a shell and ldd to detect the C library.
   compgen -G '/lib/ld-musl-*' >/dev/null || export ROCKSDB_MUSL_LIBC=${ROCKSDB_MUSL_LIBC:-false}
   # The JVM decodes arguments, variables and file names by the locale, and only LC_ALL overrides all others.
