@@ -40,9 +40,19 @@ public final class TidemarkMetricRegistries extends MetricRegistries {
     MEMBERS.put(peerId, registry);
   }
 
-  /** Reverses {@link #register}. */
+  /**
+   * Reverses {@link #register}, and drops the registries that Ratis has left behind. Their gauges
+   * would keep the whole member reachable.
+   */
   public static void unregister(String peerId) {
     MEMBERS.remove(peerId);
+    if (global() instanceof TidemarkMetricRegistries registries) {
+      registries.removeEntries(peerId);
+    }
+  }
+
+  private synchronized void removeEntries(String peerId) {
+    entries.keySet().removeIf(info -> peerIdOf(info).equals(peerId));
   }
 
   @Override
@@ -53,8 +63,7 @@ public final class TidemarkMetricRegistries extends MetricRegistries {
   @Override
   public synchronized RatisMetricRegistry create(MetricRegistryInfo info) {
     Entry entry =
-        entries.computeIfAbsent(
-            info, i -> new Entry(new PrefixedMetricRegistry(i, registryOf(i.getPrefix()))));
+        entries.computeIfAbsent(info, i -> new Entry(new PrefixedMetricRegistry(i, registryOf(i))));
     entry.references++;
     return entry.registry;
   }
@@ -106,9 +115,12 @@ public final class TidemarkMetricRegistries extends MetricRegistries {
     // No-op: metrics are exported only through the metrics endpoint.
   }
 
-  private MetricRegistry registryOf(String prefix) {
-    int end = prefix.indexOf('@');
-    return MEMBERS.getOrDefault(end < 0 ? prefix : prefix.substring(0, end), fallback);
+  private MetricRegistry registryOf(MetricRegistryInfo info) {
+    return MEMBERS.getOrDefault(peerIdOf(info), fallback);
+  }
+
+  private static String peerIdOf(MetricRegistryInfo info) {
+    return info.getPrefix().split("@", 2)[0];
   }
 
   private static final class Entry {
