@@ -85,7 +85,12 @@
         <!-- The tests inspect the JVM's shutdown hooks. They run without epoll, as the shaded testkit does. -->
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
-          <argLine>${test.jvm.args} @{coverage.agent} --add-opens java.base/java.lang=ALL-UNNAMED</argLine>
+          <!-- ClusterResourceLeakTest must count neither the garbage that a full collection may leave,
+               nor the freed memory that each of glibc's arenas keeps. -->
+          <environmentVariables>
+            <MALLOC_MMAP_THRESHOLD_>131072</MALLOC_MMAP_THRESHOLD_>
+          </environmentVariables>
+          <argLine>${test.jvm.args} -XX:MarkSweepDeadRatio=0 @{coverage.agent} --add-opens java.base/java.lang=ALL-UNNAMED</argLine>
           <systemPropertyVariables>
             <io.netty.transport.noNative>true</io.netty.transport.noNative>
           </systemPropertyVariables>

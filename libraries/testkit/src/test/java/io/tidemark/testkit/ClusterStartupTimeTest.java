@@ -4,13 +4,15 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
  * Checks the startup time of a cluster. Takes the best of several rounds, to exclude class loading
- * and noise from other processes.
+ * and noise from other processes. Only the long tier has the idle machine that a time limit needs.
  */
+@Tag("long")
 @Timeout(120)
 class ClusterStartupTimeTest {
   private static final int ROUNDS = 4;
