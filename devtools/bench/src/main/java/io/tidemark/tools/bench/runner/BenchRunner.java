@@ -57,7 +57,7 @@ public final class BenchRunner {
   private static final Duration FILL_TIMEOUT = Duration.ofSeconds(20);
 
   /** The most puts, and the most gets, that the steady load has in flight. */
-  private static final int STEADY_CLIENTS = 100;
+  static final int STEADY_CLIENTS = 100;
 
   private final BenchConfig config;
 

@@ -1,5 +1,6 @@
 package io.tidemark.tools.bench.runner;
 
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -32,6 +33,8 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -55,7 +58,18 @@ final class SteadyLoadTest {
 
   private BenchReport run(BenchWorkload workload) throws InterruptedException {
     BenchTarget benchTarget = LoopbackServer.target(server);
-    return new BenchRunner(benchTarget, KEYS, PHASES, MeasurementListener.noop()).run(workload);
+    MeasurementListener awaitRecordedPut =
+        new MeasurementListener() {
+          @Override
+          public void onStart() {
+            // Among this many puts, some client has sent two, and so has recorded the first.
+            store.awaitPuts(BenchRunner.STEADY_CLIENTS + 1);
+          }
+
+          @Override
+          public void onEnd() {}
+        };
+    return new BenchRunner(benchTarget, KEYS, PHASES, awaitRecordedPut).run(workload);
   }
 
   @Test
@@ -83,6 +97,13 @@ final class SteadyLoadTest {
     private final Map<StreamObserver<WatchResponse>, WatchCreateRequest> syncedWatches =
         new HashMap<>();
 
+    private final Semaphore receivedPuts = new Semaphore(0);
+
+    void awaitPuts(int count) {
+      receivedPuts.drainPermits();
+      assertTrue(assertDoesNotThrow(() -> receivedPuts.tryAcquire(count, 1, TimeUnit.MINUTES)));
+    }
+
     /** Responds with the latest value of the key. */
     private synchronized void read(RangeRequest request, StreamObserver<RangeResponse> observer) {
       RangeResponse.Builder response =
@@ -107,6 +128,7 @@ final class SteadyLoadTest {
               .setModRevision(revision() + 1)
               .build();
       puts.add(kv);
+      receivedPuts.release();
       syncedWatches.forEach(
           (observer, watch) -> {
             if (isWithin(kv.getKey(), watch)) {
