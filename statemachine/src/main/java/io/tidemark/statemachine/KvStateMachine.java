@@ -325,7 +325,11 @@ public final class KvStateMachine {
       MemberApplier members = new MemberApplier(txn);
       members.removeAllExcept(self);
       members.removedIds().forEach(member -> ProposalDeduplicator.deleteMemberRows(txn, member));
+      ClusterVersionApplier version =
+          new ClusterVersionApplier(txn, supportedLevels, clusterVersion);
+      version.cancelDowngradeToFirstRelease();
       txn.commit();
+      clusterVersion = version.version();
       members.removedIds().forEach(deduplicator::markRemoved);
       needsBootstrap = false;
     }
