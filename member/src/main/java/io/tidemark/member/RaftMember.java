@@ -10,6 +10,7 @@ import io.tidemark.member.apply.AppliedEntryDumper;
 import io.tidemark.member.apply.ApplyLatencyRecorder;
 import io.tidemark.member.apply.MemberStateMachine;
 import io.tidemark.member.concurrent.MemberExecutors;
+import io.tidemark.member.config.DirectoryIdentity;
 import io.tidemark.member.config.MemberEnvironment;
 import io.tidemark.member.config.RaftMemberConfig;
 import io.tidemark.member.datadir.IncarnationFile;
@@ -50,6 +51,7 @@ import io.tidemark.raftcore.ratis.LogReader;
 import io.tidemark.raftcore.ratis.RatisNode;
 import io.tidemark.raftcore.ratis.transport.PeerAddressBook;
 import io.tidemark.raftcore.ratis.transport.PeerTransport;
+import io.tidemark.raftcore.ratis.transport.TimelineHeader;
 import io.tidemark.raftcore.readindex.AppliedIndexTracker;
 import io.tidemark.statemachine.command.BatchId;
 import io.tidemark.statemachine.command.Command;
@@ -150,12 +152,16 @@ public final class RaftMember implements AutoCloseable {
     replica.authStore().setChangeListener(watchableStore::permissionsChanged);
     this.appliedIndex = new AppliedIndexTracker(replica.applied().index(), executors.completion);
 
+    TimelineHeader timelineHeader =
+        new TimelineHeader(
+            storage.timelineFile()::timeline,
+            DirectoryIdentity.ofFirstRelease(config.clusterId()).timeline());
     this.log =
         resources.add(
             "replicated log",
             new ReplicatedLog(
                 config.nodeConfig(replica.isSoleVoter(config.memberId())),
-                new PeerAddressBook(storage.timelineFile()::timeline, environment.addressMapper()),
+                new PeerAddressBook(timelineHeader, environment.addressMapper()),
                 transport,
                 replica,
                 executors.timer,

@@ -14,6 +14,7 @@ import io.tidemark.mvcc.ReadView;
 import io.tidemark.raftcore.config.PeerAddressMapper;
 import io.tidemark.raftcore.config.PeerInfo;
 import io.tidemark.raftcore.ratis.OfflineLog;
+import io.tidemark.raftcore.ratis.replication.AppliedPositionFile;
 import io.tidemark.raftcore.ratis.replication.LeaderHistory;
 import io.tidemark.raftcore.ratis.transport.PeerTransport;
 import io.tidemark.statemachine.member.InitialCluster;
@@ -132,6 +133,7 @@ public final class ForceNewCluster {
       TimelineFile.write(directory, config.directory());
       // The new timeline may reuse terms.
       Files.deleteIfExists(directory.resolve(LeaderHistory.FILE_NAME));
+      Files.deleteIfExists(directory.resolve(AppliedPositionFile.FILE_NAME));
       // Use at least term 1 and index 1, so that the position differs from that of a new store.
       replica.forceNewCluster(Math.max(1, last.term()), Math.max(1, last.index() + 1), self);
       LOG.warn(

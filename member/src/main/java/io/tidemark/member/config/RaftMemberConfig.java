@@ -91,7 +91,6 @@ public record RaftMemberConfig(
         memberDirectory(),
         wal.fsync(),
         listenPeerUrls,
-        DirectoryIdentity.ofFirstRelease(clusterId).timeline(),
         heartbeatInterval,
         electionTimeout,
         limits);

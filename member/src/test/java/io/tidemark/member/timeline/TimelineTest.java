@@ -180,11 +180,12 @@ final class TimelineTest {
    *
    * @param termsBefore the elections that the copies have missed; with one, both histories have
    *     entries of the same term
+   * @param killed whether the third member has the writes only in its log
    */
   @ParameterizedTest
-  @CsvSource({"0, 9", "1, 1"})
-  void memberStopsBeforeRolledBackPeersOverwriteItsHistory(int termsBefore, int writesAfter)
-      throws Exception {
+  @CsvSource({"0, 9, false", "1, 1, false", "0, 9, true"})
+  void memberStopsBeforeRolledBackPeersOverwriteItsHistory(
+      int termsBefore, int writesAfter, boolean killed) throws Exception {
     try (TestCluster cluster = newCluster(3).startAll()) {
       int witness = cluster.awaitLeader(-1);
       List<Integer> others = List.of((witness + 1) % 3, (witness + 2) % 3);
@@ -205,7 +206,11 @@ final class TimelineTest {
       long term = cluster.member(witness).status().term();
       cluster.abort(others.get(0));
       cluster.abort(others.get(1));
-      cluster.stop(witness);
+      if (killed) {
+        cluster.abort(witness);
+      } else {
+        cluster.stop(witness);
+      }
       for (int member : others) {
         detach(cluster, member, "current");
         Files.move(directory.resolve("copy" + member), cluster.directoryOf(member));
@@ -223,9 +228,12 @@ final class TimelineTest {
       cluster.start(witness);
       String error = awaitFatalError(cluster);
       assertTrue(error.contains("the history of this member differs from the leader's"), error);
-      assertEquals(revision, cluster.member(witness).store().revision());
-      assertEquals("acknowledged", cluster.readSerializable(witness, "k"));
+      if (!killed) {
+        assertEquals(revision, cluster.member(witness).store().revision());
+        assertEquals("acknowledged", cluster.readSerializable(witness, "k"));
+      }
       assertRecoversWithForceNewCluster(cluster, witness, "acknowledged");
+      assertEquals(revision + 1, cluster.member(witness).store().revision());
     }
   }
 
@@ -242,9 +250,10 @@ final class TimelineTest {
 
   @Tag("long")
   @ParameterizedTest
-  @CsvSource({"0, 1", "1, 9"})
-  void memberStopsWhicheverLogIsLonger(int termsBefore, int writesAfter) throws Exception {
-    memberStopsBeforeRolledBackPeersOverwriteItsHistory(termsBefore, writesAfter);
+  @CsvSource({"0, 1, false", "1, 9, false", "0, 1, true", "1, 1, true", "1, 9, true"})
+  void memberStopsWhicheverLogIsLonger(int termsBefore, int writesAfter, boolean killed)
+      throws Exception {
+    memberStopsBeforeRolledBackPeersOverwriteItsHistory(termsBefore, writesAfter, killed);
   }
 
   private static void copy(Path from, Path to) throws IOException {

@@ -13,7 +13,6 @@ import java.util.List;
  * @param directory the parent of the log, the snapshots and the leader history
  * @param fsync whether an entry is acknowledged only once it is durable
  * @param listenPeerUrls at least one; either all TCP or all Unix sockets
- * @param defaultTimeline the timeline of a sender that names none
  */
 public record RaftNodeConfig(
     long clusterId,
@@ -23,7 +22,6 @@ public record RaftNodeConfig(
     Path directory,
     boolean fsync,
     List<URI> listenPeerUrls,
-    String defaultTimeline,
     Duration heartbeatInterval,
     Duration electionTimeout,
     RaftLimits limits) {

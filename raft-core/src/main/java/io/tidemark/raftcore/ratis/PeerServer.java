@@ -26,6 +26,7 @@ import io.tidemark.raftcore.ratis.handler.RaftService;
 import io.tidemark.raftcore.ratis.rpc.PeerCompression;
 import io.tidemark.raftcore.ratis.transport.PeerConnectionLimiter;
 import io.tidemark.raftcore.ratis.transport.PeerTransport;
+import io.tidemark.raftcore.ratis.transport.TimelineHeader;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.net.URI;
@@ -123,7 +124,7 @@ final class PeerServer implements GrpcServices.Customizer, AutoCloseable {
         // Reject the standard encodings, with which any client could bypass the limits on wire
         // bytes.
         .decompressorRegistry(DecompressorRegistry.emptyInstance().with(compression, false))
-        .fallbackHandlerRegistry(services)
+        .fallbackHandlerRegistry(TimelineHeader.ignoringSuffix(services))
         .executor(blockingExecutor)
         .callExecutor(this::executorOf);
   }

@@ -35,6 +35,7 @@ import io.tidemark.raftcore.ratis.log.DivisionLog;
 import io.tidemark.raftcore.ratis.log.DurableIndexFile;
 import io.tidemark.raftcore.ratis.log.LogFlushTracker;
 import io.tidemark.raftcore.ratis.log.LogPurger;
+import io.tidemark.raftcore.ratis.replication.AppliedPositionFile;
 import io.tidemark.raftcore.ratis.replication.DivergenceDetector;
 import io.tidemark.raftcore.ratis.replication.DivisionLeadership;
 import io.tidemark.raftcore.ratis.replication.LeaderCommitTracker;
@@ -111,6 +112,7 @@ public final class RatisNode {
   private final Snapshotter snapshotter;
   private final TidemarkStateMachine stateMachine;
   private final LeaderHistory leaderHistory;
+  private final AppliedPositionFile appliedPositionFile;
   private final LogAppenderRegistry appenders;
   private final PeerServer peerServer;
   private final RaftServer server;
@@ -171,6 +173,7 @@ public final class RatisNode {
         new TidemarkStateMachine(
             store, snapshots, stagingDir, snapshotter, config.limits().retainedLogBytesAtStart());
     this.leaderHistory = new LeaderHistory(config.directory());
+    this.appliedPositionFile = new AppliedPositionFile(config.directory());
     this.appenders = new LogAppenderRegistry(peerMetrics, leaderHistory);
     this.peerServer = new PeerServer(id, config, transport, peerMetrics.connectionQuota());
     this.server = buildServer();
@@ -223,7 +226,7 @@ public final class RatisNode {
     stateMachine.beforeEachLeaderChange(fsyncVote);
     stateMachine.beforeEachTruncate(truncationGuard::onTruncateQueued);
 
-    TimelineHeader timeline = new TimelineHeader(addressBook::timeline, config.defaultTimeline());
+    TimelineHeader timeline = addressBook.timelineHeader();
     RaftRequestValidator validator =
         new RaftRequestValidator(
             group,
@@ -240,6 +243,7 @@ public final class RatisNode {
             new DivergenceDetector(
                 leaderHistory,
                 store::applied,
+                appliedPositionFile.atStart(),
                 error -> events.onFatalError("replicating", new WrongClusterException(error))),
             division,
             leadership,
@@ -275,6 +279,7 @@ public final class RatisNode {
         () -> {
           insertChannel.run();
           flushTracker.onFlushStarted();
+          appliedPositionFile.advance(store.applied());
         });
   }
 
@@ -596,6 +601,7 @@ public final class RatisNode {
 
     snapshotFsyncExecutor.shutdown();
     durableIndexFile.close();
+    appliedPositionFile.close();
     return logClosed;
   }
 

@@ -9,6 +9,7 @@ import io.tidemark.raftcore.node.ReplicatedLog;
 import io.tidemark.raftcore.peer.SubmitResult;
 import io.tidemark.raftcore.ratis.RatisNode;
 import io.tidemark.raftcore.ratis.transport.PeerAddressBook;
+import io.tidemark.raftcore.ratis.transport.TimelineHeader;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -70,11 +71,11 @@ public final class ToyCluster extends LocalCluster {
             directoryOf(i),
             true,
             peers.get(i).peerUrls(),
-            TIMELINE,
             electionTimeout.dividedBy(10),
             electionTimeout,
             limits);
-    PeerAddressBook addressBook = new PeerAddressBook(() -> TIMELINE, address -> address);
+    PeerAddressBook addressBook =
+        new PeerAddressBook(new TimelineHeader(() -> TIMELINE, TIMELINE), address -> address);
     peers.forEach(peer -> addressBook.put(RatisNode.peerId(peer.id()), peer.peerUrls()));
     try {
       ToyNode node = new ToyNode(config, addressBook, newMetrics(i), fatalErrors::add);

@@ -21,20 +21,28 @@ import org.jspecify.annotations.Nullable;
  * entries would keep them in its store beside the leader's. Thread-safe.
  */
 public final class DivergenceDetector {
+  private static final String REPLACED = "the leader has replaced the applied entry ";
+
   private final LeaderHistory history;
   private final Supplier<AppliedPosition> applied;
+  private final AppliedPosition appliedBeforeStart;
   private final Consumer<String> stop;
 
   /**
    * Creates the detector of one member.
    *
    * @param applied supplies the last entry that the store has applied
+   * @param appliedBeforeStart an entry that an earlier process has applied
    * @param stop stops the member with an error that includes the remedy
    */
   public DivergenceDetector(
-      LeaderHistory history, Supplier<AppliedPosition> applied, Consumer<String> stop) {
+      LeaderHistory history,
+      Supplier<AppliedPosition> applied,
+      AppliedPosition appliedBeforeStart,
+      Consumer<String> stop) {
     this.history = history;
     this.applied = applied;
+    this.appliedBeforeStart = appliedBeforeStart;
     this.stop = stop;
   }
 
@@ -53,7 +61,7 @@ public final class DivergenceDetector {
   public @Nullable String findConflict(
       RaftServer.Division local, AppendEntriesRequestProto request) {
     // Read the position first: the term is then at least that in which the entry was committed.
-    AppliedPosition last = applied.get();
+    AppliedPosition last = lastApplied(local);
     if (request.getLeaderTerm() < local.getInfo().getCurrentTerm()) {
       return null; // a deposed leader may lack committed entries, and Ratis rejects it
     }
@@ -63,23 +71,38 @@ public final class DivergenceDetector {
     if (term.isPresent()) {
       return "term " + term.getAsLong() + " had two leaders";
     }
-    // By Log Matching, it is enough to compare the last position that both sides have.
-    long index = request.hasPreviousLog() ? request.getPreviousLog().getIndex() : Long.MAX_VALUE;
-    long entryTerm = request.getPreviousLog().getTerm();
+    // Compare every position: Log Matching does not hold if a term had two leaders, and release
+    // 0.1.0 sends no history that would show this.
+    long previous = request.getPreviousLog().getIndex();
+    if (request.hasPreviousLog()
+        && differs(local, previous, request.getPreviousLog().getTerm(), last)) {
+      return REPLACED + previous;
+    }
     for (int i = 0; i < request.getEntriesCount(); i++) {
       LogEntryProto entry = request.getEntries(i);
-      if (entry.getIndex() <= last.index()) {
-        index = entry.getIndex();
-        entryTerm = entry.getTerm();
+      if (differs(local, entry.getIndex(), entry.getTerm(), last)) {
+        return REPLACED + entry.getIndex();
       }
     }
-    return index <= last.index() && differs(local, index, entryTerm, last)
-        ? "the leader has replaced the applied entry " + index
-        : null;
+    return null;
+  }
+
+  /** Returns the last entry that this process or an earlier one has applied. */
+  private AppliedPosition lastApplied(RaftServer.Division local) {
+    AppliedPosition current = applied.get();
+    if (current.index() >= appliedBeforeStart.index()) {
+      return current;
+    }
+    // Only a log that contains the entry is known to be committed up to it.
+    TermIndex own = local.getRaftLog().getTermIndex(appliedBeforeStart.index());
+    return own != null && own.getTerm() == appliedBeforeStart.term() ? appliedBeforeStart : current;
   }
 
   private static boolean differs(
       RaftServer.Division local, long index, long term, AppliedPosition last) {
+    if (index > last.index()) {
+      return false;
+    }
     if (index == last.index() || term > last.term()) {
       return term != last.term();
     }

@@ -9,7 +9,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -27,18 +26,17 @@ public final class PeerAddressBook {
   private static final Logger LOG = LoggerFactory.getLogger(PeerAddressBook.class);
 
   private final Set<PeerNameResolver> resolvers = ConcurrentHashMap.newKeySet();
-  private final Supplier<String> timeline;
+  private final TimelineHeader timelineHeader;
   private final PeerAddressMapper addressMapper;
   private final Map<String, List<URI>> urls = new ConcurrentHashMap<>();
 
   /**
    * Creates an empty address book.
    *
-   * @param timeline supplies the timeline that the local member names in its calls
+   * @param timelineHeader names the timeline of the local member in its calls
    */
-  public PeerAddressBook(Supplier<String> timeline, PeerAddressMapper addressMapper) {
-    this.timeline = timeline;
-
+  public PeerAddressBook(TimelineHeader timelineHeader, PeerAddressMapper addressMapper) {
+    this.timelineHeader = timelineHeader;
     this.addressMapper = addressMapper;
   }
 
@@ -51,7 +49,11 @@ public final class PeerAddressBook {
   }
 
   public String timeline() {
-    return timeline.get();
+    return timelineHeader.timeline().get();
+  }
+
+  public TimelineHeader timelineHeader() {
+    return timelineHeader;
   }
 
   public PeerAddressMapper addressMapper() {

@@ -120,7 +120,7 @@ final class PeerChannel extends ManagedChannel {
     NettyChannelBuilder builder =
         NettyChannelBuilder.forTarget(PeerAddressBook.target(peerId))
             .nameResolverFactory(PeerNameResolver.factory(addressBook, peerId, scheme))
-            .intercept(TimelineHeader.sender(addressBook::timeline))
+            .intercept(addressBook.timelineHeader().sender())
             .executor(CALLBACKS)
             .eventLoopGroup(eventLoop)
             .withOption(ChannelOption.ALLOCATOR, ByteBufAllocator.DEFAULT)

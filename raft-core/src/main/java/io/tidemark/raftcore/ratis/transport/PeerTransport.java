@@ -126,7 +126,7 @@ public final class PeerTransport implements AutoCloseable {
     if (Urls.isTls(peerUrl)) {
       var unused = clientContext().join(); // or the first call would fail
     }
-    PeerAddressBook addressBook = new PeerAddressBook(() -> "", addressMapper);
+    PeerAddressBook addressBook = new PeerAddressBook(TimelineHeader.NONE, addressMapper);
     addressBook.put("url", List.of(peerUrl));
     return openChannel(addressBook, "url");
   }

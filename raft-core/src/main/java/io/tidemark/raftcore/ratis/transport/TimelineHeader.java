@@ -5,26 +5,37 @@ import io.grpc.Channel;
 import io.grpc.ClientCall;
 import io.grpc.ClientInterceptor;
 import io.grpc.ForwardingClientCall.SimpleForwardingClientCall;
+import io.grpc.HandlerRegistry;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
+import io.grpc.ServerMethodDefinition;
 import io.grpc.Status;
 import java.util.Objects;
 import java.util.function.Supplier;
+import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The gRPC metadata in which a call on the peer port names the sender's timeline. Every call except
  * those of the {@code Discovery} service is rejected unless the recipient is on the same timeline.
- * Release 0.1.0 neither sends nor checks the header. Thread-safe.
+ * Thread-safe.
+ *
+ * <p>Release 0.1.0 neither sends nor checks the header, and would follow a leader of any timeline.
+ * A sender on another timeline than that release's therefore adds a suffix to the names of the Raft
+ * methods, which that release rejects as unimplemented.
  *
  * @param timeline supplies the member's timeline, or an empty string while it has none
  * @param timelineOfFirstRelease the timeline of a sender that names none
  */
 public record TimelineHeader(Supplier<String> timeline, String timelineOfFirstRelease)
     implements ServerInterceptor {
+  /** The header of a process that has no timeline. */
+  static final TimelineHeader NONE = new TimelineHeader(() -> "", "");
+
+  private static final String METHOD_SUFFIX = "OnTimeline";
   private static final Metadata.Key<String> KEY =
       Metadata.Key.of("tidemark-timeline", Metadata.ASCII_STRING_MARSHALLER);
 
@@ -54,16 +65,36 @@ public record TimelineHeader(Supplier<String> timeline, String timelineOfFirstRe
             + recipient;
   }
 
+  /** Returns a registry that finds a method by its name with or without the suffix. */
+  public static HandlerRegistry ignoringSuffix(HandlerRegistry registry) {
+    return new HandlerRegistry() {
+      @Override
+      public @Nullable ServerMethodDefinition<?, ?> lookupMethod(
+          String name, @Nullable String authority) {
+        int suffix = name.endsWith(METHOD_SUFFIX) ? METHOD_SUFFIX.length() : 0;
+        return registry.lookupMethod(name.substring(0, name.length() - suffix), authority);
+      }
+    };
+  }
+
+  private <Q, R> MethodDescriptor<Q, R> onTimeline(MethodDescriptor<Q, R> method, String local) {
+    return RaftServerProtocolServiceGrpc.SERVICE_NAME.equals(method.getServiceName())
+            && !local.equals(timelineOfFirstRelease)
+        ? method.toBuilder().setFullMethodName(method.getFullMethodName() + METHOD_SUFFIX).build()
+        : method;
+  }
+
   /** Returns the interceptor that adds the header to a member's calls. */
-  static ClientInterceptor sender(Supplier<String> timeline) {
+  ClientInterceptor sender() {
     return new ClientInterceptor() {
       @Override
       public <Q, R> ClientCall<Q, R> interceptCall(
           MethodDescriptor<Q, R> method, CallOptions options, Channel next) {
-        return new SimpleForwardingClientCall<>(next.newCall(method, options)) {
+        String local = timeline.get();
+        return new SimpleForwardingClientCall<>(next.newCall(onTimeline(method, local), options)) {
           @Override
           public void start(Listener<R> listener, Metadata headers) {
-            headers.put(KEY, timeline.get());
+            headers.put(KEY, local);
             super.start(listener, headers);
           }
         };

@@ -24,7 +24,8 @@ import org.junit.jupiter.api.Timeout;
 
 @Timeout(20)
 class PeerChannelTest {
-  private final PeerAddressBook addressBook = new PeerAddressBook(() -> "", address -> address);
+  private final PeerAddressBook addressBook =
+      new PeerAddressBook(TimelineHeader.NONE, address -> address);
   private final EventLoopGroup eventLoops = PeerTransport.newEventLoops("test", 2);
   private final EventLoop eventLoop = eventLoops.next();
   private final PeerTransport transport = new PeerTransport("test", null);
