@@ -17,6 +17,7 @@ import com.tngtech.archunit.lang.ArchCondition;
 import com.tngtech.archunit.lang.ArchRule;
 import com.tngtech.archunit.lang.ConditionEvents;
 import com.tngtech.archunit.lang.SimpleConditionEvent;
+import io.netty.handler.ssl.SslContextBuilder;
 import java.util.concurrent.LinkedBlockingDeque;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
@@ -41,6 +42,14 @@ final class CodingRulesTest {
           .orShould()
           .callMethodWhere(target(name("sleep")).and(target(owner(assignableTo(TimeUnit.class)))))
           .because("code must wait on a condition instead of sleeping");
+
+  @ArchTest
+  static final ArchRule SERVER_TLS_CONTEXTS_COME_FROM_THE_ACCEPTOR =
+      noClasses()
+          .should()
+          .callMethodWhere(
+              target(name("forServer")).and(target(owner(assignableTo(SslContextBuilder.class)))))
+          .because("it loads Bouncy Castle's provider, which delays the start; use TlsAcceptor");
 
   @ArchTest
   static final ArchRule ONLY_MAIN_EXITS_THE_JVM =

@@ -5,15 +5,23 @@ import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.handler.ssl.ApplicationProtocolConfig;
+import io.netty.handler.ssl.ApplicationProtocolConfig.Protocol;
+import io.netty.handler.ssl.ApplicationProtocolConfig.SelectedListenerFailureBehavior;
+import io.netty.handler.ssl.ApplicationProtocolConfig.SelectorFailureBehavior;
 import io.netty.handler.ssl.ClientAuth;
+import io.netty.handler.ssl.IdentityCipherSuiteFilter;
+import io.netty.handler.ssl.JdkSslContext;
 import io.netty.handler.ssl.SslContext;
-import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SslHandshakeCompletionEvent;
 import io.netty.util.ReferenceCountUtil;
+import io.tidemark.clusterconfig.tls.CertificateReloader;
+import io.tidemark.clusterconfig.tls.TlsConfig;
 import io.tidemark.common.concurrent.DaemonThreads;
 import io.tidemark.common.concurrent.ThreadCounts;
 import io.tidemark.common.memory.MemoryBudget;
+import java.security.GeneralSecurityException;
 import java.security.cert.Certificate;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
@@ -26,10 +34,12 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
-import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLHandshakeException;
 import javax.net.ssl.SSLPeerUnverifiedException;
+import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509TrustManager;
 import org.jspecify.annotations.Nullable;
 
@@ -64,18 +74,45 @@ public final class TlsAcceptor {
    * Creates an acceptor. It needs no closing, because its threads exit when they are idle.
    *
    * @param name the name of its threads
-   * @param context the port's certificate, protocols and cipher suites
-   * @param clientVerifier verifies the certificate that each client must present, or null for none
+   * @param certificates the port's certificate, and the CAs of clients if they need a certificate
+   * @param config the port's TLS versions and cipher suites
+   * @param applicationProtocols the protocols to offer with ALPN, the preferred one first
    */
   public static TlsAcceptor create(
-      String name, SslContextBuilder context, @Nullable X509TrustManager clientVerifier)
-      throws SSLException {
+      String name,
+      CertificateReloader certificates,
+      TlsConfig config,
+      String... applicationProtocols)
+      throws GeneralSecurityException {
+    X509TrustManager clientVerifier =
+        certificates.requiresClientCert() ? certificates.trustManager() : null;
+    // Netty's SslContextBuilder would first parse a test key with Bouncy Castle's provider. That
+    // loads hundreds of classes from a signed jar, which the AOT cache cannot hold.
+    SSLContext jdkContext = SSLContext.getInstance("TLS");
+    jdkContext.init(
+        new KeyManager[] {certificates.keyManager()},
+        clientVerifier == null ? new TrustManager[0] : new TrustManager[] {clientVerifier},
+        null);
     if (clientVerifier != null) {
       // Cached sessions hold the clients' certificates, so they expire quickly.
-      context.trustManager(clientVerifier).clientAuth(ClientAuth.REQUIRE).sessionTimeout(1);
+      jdkContext.getServerSessionContext().setSessionTimeout(1);
     }
+    SslContext context =
+        new JdkSslContext(
+            jdkContext,
+            /* isClient= */ false,
+            config.enabledCipherSuites(),
+            IdentityCipherSuiteFilter.INSTANCE,
+            new ApplicationProtocolConfig(
+                Protocol.ALPN,
+                SelectorFailureBehavior.NO_ADVERTISE,
+                SelectedListenerFailureBehavior.ACCEPT,
+                applicationProtocols),
+            clientVerifier == null ? ClientAuth.NONE : ClientAuth.REQUIRE,
+            config.protocols().toArray(String[]::new),
+            /* startTls= */ false);
     return new TlsAcceptor(
-        name, context.build(), clientVerifier, MemoryBudget.Heap.current().handshakeBytes());
+        name, context, clientVerifier, MemoryBudget.Heap.current().handshakeBytes());
   }
 
   TlsAcceptor(

@@ -10,6 +10,7 @@ import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.epoll.Epoll;
 import io.netty.channel.epoll.EpollIoHandler;
 import io.netty.channel.nio.NioIoHandler;
+import io.netty.handler.ssl.ApplicationProtocolNames;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
@@ -81,10 +82,15 @@ public final class PeerTransport implements AutoCloseable {
                 tls.files(),
                 new LoggingReloadListener("peer port"));
     try {
-      List<String> suites = tls == null ? List.of() : tls.enabledCipherSuites();
-      this.clientContext = tls == null ? null : newClientContext(certificates, tls, suites);
+      this.clientContext = tls == null ? null : newClientContext(certificates, tls);
       this.acceptor =
-          tls == null || certificates == null ? null : newAcceptor(name, certificates, tls, suites);
+          tls == null || certificates == null
+              ? null
+              : TlsAcceptor.create(
+                  "tidemark-" + name + "-peer-handshake",
+                  certificates,
+                  tls,
+                  ApplicationProtocolNames.HTTP_2);
     } catch (GeneralSecurityException | IOException | RuntimeException e) {
       if (certificates != null) {
         certificates.close();
@@ -185,12 +191,12 @@ public final class PeerTransport implements AutoCloseable {
   }
 
   private static SslContext newClientContext(
-      @Nullable CertificateReloader certificates, TlsConfig tls, List<String> suites)
+      @Nullable CertificateReloader certificates, TlsConfig tls)
       throws GeneralSecurityException, IOException {
     SslContextBuilder builder =
         GrpcSslContexts.configure(SslContextBuilder.forClient(), SslProvider.JDK)
             .protocols(tls.protocols())
-            .ciphers(suites)
+            .ciphers(tls.enabledCipherSuites())
             .sessionTimeout(1); // a resumed session would skip the check of the peer's certificate
     if (certificates == null) {
       return builder.trustManager(ClientTls.trustManager(tls.files().trustedCaFile())).build();
@@ -199,17 +205,5 @@ public final class PeerTransport implements AutoCloseable {
         .keyManager(certificates.keyManager())
         .trustManager(certificates.trustManager())
         .build();
-  }
-
-  private static TlsAcceptor newAcceptor(
-      String name, CertificateReloader certificates, TlsConfig tls, List<String> suites)
-      throws IOException {
-    return TlsAcceptor.create(
-        "tidemark-" + name + "-peer-handshake",
-        GrpcSslContexts.configure(
-                SslContextBuilder.forServer(certificates.keyManager()), SslProvider.JDK)
-            .protocols(tls.protocols())
-            .ciphers(suites),
-        certificates.requiresClientCert() ? certificates.trustManager() : null);
   }
 }

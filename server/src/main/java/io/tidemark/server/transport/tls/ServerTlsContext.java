@@ -1,12 +1,6 @@
 package io.tidemark.server.transport.tls;
 
-import io.netty.handler.ssl.ApplicationProtocolConfig;
-import io.netty.handler.ssl.ApplicationProtocolConfig.Protocol;
-import io.netty.handler.ssl.ApplicationProtocolConfig.SelectedListenerFailureBehavior;
-import io.netty.handler.ssl.ApplicationProtocolConfig.SelectorFailureBehavior;
 import io.netty.handler.ssl.ApplicationProtocolNames;
-import io.netty.handler.ssl.SslContextBuilder;
-import io.netty.handler.ssl.SslProvider;
 import io.tidemark.clusterconfig.tls.CertificateReloader;
 import io.tidemark.clusterconfig.tls.LoggingReloadListener;
 import io.tidemark.clusterconfig.tls.TlsConfig;
@@ -34,7 +28,13 @@ public final class ServerTlsContext implements AutoCloseable {
       throw new IOException("TLS files of the client port: " + e.getMessage(), e);
     }
     try {
-      this.acceptor = newAcceptor(member, config);
+      this.acceptor =
+          TlsAcceptor.create(
+              "tidemark-" + member + "-handshake",
+              certificates,
+              config,
+              ApplicationProtocolNames.HTTP_2,
+              ApplicationProtocolNames.HTTP_1_1);
     } catch (GeneralSecurityException e) {
       certificates.close();
       throw new IOException("TLS files of the client port: " + e.getMessage(), e);
@@ -48,25 +48,5 @@ public final class ServerTlsContext implements AutoCloseable {
   @Override
   public void close() {
     certificates.close();
-  }
-
-  private TlsAcceptor newAcceptor(String member, TlsConfig config)
-      throws IOException, GeneralSecurityException {
-    SslContextBuilder builder =
-        SslContextBuilder.forServer(certificates.keyManager())
-            .sslProvider(SslProvider.JDK)
-            .protocols(config.protocols())
-            .ciphers(config.enabledCipherSuites())
-            .applicationProtocolConfig(
-                new ApplicationProtocolConfig(
-                    Protocol.ALPN,
-                    SelectorFailureBehavior.NO_ADVERTISE,
-                    SelectedListenerFailureBehavior.ACCEPT,
-                    ApplicationProtocolNames.HTTP_2,
-                    ApplicationProtocolNames.HTTP_1_1));
-    return TlsAcceptor.create(
-        "tidemark-" + member + "-handshake",
-        builder,
-        certificates.requiresClientCert() ? certificates.trustManager() : null);
   }
 }
