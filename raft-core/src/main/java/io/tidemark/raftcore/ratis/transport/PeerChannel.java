@@ -7,6 +7,7 @@ import io.grpc.ManagedChannel;
 import io.grpc.MethodDescriptor;
 import io.grpc.netty.NettyChannelBuilder;
 import io.netty.buffer.ByteBufAllocator;
+import io.netty.channel.Channel;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoop;
 import io.netty.channel.epoll.Epoll;
@@ -123,6 +124,7 @@ final class PeerChannel extends ManagedChannel {
             .intercept(addressBook.timelineHeader().sender())
             .executor(CALLBACKS)
             .eventLoopGroup(eventLoop)
+            .channelFactory(() -> newSocket(scheme))
             .withOption(ChannelOption.ALLOCATOR, ByteBufAllocator.DEFAULT)
             .proxyDetector(address -> null)
             .disableRetry()
@@ -130,19 +132,27 @@ final class PeerChannel extends ManagedChannel {
             .flowControlWindow(PeerTransport.FLOW_CONTROL_WINDOW_BYTES)
             .maxInboundMessageSize(PeerTransport.MAX_MESSAGE_BYTES);
     if (scheme.unix()) {
-      builder
-          .channelType(EpollDomainSocketChannel.class)
-          .withOption(ChannelOption.SO_KEEPALIVE, null); // avoids a Netty warning
+      builder.withOption(ChannelOption.SO_KEEPALIVE, null); // avoids a Netty warning
     } else if (Epoll.isAvailable()) {
       builder
-          .channelType(EpollSocketChannel.class)
           .withOption(EpollChannelOption.TCP_USER_TIMEOUT, USER_TIMEOUT_MILLIS)
           .withOption(EpollChannelOption.TCP_KEEPIDLE, KEEPALIVE_SECONDS)
           .withOption(EpollChannelOption.TCP_KEEPINTVL, KEEPALIVE_SECONDS);
-    } else {
-      builder.channelType(NioSocketChannel.class);
     }
     return (tls == null ? builder.usePlaintext() : builder.sslContext(tls)).build();
+  }
+
+  private static Channel newSocket(PeerScheme scheme) {
+    Channel socket;
+    if (scheme.unix()) {
+      socket = new EpollDomainSocketChannel();
+    } else {
+      socket = Epoll.isAvailable() ? new EpollSocketChannel() : new NioSocketChannel();
+    }
+    if (!scheme.tls()) {
+      socket.pipeline().addLast(new PrefaceTimeoutHandler());
+    }
+    return socket;
   }
 
   @Override

@@ -7,11 +7,14 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
+import io.grpc.Server;
+import io.grpc.netty.NettyServerBuilder;
 import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.epoll.Epoll;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.URI;
@@ -54,6 +57,29 @@ class PeerChannelTest {
       addressBook.put("1", List.of(URI.create("http://127.0.0.1:" + full.getLocalPort())));
       awaitState(ConnectivityState.CONNECTING);
       awaitState(ConnectivityState.TRANSIENT_FAILURE);
+    }
+  }
+
+  /** A proxy may accept a connection while the peer is down, and never forward it. */
+  @Test
+  void unansweredConnectionIsReplacedButAnIdleOneIsKept() throws Exception {
+    InetAddress loopback = InetAddress.getByName("127.0.0.1");
+    Server peer = NettyServerBuilder.forAddress(new InetSocketAddress(loopback, 0)).build().start();
+    try (ServerSocket proxy = new ServerSocket(0, 1, loopback)) {
+      addressBook.put("1", List.of(URI.create("http://127.0.0.1:" + peer.getPort())));
+      awaitState(ConnectivityState.READY);
+
+      addressBook.put("2", List.of(URI.create("http://127.0.0.1:" + proxy.getLocalPort())));
+      transport.openChannel(addressBook, "2").getState(true);
+      proxy.setSoTimeout(15_000);
+      try (Socket unanswered = proxy.accept()) {
+        unanswered.setSoTimeout(15_000);
+        unanswered.getInputStream().readAllBytes();
+        proxy.accept().close();
+      }
+      assertEquals(ConnectivityState.READY, channel.getState(false));
+    } finally {
+      peer.shutdownNow();
     }
   }
 
