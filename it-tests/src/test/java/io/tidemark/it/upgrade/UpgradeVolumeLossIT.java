@@ -3,6 +3,7 @@ package io.tidemark.it.upgrade;
 import static io.tidemark.it.support.Remedies.TIMEOUT;
 import static io.tidemark.it.support.Remedies.assertHasKey;
 import static io.tidemark.it.support.Remedies.assertSucceeds;
+import static io.tidemark.it.support.Remedies.awaitLog;
 import static io.tidemark.it.support.Remedies.ctl;
 import static io.tidemark.it.support.Remedies.failToStart;
 import static io.tidemark.it.support.Remedies.shell;
@@ -23,7 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** A majority of the volumes is lost or rolled back during the upgrade from release 0.1.0. */
+/** Volumes are lost or rolled back during the upgrade from release 0.1.0. */
 @SuppressWarnings("NullAway.Init")
 @Tag("long")
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
@@ -96,6 +97,30 @@ class UpgradeVolumeLossIT {
     failToStart(cluster.member(0), "start this member with Tidemark 0.2");
     start(Set.of(0), current);
     assertHasKey(cluster.client(0));
+  }
+
+  @Test
+  void autopilotReplacesAVolumeOnceAnUpgradedMemberLeads() {
+    for (int member : MAJORITY) {
+      cluster.member(member).setSpec(cluster.member(member).spec().withFlags("--autopilot"));
+      current.install(cluster.member(member));
+    }
+    cluster.restartAll(cluster.all());
+    moveLeader(cluster.awaitLeader(), 0);
+    cluster.kill(2);
+    cluster.eraseData(2);
+    cluster.member(2).start();
+    awaitLog(cluster.member(2), "move the leadership to an upgraded member");
+
+    moveLeader(0, 1);
+    cluster.awaitServing(2);
+    assertHasKey(cluster.client(2));
+    assertEquals(3, cluster.client(0).memberList().orThrow().getMembersCount());
+  }
+
+  private void moveLeader(int leader, int target) {
+    long id = cluster.client(target).status().orThrow().getHeader().getMemberId();
+    assertSucceeds(ctl(cluster, leader, "move-leader " + Long.toHexString(id)));
   }
 
   private void start(Set<Integer> members, Build build) {

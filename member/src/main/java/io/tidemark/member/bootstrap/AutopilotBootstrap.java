@@ -157,8 +157,8 @@ final class AutopilotBootstrap {
     String status =
         responses.stream().allMatch(DescribeClusterResponse::hasDirectory)
             ? "the cluster has no leader; a majority of its members must run with their data"
-            : "the cluster has no leader that runs Tidemark 0.2 or later; move the leadership to"
-                + " an upgraded member";
+            : "the cluster has no leader that runs Tidemark 0.2 or later; run a majority of its"
+                + " members with their data, and move the leadership to an upgraded member";
     List<PeerInfo> targets = members.stream().map(PeerView::peer).toList();
     for (JoinResponse response : client.join(targets, joinRequest(members.get(0).timeline()))) {
       if (!response.getStatus().isEmpty()) {
