@@ -276,8 +276,21 @@ class HealthProbesIT {
     assertEquals(READY, probe(isolated, "/readyz?verbose"));
   }
 
+  /** The follower can still reach the leader, but the leader cannot replicate to it. */
   @Test
   @Order(4)
+  void followerThatAcceptsNoConnectionsIsNotReady() throws Exception {
+    int follower = cluster.otherThan(cluster.awaitLeader());
+    cluster.links().blockInbound(follower);
+    awaitHealth(follower, NO_LEADER);
+    assertEquals(UNREADY, probe(follower, "/readyz?verbose"));
+    assertEquals("200 ok\n", probe(follower, "/livez"));
+    cluster.links().heal();
+    awaitHealth(follower, HEALTHY);
+  }
+
+  @Test
+  @Order(5)
   void probesReflectAlarms() throws Exception {
     int member = cluster.awaitLeader();
     MemberClient client = cluster.client(member);
@@ -324,7 +337,7 @@ class HealthProbesIT {
    * alone, it is live but not healthy until the others return.
    */
   @Test
-  @Order(5)
+  @Order(6)
   void probesReflectLeaderLossAndStartup() throws Exception {
     int leader = cluster.awaitLeader();
     Set<Integer> others = cluster.allBut(leader);
@@ -357,7 +370,7 @@ class HealthProbesIT {
 
   /** During a graceful shutdown, every readiness probe gets a 200, a 503 or a closed connection. */
   @Test
-  @Order(6)
+  @Order(7)
   void readinessIsAccurateDuringShutdown() throws Exception {
     int member = cluster.awaitLeader();
     Set<String> responses = new HashSet<>();
