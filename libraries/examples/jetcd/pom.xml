@@ -21,7 +21,7 @@
       <dependency>
         <groupId>io.tidemark</groupId>
         <artifactId>tidemark-bom</artifactId>
-        <version>0.2.0-SNAPSHOT</version>
+        <version>0.2.0</version>
         <type>pom</type>
         <scope>import</scope>
       </dependency>
