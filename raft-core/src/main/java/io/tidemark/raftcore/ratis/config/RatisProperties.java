@@ -96,7 +96,6 @@ public final class RatisProperties {
     // The buffer is allocated at startup, so use Ratis's minimum: one record with length and
     // checksum.
     RaftServerConfigKeys.Log.setWriteBufferSize(p, size(RaftLimits.MAX_RECORD_BYTES + 8));
-    RaftServerConfigKeys.Log.setQueueByteLimit(p, size(64 * MIB));
     RaftServerConfigKeys.Log.setPurgeUptoSnapshotIndex(p, true);
     RaftServerConfigKeys.Log.setPurgePreservationLogNum(p, 0);
     RaftServerConfigKeys.Log.setPurgeGap(p, limits.purgeGap());
@@ -109,8 +108,13 @@ public final class RatisProperties {
         MAX_CLUSTER_SIZE * config.limits().inFlightBytes() + 2L * RaftLimits.MAX_RECORD_BYTES;
     RaftServerConfigKeys.Log.Appender.setBufferByteLimit(p, size(RaftLimits.MAX_RECORD_BYTES));
 
-    RaftServerConfigKeys.Write.setByteLimit(
-        p, size(Math.max(64 * MIB, roundUpToMib(clusterInFlightBytes))));
+    long pendingBytes = Math.max(64 * MIB, roundUpToMib(clusterInFlightBytes));
+    RaftServerConfigKeys.Write.setByteLimit(p, size(pendingBytes));
+    // A leader must reject entries before the queue of its log worker is full, because Ratis waits
+    // for capacity under the server lock, which a leadership transfer needs.
+    RaftServerConfigKeys.Log.setQueueByteLimit(p, size(pendingBytes + 2 * MIB));
+    RaftServerConfigKeys.Log.setQueueElementLimit(
+        p, 2 * RaftServerConfigKeys.Write.ELEMENT_LIMIT_DEFAULT);
     RaftServerConfigKeys.RetryCache.setExpiryTime(p, millis(100));
     RaftServerConfigKeys.Read.ReadAfterWriteConsistent.setWriteIndexCacheExpiryTime(
         p, TimeDuration.valueOf(2, TimeUnit.SECONDS));

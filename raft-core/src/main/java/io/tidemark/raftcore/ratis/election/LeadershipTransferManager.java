@@ -30,7 +30,8 @@ import org.slf4j.LoggerFactory;
  * Also makes a leader step down when it has lost its quorum (CheckQuorum).
  *
  * <p>Thread-safe, except for {@link #checkQuorum} and {@link #checkLogStall}. Only {@link
- * #transferBeforeShutdown} blocks.
+ * #transferBeforeShutdown} blocks. Each method acts before it logs, because the logging backend of
+ * an embedded member may write to the disk that has stalled.
  *
  * <p>Compare etcd-raft's {@code MsgCheckQuorum}, {@code MsgTransferLeader} and {@code
  * MsgTimeoutNow}.
@@ -95,12 +96,12 @@ public final class LeadershipTransferManager {
     if (leadership.hasQuorum(peer -> respondedWithin(peer, timeout))) {
       return;
     }
+    quorumTimer.onQuorumLost(now);
+    quorumLostTerm = leadership.term();
+    stepDown(quorumLostTerm);
     LOG.atWarn()
         .addKeyValue("timeout", GoDuration.formatMillis(timeout.toNanos()))
         .log("{} stepped down to follower since quorum is not active", leadership.peerId());
-    quorumTimer.onQuorumLost(now);
-    quorumLostTerm = leadership.term();
-    var unused = submitTransfer(null, STEP_DOWN_TIMEOUT);
   }
 
   /**
@@ -120,12 +121,12 @@ public final class LeadershipTransferManager {
     long flushIndex = isLeader ? division.getRaftLog().getFlushIndex() : 0;
     boolean behind = isLeader && leadership.isQuorum(peer -> matchIndex(peer) > flushIndex);
     if (stallDetector.checkStalled(System.nanoTime(), flushIndex, behind)) {
+      mostAdvancedVoter().ifPresent(this::transferOrStepDown);
       LOG.atWarn()
           .addKeyValue("local-member-id", leadership.peerId())
           .addKeyValue("flush-index", flushIndex)
           .addKeyValue("timeout", GoDuration.formatMillis(electionTimeout.toNanos()))
           .log("writing the Raft log has stalled; transferring leadership; check the disk");
-      mostAdvancedVoter().ifPresent(this::transferOrStepDown);
     }
   }
 
@@ -134,14 +135,18 @@ public final class LeadershipTransferManager {
    * stalled leader cannot finish.
    */
   private void transferOrStepDown(String transferee) {
+    long term = leadership.term();
+    // The result of a transfer arrives only after its log lines are written.
+    CompletableFuture.delayedExecutor(electionTimeout.toNanos(), TimeUnit.NANOSECONDS)
+        .execute(() -> stepDown(term));
     Futures.logFailure(
-        transferLeadership(transferee, electionTimeout)
-            .thenAccept(
-                result -> {
-                  if (result != LeadershipTransferResult.DONE && leadership.isLeader()) {
-                    var unused = submitTransfer(null, STEP_DOWN_TIMEOUT);
-                  }
-                }));
+        transferLeadership(transferee, electionTimeout).thenRun(() -> stepDown(term)));
+  }
+
+  private void stepDown(long term) {
+    if (leadership.isLeader() && leadership.term() == term) {
+      var unused = submitTransfer(null, STEP_DOWN_TIMEOUT);
+    }
   }
 
   private Optional<String> mostAdvancedVoter() {
@@ -259,30 +264,31 @@ public final class LeadershipTransferManager {
   private CompletableFuture<RaftClientReply> transferAndLog(String target, Duration timeout) {
     String self = leadership.peerId();
     long startNanos = System.nanoTime();
+    CompletableFuture<RaftClientReply> transfer =
+        submitTransfer(RaftPeerId.valueOf(target), timeout);
     LOG.atInfo()
         .addKeyValue("local-member-id", self)
         .addKeyValue("current-leader-member-id", self)
         .addKeyValue("transferee-member-id", target)
         .log("leadership transfer starting");
-    return submitTransfer(RaftPeerId.valueOf(target), timeout)
-        .whenComplete(
-            (reply, failure) -> {
-              if (failure == null && reply.isSuccess()) {
-                LOG.atInfo()
-                    .addKeyValue("local-member-id", self)
-                    .addKeyValue("old-leader-member-id", self)
-                    .addKeyValue("new-leader-member-id", target)
-                    .addKeyValue("took", GoDuration.formatMillis(System.nanoTime() - startNanos))
-                    .log("leadership transfer finished");
-              } else {
-                LOG.atWarn()
-                    .addKeyValue("local-member-id", self)
-                    .addKeyValue("transferee-member-id", target)
-                    .addKeyValue(
-                        "error", String.valueOf(failure != null ? failure : reply.getException()))
-                    .log("leadership transfer failed");
-              }
-            });
+    return transfer.whenComplete(
+        (reply, failure) -> {
+          if (failure == null && reply.isSuccess()) {
+            LOG.atInfo()
+                .addKeyValue("local-member-id", self)
+                .addKeyValue("old-leader-member-id", self)
+                .addKeyValue("new-leader-member-id", target)
+                .addKeyValue("took", GoDuration.formatMillis(System.nanoTime() - startNanos))
+                .log("leadership transfer finished");
+          } else {
+            LOG.atWarn()
+                .addKeyValue("local-member-id", self)
+                .addKeyValue("transferee-member-id", target)
+                .addKeyValue(
+                    "error", String.valueOf(failure != null ? failure : reply.getException()))
+                .log("leadership transfer failed");
+          }
+        });
   }
 
   private CompletableFuture<RaftClientReply> submitTransfer(

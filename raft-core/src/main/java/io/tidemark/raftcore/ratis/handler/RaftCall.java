@@ -30,6 +30,7 @@ abstract class RaftCall<Q extends MessageLite, R extends MessageLite>
   private ServerCall.Listener<Q> ratis = new ServerCall.Listener<>() {};
   private @Nullable Q unaryRequest;
   private boolean aborted;
+  private volatile boolean responded;
 
   /** Set by the first request, before any response is sent. */
   private volatile PeerMetrics.@Nullable Peer peer;
@@ -70,6 +71,11 @@ abstract class RaftCall<Q extends MessageLite, R extends MessageLite>
 
   /** Called when the call has ended, for any reason. */
   void onEnd() {}
+
+  /** Returns whether a response has been sent. Thread-safe. */
+  final boolean hasResponded() {
+    return responded;
+  }
 
   /** Lets Ratis process a request, on this thread. */
   final void forward(Q request) {
@@ -184,6 +190,7 @@ abstract class RaftCall<Q extends MessageLite, R extends MessageLite>
       if (!closed && recipient != null) {
         R response = onResponse(message);
         recipient.recordSent(response.getSerializedSize());
+        responded = true;
         super.sendMessage(response);
       }
     }

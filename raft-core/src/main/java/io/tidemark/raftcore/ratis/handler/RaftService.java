@@ -17,6 +17,7 @@ import io.tidemark.raftcore.ratis.transport.PeerTransport;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiFunction;
 import java.util.stream.Stream;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
@@ -37,6 +38,9 @@ public final class RaftService {
   private final VoteHandler votes;
   private final SnapshotHandler snapshots;
   private final Executor blockingExecutor;
+
+  /** The Raft messages on the blocking executor. Each may hold Ratis's locks during disk I/O. */
+  private final AtomicInteger blockingMessages = new AtomicInteger();
 
   /**
    * gRPC asks for a call's executor before it starts the call. The metadata object is the same both
@@ -121,7 +125,22 @@ public final class RaftService {
       unstarted.put(metadata, executor);
       return executor;
     }
+    if (RaftServerProtocolServiceGrpc.SERVICE_NAME.equals(method.getServiceName())) {
+      return this::executeBlocking;
+    }
     return PeerTransport.isOnCriticalPath(method) ? Runnable::run : blockingExecutor;
+  }
+
+  private void executeBlocking(Runnable task) {
+    blockingMessages.incrementAndGet();
+    blockingExecutor.execute(
+        () -> {
+          try {
+            task.run();
+          } finally {
+            blockingMessages.decrementAndGet();
+          }
+        });
   }
 
   private final class StreamExecutor implements Executor {
@@ -130,10 +149,15 @@ public final class RaftService {
     @Override
     public void execute(Runnable task) {
       AppendEntriesHandler.Stream started = stream;
-      if (started != null && started.isNonBlocking()) {
+      // Until a stream's first response, the log worker's queue may be full of the entries of
+      // earlier streams, which the leader has abandoned because this member's disk has stalled.
+      if (started != null
+          && started.hasResponded()
+          && blockingMessages.get() == 0
+          && started.isNonBlocking()) {
         task.run();
       } else {
-        blockingExecutor.execute(task);
+        executeBlocking(task);
       }
     }
   }

@@ -28,6 +28,9 @@ final class AppendEntriesRequestFactory {
   /** The maximum size of the entries in one request. A single larger entry is still sent. */
   private static final int MAX_REQUEST_BYTES = 1 << 20;
 
+  /** The entries of all requests in flight must fit into the queue of a voter's log worker. */
+  private static final int MAX_REQUEST_ENTRIES = 8000 / Inflights.MAX_REQUESTS;
+
   private final LogAppender appender;
   private final RaftLog log;
   private final FollowerProgressFix progressFix;
@@ -77,7 +80,9 @@ final class AppendEntriesRequestFactory {
     }
     List<LogEntryProto> entries = new ArrayList<>();
     long bytes = 0;
-    for (long index = firstIndex; index <= lastIndex; index++) {
+    for (long index = firstIndex;
+        index <= lastIndex && entries.size() < MAX_REQUEST_ENTRIES;
+        index++) {
       LogEntryProto entry = log.get(index);
       if (entry == null || (bytes > 0 && bytes + entry.getSerializedSize() > MAX_REQUEST_BYTES)) {
         break;

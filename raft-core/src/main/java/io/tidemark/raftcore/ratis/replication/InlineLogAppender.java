@@ -330,6 +330,15 @@ public final class InlineLogAppender extends LogAppenderBase {
     }
   }
 
+  /**
+   * Omits the server lock, which is held while a new term is fsynced. The leader only queues an
+   * event here, and handles it under that lock.
+   */
+  @Override
+  public boolean onFollowerTerm(long followerTerm) {
+    return isRunning() && getLeaderState().onFollowerTerm(getFollower(), followerTerm);
+  }
+
   private void fail(Throwable cause) {
     failure = cause;
     signal.signal();

@@ -4,6 +4,7 @@ import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.leader.FollowerInfo;
 import org.apache.ratis.server.leader.LeaderState;
+import org.apache.ratis.server.raftlog.RaftLog;
 
 /**
  * Advances the leader's commit index on the event loop that received an acknowledgement. The commit
@@ -41,7 +42,10 @@ public final class InlineCommitAdvancer {
 
   private static boolean tryAdvanceCommit(
       RaftServer.Division division, LeaderState leader, FollowerInfo follower) {
-    if (follower.getMatchIndex() <= division.getRaftLog().getLastCommittedIndex()) {
+    // Ratis commits only what the leader has fsynced, and checks again after each fsync. A leader
+    // with a stalled disk thus avoids the lock, under which it will persist its successor's term.
+    RaftLog log = division.getRaftLog();
+    if (Math.min(follower.getMatchIndex(), log.getFlushIndex()) <= log.getLastCommittedIndex()) {
       return true;
     }
     if (!isConfigurationStable(division)) {
