@@ -244,7 +244,7 @@ public final class RaftMember implements AutoCloseable {
             timelineMonitor,
             rpc,
             log.peerMetrics(),
-            executors.timer);
+            executors.prober);
     this.statusReporter =
         new StatusReporter(
             config,
@@ -525,12 +525,14 @@ public final class RaftMember implements AutoCloseable {
         Math.min(tickInterval().toMillis(), config.heartbeatInterval().toMillis()),
         this::sampleLeadership);
     backgroundTasks.start();
-    executors.timer.execute(this::probeAtStart);
-    executors.schedulePeriodic(PeerProber.INTERVAL.toMillis(), prober::tick);
+    executors.prober.execute(this::probeAtStart);
+    MemberExecutors.schedulePeriodic(
+        executors.prober, PeerProber.INTERVAL.toMillis(), prober::tick);
     executors.schedulePeriodic(
         config.electionTimeout().toMillis() / 2,
         () -> log.maintainConnections(membership.peerIds()));
-    executors.schedulePeriodicDiskTask(DiskSpaceMonitor.INTERVAL.toMillis(), diskSpace::tick);
+    MemberExecutors.schedulePeriodic(
+        executors.disk, DiskSpaceMonitor.INTERVAL.toMillis(), diskSpace::tick);
     executors.schedule(DEFERRED_WORK_DELAY, this::startDeferredWork);
   }
 
@@ -633,7 +635,9 @@ public final class RaftMember implements AutoCloseable {
   private void probeAtStart() {
     prober.tick();
     if (timelineMonitor.isBootstrapping()) {
-      executors.schedule(config.heartbeatInterval(), this::probeAtStart);
+      var unused =
+          executors.prober.schedule(
+              this::probeAtStart, config.heartbeatInterval().toNanos(), TimeUnit.NANOSECONDS);
     }
   }
 

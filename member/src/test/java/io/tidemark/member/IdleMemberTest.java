@@ -38,8 +38,9 @@ class IdleMemberTest {
         MemberExecutors executors = member.executors();
         awaitOnlyPeriodicTasks("lease", executors.lease, 0);
         awaitOnlyPeriodicTasks("disk", executors.disk, 1);
-        // These sample the leadership, probe the peers and maintain the connections.
-        awaitOnlyPeriodicTasks("timer", executors.timer, 3);
+        awaitOnlyPeriodicTasks("prober", executors.prober, 1);
+        // These sample the leadership and maintain the connections.
+        awaitOnlyPeriodicTasks("timer", executors.timer, 2);
       }
       // The leader's lease thread has come to rest only after expiring the lease.
       assertEquals(

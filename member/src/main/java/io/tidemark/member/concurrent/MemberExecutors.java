@@ -26,7 +26,7 @@ import org.slf4j.LoggerFactory;
  * its tasks must not block. {@code lease} runs the {@code Lessor}; its queue holds at most one task
  * per applied entry that grants a lease, plus four. {@code background} runs long tasks one at a
  * time. {@code hash} hashes the store in slices; its queue holds one task. {@code disk} checks the
- * free disk space.
+ * free disk space. {@code prober} probes the peers, and may fsync the timeline that they agree on.
  *
  * <p>An {@link Error} thrown by a task is passed to the error handler, because it would otherwise
  * go unnoticed and silently cancel a periodic task. Any other exception is logged as an error.
@@ -45,6 +45,7 @@ public final class MemberExecutors implements AutoCloseable {
   public final ScheduledThreadPoolExecutor lease;
   public final ScheduledThreadPoolExecutor hash;
   public final ScheduledThreadPoolExecutor disk;
+  public final ScheduledThreadPoolExecutor prober;
 
   private final Consumer<Error> errorHandler;
 
@@ -62,6 +63,7 @@ public final class MemberExecutors implements AutoCloseable {
     this.lease.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
     this.hash = newScheduledExecutor(threadFactory(member, "hash"));
     this.disk = newScheduledExecutor(threadFactory(member, "disk"));
+    this.prober = newScheduledExecutor(threadFactory(member, "prober"));
     this.background = newSingleThreadExecutor(threadFactory(member, "background"));
   }
 
@@ -73,13 +75,8 @@ public final class MemberExecutors implements AutoCloseable {
     schedulePeriodic(timer, millis, task);
   }
 
-  /** Like {@link #schedulePeriodic(long, Runnable)}, for a task that may block on a file system. */
-  public void schedulePeriodicDiskTask(long millis, Runnable task) {
-    schedulePeriodic(disk, millis, task);
-  }
-
-  private static void schedulePeriodic(
-      ScheduledExecutorService thread, long millis, Runnable task) {
+  /** Like {@link #schedulePeriodic(long, Runnable)}, on another thread. */
+  public static void schedulePeriodic(ScheduledExecutorService thread, long millis, Runnable task) {
     var unused =
         thread.scheduleWithFixedDelay(
             () -> runLoggingFailure(task), millis, millis, TimeUnit.MILLISECONDS);
@@ -116,6 +113,7 @@ public final class MemberExecutors implements AutoCloseable {
     timer.shutdownNow();
     lease.shutdownNow();
     disk.shutdownNow();
+    prober.shutdownNow();
     hash.shutdown(); // the queued task must still run to close its view
     background.shutdown();
     try {

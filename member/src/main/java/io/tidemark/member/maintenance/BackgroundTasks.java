@@ -30,7 +30,6 @@ import io.tidemark.member.propose.ProposalResult;
 import io.tidemark.member.propose.Proposer;
 import io.tidemark.member.status.StatusReporter;
 import io.tidemark.member.store.LocalReplica;
-import io.tidemark.mvcc.ReadView;
 import io.tidemark.raftcore.ratis.RatisNode;
 import io.tidemark.statemachine.auth.AuthInfo;
 import io.tidemark.statemachine.auth.AuthState;
@@ -303,9 +302,9 @@ public final class BackgroundTasks implements AutoCloseable {
 
     @Override
     public PeerHashKvRequest currentRequest() {
-      try (ReadView view = replica.view()) {
-        return BackgroundHasher.request(view.revision(), view.compactRevision());
-      }
+      // A view may wait for the disk. In this order, the revision is never the lower of the two.
+      long compactRevision = replica.compactRevision();
+      return BackgroundHasher.request(replica.revision(), compactRevision);
     }
 
     @Override

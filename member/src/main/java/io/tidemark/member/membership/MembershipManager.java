@@ -69,6 +69,7 @@ public final class MembershipManager implements ClusterAdmin, AutoCloseable {
   private volatile List<Member> members = List.of();
   private volatile List<Long> peerIds = List.of();
   private volatile Set<Long> readReplicas = Set.of();
+  private volatile Set<Long> removedIds = Set.of();
 
   /**
    * This member's learner flag from the table, or null until the table lists this member. Cached
@@ -145,6 +146,7 @@ public final class MembershipManager implements ClusterAdmin, AutoCloseable {
       readReplicas = MemberTable.readReplicas(view);
       node.setReadReplicas(readReplicas);
       members = MemberTable.members(view);
+      removedIds = MemberTable.removedIds(view);
     }
     Stream<Long> ids =
         members.isEmpty()
@@ -164,10 +166,8 @@ public final class MembershipManager implements ClusterAdmin, AutoCloseable {
    * apply thread; may block on disk I/O.
    */
   public void propagate() {
-    try (ReadView view = replica.view()) {
-      if (MemberTable.isRemoved(view, config.memberId())) {
-        removalMonitor.markRemoved();
-      }
+    if (removedIds.contains(config.memberId())) {
+      removalMonitor.markRemoved();
     }
     levelFile.update(replica.clusterVersion().level());
     if (isLoaded()) {
@@ -369,16 +369,12 @@ public final class MembershipManager implements ClusterAdmin, AutoCloseable {
   /**
    * Returns whether Raft messages from a member are rejected, which is the case once it has been
    * removed from both the member table and the Raft configuration. Until then a removed leader may
-   * still need to transfer leadership.
+   * still need to transfer leadership. Does not block.
    */
   public boolean rejectsMessagesFrom(long id) {
-    if (members.stream().anyMatch(member -> member.getID() == id)
-        || group.confState().contains(id)) {
-      return false;
-    }
-    try (ReadView view = replica.view()) {
-      return MemberTable.isRemoved(view, id);
-    }
+    return removedIds.contains(id)
+        && members.stream().noneMatch(member -> member.getID() == id)
+        && !group.confState().contains(id);
   }
 
   /** Completes all pending waits for membership changes. */

@@ -31,8 +31,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Probes the peer port of every other member, and logs and records which are reachable. Raft
  * traffic alone does not show this, because followers do not contact each other. At most one probe
- * per peer is in flight. The {@link TimelineMonitor} receives the responses. Confined to the timer
- * thread, except where noted. Compare etcd's {@code addPeerToProber}.
+ * per peer is in flight. The {@link TimelineMonitor} receives the responses. It may block for an
+ * fsync. Confined to the prober thread, except where noted. Compare etcd's {@code addPeerToProber}.
  */
 public final class PeerProber {
   private static final Logger LOG = LoggerFactory.getLogger(PeerProber.class);
@@ -51,7 +51,7 @@ public final class PeerProber {
   private final TimelineMonitor timelineMonitor;
   private final MemberRpc rpc;
   private final PeerMetrics peerMetrics;
-  private final Executor timer;
+  private final Executor executor;
   private final Map<Long, Probe> probes = new ConcurrentHashMap<>();
   private final long startNanos = System.nanoTime();
 
@@ -67,14 +67,14 @@ public final class PeerProber {
       TimelineMonitor timelineMonitor,
       MemberRpc rpc,
       PeerMetrics peerMetrics,
-      Executor timer) {
+      Executor executor) {
     this.config = config;
     this.members = members;
     this.hasLeader = hasLeader;
     this.timelineMonitor = timelineMonitor;
     this.rpc = rpc;
     this.peerMetrics = peerMetrics;
-    this.timer = timer;
+    this.executor = executor;
   }
 
   /** Returns the time within which a running member is expected to have probed each peer. */
@@ -191,7 +191,7 @@ public final class PeerProber {
         CompletableFuture<DescribeClusterResponse> response =
             rpc.describe(peerId, request, TIMEOUT_NANOS);
         inFlight = true;
-        Futures.whenComplete(response, this::onResponse, timer);
+        Futures.whenComplete(response, this::onResponse, executor);
       }
     }
 

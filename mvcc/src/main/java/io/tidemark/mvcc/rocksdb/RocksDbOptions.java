@@ -115,7 +115,9 @@ final class RocksDbOptions implements AutoCloseable {
                 // Wait for each range sync. Otherwise a disk that is slower than the rate limit
                 // queues up whole files, and Raft log fsyncs wait behind them for seconds.
                 .setStrictBytesPerSync(true)
-                .setInfoLogLevel(InfoLogLevel.WARN_LEVEL)
+                // RocksDB writes its warnings, such as those of write stalls, under the mutex that
+                // reads and writes need. A logger in Java could hang the exit of the JVM.
+                .setInfoLogLevel(InfoLogLevel.ERROR_LEVEL)
                 .setKeepLogFileNum(3)
                 .setMaxLogFileSize(4L * 1024 * 1024)
                 .setStatsDumpPeriodSec(0)

@@ -55,6 +55,13 @@ public final class MemberTable {
     return members;
   }
 
+  /** Returns the IDs of all members that have been removed. */
+  public static Set<Long> removedIds(ReadView view) {
+    Set<Long> ids = new TreeSet<>();
+    view.tableScan(SystemTable.REMOVED_MEMBER, (id, row) -> ids.addAll(decodeIds(id)));
+    return Collections.unmodifiableSet(ids);
+  }
+
   /** Returns whether the member has been removed. A removed ID can never be reused. */
   public static boolean isRemoved(ReadView view, long id) {
     return view.tableGet(SystemTable.REMOVED_MEMBER, encodeId(id)) != null;

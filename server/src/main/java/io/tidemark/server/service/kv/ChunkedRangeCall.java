@@ -6,6 +6,7 @@ import io.grpc.Status;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.api.etcdserverpb.RangeStreamResponse;
+import io.tidemark.common.concurrent.DaemonThreads;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.model.RangeResult;
 import io.tidemark.server.request.ReadHandler;
@@ -17,8 +18,11 @@ import io.tidemark.server.rpc.Responder;
 import io.tidemark.server.rpc.RpcStatus;
 import io.tidemark.statemachine.kv.ResponseEncoder;
 import io.tidemark.statemachine.read.RangeChunkIterator;
+import java.util.concurrent.Executor;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledFuture;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -44,6 +48,20 @@ final class ChunkedRangeCall {
 
   /** A message of a RangeStream may have this multiple of its target size, or of 1 MiB. */
   private static final long MAX_CHUNK_SIZE_FACTOR = 16;
+
+  /**
+   * Ends calls while the queue of scans is full, as it is when the disk has stalled. Holds at most
+   * two tasks per call; beyond its capacity, the event loop runs them.
+   */
+  private static final Executor OVERFLOW_RELEASES =
+      new ThreadPoolExecutor(
+          0,
+          1,
+          1,
+          TimeUnit.SECONDS,
+          new LinkedBlockingQueue<>(1 << 16),
+          DaemonThreads.factory("tidemark-range-release"),
+          new ThreadPoolExecutor.CallerRunsPolicy());
 
   /** What a call does with the next chunk. */
   private enum Step {
@@ -249,7 +267,7 @@ final class ChunkedRangeCall {
     try {
       context.readExecutors().scans().execute(this::release);
     } catch (RejectedExecutionException full) {
-      release();
+      OVERFLOW_RELEASES.execute(this::release);
     }
   }
 
