@@ -68,9 +68,9 @@ public final class Main {
   public static void main(String[] args) {
     setDefaultProperties();
     exitNormallyOnSigterm();
+    Runtime.getRuntime().addShutdownHook(new Thread(LoggingConfigurator::flush, "tidemark-flush"));
     DaemonThreads.create("tidemark-preload", Main::preload).start();
     int status = MemberConfigReader.read(args, System.getenv()).accept(new Launcher());
-    System.out.flush();
     System.exit(status);
   }
 
@@ -102,6 +102,12 @@ public final class Main {
     }
   }
 
+  /** Replaces {@code System.err}, which can block, once logging is configured. */
+  private static void printToStderr(String message) {
+    LoggingConfigurator.printToStderr(
+        ("tidemark: " + message + "\n").getBytes(StandardCharsets.UTF_8));
+  }
+
   private static void setDefault(String property, Object value) {
     System.setProperty(property, System.getProperty(property, value.toString()));
   }
@@ -112,7 +118,8 @@ public final class Main {
    */
   private static void haltOnOutOfMemory() {
     try {
-      System.err.write(OUT_OF_MEMORY_MESSAGE, 0, OUT_OF_MEMORY_MESSAGE.length);
+      LoggingConfigurator.printToStderr(OUT_OF_MEMORY_MESSAGE);
+      LoggingConfigurator.flushQueues();
     } finally {
       Runtime.getRuntime().halt(EXIT_OUT_OF_MEMORY);
     }
@@ -165,7 +172,7 @@ public final class Main {
             MemoryValidator.validate(
                 maxRequestBytes, memory.heap().bytes(), MemoryBudget.maxDirectBytes());
         if (problem.isPresent()) {
-          System.err.println("tidemark: " + problem.get());
+          printToStderr(problem.get());
           return EXIT_BAD_CONFIG;
         }
       }
@@ -191,6 +198,7 @@ public final class Main {
     @Override
     public Integer version() {
       System.out.print(TidemarkVersion.reported(System.getenv("ETCD_COMPAT_VERSION")).text());
+      System.out.flush();
       return 0;
     }
   }
@@ -207,7 +215,8 @@ public final class Main {
     }
     Failpoint.setPanicHandler(
         message -> {
-          System.err.println("tidemark: " + message);
+          printToStderr(message);
+          LoggingConfigurator.flushQueues();
           Runtime.getRuntime().halt(EXIT_PANIC);
         });
     try {
@@ -254,7 +263,7 @@ public final class Main {
       log.atError()
           .setCause(e instanceof IOException && !log.isDebugEnabled() ? null : e)
           .log("member {} failed to start: {}", config.name(), e.getMessage());
-      System.err.println("tidemark: failed to start: " + e.getMessage());
+      printToStderr("failed to start: " + e.getMessage());
       if (!dataDirExisted) {
         // The directory was created for the native libraries. File.delete() removes it only if it
         // is empty.
@@ -277,7 +286,7 @@ public final class Main {
                   if (config.bootstrap().forceNewCluster()) {
                     // scripts/recover waits for this line on stderr, because the log may be
                     // redirected.
-                    System.err.println("tidemark: " + READY_MESSAGE);
+                    printToStderr(READY_MESSAGE);
                   }
                 }));
     return exitHandler.exitStatus.join();
@@ -314,8 +323,7 @@ public final class Main {
         return;
       }
       log.error("member {} failed: {}", member, what, cause);
-      System.err.println(
-          "tidemark: fatal error: " + what + ": " + RecoveryAdvice.forFailure(cause));
+      printToStderr("fatal error: " + what + ": " + RecoveryAdvice.forFailure(cause));
       exitStatus.complete(EXIT_FAILURE);
     }
 

@@ -17,7 +17,9 @@ import com.tngtech.archunit.lang.ArchCondition;
 import com.tngtech.archunit.lang.ArchRule;
 import com.tngtech.archunit.lang.ConditionEvents;
 import com.tngtech.archunit.lang.SimpleConditionEvent;
+import com.tngtech.archunit.library.GeneralCodingRules;
 import io.netty.handler.ssl.SslContextBuilder;
+import java.net.InetSocketAddress;
 import java.util.concurrent.LinkedBlockingDeque;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
@@ -81,6 +83,34 @@ final class CodingRulesTest {
           .should()
           .callConstructorWhere(target(owner(assignableTo(Thread.class))))
           .because("DaemonThreads creates the threads of a member");
+
+  /** {@code PeerNameResolver} has threads of its own; the other exceptions run during the start. */
+  @ArchTest
+  static final ArchRule A_RUNNING_MEMBER_LOOKS_UP_NAMES_IN_ONE_PLACE =
+      noClasses()
+          .that()
+          .resideInAnyPackage("io.tidemark.[mvcc|watch|statemachine|raftcore|member|server]..")
+          .and()
+          .haveNameNotMatching(
+              ".*[.](PeerNameResolver|BootstrapServer|DiscoveryClient|PeerServer|StorageOpener"
+                  + "|TransportServer|WarmUp)([$].*)?")
+          .should()
+          .callMethodWhere(
+              target(nameMatching("get((All)?ByName|(Canonical)?HostName|LocalHost)"))
+                  .and(target(owner(resideInAPackage("java.net")))))
+          .orShould()
+          .callConstructor(InetSocketAddress.class, String.class, int.class)
+          .because("a DNS lookup must not block the timer, an event loop or the apply thread");
+
+  @ArchTest
+  static final ArchRule STANDARD_STREAMS_ARE_WRITTEN_THROUGH_A_QUEUE =
+      noClasses()
+          .that()
+          .resideInAnyPackage("io.tidemark.[mvcc|watch|statemachine|raftcore|member|server]..")
+          .and()
+          .haveNameNotMatching(".*[.](Main[$]Launcher|LoggingConfigurator|AuditLogFile)")
+          .should(GeneralCodingRules.ACCESS_STANDARD_STREAMS)
+          .because("they block on a stalled disk or a full pipe");
 
   @ArchTest
   static final ArchRule NO_UNBOUNDED_QUEUES =

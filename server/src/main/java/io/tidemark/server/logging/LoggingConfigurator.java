@@ -4,10 +4,8 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.encoder.PatternLayoutEncoder;
 import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.Appender;
-import ch.qos.logback.core.ConsoleAppender;
 import ch.qos.logback.core.FileAppender;
-import ch.qos.logback.core.OutputStreamAppender;
+import ch.qos.logback.core.encoder.EchoEncoder;
 import ch.qos.logback.core.encoder.Encoder;
 import ch.qos.logback.core.rolling.RollingFileAppender;
 import ch.qos.logback.core.rolling.SizeBasedTriggeringPolicy;
@@ -16,11 +14,15 @@ import ch.qos.logback.core.util.FileSize;
 import io.tidemark.clusterconfig.LogRotationConfig;
 import io.tidemark.clusterconfig.LoggingConfig;
 import java.io.IOException;
+import java.io.PrintStream;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.logging.Handler;
 import java.util.logging.LogManager;
 import java.util.logging.LogRecord;
@@ -28,7 +30,7 @@ import java.util.logging.SimpleFormatter;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
-/** Configures Logback for the whole process. */
+/** Configures Logback for the whole process. Each output has a {@link QueueingAppender}. */
 public final class LoggingConfigurator {
   /**
    * gRPC warns about client and network errors that the transport already logs with more context.
@@ -47,6 +49,14 @@ public final class LoggingConfigurator {
           "software.amazon.awssdk",
           Level.WARN);
 
+  private static final long FLUSH_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  /** The appenders in use. The queues include {@code stderr}, even if it is no log output. */
+  private record Appenders(
+      RateLimitingAppender limiter, QueueingAppender stderr, List<QueueingAppender> queues) {}
+
+  private static volatile @Nullable Appenders appenders;
+
   private LoggingConfigurator() {}
 
   /**
@@ -58,13 +68,15 @@ public final class LoggingConfigurator {
     LoggerContext context = (LoggerContext) LoggerFactory.getILoggerFactory();
     context.reset();
     setLevels(context, loggingConfig.level());
-    List<Appender<ILoggingEvent>> outputs = new ArrayList<>();
+    QueueingAppender stderr = startAppender("stderr", loggingConfig, context);
+    List<QueueingAppender> queues = new ArrayList<>();
     for (String output : loggingConfig.outputs()) {
-      outputs.add(startAppender(output, loggingConfig, context));
+      boolean isStderr = output.equals("default") || output.equals("stderr");
+      queues.add(isStderr ? stderr : startAppender(output, loggingConfig, context));
     }
     RateLimitingAppender limiter =
         new RateLimitingAppender(
-            outputs,
+            List.copyOf(queues),
             System::nanoTime,
             (task, delay, unit) -> {
               var unused = context.getScheduledExecutorService().schedule(task, delay, unit);
@@ -74,6 +86,8 @@ public final class LoggingConfigurator {
     limiter.start();
     context.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME).addAppender(limiter);
     forwardJavaLogging();
+    queues.add(stderr);
+    appenders = new Appenders(limiter, stderr, queues);
   }
 
   /**
@@ -94,18 +108,30 @@ public final class LoggingConfigurator {
         (name, level) -> context.getLogger(name).setLevel(debug ? Level.INFO : level));
   }
 
-  /** Writes the lines that the rate limiter is holding back. Call this before the process exits. */
+  /**
+   * Writes the lines that are queued or held back by the rate limiter. Call this before the process
+   * exits. Blocks for at most one second.
+   */
   public static void flush() {
-    LoggerContext context = (LoggerContext) LoggerFactory.getILoggerFactory();
-    context
-        .getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME)
-        .iteratorForAppenders()
-        .forEachRemaining(
-            appender -> {
-              if (appender instanceof RateLimitingAppender limiter) {
-                limiter.flush();
-              }
-            });
+    Appenders current = appenders;
+    if (current != null) {
+      current.limiter().flush();
+      flushQueues();
+    }
+  }
+
+  /** Like {@link #flush}, for the queued lines only. Allocates nothing. */
+  public static void flushQueues() {
+    Appenders current = appenders;
+    long deadline = System.nanoTime() + FLUSH_TIMEOUT_NANOS;
+    for (int i = 0; current != null && i < current.queues().size(); i++) {
+      current.queues().get(i).flush(deadline);
+    }
+  }
+
+  /** Queues text for standard error. Must be called after {@link #configure}. Does not block. */
+  public static void printToStderr(byte[] text) {
+    Objects.requireNonNull(appenders).stderr().add(text);
   }
 
   private static Level toLogbackLevel(LoggingConfig.Level level) {
@@ -117,39 +143,58 @@ public final class LoggingConfigurator {
     };
   }
 
-  static OutputStreamAppender<ILoggingEvent> startAppender(
+  static QueueingAppender startAppender(
       String output, LoggingConfig loggingConfig, LoggerContext context) throws IOException {
-    OutputStreamAppender<ILoggingEvent> appender =
-        createAppender(output, loggingConfig.rotation(), Clock.systemDefaultZone(), context);
-    appender.setEncoder(createEncoder(loggingConfig.format(), context));
+    QueueingAppender appender =
+        new QueueingAppender(
+            createEncoder(loggingConfig.format(), context),
+            open(output, loggingConfig.rotation(), context));
+    appender.setContext(context);
     appender.start();
-    if (!appender.isStarted()) {
-      throw new IOException("open sink \"" + output + "\": not writable");
-    }
     return appender;
   }
 
-  /** Returns an appender that is not started and has no encoder yet. */
-  static OutputStreamAppender<ILoggingEvent> createAppender(
-      String output, @Nullable LogRotationConfig rotation, Clock clock, LoggerContext context) {
-    if (output.equals("default") || output.equals("stderr") || output.equals("stdout")) {
-      ConsoleAppender<ILoggingEvent> console = new ConsoleAppender<>();
-      console.setTarget(output.equals("stdout") ? "System.out" : "System.err");
-      console.setContext(context);
-      return console;
+  private static Consumer<byte[]> open(
+      String output, @Nullable LogRotationConfig rotation, LoggerContext context)
+      throws IOException {
+    if (output.equals("stderr") || output.equals("stdout")) {
+      PrintStream stream = output.equals("stdout") ? System.out : System.err;
+      return line -> {
+        stream.write(line, 0, line.length);
+        stream.flush();
+      };
     }
+    FileAppender<byte[]> file =
+        createAppender(output, rotation, Clock.systemDefaultZone(), context);
+    file.setEncoder(
+        new EchoEncoder<>() {
+          @Override
+          public byte[] encode(byte[] line) {
+            return line;
+          }
+        });
+    file.start();
+    if (!file.isStarted()) {
+      throw new IOException("open sink \"" + output + "\": not writable");
+    }
+    return file::doAppend;
+  }
+
+  /** Returns an appender that is not started and has no encoder yet. */
+  static <E> FileAppender<E> createAppender(
+      String output, @Nullable LogRotationConfig rotation, Clock clock, LoggerContext context) {
     if (rotation != null) {
       return createRollingAppender(output, rotation, clock, context);
     }
-    FileAppender<ILoggingEvent> file = new FileAppender<>();
+    FileAppender<E> file = new FileAppender<>();
     file.setContext(context);
     file.setFile(output);
     return file;
   }
 
-  private static FileAppender<ILoggingEvent> createRollingAppender(
+  private static <E> FileAppender<E> createRollingAppender(
       String output, LogRotationConfig rotation, Clock clock, LoggerContext context) {
-    SizeBasedTriggeringPolicy<ILoggingEvent> size = new SizeBasedTriggeringPolicy<>();
+    SizeBasedTriggeringPolicy<E> size = new SizeBasedTriggeringPolicy<>();
     size.setContext(context);
     size.setMaxFileSize(new FileSize(rotation.maxMegabytes() * FileSize.MB_COEFFICIENT));
     // By default Logback checks the file size only once a minute.
@@ -158,7 +203,7 @@ public final class LoggingConfigurator {
     LogRotationPolicy rotationPolicy = new LogRotationPolicy(Path.of(output), rotation, clock);
     rotationPolicy.setContext(context);
     rotationPolicy.start();
-    RollingFileAppender<ILoggingEvent> file = new RollingFileAppender<>();
+    RollingFileAppender<E> file = new RollingFileAppender<>();
     file.setContext(context);
     file.setFile(output);
     file.setTriggeringPolicy(size);

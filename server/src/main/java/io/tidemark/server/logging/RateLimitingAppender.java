@@ -4,7 +4,7 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.LoggingEvent;
 import ch.qos.logback.core.Appender;
-import ch.qos.logback.core.AppenderBase;
+import ch.qos.logback.core.UnsynchronizedAppenderBase;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -26,7 +26,7 @@ import org.slf4j.event.KeyValuePair;
  * <p>Thread-safe: all state is guarded by this appender's monitor. Memory is bounded by one line
  * per kind, and the number of kinds by the log statements in the code.
  */
-final class RateLimitingAppender extends AppenderBase<ILoggingEvent> {
+final class RateLimitingAppender extends UnsynchronizedAppenderBase<ILoggingEvent> {
   /** Allows a burst of {@code burst} lines, then one line per {@code interval}. */
   record Limit(int burst, Duration interval) {}
 
@@ -58,6 +58,12 @@ final class RateLimitingAppender extends AppenderBase<ILoggingEvent> {
 
   @Override
   protected void append(ILoggingEvent event) {
+    // Format outside the monitor: the toString of an argument may wait for one of Ratis's locks.
+    var unused = event.getFormattedMessage();
+    limit(event);
+  }
+
+  private synchronized void limit(ILoggingEvent event) {
     if (!event.getLevel().isGreaterOrEqual(Level.INFO)) {
       write(event);
       return;

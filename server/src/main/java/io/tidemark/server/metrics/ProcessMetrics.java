@@ -11,6 +11,7 @@ import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.atomic.LongAdder;
 
 /**
  * Exports the resource usage of this process and its JVM: the collectors of the Prometheus client
@@ -18,6 +19,9 @@ import java.util.List;
  * /proc} are available only on Linux.
  */
 public final class ProcessMetrics {
+  /** Counts the lines that any log output of this process has dropped. */
+  public static final LongAdder DROPPED_LOG_LINES = new LongAdder();
+
   private ProcessMetrics() {}
 
   private static void addAddressSpaceLimit(Scrape out) throws IOException {
@@ -52,6 +56,7 @@ public final class ProcessMetrics {
 
   /** Adds the current values, omitting those that are unavailable. Blocks on reading files. */
   public static void addTo(Scrape out) {
+    out.add("tidemark_log_dropped_total", DROPPED_LOG_LINES.doubleValue());
     // These collectors only read MXBeans, so they hold no state and need no cleanup.
     PrometheusRegistry collectors = new PrometheusRegistry();
     io.prometheus.metrics.instrumentation.jvm.ProcessMetrics.builder().register(collectors);
